@@ -11,47 +11,47 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed partial class AdaptiveElectionTimeout : IDisposable
 {
-    private const int FailuresMax = 3;
+    private const int FailuresBeforeBackoff = 3;
 
     /// <summary>The longest timeout, in milliseconds.</summary>
-    public const int TimeoutMsMax = 5_000;
+    public const int MaxTimeoutMs = 5_000;
 
-    private static readonly TimeSpan StablePeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StableLeaderPeriod = TimeSpan.FromSeconds(5);
 
     // Guards the factor, the failure count and the timer's due time.
     private readonly Lock _lock = new();
     private readonly Func<bool> _hasLeader;
     private readonly Func<bool> _hasQuorum;
-    private readonly Action<int> _onChanged;
-    private readonly TimeSpan _electionRound;
-    private readonly int _factorMax;
-    private readonly ITimer _timer;
-    private volatile int _factor = 1;
-    private int _failures;
+    private readonly Action<int> _onFactorChanged;
+    private readonly TimeSpan _electionRoundDuration;
+    private readonly int _maxFactor;
+    private readonly ITimer _adjustTimer;
+    private volatile int _timeoutFactor = 1;
+    private int _failedElectionCount;
 
     /// <param name="options">The base timeouts, before scaling.</param>
     /// <param name="hasLeader">True when this node knows a leader.</param>
     /// <param name="hasQuorum">
     /// True when a quorum is reachable. Without a quorum, longer timeouts do not help.
     /// </param>
-    /// <param name="onChanged">Called with the new <see cref="Factor"/> whenever it changes.</param>
+    /// <param name="onChanged">Called with the new <see cref="TimeoutFactor"/> whenever it changes.</param>
     public AdaptiveElectionTimeout(
         RaftOptions options, Func<bool> hasLeader, Func<bool> hasQuorum, Action<int> onChanged)
     {
-        (_hasLeader, _hasQuorum, _onChanged) = (hasLeader, hasQuorum, onChanged);
+        (_hasLeader, _hasQuorum, _onFactorChanged) = (hasLeader, hasQuorum, onChanged);
 
         // The length of one election round: a follower waits for one timeout before it campaigns, and the election
         // itself may take a second timeout.
-        _electionRound = TimeSpan.FromMilliseconds(options.ElectionTimeoutLowerMs + options.ElectionTimeoutUpperMs);
-        _factorMax = Math.Max(1, TimeoutMsMax / 2 / options.ElectionTimeoutLowerMs);
-        _timer = options.Time.CreateTimer(_ => Check(), null, _electionRound, Timeout.InfiniteTimeSpan);
+        _electionRoundDuration = TimeSpan.FromMilliseconds(options.ElectionTimeoutLowerMs + options.ElectionTimeoutUpperMs);
+        _maxFactor = Math.Max(1, MaxTimeoutMs / 2 / options.ElectionTimeoutLowerMs);
+        _adjustTimer = options.Time.CreateTimer(_ => AdjustFactor(), null, _electionRoundDuration, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The current multiplier for the configured election timeouts.</summary>
-    public int Factor => _factor;
+    public int TimeoutFactor => _timeoutFactor;
 
     /// <summary>Creates an instance and attaches it to a cluster that has not started yet.</summary>
-    public static AdaptiveElectionTimeout Attach(
+    public static AdaptiveElectionTimeout AttachToCluster(
         RaftCluster cluster, RaftOptions options, DotNextTimeouts timeouts, ILogger logger)
     {
         cluster.MemberAdded += (_, added) => timeouts.SetRequestTimeout(added.Member);
@@ -63,11 +63,11 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
                     > cluster.Members.Count / 2,
             factor =>
             {
-                timeouts.Multiply(factor);
+                timeouts.ScaleTimeouts(factor);
                 Log.Changed(logger, factor);
                 _ = RestartFollowerAsync(cluster);
             });
-        cluster.LeaderChanged += (_, _) => adaptive.LeaderChanged();
+        cluster.LeaderChanged += (_, _) => adaptive.OnLeaderChanged();
         return adaptive;
     }
 
@@ -88,12 +88,12 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
     }
 
     /// <summary>Call this when a leader was found or lost.</summary>
-    public void LeaderChanged()
+    public void OnLeaderChanged()
     {
         lock (_lock)
         {
-            _failures = 0;
-            ScheduleCheck();
+            _failedElectionCount = 0;
+            ScheduleAdjustment();
         }
     }
 
@@ -101,45 +101,45 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
     /// Restores the configured election timeouts, so that a leadership transfer completes quickly. The timeouts grow
     /// again if elections fail.
     /// </summary>
-    public void Reset()
+    public void ResetTimeouts()
     {
         lock (_lock)
         {
-            _failures = 0;
+            _failedElectionCount = 0;
             SetFactor(1);
         }
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _adjustTimer.Dispose();
 
-    private void Check()
+    private void AdjustFactor()
     {
         lock (_lock)
         {
             if (_hasLeader())
             {
-                SetFactor(Math.Max(1, _factor / 2));
+                SetFactor(Math.Max(1, _timeoutFactor / 2));
             }
-            else if (_hasQuorum() && ++_failures >= FailuresMax)
+            else if (_hasQuorum() && ++_failedElectionCount >= FailuresBeforeBackoff)
             {
-                SetFactor(Math.Min(_factor * 2, _factorMax));
+                SetFactor(Math.Min(_timeoutFactor * 2, _maxFactor));
             }
 
-            ScheduleCheck();
+            ScheduleAdjustment();
         }
     }
 
     private void SetFactor(int factor)
     {
-        if (factor != _factor)
+        if (factor != _timeoutFactor)
         {
-            _factor = factor;
-            _onChanged(factor);
+            _timeoutFactor = factor;
+            _onFactorChanged(factor);
         }
     }
 
-    private void ScheduleCheck() => _timer.Change(
-        !_hasLeader() ? _electionRound * _factor : _factor > 1 ? StablePeriod : Timeout.InfiniteTimeSpan,
+    private void ScheduleAdjustment() => _adjustTimer.Change(
+        !_hasLeader() ? _electionRoundDuration * _timeoutFactor : _timeoutFactor > 1 ? StableLeaderPeriod : Timeout.InfiniteTimeSpan,
         Timeout.InfiniteTimeSpan);
 
     private static partial class Log

@@ -12,8 +12,8 @@ public static class DataDirVerifier
     public static IReadOnlyList<DataDirFault> FindFaults(RaftOptions options)
     {
         var (directory, faults) = (options.DataDirectory, new List<DataDirFault>());
-        Try(() => new MemberList(directory, NullLogger.Instance).Dispose());
-        Try(() =>
+        RunCheck(() => new MemberListStore(directory, NullLogger.Instance).Dispose());
+        RunCheck(() =>
         {
             if (FailedEntry.Read(Path.Combine(directory, FailedEntryFile.FileName), out var fault) is null
                 && fault is not null)
@@ -25,26 +25,26 @@ public static class DataDirVerifier
         var checkpoints = new CheckpointStore(directory, options.Parts, NullLogger.Instance);
         if (StateRemoval.IsPending(directory))
         {
-            faults.Add(CheckpointStore.Interrupted(directory));
-            Try(() => LogRecovery.CheckVote(directory));
+            faults.Add(CheckpointStore.CreateInterruptedFault(directory));
+            RunCheck(() => LogRecovery.ValidateVoteFile(directory));
             return faults;
         }
 
-        Try(() => faults.AddRange(checkpoints.FindFaults()));
-        Try(() =>
+        RunCheck(() => faults.AddRange(checkpoints.FindFaults()));
+        RunCheck(() =>
         {
-            if (!File.Exists(Path.Combine(directory, MemberList.FileName)))
+            if (!File.Exists(Path.Combine(directory, MemberListStore.FileName)))
             {
-                LogRecovery.ThrowIfUsed(directory);
+                LogRecovery.ThrowIfLogNotEmpty(directory);
             }
             else
             {
-                OfflineLog.Check(options);
+                OfflineLog.VerifyEntries(options);
             }
         });
         return [.. faults.Distinct()];
 
-        void Try(Action check)
+        void RunCheck(Action check)
         {
             try
             {

@@ -33,18 +33,18 @@ internal static class DotNextAdapter
     private static readonly FieldInfo RequestTimeoutField =
         FindField<TimeSpan>(typeof(RaftClusterMember), "requestTimeout");
 
-    private static readonly Type[] ParameterTypes =
+    private static readonly Type[] LogConstructorParameterTypes =
         [typeof(string), typeof(ILogStateMachine), typeof(CurrentCheckpoints), typeof(RaftOptions)];
 
-    private static readonly Type LogSubclass = EmitSubclass();
+    private static readonly Type EmittedLogType = EmitLogSubclass();
 
     /// <summary>Opens the log of a data directory.</summary>
-    public static DurableLog Open(
-        string dataDirectory, ILogStateMachine machine, CurrentCheckpoints checkpoints, RaftOptions node)
+    public static DurableLog OpenLog(
+        string dataDirectory, ILogStateMachine machine, CurrentCheckpoints checkpoints, RaftOptions options)
     {
         try
         {
-            return (DurableLog)Activator.CreateInstance(LogSubclass, dataDirectory, machine, checkpoints, node)!;
+            return (DurableLog)Activator.CreateInstance(EmittedLogType, dataDirectory, machine, checkpoints, options)!;
         }
         catch (TargetInvocationException e) when (e.InnerException is not null)
         {
@@ -54,7 +54,7 @@ internal static class DotNextAdapter
     }
 
     /// <summary>Returns the address of the peer for which the library reads entries.</summary>
-    public static EndPoint AddressOf(object reader)
+    public static EndPoint GetPeerAddress(object reader)
     {
         var peer = reader as IPeer ?? FindPeerField(reader.GetType())?.GetValue(reader) as IPeer;
         return peer?.EndPoint ?? throw new MissingFieldException(reader.GetType().FullName, PeerFieldName);
@@ -84,39 +84,39 @@ internal static class DotNextAdapter
         return field?.FieldType == typeof(T) ? field : throw new MissingFieldException(type.FullName, name);
     }
 
-    private static Type EmitSubclass()
+    private static Type EmitLogSubclass()
     {
         var name = new AssemblyName("Sched.Raft.Glue");
         var assembly = AssemblyBuilder.DefineDynamicAssembly(name, AssemblyBuilderAccess.Run);
         var module = assembly.DefineDynamicModule(name.Name!);
-        AllowInternals(assembly, module);
+        EmitIgnoreAccessChecks(assembly, module);
         var type = module.DefineType(
             "Sched.Raft.GluedLog", TypeAttributes.Public | TypeAttributes.Sealed, typeof(DurableLog),
             [typeof(IPersistentState)]);
-        var constructor = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, ParameterTypes);
-        var code = constructor.GetILGenerator();
-        for (var i = 0; i <= ParameterTypes.Length; i++)
+        var constructor = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, LogConstructorParameterTypes);
+        var il = constructor.GetILGenerator();
+        for (var i = 0; i <= LogConstructorParameterTypes.Length; i++)
         {
-            code.Emit(OpCodes.Ldarg, (short)i);
+            il.Emit(OpCodes.Ldarg, (short)i);
         }
 
-        code.Emit(OpCodes.Call, typeof(DurableLog).GetConstructor(NonPublicInstance, ParameterTypes)!);
-        code.Emit(OpCodes.Ret);
+        il.Emit(OpCodes.Call, typeof(DurableLog).GetConstructor(NonPublicInstance, LogConstructorParameterTypes)!);
+        il.Emit(OpCodes.Ret);
         return type.CreateType();
     }
 
     // Defines IgnoresAccessChecksToAttribute, which the runtime recognizes by name, to allow access to internal
     // members.
-    private static void AllowInternals(AssemblyBuilder assembly, ModuleBuilder module)
+    private static void EmitIgnoreAccessChecks(AssemblyBuilder assembly, ModuleBuilder module)
     {
         var attribute = module.DefineType(
             "System.Runtime.CompilerServices.IgnoresAccessChecksToAttribute", TypeAttributes.Public, typeof(Attribute));
         var constructor = attribute.DefineConstructor(
             MethodAttributes.Public, CallingConventions.Standard, [typeof(string)]);
-        var code = constructor.GetILGenerator();
-        code.Emit(OpCodes.Ldarg_0);
-        code.Emit(OpCodes.Call, typeof(Attribute).GetConstructor(NonPublicInstance, [])!);
-        code.Emit(OpCodes.Ret);
+        var il = constructor.GetILGenerator();
+        il.Emit(OpCodes.Ldarg_0);
+        il.Emit(OpCodes.Call, typeof(Attribute).GetConstructor(NonPublicInstance, [])!);
+        il.Emit(OpCodes.Ret);
         var attributeConstructor = attribute.CreateType().GetConstructor([typeof(string)])!;
         foreach (var target in (Type[])[typeof(DurableLog), typeof(IPersistentState)])
         {

@@ -11,9 +11,9 @@ internal sealed class DotNextTimeouts(RaftCluster cluster, RaftOptions options)
     /// Scales the election and request timeouts. The heartbeat interval is unchanged, because other members may have
     /// shorter timeouts.
     /// </summary>
-    public void Multiply(int factor)
+    public void ScaleTimeouts(int factor)
     {
-        var (lower, upper) = (options.ElectionTimeoutLowerMs * factor, UpperMs(factor));
+        var (lower, upper) = (options.ElectionTimeoutLowerMs * factor, ComputeUpperTimeoutMs(factor));
         var current = DotNextAdapter.GetElectionTimeoutRange(cluster);
 
         // The library may read these fields concurrently, so the update order matters: the lower bound must never
@@ -33,8 +33,8 @@ internal sealed class DotNextTimeouts(RaftCluster cluster, RaftOptions options)
         }
     }
 
-    /// <summary>Overrides this node's election timeout until the next call to <see cref="Multiply"/>.</summary>
-    public void OverrideTimeout(int milliseconds) => DotNextAdapter.SetElectionTimeout(cluster, milliseconds);
+    /// <summary>Overrides this node's election timeout until the next call to <see cref="ScaleTimeouts"/>.</summary>
+    public void OverrideElectionTimeout(int milliseconds) => DotNextAdapter.SetElectionTimeout(cluster, milliseconds);
 
     /// <summary>Sets a member's request timeout. DotNext gives each new member the maximum timeout.</summary>
     public void SetRequestTimeout(RaftClusterMember member) =>
@@ -42,7 +42,7 @@ internal sealed class DotNextTimeouts(RaftCluster cluster, RaftOptions options)
 
     // Returns the upper election timeout. It grows faster than the lower one, because with slow responses and a narrow
     // range, members would campaign simultaneously and split the vote.
-    private int UpperMs(int factor) => factor == 1
+    private int ComputeUpperTimeoutMs(int factor) => factor == 1
         ? options.ElectionTimeoutUpperMs
-        : Math.Min(2 * factor * options.ElectionTimeoutUpperMs, AdaptiveElectionTimeout.TimeoutMsMax);
+        : Math.Min(2 * factor * options.ElectionTimeoutUpperMs, AdaptiveElectionTimeout.MaxTimeoutMs);
 }

@@ -10,12 +10,12 @@ namespace Sched.Raft;
 internal sealed partial class FailStop(Action<string, int> exit, ILogger logger)
 {
     /// <summary>The exit code that requests a restart. No acknowledged data is lost.</summary>
-    public const int ExitCode = 70;
+    public const int RestartExitCode = 70;
 
     private int _hasFailed;
 
     /// <summary>Terminates the process. Later calls have no effect.</summary>
-    public void Fail(Exception error)
+    public void TerminateProcess(Exception error)
     {
         if (Interlocked.Exchange(ref _hasFailed, 1) != 0)
         {
@@ -28,8 +28,8 @@ internal sealed partial class FailStop(Action<string, int> exit, ILogger logger)
             return;
         }
 
-        Log.Stopping(logger, ExitCode, error);
-        exit("The replicated log is no longer usable.", ExitCode);
+        Log.Stopping(logger, RestartExitCode, error);
+        exit("The replicated log is no longer usable.", RestartExitCode);
     }
 
     private static partial class Log

@@ -7,7 +7,7 @@ public interface IClusterLog : IClusterView
     IReadOnlyList<ClusterMember> Members { get; }
 
     /// <summary>True for the ID of a node that was removed from the cluster.</summary>
-    bool IsRemoved(string nodeId);
+    bool IsNodeRemoved(string nodeId);
 
     /// <summary>True if a node of this name was removed, and no member has the name now.</summary>
     bool IsRemovedName(string name);
@@ -29,7 +29,7 @@ public interface IClusterLog : IClusterView
     Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version);
 
     /// <summary>Updates a member's addresses. Call this once the member has responded at the new address.</summary>
-    Task UpdateAddressAsync(ClusterMember member);
+    Task UpdateMemberAddressAsync(ClusterMember member);
 
     /// <summary>
     /// Steps down and does not campaign until <see cref="ResumeCandidacyAsync"/> is called. The node still votes.

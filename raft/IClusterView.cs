@@ -7,7 +7,7 @@ public interface IClusterView
     long Term { get; }
 
     /// <summary>The leader's name; null if unknown.</summary>
-    string? Leader { get; }
+    string? LeaderName { get; }
 
     /// <summary>The term in which this node is the leader; -1 if it is not.</summary>
     long LeaderTerm { get; }
@@ -16,7 +16,7 @@ public interface IClusterView
     FailedEntry? FailedEntry { get; }
 
     /// <summary>The progress of a checkpoint download: bytes received and total bytes.</summary>
-    (long Bytes, long TotalBytes) FetchProgress { get; }
+    (long Bytes, long TotalBytes) CheckpointFetchProgress { get; }
 
     /// <summary>The index of the last entry in this node's log.</summary>
     long LastIndex { get; }
@@ -33,13 +33,13 @@ public interface IClusterView
     long MembersVersion { get; }
 
     /// <summary>The encoded member list, for sending to another node.</summary>
-    ReadOnlyMemory<byte> MemberList { get; }
+    ReadOnlyMemory<byte> EncodedMemberList { get; }
 
     /// <summary>The number of entries that the log still holds.</summary>
-    long RetainedEntries { get; }
+    long RetainedEntryCount { get; }
 
     long LatestCheckpointIndex { get; }
 
     /// <summary>Takes a checkpoint and waits for it. Returns the index of the latest checkpoint.</summary>
-    Task<long> CheckpointAsync(CancellationToken token);
+    Task<long> TakeCheckpointAsync(CancellationToken token);
 }

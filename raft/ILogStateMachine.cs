@@ -14,16 +14,16 @@ internal interface ILogStateMachine
     /// <summary>
     /// The index of the entry before which applying stops; <see cref="long.MaxValue"/> if there is none.
     /// </summary>
-    long StopsBefore { get; }
+    long BlockedEntryIndex { get; }
 
     /// <summary>Advances past an entry without applying it, because the cluster has decided to skip it.</summary>
-    void Skip(LogEntry entry, LogProposal? proposal, SkipEntryRecord record);
+    void SkipEntry(LogEntry entry, LogProposal? proposal, SkipEntryRecord record);
 
     /// <summary>
     /// Throws if this node has already applied an entry that the cluster later decided to skip. The next startup then
     /// loads the state from before that entry.
     /// </summary>
-    void ThrowIfApplied(SkipEntryRecord record);
+    void ThrowIfSkippedEntryApplied(SkipEntryRecord record);
 
     /// <summary>Replaces this node's state with another node's checkpoint.</summary>
     /// <param name="offer">An encoded <see cref="CheckpointOffer"/>.</param>
@@ -32,5 +32,5 @@ internal interface ILogStateMachine
     /// <exception cref="IOException">
     /// The checkpoint's files are still being downloaded. The leader retries its offer.
     /// </exception>
-    ValueTask InstallAsync(byte[] offer, long index, CancellationToken token);
+    ValueTask InstallCheckpointAsync(byte[] offer, long index, CancellationToken token);
 }

@@ -13,12 +13,12 @@ internal sealed partial class LeaderLossDetector
 {
     // The maximum number of connection probes. An exiting process closes its sockets one by one, so its port may
     // briefly still accept connections.
-    private const int ProbesMax = 4;
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(3);
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(50);
+    private const int MaxPortProbes = 4;
+    private static readonly TimeSpan PortProbeInterval = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan PortProbeTimeout = TimeSpan.FromMilliseconds(50);
 
-    private const int VoteMs = 5;
-    private const int FirstCampaignMs = 25;
+    private const int VoteGrantDelayMs = 5;
+    private const int FirstCampaignDelayMs = 25;
     private const int CampaignsPerMember = 2;
 
     // How long the shortened election timeouts stay in effect.
@@ -27,20 +27,20 @@ internal sealed partial class LeaderLossDetector
     private readonly RaftCluster _cluster;
     private readonly RaftOptions _options;
     private readonly DotNextTimeouts _timeouts;
-    private readonly Func<int> _factor;
+    private readonly Func<int> _getTimeoutFactor;
     private readonly ILogger _logger;
 
     // The shortened election timeout, in milliseconds. Each member waits a different multiple of it before campaigning,
     // to avoid split votes.
-    private readonly int _voteMs;
+    private readonly int _fastTimeoutMs;
     private int _isFastElection;
-    private volatile string? _exitedLeader;
+    private volatile string? _exitedLeaderId;
 
     public LeaderLossDetector(
         RaftCluster cluster, RaftOptions options, DotNextTimeouts timeouts, Func<int> factor, ILogger logger)
     {
-        (_cluster, _options, _timeouts, _factor, _logger) = (cluster, options, timeouts, factor, logger);
-        _voteMs = Math.Max(1, options.ElectionTimeoutLowerMs / 3);
+        (_cluster, _options, _timeouts, _getTimeoutFactor, _logger) = (cluster, options, timeouts, factor, logger);
+        _fastTimeoutMs = Math.Max(1, options.ElectionTimeoutLowerMs / 3);
         cluster.LeaderChanged += (_, leader) =>
         {
             if (leader is not null)
@@ -51,15 +51,15 @@ internal sealed partial class LeaderLossDetector
     }
 
     /// <summary>The leader's ID, if its process has exited but the Raft library has not noticed yet.</summary>
-    public string? ExitedLeaderId => Volatile.Read(ref _isFastElection) != 0 ? _exitedLeader : null;
+    public string? ExitedLeaderId => Volatile.Read(ref _isFastElection) != 0 ? _exitedLeaderId : null;
 
     /// <summary>
     /// Starts an early election if the given node is the leader and its process has exited. Call this when the last
     /// connection from a node closes.
     /// </summary>
-    public async Task CheckAsync(string nodeId)
+    public async Task ElectIfLeaderExitedAsync(string nodeId)
     {
-        if (_factor() > 1
+        if (_getTimeoutFactor() > 1
             || _cluster.Leader is not { IsRemote: true, EndPoint: ClusterMember leader } || leader.NodeId != nodeId
             || !await IsPortClosedAsync(leader).ConfigureAwait(false)
             || _cluster.Leader?.EndPoint is not ClusterMember current || current.NodeId != nodeId
@@ -68,7 +68,7 @@ internal sealed partial class LeaderLossDetector
             return;
         }
 
-        _exitedLeader = nodeId;
+        _exitedLeaderId = nodeId;
         Log.LeaderExited(_logger, leader.Name);
         var rank = _cluster.Members.Select(static it => ((ClusterMember)it.EndPoint).NodeId).Where(id => id != nodeId)
             .Order(StringComparer.Ordinal).ToList().IndexOf(_options.Self.NodeId);
@@ -76,11 +76,11 @@ internal sealed partial class LeaderLossDetector
         // Stagger the members' campaigns by node ID. The timeout is changed again below because the library uses one
         // value for three purposes: the election timer (started now), the leaderless time required before granting a
         // vote, and the campaign timeout.
-        _timeouts.OverrideTimeout(FirstCampaignMs + (rank * CampaignsPerMember * _voteMs));
+        _timeouts.OverrideElectionTimeout(FirstCampaignDelayMs + (rank * CampaignsPerMember * _fastTimeoutMs));
         await AdaptiveElectionTimeout.RestartFollowerAsync(_cluster).ConfigureAwait(false);
-        SetFastTimeout(rank == 0 ? _voteMs : VoteMs);
-        await Task.Delay(FirstCampaignMs + _voteMs, CancellationToken.None).ConfigureAwait(false);
-        SetFastTimeout(_voteMs);
+        SetFastTimeout(rank == 0 ? _fastTimeoutMs : VoteGrantDelayMs);
+        await Task.Delay(FirstCampaignDelayMs + _fastTimeoutMs, CancellationToken.None).ConfigureAwait(false);
+        SetFastTimeout(_fastTimeoutMs);
         await Task.Delay(FastElectionPeriod, _options.Time).ConfigureAwait(false);
         EndFastElection();
     }
@@ -89,7 +89,7 @@ internal sealed partial class LeaderLossDetector
     {
         if (Volatile.Read(ref _isFastElection) != 0)
         {
-            _timeouts.OverrideTimeout(milliseconds);
+            _timeouts.OverrideElectionTimeout(milliseconds);
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed partial class LeaderLossDetector
     {
         if (Interlocked.Exchange(ref _isFastElection, 0) != 0)
         {
-            _timeouts.Multiply(_factor());
+            _timeouts.ScaleTimeouts(_getTimeoutFactor());
 
             // Run on another thread, because the library holds its lock while it calls this method.
             _ = Task.Run(() => AdaptiveElectionTimeout.RestartFollowerAsync(_cluster));
@@ -106,13 +106,13 @@ internal sealed partial class LeaderLossDetector
 
     private static async Task<bool> IsPortClosedAsync(ClusterMember member)
     {
-        for (var probe = 0; probe < ProbesMax; probe++)
+        for (var probe = 0; probe < MaxPortProbes; probe++)
         {
             try
             {
-                using var deadline = new CancellationTokenSource(ProbeTimeout);
-                using var socket = new Socket(member.Raft.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                await socket.ConnectAsync(member.Raft, deadline.Token).ConfigureAwait(false);
+                using var deadline = new CancellationTokenSource(PortProbeTimeout);
+                using var socket = new Socket(member.RaftEndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                await socket.ConnectAsync(member.RaftEndPoint, deadline.Token).ConfigureAwait(false);
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
             {
@@ -123,7 +123,7 @@ internal sealed partial class LeaderLossDetector
                 return false;
             }
 
-            await Task.Delay(ProbeInterval).ConfigureAwait(false);
+            await Task.Delay(PortProbeInterval).ConfigureAwait(false);
         }
 
         return false;

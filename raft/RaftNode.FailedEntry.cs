@@ -10,41 +10,41 @@ public sealed partial class RaftNode
     /// <summary>
     /// The entry that this node could not apply; null if there is none or it has since been applied or skipped.
     /// </summary>
-    public FailedEntry? FailedEntry => _failed.Entry;
+    public FailedEntry? FailedEntry => _failedEntryFile.Entry;
 
     /// <summary>True when this node has applied all entries before the failed entry and is blocked on it.</summary>
-    public bool IsStopped => _log is not null && _failed.StopsBefore == AppliedIndex + 1;
+    public bool IsBlockedOnFailedEntry => _log is not null && _failedEntryFile.BlockedEntryIndex == AppliedIndex + 1;
 
     /// <summary>
     /// The <see cref="Engine.Applier.RequestFingerprint"/> hashes of the requests whose log entries were skipped.
     /// </summary>
-    public IReadOnlyCollection<ulong> FailedRequests =>
+    public IReadOnlyCollection<ulong> SkippedRequestFingerprints =>
         _stateMachine is { SkippedEntries: { Count: > 0 } skipped }
-            ? [.. skipped.Select(static record => record.Request)]
+            ? [.. skipped.Select(static record => record.RequestFingerprint)]
             : [];
 
     /// <summary>
     /// Collects the input for <see cref="FailedEntryPolicy"/>. Call this only while this node is blocked on an entry
     /// that it failed to apply.
     /// </summary>
-    public FailedEntryInfo DescribeFailure(MemberStatus own, IReadOnlyList<MemberStatus> others)
+    public FailedEntryInfo GetFailedEntryInfo(MemberStatus ownStatus, IReadOnlyList<MemberStatus> others)
     {
-        var last = _stateMachine!.SkippedEntries.Concat(Log.Skips).Where(static record => !record.IsForced)
+        var last = _stateMachine!.SkippedEntries.Concat(Log.SkipRecords).Where(static record => !record.IsForcedByOperator)
             .MaxBy(static record => record.RecordIndex);
         return new FailedEntryInfo
         {
-            Own = own,
-            Others = others,
+            OwnStatus = ownStatus,
+            OtherMembers = others,
             MemberCount = Members.Count,
-            HasLaterCommand = Log.HasLaterCommand(own.Failed!.Index, own.Failed.Term),
-            LastSkipped = last is null ? null : new SkippedEntry(last.Index, last.Term, last.RecordIndex, last.AtMs),
+            HasLaterCommand = Log.HasLaterCommand(ownStatus.FailedEntry!.Index, ownStatus.FailedEntry.Term),
+            LastAutoSkippedEntry = last is null ? null : new SkippedEntry(last.SkippedIndex, last.SkippedTerm, last.RecordIndex, last.SkippedAtMs),
         };
     }
 
     /// <summary>Retries the failed entry.</summary>
-    public void TryAgain()
+    public void RetryFailedEntry()
     {
-        _failed.TryAgain();
+        _failedEntryFile.AllowRetry();
         Log.ResumeApplying();
     }
 
@@ -58,19 +58,19 @@ public sealed partial class RaftNode
     public async Task<bool> SkipEntryAsync(long nowMs, bool isForced, CancellationToken token)
     {
         var term = LeaderTerm;
-        if (term < 0 || !IsStopped || FailedEntry is not { } entry
-            || Log.Skips.Any(record => record.Index == entry.Index))
+        if (term < 0 || !IsBlockedOnFailedEntry || FailedEntry is not { } entry
+            || Log.SkipRecords.Any(record => record.SkippedIndex == entry.Index))
         {
             return false;
         }
 
-        var record = new SkipEntryRecord(entry.Index, entry.Term, nowMs, entry.Request, isForced);
+        var record = new SkipEntryRecord(entry.Index, entry.Term, nowMs, entry.RequestFingerprint, isForced);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
         deadline.CancelAfter(SkipEntryTimeout);
         try
         {
-            var stamped = new BinaryLogEntry { Content = record.Encode(), Term = term };
-            await Cluster.ReplicateAsync(stamped, deadline.Token).ConfigureAwait(false);
+            var logEntry = new BinaryLogEntry { Content = record.Encode(), Term = term };
+            await Cluster.ReplicateAsync(logEntry, deadline.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception) when (!token.IsCancellationRequested)
@@ -88,7 +88,7 @@ public sealed partial class RaftNode
     {
         if (LatestCheckpointIndex < index)
         {
-            await CheckpointAsync(token).ConfigureAwait(false);
+            await TakeCheckpointAsync(token).ConfigureAwait(false);
         }
 
         // Prefer the previous checkpoint to the latest, because only the previous one is protected from deletion during
@@ -100,7 +100,7 @@ public sealed partial class RaftNode
             return null;
         }
 
-        var manifest = Path.Combine(_checkpoints.DirectoryOf(checkpoint), CheckpointManifest.FileName);
+        var manifest = Path.Combine(_checkpoints.GetDirectory(checkpoint), CheckpointManifest.FileName);
         return CheckpointOffer.Encode(
             _options.FilesAddress, await File.ReadAllBytesAsync(manifest, token).ConfigureAwait(false));
     }
@@ -111,14 +111,14 @@ public sealed partial class RaftNode
     public async Task<bool> InstallCheckpointAsync(byte[] offer, CancellationToken token)
     {
         var checkpoint = CheckpointOffer.Decode(offer).Manifest.Id;
-        if (!IsStopped || CommitIndex < checkpoint.Index)
+        if (!IsBlockedOnFailedEntry || CommitIndex < checkpoint.Index)
         {
             return false;
         }
 
         try
         {
-            await Log.InstallAsync(offer, checkpoint, token).ConfigureAwait(false);
+            await Log.InstallCheckpointAsync(offer, checkpoint, token).ConfigureAwait(false);
             return true;
         }
         catch (IOException)

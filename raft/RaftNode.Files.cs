@@ -5,28 +5,28 @@ public sealed partial class RaftNode
 {
     // How long a checkpoint is protected from deletion after the last download request. This is long because the
     // downloading node still has to load the checkpoint, which takes minutes for a large state.
-    private static readonly TimeSpan PinDuration = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan CheckpointPinDuration = TimeSpan.FromMinutes(5);
 
-    private long _fileRequestedAt = long.MinValue;
+    private long _lastFileRequestAt = long.MinValue;
 
     /// <summary>The downloaded and total bytes of the current checkpoint download; (0, 0) if there is none.</summary>
-    public (long Bytes, long TotalBytes) FetchProgress => _fetch.Progress;
+    public (long Bytes, long TotalBytes) CheckpointFetchProgress => _checkpointFetcher.Progress;
 
     /// <summary>Why this node cannot download the checkpoint that it needs; null when it can or needs none.</summary>
-    public string? FetchBlockedReason => _fetch.BlockingReason;
+    public string? FetchBlockedReason => _checkpointFetcher.BlockingReason;
 
     /// <summary>Deletes the files of an unfinished download, because the disk is almost full.</summary>
     public async Task AbortDownloadAsync()
     {
-        var gate = _stateMachine?.FilesGate;
-        if (_fetch.IsComplete || _checkpoints.IsInstalling || (gate is not null && !gate.Wait(0)))
+        var gate = _stateMachine?.CheckpointFilesLock;
+        if (_checkpointFetcher.IsDownloadComplete || _checkpoints.IsInstalling || (gate is not null && !gate.Wait(0)))
         {
             return;
         }
 
         try
         {
-            await _fetch.AbortAsync().ConfigureAwait(false);
+            await _checkpointFetcher.AbortAsync().ConfigureAwait(false);
         }
         finally
         {
@@ -39,10 +39,10 @@ public sealed partial class RaftNode
     /// bytes that belong to the checkpoint, or null if the checkpoint has been replaced by a newer one. Each call keeps
     /// the checkpoint from being deleted for a few more minutes.
     /// </summary>
-    public (string Path, long Length)? FindFile(long checkpoint, string path)
+    public (string Path, long Length)? FindCheckpointFile(long checkpoint, string path)
     {
-        Volatile.Write(ref _fileRequestedAt, _options.Time.GetTimestamp());
-        return _checkpoints.Find(checkpoint, path);
+        Volatile.Write(ref _lastFileRequestAt, _options.Time.GetTimestamp());
+        return _checkpoints.FindFile(checkpoint, path);
     }
 
     /// <summary>
@@ -51,27 +51,27 @@ public sealed partial class RaftNode
     /// </summary>
     public async Task<OpenCheckpoint?> OpenCheckpointAsync(long index, CancellationToken token)
     {
-        if (await CheckpointAsync(token).ConfigureAwait(false) < index)
+        if (await TakeCheckpointAsync(token).ConfigureAwait(false) < index)
         {
             return null;
         }
 
-        await _stateMachine!.FilesGate.WaitAsync(token).ConfigureAwait(false);
+        await _stateMachine!.CheckpointFilesLock.WaitAsync(token).ConfigureAwait(false);
         try
         {
-            return _checkpoints.OpenLatest();
+            return _checkpoints.OpenLatestFiles();
         }
         finally
         {
-            _stateMachine.FilesGate.Release();
+            _stateMachine.CheckpointFilesLock.Release();
         }
     }
 
     // Schedules the deletion of this node's state and log to free the given number of bytes. Returns false if that
     // would not free enough space, or would leave a log entry on less than a majority of nodes.
-    private bool TryRemoveState(long bytes)
+    private bool TryScheduleStateRemoval(long bytes)
     {
-        var stateBytes = _checkpoints.FilesOf(_checkpoints.Current.Latest).Sum(static file => file.Length);
+        var stateBytes = _checkpoints.GetFiles(_checkpoints.Current.Latest).Sum(static file => file.Length);
         if (bytes > stateBytes || !Log.TrySuspendAcks(_options.Peers.IsSavedByOthers))
         {
             return false;
@@ -79,7 +79,7 @@ public sealed partial class RaftNode
 
         try
         {
-            StateRemoval.Begin(_options.DataDirectory);
+            StateRemoval.ScheduleForNextStartup(_options.DataDirectory);
         }
         catch (IOException)
         {
@@ -93,12 +93,12 @@ public sealed partial class RaftNode
 
     // True while another node is downloading the previous checkpoint. The log entries after that checkpoint must be
     // retained, or that node would need a newer checkpoint as soon as its download finishes.
-    private bool IsPreviousInUse()
+    private bool IsPreviousCheckpointPinned()
     {
-        var requestedAt = Volatile.Read(ref _fileRequestedAt);
+        var requestedAt = Volatile.Read(ref _lastFileRequestAt);
         return requestedAt != long.MinValue
-            && _options.Time.GetElapsedTime(requestedAt) < PinDuration
-            && RetainedEntries < _options.RetainedEntriesMax
+            && _options.Time.GetElapsedTime(requestedAt) < CheckpointPinDuration
+            && RetainedEntryCount < _options.RetainedEntriesMax
             && _options.Host.AvailableDiskBytes > 0;
     }
 }

@@ -12,30 +12,30 @@ public sealed partial class RaftNode
     public event Action? MembersChanged;
 
     /// <inheritdoc/>
-    public IReadOnlyList<ClusterMember> Members => _members.Members.Members;
+    public IReadOnlyList<ClusterMember> Members => _memberStore.Members.Members;
 
-    public long MembersVersion => _members.Version;
+    public long MembersVersion => _memberStore.Version;
 
     /// <inheritdoc/>
-    public ReadOnlyMemory<byte> MemberList => _members.Members.Bytes;
+    public ReadOnlyMemory<byte> EncodedMemberList => _memberStore.Members.EncodedBytes;
 
     /// <summary>True if the node with this ID was removed from the cluster.</summary>
-    public bool IsRemoved(string nodeId) => _members.Members.IsRemoved(nodeId);
+    public bool IsNodeRemoved(string nodeId) => _memberStore.Members.IsNodeRemoved(nodeId);
 
     /// <inheritdoc/>
-    public bool IsRemovedName(string name) => _members.Members.IsRemovedName(name);
+    public bool IsRemovedName(string name) => _memberStore.Members.IsRemovedName(name);
 
     /// <summary>
     /// Makes this node a member of a new cluster, before startup. Call this only if all members agree that this node
     /// has never taken part in the cluster, because a node that has voted and then lost its disk could vote twice in
     /// one term.
     /// </summary>
-    public void Form(IEnumerable<ClusterMember> members)
+    public void FormCluster(IEnumerable<ClusterMember> members)
     {
         if (!IsAdmitted)
         {
-            LogRecovery.Create(_options.DataDirectory);
-            _members.Form(members);
+            LogRecovery.CreateFilesIfMissing(_options.DataDirectory);
+            _memberStore.StoreInitialList(members);
             MembersChanged?.Invoke();
         }
     }
@@ -43,12 +43,12 @@ public sealed partial class RaftNode
     /// <summary>
     /// Lets an empty node start without a member list. The node does not vote until the leader sends it one.
     /// </summary>
-    public void Join()
+    public void PrepareToJoin()
     {
         if (!IsAdmitted)
         {
-            LogRecovery.Create(_options.DataDirectory);
-            _members.Join();
+            LogRecovery.CreateFilesIfMissing(_options.DataDirectory);
+            _memberStore.StoreEmptyList();
         }
     }
 
@@ -56,30 +56,30 @@ public sealed partial class RaftNode
     /// Makes this node the only member, so that it commits its whole log. Call before startup, and only if the other
     /// members are permanently gone.
     /// </summary>
-    public void ForceSingleMember() => _members.Replace([_options.Self]);
+    public void ForceSingleMember() => _memberStore.ForceReplaceList([_options.Self]);
 
     /// <inheritdoc/>
     public Task<bool> AddMemberAsync(ClusterMember member, CancellationToken token) =>
-        ChangeAsync(cluster => cluster.AddMemberAsync(member, token), token);
+        ChangeMembershipAsync(cluster => cluster.AddMemberAsync(member, token), token);
 
     /// <inheritdoc/>
     public Task<bool> RemoveMemberAsync(ClusterMember member, CancellationToken token) =>
-        ChangeAsync(cluster => cluster.RemoveMemberAsync(member, token), token);
+        ChangeMembershipAsync(cluster => cluster.RemoveMemberAsync(member, token), token);
 
     /// <inheritdoc/>
     public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version)
     {
         var members = MemberSet.Decode(list.Span);
-        return members.Find(_options.Self.NodeId) is null
+        return members.FindByNodeId(_options.Self.NodeId) is null
             ? Task.CompletedTask
-            : SaveAsync(_members.AdoptAsync(members, version, _stopping.Token));
+            : SaveMembersOrExitAsync(_memberStore.StoreIfNewerAsync(members, version, _stopping.Token));
     }
 
     /// <inheritdoc/>
-    public Task UpdateAddressAsync(ClusterMember member) =>
-        SaveAsync(_members.UpdateAddressAsync(member, _stopping.Token));
+    public Task UpdateMemberAddressAsync(ClusterMember member) =>
+        SaveMembersOrExitAsync(_memberStore.UpdateAddressAsync(member, _stopping.Token));
 
-    private async Task SaveAsync(ValueTask<bool> saving)
+    private async Task SaveMembersOrExitAsync(ValueTask<bool> saving)
     {
         try
         {
@@ -89,7 +89,7 @@ public sealed partial class RaftNode
         {
             // Exit, because after a failed flush even a successful retry does not guarantee that the member list is on
             // disk.
-            _failStop.Fail(e);
+            _failStop.TerminateProcess(e);
         }
     }
 
@@ -100,14 +100,14 @@ public sealed partial class RaftNode
     /// <inheritdoc/>
     public async Task ResumeCandidacyAsync(CancellationToken token)
     {
-        _adaptiveTimeout?.Reset();
+        _adaptiveTimeout?.ResetTimeouts();
         await Cluster.RevertToNormalModeAsync(token).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
     public IDisposable PauseProposals()
     {
-        Interlocked.Increment(ref _proposalPauses);
+        Interlocked.Increment(ref _proposalPauseCount);
         return new ProposalPause(this);
     }
 
@@ -117,7 +117,7 @@ public sealed partial class RaftNode
         return ValueTask.CompletedTask;
     }
 
-    private async Task<bool> ChangeAsync(Func<RaftCluster, Task<bool>> change, CancellationToken token)
+    private async Task<bool> ChangeMembershipAsync(Func<RaftCluster, Task<bool>> change, CancellationToken token)
     {
         try
         {
@@ -140,7 +140,7 @@ public sealed partial class RaftNode
         {
             if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
             {
-                Interlocked.Decrement(ref node._proposalPauses);
+                Interlocked.Decrement(ref node._proposalPauseCount);
             }
         }
     }

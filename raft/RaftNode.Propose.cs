@@ -10,13 +10,13 @@ public sealed partial class RaftNode
 {
     // The maximum size of the unflushed entries held in memory. They can pile up on a slow disk, because a majority can
     // commit without this node.
-    private const long UnflushedBytesMax = 64 << 20;
+    private const long MaxUnflushedBytes = 64 << 20;
     private static readonly TimeSpan FlushPollInterval = TimeSpan.FromMilliseconds(5);
 
     /// <inheritdoc/>
     public async Task<ProposalOutcome> ProposeAsync(ReadOnlyMemory<byte> entry, long term, object context)
     {
-        while (term >= 0 && CanPropose(term) && Log.UnflushedBytes > UnflushedBytesMax)
+        while (term >= 0 && CanPropose(term) && Log.UnflushedBytes > MaxUnflushedBytes)
         {
             await Task.Delay(FlushPollInterval, _options.Time).ConfigureAwait(false);
         }
@@ -31,10 +31,10 @@ public sealed partial class RaftNode
         {
             // Set the term explicitly. The library would use the highest term that it has seen, which may not be the
             // term in which this node is leader.
-            var stamped = new BinaryLogEntry { Content = entry, Term = term, Context = proposal };
+            var logEntry = new BinaryLogEntry { Content = entry, Term = term, Context = proposal };
             var startedAt = Stopwatch.GetTimestamp();
-            await Cluster.ReplicateAsync(stamped, _stopping.Token).ConfigureAwait(false);
-            RaftMetrics.Commit.RecordSince(startedAt);
+            await Cluster.ReplicateAsync(logEntry, _stopping.Token).ConfigureAwait(false);
+            RaftMetrics.CommitDuration.RecordElapsedSince(startedAt);
         }
         catch (StaleTermException)
         {
@@ -55,11 +55,11 @@ public sealed partial class RaftNode
     }
 
     /// <inheritdoc/>
-    public async Task<long> BarrierAsync(long term, CancellationToken token)
+    public async Task<long> ReadBarrierAsync(long term, CancellationToken token)
     {
         ThrowIfNotLeading(term);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
-        var timeout = _options.Hooks.BarrierTimeout;
+        var timeout = _options.Hooks.ReadBarrierTimeout;
         deadline.CancelAfter(timeout);
         try
         {
@@ -83,14 +83,14 @@ public sealed partial class RaftNode
         => await Log.WaitForApplyAsync(index, token).ConfigureAwait(false);
 
     /// <summary>The term of the last entry in this node's log.</summary>
-    public long LastLogTerm => Log.TermAt(LastIndex);
+    public long LastLogTerm => Log.GetTermAt(LastIndex);
 
     /// <inheritdoc/>
-    public Task<long> CheckpointAsync(CancellationToken token) =>
-        _checkpointer?.TakeAsync(token) ?? Task.FromResult(LatestCheckpointIndex);
+    public Task<long> TakeCheckpointAsync(CancellationToken token) =>
+        _checkpointer?.TakeCheckpointAsync(token) ?? Task.FromResult(LatestCheckpointIndex);
 
     private bool CanPropose(long term) =>
-        term == LeaderTerm && Volatile.Read(ref _proposalPauses) == 0 && !_options.Host.IsDiskHung;
+        term == LeaderTerm && Volatile.Read(ref _proposalPauseCount) == 0 && !_options.Host.IsDiskHung;
 
     private void ThrowIfNotLeading(long term)
     {

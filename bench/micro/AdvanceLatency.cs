@@ -31,9 +31,9 @@ internal static class AdvanceLatency
         GC.Collect();
 
         var (own, wall) = (new Latencies("thread CPU time"), new Latencies("wall clock"));
-        while (engine.Due.NextMs != long.MaxValue)
+        while (engine.DueRuns.NextDueMs != long.MaxValue)
         {
-            var clockMs = Math.Max(engine.Clock.NowMs, engine.Due.NextMs);
+            var clockMs = Math.Max(engine.Clock.NowMs, engine.DueRuns.NextDueMs);
             var begin = ThreadTime.Nanoseconds();
             var elapsed = apply.Do(clockMs, new AdvanceTime(clockMs));
             own.Add(ThreadTime.Nanoseconds() - begin);
@@ -53,7 +53,7 @@ internal static class AdvanceLatency
         for (var done = 0L; done < count; done += JobsPerSubmit)
         {
             var jobs = Enumerable.Range(0, (int)Math.Min(JobsPerSubmit, count - done))
-                .Select(i => new NewJob { DueMs = dueMs(random), Queue = i % Queues });
+                .Select(i => new NewJob { DueMs = dueMs(random), QueueIndex = i % Queues });
             apply.Do(0, new SubmitJobs(JobEngine.DefaultNamespace, queues, [.. jobs]));
         }
     }

@@ -64,7 +64,7 @@ internal static class CheckpointSizes
                 }
 
                 memory = Environment.WorkingSet;
-                @checked = Time(() => WithFile(host.CheckSnapshot));
+                @checked = Time(() => WithFile(host.VerifySnapshot));
                 if (Environment.WorkingSet > memory + CheckBytesMax)
                 {
                     throw new InvalidDataException("Checkpoint verification retains the data it reads.");
@@ -76,7 +76,7 @@ internal static class CheckpointSizes
 
             using (var host = new EngineHost(new NullStore()))
             {
-                read = Time(() => WithFile(host.ReadSnapshot));
+                read = Time(() => WithFile(host.RestoreSnapshot));
                 MustEqual(digests.Before, DigestOf(host));
                 MustEqual(digests.After, GoOn(new EntryFeeder(host, index)));
             }

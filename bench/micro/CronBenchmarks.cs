@@ -33,7 +33,7 @@ public class CronBenchmarks
     public void SetUp()
     {
         _times = new ZonedTimes(
-            CronPattern.Parse(Pattern, default), ZoneData.Embedded.Find(Zone), GapPolicy.NextValid, OverlapPolicy.Auto);
+            CronPattern.Parse(Pattern, default), ZoneData.Embedded.GetZone(Zone), GapPolicy.NextValid, OverlapPolicy.Auto);
         _cronos = CronExpression.Parse(Pattern);
         _zone = TimeZoneInfo.FindSystemTimeZoneById(Zone);
         var random = new Random(1);
@@ -50,7 +50,7 @@ public class CronBenchmarks
         var sum = 0L;
         foreach (var occurrence in _occurrencesMs)
         {
-            sum ^= _times.After(occurrence);
+            sum ^= _times.NextAfter(occurrence);
         }
 
         return sum;
@@ -62,7 +62,7 @@ public class CronBenchmarks
         var sum = 0L;
         foreach (var occurrence in _occurrencesMs)
         {
-            sum ^= _times.Before(occurrence);
+            sum ^= _times.PreviousBefore(occurrence);
         }
 
         return sum;

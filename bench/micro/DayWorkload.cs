@@ -39,7 +39,7 @@ internal sealed class DayWorkload
             _feeder.Do(new SubmitBlock(JobEngine.DefaultNamespace, _queue, jobs), nowMs);
             Submitted += jobs.Count;
             _feeder.Do(new CancelJobs(
-                JobEngine.DefaultNamespace, [new JobRef(jobs.IdAt(jobs.Count / 2))], Force: false), nowMs);
+                JobEngine.DefaultNamespace, [new JobRef(jobs.GetJobId(jobs.Count / 2))], Force: false), nowMs);
         }
 
         while (_feeder.Do(new AdvanceTime(nowMs), nowMs).Code == ResultCode.Partial)
@@ -59,7 +59,7 @@ internal sealed class DayWorkload
             IdLow = (ulong)_random.NextInt64() & ~0x3FFUL,
             DueMs = dueMs,
             Spec = default,
-            Hashes = new byte[count * JobBlock.HashBytes],
+            Hashes = new byte[count * JobBlock.BytesPerHash],
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
             Bodies = new byte[count * PayloadBytes],
         };

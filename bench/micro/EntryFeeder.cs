@@ -13,7 +13,7 @@ internal sealed class EntryFeeder
     /// </summary>
     public static readonly PutNamespace NoLimits = new(JobEngine.DefaultNamespace, CreateQueues: null)
     {
-        Limits = new NamespaceLimits(Limits.QueuesMax, Limits.SchedulesMax),
+        Limits = new NamespaceLimits(Limits.MaxQueues, Limits.MaxSchedules),
     };
 
     private readonly EntryWriter _writer = new();

@@ -91,7 +91,7 @@ internal static class JobSizes
     {
         using var cut = engine.Host.TakeSnapshot();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
-        return (Environment.WorkingSet, engine.BytesWritten, cut.Length);
+        return (Environment.WorkingSet, engine.BytesWritten, cut.SizeBytes);
     }
 
     // Creates a job with an ID, because the SDK always assigns one.
@@ -136,7 +136,7 @@ internal static class JobSizes
     {
         var workers = Enumerable.Range(0, count)
             .Select(static number => $"{Queue}-{number}")
-            .Chunk(Limits.QueuesPerSession)
+            .Chunk(Limits.MaxQueuesPerSession)
             .Select(queues => (Queues: queues, Worker: new QueueWorker(feeder, queues)))
             .ToArray();
         for (var hour = 1; hour <= BusyHours; hour++)
@@ -146,7 +146,7 @@ internal static class JobSizes
                 feeder.Do(
                     new SubmitJobs(
                         JobEngine.DefaultNamespace, queues,
-                        [.. queues.Select(static (_, i) => NewJob() with { Queue = i })]),
+                        [.. queues.Select(static (_, i) => NewJob() with { QueueIndex = i })]),
                     hour * HourMs);
                 worker.WorkOff(static _ => AckType.Success, hour * HourMs);
             }

@@ -53,7 +53,7 @@ internal static class LargeStates
         {
             feeder.Do(new SubmitJobs(
                 JobEngine.DefaultNamespace, [.. numbers.Select(static number => $"queue-{number}")],
-                [.. numbers.Select(static (_, i) => new NewJob { Queue = i })]));
+                [.. numbers.Select(static (_, i) => new NewJob { QueueIndex = i })]));
         }
     }
 
@@ -66,14 +66,14 @@ internal static class LargeStates
         }
 
         var leased = new List<(uint Session, AckItem[] Items)>();
-        for (var left = count; left > 0; left -= Limits.LeasesPerSession)
+        for (var left = count; left > 0; left -= Limits.MaxLeasesPerSession)
         {
             var id = new SessionId((ulong)feeder.Host.AppliedIndex, 2);
             var opened = feeder.Do(new OpenSession(id, JobEngine.DefaultNamespace, ["done"], 15_000, "worker"));
-            var grant = new GrantLeases((uint)opened.Number, int.MaxValue, int.MaxValue, long.MaxValue);
-            while (feeder.Do(grant).Number > 0)
+            var grant = new GrantLeases((uint)opened.ReturnValue, int.MaxValue, int.MaxValue, long.MaxValue);
+            while (feeder.Do(grant).ReturnValue > 0)
             {
-                leased.AddRange(feeder.Last.Effects.Granted.Select(static block => (block.Session, block.Runs
+                leased.AddRange(feeder.Last.Effects.GrantedLeases.Select(static block => (block.Session, block.Runs
                     .Select((run, i) => new AckItem(run.Seq, block.FirstToken.Plus(i), AckType.Success, default))
                     .ToArray())));
             }
@@ -117,14 +117,14 @@ internal static class LargeStates
     // Plans the next two minutes for schedules that need occurrences.
     private static void Plan(EntryFeeder feeder)
     {
-        while (feeder.Host.Read(static engine => engine.Planning.ListUnplanned(SchedulesPerEntry))
+        while (feeder.Host.Read(static engine => engine.SchedulePlanning.ListUnplanned(SchedulesPerEntry))
             is { Count: > 0 } needed)
         {
             feeder.Do(new PlanOccurrences([.. needed.Select(static schedule => new ScheduleStep(
-                schedule.Schedule, schedule.Revision, schedule.AfterMs, null,
+                schedule.ScheduleSeq, schedule.Revision, schedule.PlanAfterMs, null,
                 [
-                    .. Enumerable.Range(1, schedule.OccurrencesMax)
-                        .Select(i => ((schedule.AfterMs / MinuteMs) + i) * MinuteMs)
+                    .. Enumerable.Range(1, schedule.MaxOccurrences)
+                        .Select(i => ((schedule.PlanAfterMs / MinuteMs) + i) * MinuteMs)
                         .Select(static ms => new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime)),
                 ],
                 IsLast: false))]));

@@ -15,12 +15,12 @@ internal sealed class QueueWorker
     {
         _feeder = feeder;
         var id = new SessionId((ulong)feeder.Host.AppliedIndex, 1);
-        _session = (uint)feeder.Do(new OpenSession(id, JobEngine.DefaultNamespace, queues, 15_000, "worker")).Number;
+        _session = (uint)feeder.Do(new OpenSession(id, JobEngine.DefaultNamespace, queues, 15_000, "worker")).ReturnValue;
     }
 
     /// <summary>Leases ready jobs. Returns false if none is ready or the worker already holds 1,000 leases.</summary>
     public bool TryTake(long clockMs = 0) =>
-        _feeder.Do(new GrantLeases(_session, LeasesMax, LeasesMax, PayloadBytesMax), clockMs).Number > 0;
+        _feeder.Do(new GrantLeases(_session, LeasesMax, LeasesMax, PayloadBytesMax), clockMs).ReturnValue > 0;
 
     /// <summary>
     /// Leases and acks all ready jobs. Jobs that are acked with a retry become due again after the given delay.
@@ -29,7 +29,7 @@ internal sealed class QueueWorker
     {
         while (TryTake(clockMs))
         {
-            var ended = _feeder.Last.Effects.Granted.SelectMany(block => block.Runs.Select((run, i) =>
+            var ended = _feeder.Last.Effects.GrantedLeases.SelectMany(block => block.Runs.Select((run, i) =>
                 new AckItem(run.Seq, new FencingToken(block.FirstToken.Value + i), ackOf(run.Seq), default)
                 {
                     DelayMs = delayMs,

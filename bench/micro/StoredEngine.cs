@@ -89,7 +89,7 @@ internal sealed class StoredEngine : IDisposable
 
         _kept.Add(await _store.CompleteCheckpointAsync(CancellationToken.None));
         _kept.RemoveRange(0, Math.Max(0, _kept.Count - 2));
-        _store.KeepOnly(_kept);
+        _store.DeleteCheckpointsExcept(_kept);
     }
 
     /// <summary>
@@ -101,7 +101,7 @@ internal sealed class StoredEngine : IDisposable
         await MakeCheckpointAsync();
         Close();
         var start = Stopwatch.GetTimestamp();
-        var faults = JobStore.Verify(StoreDirectory, _kept[^1], LogBytesRead);
+        var faults = JobStore.VerifyCheckpoint(StoreDirectory, _kept[^1], LogBytesRead);
         if (faults.Count > 0)
         {
             throw new InvalidDataException(string.Join(' ', faults));
@@ -111,7 +111,7 @@ internal sealed class StoredEngine : IDisposable
         Host = new EngineHost(_store);
         using (var file = File.OpenRead(EngineFile))
         {
-            Host.ReadSnapshot(file);
+            Host.RestoreSnapshot(file);
         }
 
         var took = Stopwatch.GetElapsedTime(start);

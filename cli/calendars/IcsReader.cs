@@ -128,9 +128,9 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             : WholeDays().Match(duration.Value) is { Success: true, Groups: var parts }
                 ? int.Parse(parts[1].Value, CultureInfo.InvariantCulture) * (parts[2].Value == "W" ? 7 : 1)
             : throw Error(duration.Line, $"'{duration.Value}' is not a number of days. Use a duration such as P2D.");
-        return days is >= 0 and <= BusinessCalendar.GapDaysMax
+        return days is >= 0 and <= BusinessCalendar.MaxConsecutiveDaysOff
             ? Math.Max(1, days)
-            : throw Error(each.Line, $"the event lasts {days} days. Use 1 to {BusinessCalendar.GapDaysMax} days.");
+            : throw Error(each.Line, $"the event lasts {days} days. Use 1 to {BusinessCalendar.MaxConsecutiveDaysOff} days.");
     }
 
     private DateOnly[] Expand(Property rule, Property start)
@@ -146,7 +146,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         {
             var times = new CompiledSchedule(
                 new ScheduleDefinition { Specs = [new RRuleSpec(text)] }, ZoneData.Embedded);
-            return [.. times.Explain(MsOf(firstYear), MsOf(lastYear + 1), all: false)
+            return [.. times.Explain(MsOf(firstYear), MsOf(lastYear + 1), includeSkipped: false)
                 .Select(static time => DateTime.UnixEpoch.AddMilliseconds(time.LocalMs))
                 .Select(time => time.TimeOfDay == TimeSpan.Zero
                     ? DateOnly.FromDateTime(time)
@@ -171,10 +171,10 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         }
 
         var zones = ZoneData.Embedded;
-        zone = zones.WindowsZones.FirstOrDefault(each => each.Key == zone).Value ?? zone;
+        zone = zones.WindowsToIanaNames.FirstOrDefault(each => each.Key == zone).Value ?? zone;
         return zones.HasZone(zone)
             ? time.AddMinutes(zones.OffsetMinutesAt(zone, time)).ToString("yyyyMMdd", CultureInfo.InvariantCulture)
-            : throw Error(start.Line, zones.DescribeUnknown(zone));
+            : throw Error(start.Line, zones.DescribeUnknownZone(zone));
     }
 
     private static IEnumerable<DateOnly> DatesOf(Property property) =>

@@ -38,7 +38,7 @@ internal static partial class CrontabPattern
         }
         catch (CalendarException error)
         {
-            throw new RejectedEntryException(error.Line);
+            throw new RejectedEntryException(error.OneLineMessage);
         }
     }
 

@@ -255,7 +255,7 @@ internal sealed class CrontabReader(ImportOptions options)
         }
 
         var known = ZoneData.Embedded.HasZone(zone);
-        return known ? zone : throw new RejectedEntryException($"CRON_TZ: {ZoneData.Embedded.DescribeUnknown(zone)}");
+        return known ? zone : throw new RejectedEntryException($"CRON_TZ: {ZoneData.Embedded.DescribeUnknownZone(zone)}");
     }
 
     // Whether a crontab variable is passed to the command. Cron always sets LOGNAME and USER itself and ignores the

@@ -131,7 +131,7 @@ internal static class ImportCommands
 
     public static string? KnownZone(string? zone) => zone is null || ZoneData.Embedded.HasZone(zone)
         ? zone
-        : throw new UsageException($"--timezone: {ZoneData.Embedded.DescribeUnknown(zone)}");
+        : throw new UsageException($"--timezone: {ZoneData.Embedded.DescribeUnknownZone(zone)}");
 
     private static string SetOf(string file)
     {

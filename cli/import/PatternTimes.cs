@@ -23,9 +23,9 @@ internal static class PatternTimes
     {
         var times = new CompiledSchedule(definition, ZoneData.Embedded);
         var shortest = Year;
-        times.TryNext(FromMs, out var lastMs);
+        times.TryGetNext(FromMs, out var lastMs);
         for (var count = 1; count < OccurrencesMax && shortest > Minute
-            && times.TryNext(lastMs, out var nextMs); count++)
+            && times.TryGetNext(lastMs, out var nextMs); count++)
         {
             var gap = TimeSpan.FromMilliseconds(nextMs - lastMs);
             shortest = gap < shortest ? gap : shortest;
@@ -47,8 +47,8 @@ internal static class PatternTimes
             yield break;
         }
 
-        var definition = new ScheduleDefinition { Specs = [new CronSpec(pattern)], Zone = zone, Gap = GapPolicy.Skip };
-        var reasons = new CompiledSchedule(definition, ZoneData.Embedded).Explain(FromMs, ToMs, all: true)
+        var definition = new ScheduleDefinition { Specs = [new CronSpec(pattern)], Zone = zone, DstGap = GapPolicy.Skip };
+        var reasons = new CompiledSchedule(definition, ZoneData.Embedded).Explain(FromMs, ToMs, includeSkipped: true)
             .Select(static row => row.Reason).ToHashSet();
         if (reasons.Contains(Reason.OverlapSkipped))
         {

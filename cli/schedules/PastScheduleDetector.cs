@@ -36,7 +36,7 @@ internal static class PastScheduleDetector
         {
             var times = new CompiledSchedule(definition, ZoneData.Embedded, new StepBudget(StepsMax));
             var nowMs = now.ToUnixTimeMilliseconds();
-            return times.TryPrevious(nowMs, out _) && !times.TryNext(nowMs, out _);
+            return times.TryGetPrevious(nowMs, out _) && !times.TryGetNext(nowMs, out _);
         }
         catch (CalendarException)
         {

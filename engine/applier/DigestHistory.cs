@@ -5,52 +5,52 @@ namespace Sched.Engine.Applier;
 /// </summary>
 public sealed class DigestHistory
 {
-    public const int Interval = 1_024;
-    private const int DigestsMax = 16;
+    public const int IndexInterval = 1_024;
+    private const int MaxDigests = 16;
 
     // Guards the fields below, which the apply thread writes and other threads read.
     private readonly Lock _digestsLock = new();
     private readonly Queue<ulong> _digests = new();
-    private long _next;
+    private long _nextDigestNumber;
 
     /// <summary>The retained digests, oldest first, and the sequence number of the oldest.</summary>
-    public (long First, ulong[] Digests) Newest
+    public (long First, ulong[] Digests) RetainedDigests
     {
         get
         {
             lock (_digestsLock)
             {
-                return (_next - _digests.Count, [.. _digests]);
+                return (_nextDigestNumber - _digests.Count, [.. _digests]);
             }
         }
     }
 
     /// <summary>Clears the history after the state was loaded from a snapshot at the given log index.</summary>
-    public void Begin(long index)
+    public void ResetAtIndex(long index)
     {
         lock (_digestsLock)
         {
             _digests.Clear();
-            _next = (index + Interval - 1) / Interval;
+            _nextDigestNumber = (index + IndexInterval - 1) / IndexInterval;
         }
     }
 
     /// <summary>
     /// Call before applying an entry. Records the current digest for each interval boundary that the entry crosses.
     /// </summary>
-    public void RecordUpTo(long index, Func<ulong> digest)
+    public void RecordUpToIndex(long index, Func<ulong> getDigest)
     {
-        if (Volatile.Read(ref _next) * Interval >= index)
+        if (Volatile.Read(ref _nextDigestNumber) * IndexInterval >= index)
         {
             return;
         }
 
         lock (_digestsLock)
         {
-            for (var current = digest(); _next * Interval < index; _next++)
+            for (var current = getDigest(); _nextDigestNumber * IndexInterval < index; _nextDigestNumber++)
             {
                 _digests.Enqueue(current);
-                if (_digests.Count > DigestsMax)
+                if (_digests.Count > MaxDigests)
                 {
                     _digests.Dequeue();
                 }

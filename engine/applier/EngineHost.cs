@@ -21,8 +21,8 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private bool _isConsistent = true;
 
     // The ID of the pinned snapshot; 0 for none.
-    private long _pinnedSnapshot;
-    private long _lastSnapshot;
+    private long _pinnedSnapshotId;
+    private long _lastSnapshotId;
     private long _appliedIndex;
     private long _liveRunCount;
     private long _appliedTerm;
@@ -30,7 +30,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
     public EngineHost(IJobStore store)
     {
-        _store = new CachingStore(store, Jobs);
+        _store = new CachingStore(store, JobCache);
         _engine = new JobEngine(_store);
     }
 
@@ -50,7 +50,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     /// Identifies the compiled engine binaries. The version number is not enough, because two builds of the same
     /// version may apply an entry differently.
     /// </summary>
-    public static string Build { get; } = TestHooks.Build ?? string.Concat(
+    public static string BuildId { get; } = TestHooks.BuildIdOverride ?? string.Concat(
         new[] { typeof(JobEngine), typeof(EntryReader) }.Select(
             static type => $"{type.Module.ModuleVersionId:N}"[..8]));
 
@@ -58,10 +58,10 @@ public sealed class EngineHost : ILogApplier, IDisposable
     public DigestHistory Digests { get; } = new();
 
     /// <summary>Jobs that will soon be leased. The leader starts and stops this cache.</summary>
-    public JobCache Jobs { get; init; } = new();
+    public JobCache JobCache { get; init; } = new();
 
     /// <summary>
-    /// Whether entries fill <see cref="Effects.Changes"/>. After this is set, each change is either reported or visible
+    /// Whether entries fill <see cref="Effects.StateChanges"/>. After this is set, each change is either reported or visible
     /// to the next <see cref="Read"/>.
     /// </summary>
     public bool ReportsChanges
@@ -70,7 +70,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         set => _reportsChanges = value;
     }
 
-    public string? ErrorOf(long term, ReadOnlyMemory<byte> entry) =>
+    public string? ValidateEntry(long term, ReadOnlyMemory<byte> entry) =>
         EntryReader.ErrorOf(entry.Span) ?? (EntryReader.TermOf(entry.Span) == term
             ? null
             : $"Term mismatch: the log has term {term}, but the entry has {EntryReader.TermOf(entry.Span)}.");
@@ -84,8 +84,8 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
         // Copy the entry: the log's buffer is valid only during this call, but records and callers keep slices of it.
         var bytes = entry.ToArray();
-        UnsupportedFeatureLevelException.ThrowIfUnknown(EntryReader.LevelOf(bytes));
-        var applied = Apply(index, Decode(index, term, bytes), context);
+        UnsupportedFeatureLevelException.ThrowIfUnsupported(EntryReader.LevelOf(bytes));
+        var applied = Apply(index, DecodeEntry(index, term, bytes), context);
         Applied?.Invoke(applied);
     }
 
@@ -100,7 +100,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     }
 
     /// <summary>Runs an action between entries. Must be short, because it blocks the apply thread.</summary>
-    public void Locked(Action<JobEngine> action)
+    public void RunLocked(Action<JobEngine> action)
     {
         lock (_engineLock)
         {
@@ -118,9 +118,9 @@ public sealed class EngineHost : ILogApplier, IDisposable
         lock (_engineLock)
         {
             ThrowIfInconsistent();
-            ReleaseSnapshot(_pinnedSnapshot);
-            var number = _pinnedSnapshot = ++_lastSnapshot;
-            return new HostSnapshot(() => ReleaseSnapshot(number), _engine, _appliedIndex, _appliedTerm);
+            ReleaseSnapshot(_pinnedSnapshotId);
+            var snapshotId = _pinnedSnapshotId = ++_lastSnapshotId;
+            return new HostSnapshot(() => ReleaseSnapshot(snapshotId), _engine, _appliedIndex, _appliedTerm);
         }
     }
 
@@ -132,23 +132,23 @@ public sealed class EngineHost : ILogApplier, IDisposable
     }
 
     /// <summary>Replaces the state with a snapshot. If this throws, the state is empty.</summary>
-    public void ReadSnapshot(Stream input)
+    public void RestoreSnapshot(Stream input)
     {
         lock (_engineLock)
         {
             // Free the old state first: there may not be enough memory for both.
-            Reset();
-            Use(Load(input));
+            ResetToEmpty();
+            SwapInState(LoadState(input));
         }
     }
 
-    /// <summary>Loads a snapshot into a second engine, on any thread. <see cref="Use"/> then swaps it in.</summary>
-    public LoadedState Load(Stream input)
+    /// <summary>Loads a snapshot into a second engine, on any thread. <see cref="SwapInState"/> then swaps it in.</summary>
+    public LoadedState LoadState(Stream input)
     {
         var engine = new JobEngine(_store);
         try
         {
-            var (index, term) = ReadSections(input, engine, verifyOnly: false);
+            var (index, term) = ReadSnapshotSections(input, engine, verifyOnly: false);
             return new LoadedState(engine, index, term);
         }
         catch
@@ -159,11 +159,11 @@ public sealed class EngineHost : ILogApplier, IDisposable
     }
 
     /// <summary>Replaces the current state with a loaded state.</summary>
-    public void Use(LoadedState loaded)
+    public void SwapInState(LoadedState loaded)
     {
         lock (_engineLock)
         {
-            Replace(loaded);
+            ReplaceEngine(loaded);
         }
     }
 
@@ -172,31 +172,31 @@ public sealed class EngineHost : ILogApplier, IDisposable
     /// applying.
     /// </summary>
     /// <exception cref="InvalidDataException">Startup could not read this snapshot.</exception>
-    public void CheckSnapshot(Stream input)
+    public void VerifySnapshot(Stream input)
     {
         using var engine = new JobEngine(_store);
-        ReadSections(input, engine, verifyOnly: true);
+        ReadSnapshotSections(input, engine, verifyOnly: true);
     }
 
     /// <summary>
     /// Replaces the state with another checkpoint's store and snapshot. If this throws, the state is empty.
     /// </summary>
-    public void Reload(IJobStore store, Stream snapshot)
+    public void ReloadFromCheckpoint(IJobStore store, Stream snapshot)
     {
         lock (_engineLock)
         {
-            _store.UseStore(store);
-            ReadSnapshot(snapshot);
+            _store.ReplaceStore(store);
+            RestoreSnapshot(snapshot);
         }
     }
 
     /// <summary>Resets to an empty engine with another store.</summary>
-    public void UseStore(IJobStore store)
+    public void ResetWithStore(IJobStore store)
     {
         lock (_engineLock)
         {
-            _store.UseStore(store);
-            Reset();
+            _store.ReplaceStore(store);
+            ResetToEmpty();
         }
     }
 
@@ -209,19 +209,19 @@ public sealed class EngineHost : ILogApplier, IDisposable
     }
 
     // Does nothing if a newer snapshot has replaced this one.
-    private void ReleaseSnapshot(long number)
+    private void ReleaseSnapshot(long snapshotId)
     {
         lock (_engineLock)
         {
-            if (number > 0 && number == _pinnedSnapshot)
+            if (snapshotId > 0 && snapshotId == _pinnedSnapshotId)
             {
-                _pinnedSnapshot = 0;
+                _pinnedSnapshotId = 0;
                 _engine.ReleaseSnapshot();
             }
         }
     }
 
-    private Entry Decode(long index, long term, byte[] bytes)
+    private Entry DecodeEntry(long index, long term, byte[] bytes)
     {
         try
         {
@@ -235,7 +235,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         {
             throw new EntryFailedException($"Entry {index} cannot be decoded: {e.Message}", e)
             {
-                AtMs = Read(static engine => engine.EpochUnixMs + engine.Clock.NowMs),
+                EntryUnixMs = Read(static engine => engine.EpochUnixMs + engine.Clock.NowMs),
             };
         }
     }
@@ -247,25 +247,25 @@ public sealed class EngineHost : ILogApplier, IDisposable
         lock (_engineLock)
         {
             ThrowIfInconsistent();
-            Digests.RecordUpTo(index, () => _engine.Digest);
+            Digests.RecordUpToIndex(index, () => _engine.Digest);
             var header = new EntryHeader(index, entry.Term, entry.ClockMs, entry.Level)
             {
-                Rewinds = entry.Rewinds,
+                ClockRewindCount = entry.Rewinds,
                 Callers = entry.Callers,
             };
-            effects.TrackChanges(_reportsChanges);
+            effects.SetChangeTracking(_reportsChanges);
             _isConsistent = false;
             Apply(header, entry, results, effects);
             _isConsistent = true;
             Volatile.Write(ref _appliedTerm, entry.Term);
             Volatile.Write(ref _liveRunCount, _engine.Runs.LiveCount);
             Volatile.Write(ref _appliedIndex, index);
-            var full = context is null ? [] : FindFullSessions(entry, results);
+            var fullSessions = context is null ? [] : FindFullSessions(entry, results);
             return new AppliedEntry(
-                index, entry.Term, context, entry, results, effects, full, _engine.Clock.NowMs)
+                index, entry.Term, context, entry, results, effects, fullSessions, _engine.Clock.NowMs)
             {
-                NextDueMs = _engine.Due.NextMs,
-                Rewinds = _engine.Clock.Rewinds,
+                NextDueMs = _engine.DueRuns.NextDueMs,
+                RewindCount = _engine.Clock.RewindCount,
             };
         }
     }
@@ -281,19 +281,19 @@ public sealed class EngineHost : ILogApplier, IDisposable
             // The command that failed is the first one without a result. If every command has a result, the failure
             // came afterwards and is attributed to the first command.
             var isReadFailure = e is CorruptRecordException && results[0] is null;
-            var failed = Math.Max(
-                0, isReadFailure ? _engine.FindUnreadable(entry.Commands) : Array.IndexOf(results, null));
-            var (command, caller) = (entry.Commands[failed], entry.Callers[failed]);
+            var failedIndex = Math.Max(
+                0, isReadFailure ? _engine.FindUnreadableCommandIndex(entry.Commands) : Array.IndexOf(results, null));
+            var (command, caller) = (entry.Commands[failedIndex], entry.Callers[failedIndex]);
             throw new EntryFailedException($"Entry {header.Index} failed on {command.GetType().Name}: {e.Message}", e)
             {
-                Command = command.GetType().Name,
+                CommandType = command.GetType().Name,
                 Caller = caller,
-                AtMs = _engine.EpochUnixMs + header.ClockMs,
-                IsOwnCommand = caller == EntryHeader.LeaderName,
-                Request = command is SubmitJobs submit
-                    ? RequestFingerprint.Of(
-                        submit.Namespace, submit.Jobs[Math.Min(_engine.SubmittedItem, submit.Jobs.Length - 1)])
-                    : RequestFingerprint.Of(command),
+                EntryUnixMs = _engine.EpochUnixMs + header.ClockMs,
+                IsLeaderCommand = caller == EntryHeader.LeaderCallerName,
+                RequestHash = command is SubmitJobs submit
+                    ? RequestFingerprint.Compute(
+                        submit.Namespace, submit.Jobs[Math.Min(_engine.CurrentSubmitItemIndex, submit.Jobs.Length - 1)])
+                    : RequestFingerprint.Compute(command),
             };
         }
     }
@@ -309,10 +309,10 @@ public sealed class EngineHost : ILogApplier, IDisposable
         for (var i = 0; i < results.Length; i++)
         {
             if (entry.Commands[i] is GrantLeases grant
-                && results[i] is { Code: ResultCode.Done, Number: 0 }
+                && results[i] is { Code: ResultCode.Done, ReturnValue: 0 }
                 && _engine.Sessions.Find(grant.Session) is { } session
-                && session.Leased >= grant.Slots
-                && session.Queues.Any(queue => _engine.Queues.GrantableCount(queue) > 0))
+                && session.LeasedCount >= grant.Slots
+                && session.QueueNumbers.Any(queue => _engine.Queues.CountLeasableRuns(queue) > 0))
             {
                 full.Add(grant.Session);
             }
@@ -323,9 +323,9 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
     // Reads all sections of a snapshot. Also validates their order, because checksums do not catch writer bugs such as
     // a duplicated section. New section kinds must therefore be added at the end.
-    private static (long Index, long Term) ReadSections(Stream input, JobEngine engine, bool verifyOnly)
+    private static (long Index, long Term) ReadSnapshotSections(Stream input, JobEngine engine, bool verifyOnly)
     {
-        SectionKind[] kinds = [HostSnapshot.HostSection, .. EngineSnapshot.Sections.Select(HostSnapshot.KindOf)];
+        SectionKind[] kinds = [HostSnapshot.HostSection, .. EngineSnapshot.Sections.Select(HostSnapshot.GetSectionKind)];
         var reader = new SnapshotReader(input, kinds);
         var (next, index, term) = (0, 0L, 0L);
         for (; reader.TryRead(out var section); next++)
@@ -345,7 +345,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
                 }
                 else
                 {
-                    engine.ReadSection((EngineSection)section.Id, reader.ReadBlock, verifyOnly);
+                    engine.ReadSnapshotSection((EngineSection)section.Id, reader.ReadBlock, verifyOnly);
                 }
             }
             catch (Exception e) when (e is not (InvalidDataException or IOException or OutOfMemoryException
@@ -371,17 +371,17 @@ public sealed class EngineHost : ILogApplier, IDisposable
         }
     }
 
-    private void Reset() => Replace(new LoadedState(new JobEngine(_store), 0, 0));
+    private void ResetToEmpty() => ReplaceEngine(new LoadedState(new JobEngine(_store), 0, 0));
 
-    private void Replace(LoadedState state)
+    private void ReplaceEngine(LoadedState state)
     {
-        ReleaseSnapshot(_pinnedSnapshot);
+        ReleaseSnapshot(_pinnedSnapshotId);
         _engine.Dispose();
         _engine = state.Engine;
         _isConsistent = true;
-        Digests.Begin(state.Index);
+        Digests.ResetAtIndex(state.AppliedIndex);
         Volatile.Write(ref _liveRunCount, _engine.Runs.LiveCount);
-        Volatile.Write(ref _appliedIndex, state.Index);
-        Volatile.Write(ref _appliedTerm, state.Term);
+        Volatile.Write(ref _appliedIndex, state.AppliedIndex);
+        Volatile.Write(ref _appliedTerm, state.AppliedTerm);
     }
 }

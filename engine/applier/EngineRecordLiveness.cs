@@ -7,34 +7,34 @@ namespace Sched.Engine.Applier;
 /// </summary>
 public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
 {
-    public bool[] AreNeeded(ReadOnlyMemory<long> runs) => Query(engine =>
+    public bool[] AreRunsNeeded(ReadOnlyMemory<long> runs) => QueryEngine(engine =>
     {
         var needed = new bool[runs.Length];
         for (var i = 0; i < needed.Length; i++)
         {
-            needed[i] = engine.History.NeedsJob(runs.Span[i]);
+            needed[i] = engine.History.MustKeepJobRecord(runs.Span[i]);
         }
 
         return needed;
     });
 
-    public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) => Query(engine =>
+    public bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends) => QueryEngine(engine =>
     {
-        var seen = new bool[ends.Length];
-        for (var i = 0; i < seen.Length; i++)
+        var retained = new bool[ends.Length];
+        for (var i = 0; i < retained.Length; i++)
         {
-            seen[i] = engine.History.Retains(in ends.Span[i]);
+            retained[i] = engine.History.MustKeepFinishedJob(in ends.Span[i]);
         }
 
-        return seen;
+        return retained;
     });
 
-    public bool[] AreDeleted(ReadOnlyMemory<OutcomeRecord> ends) => Query(engine =>
+    public bool[] AreJobsDeleted(ReadOnlyMemory<OutcomeRecord> ends) => QueryEngine(engine =>
     {
         var deleted = new bool[ends.Length];
         for (var i = 0; i < deleted.Length; i++)
         {
-            deleted[i] = engine.History.WasDeleted(in ends.Span[i]);
+            deleted[i] = engine.History.WasJobDeleted(in ends.Span[i]);
         }
 
         return deleted;
@@ -43,22 +43,22 @@ public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
     public bool IsRetained(in SessionRecord session)
     {
         var closedMs = session.ClosedMs;
-        return Query(engine => engine.Sessions.MayBeReferenced(closedMs));
+        return QueryEngine(engine => engine.Sessions.MayHistoryReferToSession(closedMs));
     }
 
     public bool IsRetained(in OutcomePage page)
     {
-        var (number, endedMs) = (OutcomePage.FirstOf(page.Number + 1) - 1, page.EndedMs);
-        return Query(engine => engine.History.MayBeRetained(number, endedMs));
+        var (number, endedMs) = (OutcomePage.GetFirstOutcomeNumber(page.PageNumber + 1) - 1, page.LastFinishedAtMs);
+        return QueryEngine(engine => engine.History.MayPageBeRetained(number, endedMs));
     }
 
     public bool IsRetained(in PeriodRecord period)
     {
         var expiresMs = period.ExpiresMs;
-        return Query(engine => engine.Clock.SteadyMs < expiresMs);
+        return QueryEngine(engine => engine.Clock.SteadyMs < expiresMs);
     }
 
-    private T Query<T>(Func<JobEngine, T> query) => host.Read(engine => engine.IsBootstrapped
+    private T QueryEngine<T>(Func<JobEngine, T> query) => host.Read(engine => engine.IsBootstrapped
         ? query(engine)
         : throw new InvalidOperationException("Cannot determine live records: the engine has no state."));
 }

@@ -17,21 +17,21 @@ public sealed class EntryFailedException : Exception
     }
 
     /// <summary>The type of the command that failed; empty when the entry could not be decoded.</summary>
-    public string Command { get; init; } = "";
+    public string CommandType { get; init; } = "";
 
     public string Caller { get; init; } = "";
 
     /// <summary>
     /// The entry's cluster time in Unix milliseconds, or the previous entry's time if this entry cannot be decoded.
     /// </summary>
-    public long AtMs { get; init; }
+    public long EntryUnixMs { get; init; }
 
     /// <summary>
     /// True if the command came from the leader itself rather than from a client, in which case the next leader would
     /// propose it again.
     /// </summary>
-    public bool IsOwnCommand { get; init; }
+    public bool IsLeaderCommand { get; init; }
 
     /// <summary>The <see cref="RequestFingerprint"/> of the request that failed.</summary>
-    public ulong Request { get; init; }
+    public ulong RequestHash { get; init; }
 }

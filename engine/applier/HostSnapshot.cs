@@ -13,39 +13,39 @@ public sealed class HostSnapshot : IDisposable
     private const int HostSectionBytes = 16;
     internal static readonly SectionKind HostSection = new(0x1000, "host", 1);
 
-    private readonly Action _release;
-    private readonly byte[] _applied = new byte[HostSectionBytes];
-    private readonly EngineSnapshot _engine;
+    private readonly Action _releaseSnapshot;
+    private readonly byte[] _indexAndTermBytes = new byte[HostSectionBytes];
+    private readonly EngineSnapshot _engineSnapshot;
 
     // The caller holds the engine's lock.
     internal HostSnapshot(Action release, JobEngine engine, long index, long term)
     {
-        _release = release;
-        BinaryPrimitives.WriteInt64LittleEndian(_applied, index);
-        BinaryPrimitives.WriteInt64LittleEndian(_applied.AsSpan(8), term);
-        _engine = engine.TakeSnapshot();
+        _releaseSnapshot = release;
+        BinaryPrimitives.WriteInt64LittleEndian(_indexAndTermBytes, index);
+        BinaryPrimitives.WriteInt64LittleEndian(_indexAndTermBytes.AsSpan(8), term);
+        _engineSnapshot = engine.TakeSnapshot();
     }
 
     /// <summary>The approximate size in bytes.</summary>
-    public long Length => EngineSnapshot.Sections.Sum(_engine.LengthOf);
+    public long SizeBytes => EngineSnapshot.Sections.Sum(_engineSnapshot.GetSectionLength);
 
     /// <summary>The bytes copied so far by copy-on-write for this snapshot.</summary>
-    public long CopiedBytes => _engine.CopiedBytes;
+    public long CopiedBytes => _engineSnapshot.CopyOnWriteBytes;
 
     /// <summary>Writes the snapshot. May run on any thread.</summary>
     public void WriteTo(Stream output)
     {
         var writer = new SnapshotWriter(output);
-        writer.Write(HostSection, content => content.Write(_applied));
+        writer.Write(HostSection, content => content.Write(_indexAndTermBytes));
         foreach (var section in EngineSnapshot.Sections)
         {
-            writer.Write(KindOf(section), content => _engine.Write(section, content));
+            writer.Write(GetSectionKind(section), content => _engineSnapshot.WriteSection(section, content));
         }
 
         writer.Finish();
     }
 
-    public void Dispose() => _release();
+    public void Dispose() => _releaseSnapshot();
 
-    internal static SectionKind KindOf(EngineSection section) => new((ushort)section, section.ToString(), 1);
+    internal static SectionKind GetSectionKind(EngineSection section) => new((ushort)section, section.ToString(), 1);
 }

@@ -15,7 +15,7 @@ public interface ILogApplier
     /// Checks an entry's length, checksum and term. Returns null if it is valid, otherwise the error. Followers call
     /// this before storing an entry. Thread-safe.
     /// </summary>
-    string? ErrorOf(long term, ReadOnlyMemory<byte> entry);
+    string? ValidateEntry(long term, ReadOnlyMemory<byte> entry);
 
     /// <summary>
     /// Applies one entry. The bytes are valid only during the call. The context is the object with which this node

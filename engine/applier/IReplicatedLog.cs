@@ -14,7 +14,7 @@ public interface IReplicatedLog
     /// The send time of the last heartbeat acknowledged by a quorum, as a <see cref="TimeProvider"/> timestamp;
     /// <see cref="long.MinValue"/> if there is none.
     /// </summary>
-    long QuorumContactAt { get; }
+    long LastQuorumTimestamp { get; }
 
     /// <summary>
     /// Appends an entry in <paramref name="term"/> and waits for the outcome. If this node applies the entry, the
@@ -27,13 +27,13 @@ public interface IReplicatedLog
     /// acknowledged before the call.
     /// </summary>
     /// <exception cref="NotLeaderException">This node is no longer the leader.</exception>
-    Task<long> BarrierAsync(long term, CancellationToken token);
+    Task<long> ReadBarrierAsync(long term, CancellationToken token);
 
     /// <summary>
     /// Raised with the term, on any thread, when this node is the leader and has applied all entries of earlier terms.
     /// </summary>
-    event Action<long> Leading;
+    event Action<long> LeadershipAcquired;
 
     /// <summary>Raised on any thread when this node loses leadership in a term.</summary>
-    event Action<long> Stopped;
+    event Action<long> LeadershipLost;
 }

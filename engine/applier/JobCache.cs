@@ -5,24 +5,24 @@ namespace Sched.Engine.Applier;
 /// adds prefetched jobs. On followers the cache is stopped and empty. New jobs go into the young generation. The old
 /// generation is dropped when the young one is full, and at least every 30 seconds.
 /// </summary>
-public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
+public sealed class JobCache(long maxBytes = JobCache.DefaultMaxBytes)
 {
     /// <summary>Enough for about 300,000 small jobs.</summary>
-    public const long BytesMaxDefault = 192L * 1024 * 1024;
+    public const long DefaultMaxBytes = 192L * 1024 * 1024;
 
     // The approximate bytes used per cached job for its record and its dictionary entry.
-    private const int BytesPerJob = 320;
+    private const int OverheadBytesPerJob = 320;
 
     // Above this capacity, a mostly empty dictionary is shrunk. After a burst of jobs it can waste tens of megabytes.
-    private const int EmptyTableMax = 16_384;
+    private const int ShrinkAboveCapacity = 16_384;
 
     private readonly Lock _jobsLock = new();
-    private Dictionary<long, JobRecord> _young = [];
-    private Dictionary<long, JobRecord> _old = [];
+    private Dictionary<long, JobRecord> _youngGeneration = [];
+    private Dictionary<long, JobRecord> _oldGeneration = [];
     private long _youngBytes;
     private volatile bool _isRunning;
 
-    public long BytesMax => bytesMax;
+    public long MaxBytes => maxBytes;
 
     /// <summary>While false, <see cref="Add"/> does nothing.</summary>
     public bool IsRunning => _isRunning;
@@ -36,8 +36,8 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
         lock (_jobsLock)
         {
             _isRunning = false;
-            _young = [];
-            _old = [];
+            _youngGeneration = [];
+            _oldGeneration = [];
             _youngBytes = 0;
         }
     }
@@ -51,14 +51,14 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
                 return;
             }
 
-            if (_youngBytes + BytesOf(in job) > bytesMax / 2)
+            if (_youngBytes + EstimateBytes(in job) > maxBytes / 2)
             {
-                Rotate();
+                RotateGenerations();
             }
 
-            if (_young.TryAdd(job.Seq, job))
+            if (_youngGeneration.TryAdd(job.Seq, job))
             {
-                _youngBytes += BytesOf(in job);
+                _youngBytes += EstimateBytes(in job);
             }
         }
     }
@@ -67,19 +67,19 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
     /// Evicts the jobs that were added before the previous call to this method. An evicted job is read from the store
     /// when it is leased.
     /// </summary>
-    public void EvictOld()
+    public void EvictOldGeneration()
     {
         lock (_jobsLock)
         {
-            Rotate();
+            RotateGenerations();
         }
     }
 
-    public bool Has(long seq)
+    public bool Contains(long seq)
     {
         lock (_jobsLock)
         {
-            return _young.ContainsKey(seq) || _old.ContainsKey(seq);
+            return _youngGeneration.ContainsKey(seq) || _oldGeneration.ContainsKey(seq);
         }
     }
 
@@ -90,28 +90,28 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
     {
         lock (_jobsLock)
         {
-            if (!TryTake(_young, seq, out job))
+            if (!TryTake(_youngGeneration, seq, out job))
             {
-                return TryTake(_old, seq, out job);
+                return TryTake(_oldGeneration, seq, out job);
             }
 
-            _youngBytes -= BytesOf(in job);
+            _youngBytes -= EstimateBytes(in job);
             return true;
         }
     }
 
-    private void Rotate()
+    private void RotateGenerations()
     {
-        var isMostlyEmpty = _old.Count < _old.Capacity / 4 && _old.Capacity > EmptyTableMax;
-        _old.Clear();
-        (_young, _old) = (isMostlyEmpty ? [] : _old, _young);
+        var isMostlyEmpty = _oldGeneration.Count < _oldGeneration.Capacity / 4 && _oldGeneration.Capacity > ShrinkAboveCapacity;
+        _oldGeneration.Clear();
+        (_youngGeneration, _oldGeneration) = (isMostlyEmpty ? [] : _oldGeneration, _youngGeneration);
         _youngBytes = 0;
     }
 
     private static bool TryTake(Dictionary<long, JobRecord> generation, long seq, out JobRecord job)
     {
         var isFound = generation.Remove(seq, out job);
-        if (isFound && generation.Count == 0 && generation.Capacity > EmptyTableMax)
+        if (isFound && generation.Count == 0 && generation.Capacity > ShrinkAboveCapacity)
         {
             generation.TrimExcess();
         }
@@ -119,6 +119,6 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
         return isFound;
     }
 
-    private static int BytesOf(in JobRecord job) =>
-        BytesPerJob + job.Id.Length + job.Spec.Bytes;
+    private static int EstimateBytes(in JobRecord job) =>
+        OverheadBytesPerJob + job.Id.Length + job.Spec.VariableFieldBytes;
 }

@@ -8,20 +8,20 @@ public sealed class SerialScheduler : TaskScheduler
 {
     // The number of tasks to run before yielding the thread back to the thread pool. This many take under a millisecond
     // in total.
-    private const int TasksPerPump = 256;
+    private const int MaxTasksPerBatch = 256;
 
     private readonly Lock _queueLock = new();
     private readonly Queue<Task> _queue = new();
-    private readonly bool _isPumpedByPool;
-    private readonly int _ownerThread = Environment.CurrentManagedThreadId;
-    private bool _isPumpScheduled;
+    private readonly bool _usesThreadPool;
+    private readonly int _ownerThreadId = Environment.CurrentManagedThreadId;
+    private bool _isBatchScheduled;
 
-    /// <param name="isPumpedByPool">
-    /// True: the thread pool runs the tasks. False: the owner calls <see cref="RunOne"/>.
+    /// <param name="usesThreadPool">
+    /// True: the thread pool runs the tasks. False: the owner calls <see cref="TryRunNextTask"/>.
     /// </param>
-    public SerialScheduler(bool isPumpedByPool)
+    public SerialScheduler(bool usesThreadPool)
     {
-        _isPumpedByPool = isPumpedByPool;
+        _usesThreadPool = usesThreadPool;
         Factory = new TaskFactory(
             CancellationToken.None, TaskCreationOptions.DenyChildAttach, TaskContinuationOptions.None, this);
     }
@@ -32,10 +32,10 @@ public sealed class SerialScheduler : TaskScheduler
     public override int MaximumConcurrencyLevel => 1;
 
     /// <summary>
-    /// True if a task was queued from a thread other than the one calling <see cref="RunOne"/>. Task order is then
+    /// True if a task was queued from a thread other than the one calling <see cref="TryRunNextTask"/>. Task order is then
     /// nondeterministic, and the simulator cannot reproduce the run.
     /// </summary>
-    public bool HasForeignTask { get; private set; }
+    public bool HasTaskFromOtherThread { get; private set; }
 
     /// <summary>Queues an action on this scheduler.</summary>
     public void Post(Action action) => Factory.StartNew(action);
@@ -47,7 +47,7 @@ public sealed class SerialScheduler : TaskScheduler
     public Task<T> RunAsync<T>(Func<Task<T>> body) => Factory.StartNew(body).Unwrap();
 
     /// <summary>Runs the oldest waiting task on the calling thread. False when there is none.</summary>
-    public bool RunOne()
+    public bool TryRunNextTask()
     {
         Task? task;
         lock (_queueLock)
@@ -67,16 +67,16 @@ public sealed class SerialScheduler : TaskScheduler
         lock (_queueLock)
         {
             _queue.Enqueue(task);
-            HasForeignTask |= !_isPumpedByPool && Environment.CurrentManagedThreadId != _ownerThread;
-            if (!_isPumpedByPool || _isPumpScheduled)
+            HasTaskFromOtherThread |= !_usesThreadPool && Environment.CurrentManagedThreadId != _ownerThreadId;
+            if (!_usesThreadPool || _isBatchScheduled)
             {
                 return;
             }
 
-            _isPumpScheduled = true;
+            _isBatchScheduled = true;
         }
 
-        SchedulePump();
+        ScheduleBatch();
     }
 
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
@@ -89,14 +89,14 @@ public sealed class SerialScheduler : TaskScheduler
         }
     }
 
-    private void SchedulePump() =>
-        ThreadPool.UnsafeQueueUserWorkItem(static self => self.Pump(), this, preferLocal: false);
+    private void ScheduleBatch() =>
+        ThreadPool.UnsafeQueueUserWorkItem(static self => self.RunTaskBatch(), this, preferLocal: false);
 
-    private void Pump()
+    private void RunTaskBatch()
     {
-        for (var i = 0; i < TasksPerPump; i++)
+        for (var i = 0; i < MaxTasksPerBatch; i++)
         {
-            if (!RunOne())
+            if (!TryRunNextTask())
             {
                 break;
             }
@@ -106,11 +106,11 @@ public sealed class SerialScheduler : TaskScheduler
         {
             if (_queue.Count == 0)
             {
-                _isPumpScheduled = false;
+                _isBatchScheduled = false;
                 return;
             }
         }
 
-        SchedulePump();
+        ScheduleBatch();
     }
 }

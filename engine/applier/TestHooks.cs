@@ -13,5 +13,5 @@ internal static class TestHooks
     public static Action<OutcomeRecord>? BeforePutOutcome { get; set; }
 
     /// <summary>Overrides the build identifier that this node reports.</summary>
-    public static string? Build { get; set; }
+    public static string? BuildIdOverride { get; set; }
 }

@@ -43,7 +43,7 @@ public sealed class CalendarException : Exception
     public int Position { get; }
 
     /// <summary>Field, position and message in one line.</summary>
-    public string Line => (Field.Length > 0, Position > 0) switch
+    public string OneLineMessage => (Field.Length > 0, Position > 0) switch
     {
         (true, true) => $"{Field}, position {Position}: {Message}",
         (true, false) => $"{Field}: {Message}",

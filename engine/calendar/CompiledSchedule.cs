@@ -6,12 +6,12 @@ namespace Sched.Calendar;
 /// </summary>
 public sealed partial class CompiledSchedule
 {
-    private readonly OccurrenceTimes[] _specs;
+    private readonly OccurrenceTimes[] _rules;
     private readonly Exclusions _exclusions;
     private readonly Zone _zone;
     private readonly long _startMs;
     private readonly long _endMs;
-    private readonly StepBudget? _budget;
+    private readonly StepBudget? _stepBudget;
 
     /// <summary>Checks and compiles a definition, using one version of the time zone data.</summary>
     /// <param name="definition">When the schedule fires.</param>
@@ -24,31 +24,31 @@ public sealed partial class CompiledSchedule
     {
         ArgumentNullException.ThrowIfNull(definition);
         ArgumentNullException.ThrowIfNull(zones);
-        _zone = zones.Find(definition.Zone);
-        _budget = budget;
-        _specs = SpecReader.Read(definition, _zone, budget);
+        _zone = zones.GetZone(definition.Zone);
+        _stepBudget = budget;
+        _rules = TimeSpecCompiler.Compile(definition, _zone, budget);
         _exclusions = new Exclusions(definition.Exclusions);
-        (_calendar, _nonBusinessDay) = (definition.Calendar, definition.NonBusinessDay);
-        _timeOfDayMs = _nonBusinessDay == NonBusinessDayPolicy.Skip ? 0 : FindTimeOfDay();
+        (_businessCalendar, _nonBusinessDayPolicy) = (definition.Calendar, definition.NonBusinessDay);
+        _timeOfDayMs = _nonBusinessDayPolicy == NonBusinessDayPolicy.Skip ? 0 : FindSingleTimeOfDayMs();
         _startMs = definition.StartMs ?? long.MinValue;
         _endMs = definition.EndMs ?? long.MaxValue;
     }
 
     /// <summary>The time from the end of a run to the next run; 0 if the schedule has fixed times.</summary>
-    public long FixedDelayMs => _specs is [FixedDelayTimes delay] ? delay.DelayMs : 0;
+    public long FixedDelayMs => _rules is [FixedDelayTimes delay] ? delay.DelayMs : 0;
 
     /// <summary>
     /// Finds the first time after <paramref name="occurrenceMs"/> at which the schedule fires. With a fixed delay, pass
     /// the time at which the previous run finished.
     /// </summary>
-    public bool TryNext(long occurrenceMs, out long fireTimeMs)
+    public bool TryGetNext(long occurrenceMs, out long fireTimeMs)
     {
         var leadMs = Math.Max(1, FixedDelayMs);
         fireTimeMs = Math.Max(occurrenceMs, _startMs == long.MinValue ? long.MinValue : _startMs - leadMs);
-        for (var steps = 0; steps < Limits.ExclusionStepsMax; steps++)
+        for (var steps = 0; steps < Limits.MaxSkippedExclusions; steps++)
         {
-            fireTimeMs = After(fireTimeMs);
-            if (fireTimeMs >= _endMs || fireTimeMs == OccurrenceTimes.NoneAfter)
+            fireTimeMs = NextRuleMatchAfter(fireTimeMs);
+            if (fireTimeMs >= _endMs || fireTimeMs == OccurrenceTimes.NoNextOccurrence)
             {
                 return false;
             }
@@ -58,20 +58,20 @@ public sealed partial class CompiledSchedule
                 return true;
             }
 
-            fireTimeMs = Math.Max(fireTimeMs, StartOfDay(lastDay + 1) - 1);
+            fireTimeMs = Math.Max(fireTimeMs, GetStartOfDayMs(lastDay + 1) - 1);
         }
 
-        throw TooManyExclusions();
+        throw TooManyExclusionsError();
     }
 
     /// <summary>Finds the last time before <paramref name="occurrenceMs"/> at which the schedule fires.</summary>
-    public bool TryPrevious(long occurrenceMs, out long fireTimeMs)
+    public bool TryGetPrevious(long occurrenceMs, out long fireTimeMs)
     {
         fireTimeMs = Math.Min(occurrenceMs, _endMs);
-        for (var steps = 0; steps < Limits.ExclusionStepsMax; steps++)
+        for (var steps = 0; steps < Limits.MaxSkippedExclusions; steps++)
         {
-            fireTimeMs = Before(fireTimeMs);
-            if (fireTimeMs < _startMs || fireTimeMs == OccurrenceTimes.NoneBefore)
+            fireTimeMs = LastRuleMatchBefore(fireTimeMs);
+            if (fireTimeMs < _startMs || fireTimeMs == OccurrenceTimes.NoPreviousOccurrence)
             {
                 return false;
             }
@@ -81,10 +81,10 @@ public sealed partial class CompiledSchedule
                 return true;
             }
 
-            fireTimeMs = Math.Min(fireTimeMs, EndOfDay(firstDay - 1));
+            fireTimeMs = Math.Min(fireTimeMs, GetEndOfDayMs(firstDay - 1));
         }
 
-        throw TooManyExclusions();
+        throw TooManyExclusionsError();
     }
 
     /// <summary>
@@ -97,15 +97,15 @@ public sealed partial class CompiledSchedule
     /// </returns>
     public long? FindGapShorterThan(long intervalMs)
     {
-        if (intervalMs <= 1_000 && Array.TrueForAll(_specs, static spec => spec is ZonedTimes))
+        if (intervalMs <= 1_000 && Array.TrueForAll(_rules, static spec => spec is ZonedTimes))
         {
             return null;
         }
 
-        var closest = FindGapShorterThan(intervalMs, After);
-        for (var i = 0; i < _specs.Length && _specs.Length > 1 && closest is null; i++)
+        var closest = FindGapShorterThan(intervalMs, NextRuleMatchAfter);
+        for (var i = 0; i < _rules.Length && _rules.Length > 1 && closest is null; i++)
         {
-            closest = FindGapShorterThan(intervalMs, _specs[i].After);
+            closest = FindGapShorterThan(intervalMs, _rules[i].NextAfter);
         }
 
         return closest;
@@ -116,40 +116,40 @@ public sealed partial class CompiledSchedule
     /// </summary>
     /// <param name="firstMs">A time at which the schedule fires.</param>
     /// <param name="lastMs">A fire time at or after the first one.</param>
-    public long? CountWithin(long firstMs, long lastMs) =>
-        _specs is [var only] && _exclusions.IsEmpty && _calendar is null ? only.CountWithin(firstMs, lastMs) : null;
+    public long? CountOccurrences(long firstMs, long lastMs) =>
+        _rules is [var only] && _exclusions.IsEmpty && _businessCalendar is null ? only.CountOccurrences(firstMs, lastMs) : null;
 
     /// <summary>
-    /// Lists when and why the schedule fires in [from, to). With <paramref name="all"/> it also lists matching times at
+    /// Lists when and why the schedule fires in [from, to). With <paramref name="includeSkipped"/> it also lists matching times at
     /// which it does not fire. A local time skipped by a clock change is listed at the change.
     /// </summary>
-    public IEnumerable<Explanation> Explain(long fromMs, long toMs, bool all)
+    public IEnumerable<Explanation> Explain(long fromMs, long toMs, bool includeSkipped)
     {
         fromMs = Math.Max(fromMs, _startMs);
         toMs = Math.Min(toMs, _endMs);
-        return Merge(fromMs, toMs)
+        return MergeExplanations(fromMs, toMs)
             .Select(row => row is { Fires: true, FireTimeMs: { } fireTime } && IsExcluded(fireTime, out _, out _)
                 ? row with { Reason = Reason.Excluded, Fires = false }
-                : WithMove(row))
-            .Where(row => all || row.Fires);
+                : ApplyCalendarMove(row))
+            .Where(row => includeSkipped || row.Fires);
     }
 
     /// <summary>
     /// Converts a local time to an instant. A local time skipped by a clock change maps to the time of the change. An
     /// ambiguous local time maps to the earlier instant.
     /// </summary>
-    public long InstantOfLocalMs(long localMs)
+    public long LocalToUnixMs(long localMs)
     {
         var local = FloorSeconds(localMs);
         var times = new ZonedTimes(new ListedTimes([local]), _zone, GapPolicy.NextValid, OverlapPolicy.First);
-        var occurrence = times.After(-1);
-        return occurrence == OccurrenceTimes.NoneAfter
+        var occurrence = times.NextAfter(-1);
+        return occurrence == OccurrenceTimes.NoNextOccurrence
             ? localMs - (_zone.OffsetAt(local) * 1_000L)
             : occurrence + (localMs - (local * 1_000));
     }
 
     /// <summary>Converts a time to the schedule's time zone.</summary>
-    public DateTimeOffset LocalTimeOf(long occurrenceMs)
+    public DateTimeOffset ToLocalTime(long occurrenceMs)
     {
         // Round to whole minutes: some historical offsets include seconds, which DateTimeOffset does not support.
         var offset = TimeSpan.FromMinutes(_zone.OffsetAt(FloorSeconds(occurrenceMs)) / 60);
@@ -157,20 +157,20 @@ public sealed partial class CompiledSchedule
     }
 
     /// <summary>The local date of a time, in days since 1970-01-01.</summary>
-    public int DayOf(long occurrenceMs) => EpochDays.DayOf(LocalSeconds(occurrenceMs));
+    public int GetLocalDay(long occurrenceMs) => EpochDays.FromSeconds(ToLocalSeconds(occurrenceMs));
 
     /// <summary>
     /// Returns an instant at or after the end of the local day. Near a clock change it may be later than the exact end.
     /// </summary>
-    public long EndOfDay(int day)
+    public long GetEndOfDayMs(int day)
     {
-        var local = (long)(day + 1) * EpochDays.DaySeconds;
+        var local = (long)(day + 1) * EpochDays.SecondsPerDay;
         var offset = int.MaxValue;
-        for (var segment = _zone.SegmentAt(local - Limits.OffsetSecondsMax);
-            segment < _zone.Segments && (segment == 0 || _zone.Start(segment) <= local + Limits.OffsetSecondsMax);
+        for (var segment = _zone.SegmentAt(local - Limits.MaxUtcOffsetSeconds);
+            segment < _zone.SegmentCount && (segment == 0 || _zone.SegmentStart(segment) <= local + Limits.MaxUtcOffsetSeconds);
             segment++)
         {
-            offset = Math.Min(offset, _zone.Offset(segment));
+            offset = Math.Min(offset, _zone.SegmentOffset(segment));
         }
 
         return (local - offset) * 1_000;
@@ -180,40 +180,40 @@ public sealed partial class CompiledSchedule
     private long? FindGapShorterThan(long intervalMs, Func<long, long> after)
     {
         var first = after(_startMs == long.MinValue ? -1 : _startMs - 1);
-        var at = first;
-        for (var i = 0; i < Limits.GapSamplesMax && at < _endMs && at - first <= Limits.GapsWithinMs; i++)
+        var current = first;
+        for (var i = 0; i < Limits.MaxIntervalSamples && current < _endMs && current - first <= Limits.IntervalSampleWindowMs; i++)
         {
-            var next = after(at);
-            if (next < _endMs && next - at < intervalMs)
+            var next = after(current);
+            if (next < _endMs && next - current < intervalMs)
             {
-                return next - at;
+                return next - current;
             }
 
-            at = next;
+            current = next;
         }
 
         return null;
     }
 
-    private long After(long occurrenceMs)
+    private long NextRuleMatchAfter(long occurrenceMs)
     {
-        _budget?.Spend(_specs.Length);
-        var first = OccurrenceTimes.NoneAfter;
-        foreach (var spec in _specs)
+        _stepBudget?.ConsumeSteps(_rules.Length);
+        var first = OccurrenceTimes.NoNextOccurrence;
+        foreach (var spec in _rules)
         {
-            first = Math.Min(first, spec.After(occurrenceMs));
+            first = Math.Min(first, spec.NextAfter(occurrenceMs));
         }
 
         return first;
     }
 
-    private long Before(long occurrenceMs)
+    private long LastRuleMatchBefore(long occurrenceMs)
     {
-        _budget?.Spend(_specs.Length);
-        var last = OccurrenceTimes.NoneBefore;
-        foreach (var spec in _specs)
+        _stepBudget?.ConsumeSteps(_rules.Length);
+        var last = OccurrenceTimes.NoPreviousOccurrence;
+        foreach (var spec in _rules)
         {
-            last = Math.Max(last, spec.Before(occurrenceMs));
+            last = Math.Max(last, spec.PreviousBefore(occurrenceMs));
         }
 
         return last;
@@ -222,11 +222,11 @@ public sealed partial class CompiledSchedule
     private bool IsExcluded(long occurrenceMs, out int firstDay, out int lastDay)
     {
         (firstDay, lastDay) = (0, 0);
-        return (!_exclusions.IsEmpty && _exclusions.TryFind(DayOf(occurrenceMs), out firstDay, out lastDay))
+        return (!_exclusions.IsEmpty && _exclusions.TryFindRange(GetLocalDay(occurrenceMs), out firstDay, out lastDay))
             || IsSkippedByCalendar(occurrenceMs, ref firstDay, ref lastDay);
     }
 
-    private long LocalSeconds(long occurrenceMs)
+    private long ToLocalSeconds(long occurrenceMs)
     {
         var occurrence = FloorSeconds(occurrenceMs);
         return occurrence + _zone.OffsetAt(occurrence);
@@ -236,15 +236,15 @@ public sealed partial class CompiledSchedule
     /// Returns an instant at or before the start of the local day. Near a clock change it may be earlier than the exact
     /// start.
     /// </summary>
-    private long StartOfDay(int day)
+    private long GetStartOfDayMs(int day)
     {
-        var local = (long)day * EpochDays.DaySeconds;
+        var local = (long)day * EpochDays.SecondsPerDay;
         var offset = int.MinValue;
-        for (var segment = _zone.SegmentAt(local - Limits.OffsetSecondsMax);
-            segment < _zone.Segments && (segment == 0 || _zone.Start(segment) <= local + Limits.OffsetSecondsMax);
+        for (var segment = _zone.SegmentAt(local - Limits.MaxUtcOffsetSeconds);
+            segment < _zone.SegmentCount && (segment == 0 || _zone.SegmentStart(segment) <= local + Limits.MaxUtcOffsetSeconds);
             segment++)
         {
-            offset = Math.Max(offset, _zone.Offset(segment));
+            offset = Math.Max(offset, _zone.SegmentOffset(segment));
         }
 
         return (local - offset) * 1_000;
@@ -254,19 +254,19 @@ public sealed partial class CompiledSchedule
     /// Merges the rows of all rules in order. If several rules match the same instant, keeps one row, preferring one
     /// that fires.
     /// </summary>
-    private IEnumerable<Explanation> Merge(long fromMs, long toMs)
+    private IEnumerable<Explanation> MergeExplanations(long fromMs, long toMs)
     {
         var rows = new PriorityQueue<IEnumerator<Explanation>, (long, bool, long, bool, Reason)>();
-        foreach (var spec in _specs)
+        foreach (var spec in _rules)
         {
-            Enqueue(rows, spec.Explain(fromMs, toMs).GetEnumerator());
+            EnqueueNextRow(rows, spec.Explain(fromMs, toMs).GetEnumerator());
         }
 
         Explanation? last = null;
-        while (rows.TryDequeue(out var from, out _))
+        while (rows.TryDequeue(out var ruleRows, out _))
         {
-            var row = from.Current;
-            Enqueue(rows, from);
+            var row = ruleRows.Current;
+            EnqueueNextRow(rows, ruleRows);
             if (last is not { } kept || row.FireTimeMs != kept.FireTimeMs
                 || (row.FireTimeMs is null && row.LocalMs != kept.LocalMs))
             {
@@ -276,24 +276,24 @@ public sealed partial class CompiledSchedule
         }
     }
 
-    private static void Enqueue(
-        PriorityQueue<IEnumerator<Explanation>, (long, bool, long, bool, Reason)> rows, IEnumerator<Explanation> from)
+    private static void EnqueueNextRow(
+        PriorityQueue<IEnumerator<Explanation>, (long, bool, long, bool, Reason)> rows, IEnumerator<Explanation> ruleRows)
     {
-        if (!from.MoveNext())
+        if (!ruleRows.MoveNext())
         {
-            from.Dispose();
+            ruleRows.Dispose();
             return;
         }
 
-        var row = from.Current;
+        var row = ruleRows.Current;
         var exists = row.FireTimeMs.HasValue;
-        rows.Enqueue(from, (row.OrderMs, exists, exists ? 0 : row.LocalMs, !row.Fires, row.Reason));
+        rows.Enqueue(ruleRows, (row.SortKeyMs, exists, exists ? 0 : row.LocalMs, !row.Fires, row.Reason));
     }
 
     private static long FloorSeconds(long milliseconds) =>
         milliseconds >= 0 ? milliseconds / 1_000 : -((999 - milliseconds) / 1_000);
 
-    private static CalendarException TooManyExclusions() => new(
+    private static CalendarException TooManyExclusionsError() => new(
         CalendarError.BudgetExceeded,
         "exclude",
         0,

@@ -3,69 +3,69 @@ namespace Sched.Calendar;
 /// <summary>Every n days at fixed local times. Counts calendar days, not periods of 24 hours.</summary>
 internal sealed class DayIntervals : LocalTimes
 {
-    private readonly int _days;
-    private readonly int _phase;
-    private readonly int[] _seconds;
+    private readonly int _intervalDays;
+    private readonly int _phaseDays;
+    private readonly int[] _secondsOfDay;
 
     /// <param name="days">The interval in days, at least 1.</param>
     /// <param name="anchorDay">Any day on which the rule fires, in days since 1970-01-01.</param>
     /// <param name="seconds">The times of day, in seconds since midnight.</param>
     public DayIntervals(int days, int anchorDay, IEnumerable<int> seconds)
     {
-        _days = days;
-        _phase = ((anchorDay % days) + days) % days;
-        _seconds = [.. seconds.Distinct().Order()];
+        _intervalDays = days;
+        _phaseDays = ((anchorDay % days) + days) % days;
+        _secondsOfDay = [.. seconds.Distinct().Order()];
     }
 
     public override bool IsIntervalLike => false;
 
-    public override long AtOrAfter(long local)
+    public override long FindAtOrAfter(long local)
     {
-        var day = EpochDays.DayOf(Math.Max(0, local));
-        var matchingDay = day + ((_phase - (day % _days) + _days) % _days);
+        var day = EpochDays.FromSeconds(Math.Max(0, local));
+        var matchingDay = day + ((_phaseDays - (day % _intervalDays) + _intervalDays) % _intervalDays);
         if (matchingDay == day)
         {
-            foreach (var second in _seconds)
+            foreach (var second in _secondsOfDay)
             {
-                if (At(day, second) >= local)
+                if (ToLocalSeconds(day, second) >= local)
                 {
-                    return WithinRange(At(day, second));
+                    return NoneIfOutOfRange(ToLocalSeconds(day, second));
                 }
             }
 
-            matchingDay += _days;
+            matchingDay += _intervalDays;
         }
 
-        return WithinRange(At(matchingDay, _seconds[0]));
+        return NoneIfOutOfRange(ToLocalSeconds(matchingDay, _secondsOfDay[0]));
     }
 
-    public override long AtOrBefore(long local)
+    public override long FindAtOrBefore(long local)
     {
         if (local < 0)
         {
-            return NoneBefore;
+            return NoPreviousMatch;
         }
 
-        local = Math.Min(local, Limits.SecondsEnd - 1);
-        var day = EpochDays.DayOf(local);
-        var matchingDay = day - (((day - _phase) % _days) + _days) % _days;
+        local = Math.Min(local, Limits.EndUnixSeconds - 1);
+        var day = EpochDays.FromSeconds(local);
+        var matchingDay = day - (((day - _phaseDays) % _intervalDays) + _intervalDays) % _intervalDays;
         if (matchingDay == day)
         {
-            for (var i = _seconds.Length - 1; i >= 0; i--)
+            for (var i = _secondsOfDay.Length - 1; i >= 0; i--)
             {
-                if (At(day, _seconds[i]) <= local)
+                if (ToLocalSeconds(day, _secondsOfDay[i]) <= local)
                 {
-                    return At(day, _seconds[i]);
+                    return ToLocalSeconds(day, _secondsOfDay[i]);
                 }
             }
 
-            matchingDay -= _days;
+            matchingDay -= _intervalDays;
         }
 
-        return matchingDay < 0 ? NoneBefore : At(matchingDay, _seconds[^1]);
+        return matchingDay < 0 ? NoPreviousMatch : ToLocalSeconds(matchingDay, _secondsOfDay[^1]);
     }
 
-    private static long At(int day, int second) => ((long)day * EpochDays.DaySeconds) + second;
+    private static long ToLocalSeconds(int day, int second) => ((long)day * EpochDays.SecondsPerDay) + second;
 
-    private static long WithinRange(long local) => local < Limits.SecondsEnd ? local : NoneAfter;
+    private static long NoneIfOutOfRange(long local) => local < Limits.EndUnixSeconds ? local : NoNextMatch;
 }

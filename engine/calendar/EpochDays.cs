@@ -9,37 +9,37 @@ namespace Sched.Calendar;
 /// </summary>
 internal static class EpochDays
 {
-    public const int DaySeconds = 86_400;
+    public const int SecondsPerDay = 86_400;
 
     // Days are counted from 1968-03-01. EpochOffset is the day number of 1970-01-01. MissingLeapDay is where 2100-02-29
     // would fall if 2100 were a leap year.
-    private const int EpochOffset = 671;
+    private const int EpochOffsetDays = 671;
     private const int MissingLeapDay = 48_212;
     private const int BaseYear = 1968;
 
-    public static void FromDays(int day, out int year, out int month, out int dayOfMonth)
+    public static void ToDate(int day, out int year, out int month, out int dayOfMonth)
     {
-        var days = day + EpochOffset;
+        var days = day + EpochOffsetDays;
         if (days >= MissingLeapDay)
         {
             days++;
         }
 
         Debug.Assert(days >= 0, "Dates before 1969 are not supported.");
-        var march = (int)(((4u * (uint)days) + 3) / 1_461u);
-        var dayOfYear = days - (1_461 * march / 4);
-        var index = ((5 * dayOfYear) + 2) / 153;
-        dayOfMonth = dayOfYear - (((153 * index) + 2) / 5) + 1;
-        month = index < 10 ? index + 3 : index - 9;
-        year = BaseYear + march + (index < 10 ? 0 : 1);
+        var marchYear = (int)(((4u * (uint)days) + 3) / 1_461u);
+        var dayOfYear = days - (1_461 * marchYear / 4);
+        var monthFromMarch = ((5 * dayOfYear) + 2) / 153;
+        dayOfMonth = dayOfYear - (((153 * monthFromMarch) + 2) / 5) + 1;
+        month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9;
+        year = BaseYear + marchYear + (monthFromMarch < 10 ? 0 : 1);
     }
 
-    public static int ToDays(int year, int month, int dayOfMonth)
+    public static int FromDate(int year, int month, int dayOfMonth)
     {
-        var march = (month > 2 ? year : year - 1) - BaseYear;
-        var index = month > 2 ? month - 3 : month + 9;
-        var days = (1_461 * march / 4) + (((153 * index) + 2) / 5) + dayOfMonth - 1;
-        return days - EpochOffset - (days >= MissingLeapDay ? 1 : 0);
+        var marchYear = (month > 2 ? year : year - 1) - BaseYear;
+        var monthFromMarch = month > 2 ? month - 3 : month + 9;
+        var days = (1_461 * marchYear / 4) + (((153 * monthFromMarch) + 2) / 5) + dayOfMonth - 1;
+        return days - EpochOffsetDays - (days >= MissingLeapDay ? 1 : 0);
     }
 
     public static int DaysInMonth(int year, int month) => month switch
@@ -50,8 +50,8 @@ internal static class EpochDays
     };
 
     /// <summary>The day of the week: 0 is Sunday, 6 is Saturday.</summary>
-    public static int Weekday(int day) => (int)((uint)(day + 4 + 700) % 7);
+    public static int GetDayOfWeek(int day) => (int)((uint)(day + 4 + 700) % 7);
 
     /// <summary>Converts Unix seconds, which may be negative, to days since 1970-01-01.</summary>
-    public static int DayOf(long seconds) => (int)((seconds + (1_000L * DaySeconds)) / DaySeconds) - 1_000;
+    public static int FromSeconds(long seconds) => (int)((seconds + (1_000L * SecondsPerDay)) / SecondsPerDay) - 1_000;
 }

@@ -9,10 +9,10 @@ internal sealed class FixedDelayTimes(long delayMs, Zone zone) : OccurrenceTimes
     public long DelayMs => delayMs;
 
     /// <param name="occurrenceMs">When the previous run finished.</param>
-    public override long After(long occurrenceMs) =>
-        occurrenceMs < (Limits.SecondsEnd * 1_000) - delayMs ? Math.Max(0, occurrenceMs + delayMs) : NoneAfter;
+    public override long NextAfter(long occurrenceMs) =>
+        occurrenceMs < (Limits.EndUnixSeconds * 1_000) - delayMs ? Math.Max(0, occurrenceMs + delayMs) : NoNextOccurrence;
 
-    public override long Before(long occurrenceMs) => NoneBefore;
+    public override long PreviousBefore(long occurrenceMs) => NoPreviousOccurrence;
 
     public override IEnumerable<Explanation> Explain(long fromMs, long toMs) =>
         new IntervalTimes(delayMs, fromMs, zone).Explain(fromMs, toMs);

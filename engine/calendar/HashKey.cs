@@ -10,13 +10,13 @@ namespace Sched.Calendar;
 /// <param name="Name">The schedule's name.</param>
 public readonly record struct HashKey(string Namespace, string Name)
 {
-    private const ulong FnvOffset = 14_695_981_039_346_656_037;
+    private const ulong FnvOffsetBasis = 14_695_981_039_346_656_037;
     private const ulong FnvPrime = 1_099_511_628_211;
 
     /// <summary>Hashes this key and the field name to a value from 0 to <paramref name="count"/> - 1.</summary>
     internal int HashToRange(string field, int count)
     {
-        var hash = FnvOffset;
+        var hash = FnvOffsetBasis;
         Mix(ref hash, Namespace ?? "");
         Mix(ref hash, Name ?? "");
         Mix(ref hash, field);

@@ -1,42 +1,42 @@
 namespace Sched.Calendar;
 
 /// <summary>Fires at a fixed interval in milliseconds, before and after an anchor. Time zones do not matter.</summary>
-internal sealed class IntervalTimes(long everyMs, long anchorMs, Zone zone) : OccurrenceTimes
+internal sealed class IntervalTimes(long intervalMs, long anchorMs, Zone zone) : OccurrenceTimes
 {
-    private const long EndMs = Limits.SecondsEnd * 1_000;
+    private const long SupportedRangeEndMs = Limits.EndUnixSeconds * 1_000;
 
     // The first occurrence at or after 1970-01-01.
-    private readonly long _phaseMs = ((anchorMs % everyMs) + everyMs) % everyMs;
+    private readonly long _phaseMs = ((anchorMs % intervalMs) + intervalMs) % intervalMs;
 
-    public override long After(long occurrenceMs)
+    public override long NextAfter(long occurrenceMs)
     {
         if (occurrenceMs < _phaseMs)
         {
-            return _phaseMs < EndMs ? _phaseMs : NoneAfter;
+            return _phaseMs < SupportedRangeEndMs ? _phaseMs : NoNextOccurrence;
         }
 
-        if (occurrenceMs >= EndMs)
+        if (occurrenceMs >= SupportedRangeEndMs)
         {
-            return NoneAfter;
+            return NoNextOccurrence;
         }
 
-        var next = occurrenceMs - ((occurrenceMs - _phaseMs) % everyMs) + everyMs;
-        return next < EndMs ? next : NoneAfter;
+        var next = occurrenceMs - ((occurrenceMs - _phaseMs) % intervalMs) + intervalMs;
+        return next < SupportedRangeEndMs ? next : NoNextOccurrence;
     }
 
-    public override long Before(long occurrenceMs)
+    public override long PreviousBefore(long occurrenceMs)
     {
-        var last = Math.Min(occurrenceMs, EndMs) - 1;
-        return last < _phaseMs ? NoneBefore : last - ((last - _phaseMs) % everyMs);
+        var last = Math.Min(occurrenceMs, SupportedRangeEndMs) - 1;
+        return last < _phaseMs ? NoPreviousOccurrence : last - ((last - _phaseMs) % intervalMs);
     }
 
-    public override long? CountWithin(long firstMs, long lastMs) => ((lastMs - firstMs) / everyMs) + 1;
+    public override long? CountOccurrences(long firstMs, long lastMs) => ((lastMs - firstMs) / intervalMs) + 1;
 
     public override IEnumerable<Explanation> Explain(long fromMs, long toMs)
     {
-        for (var occurrence = After(fromMs - 1); occurrence < toMs; occurrence = After(occurrence))
+        for (var occurrence = NextAfter(fromMs - 1); occurrence < toMs; occurrence = NextAfter(occurrence))
         {
-            yield return Explanation.At(
+            yield return Explanation.ForOccurrence(
                 occurrence, zone.OffsetAt(occurrence / 1_000), Reason.Match, fires: true);
         }
     }

@@ -7,8 +7,8 @@ namespace Sched.Calendar;
 internal abstract class LocalTimes
 {
     /// <summary>Sentinels for "no match". NoneAfter sorts after all times, and NoneBefore before all times.</summary>
-    public const long NoneAfter = long.MaxValue;
-    public const long NoneBefore = long.MinValue;
+    public const long NoNextMatch = long.MaxValue;
+    public const long NoPreviousMatch = long.MinValue;
 
     /// <summary>
     /// True if the pattern repeats at an interval, such as <c>*/15</c>. Such a pattern fires at every instant whose
@@ -17,15 +17,15 @@ internal abstract class LocalTimes
     public abstract bool IsIntervalLike { get; }
 
     /// <summary>
-    /// Returns the first local time in the set at or after the given one, or <see cref="NoneAfter"/>.
+    /// Returns the first local time in the set at or after the given one, or <see cref="NoNextMatch"/>.
     /// </summary>
-    public abstract long AtOrAfter(long local);
+    public abstract long FindAtOrAfter(long local);
 
     /// <summary>
-    /// Returns the last local time in the set at or before the given one, or <see cref="NoneBefore"/>.
+    /// Returns the last local time in the set at or before the given one, or <see cref="NoPreviousMatch"/>.
     /// </summary>
-    public abstract long AtOrBefore(long local);
+    public abstract long FindAtOrBefore(long local);
 
-    /// <summary>See <see cref="CompiledSchedule.CountWithin"/>. Arguments are local times.</summary>
-    public virtual long? CountWithin(long first, long last) => null;
+    /// <summary>See <see cref="CompiledSchedule.CountOccurrences"/>. Arguments are local times.</summary>
+    public virtual long? CountMatches(long first, long last) => null;
 }

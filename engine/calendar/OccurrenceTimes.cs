@@ -6,17 +6,17 @@ namespace Sched.Calendar;
 /// </summary>
 internal abstract class OccurrenceTimes
 {
-    public const long NoneAfter = long.MaxValue;
-    public const long NoneBefore = long.MinValue;
+    public const long NoNextOccurrence = long.MaxValue;
+    public const long NoPreviousOccurrence = long.MinValue;
 
-    /// <summary>Returns the first occurrence after the given time, or <see cref="NoneAfter"/>.</summary>
-    public abstract long After(long occurrenceMs);
+    /// <summary>Returns the first occurrence after the given time, or <see cref="NoNextOccurrence"/>.</summary>
+    public abstract long NextAfter(long occurrenceMs);
 
-    /// <summary>Returns the last occurrence before the given time, or <see cref="NoneBefore"/>.</summary>
-    public abstract long Before(long occurrenceMs);
+    /// <summary>Returns the last occurrence before the given time, or <see cref="NoPreviousOccurrence"/>.</summary>
+    public abstract long PreviousBefore(long occurrenceMs);
 
-    /// <summary>See <see cref="CompiledSchedule.CountWithin"/>.</summary>
-    public virtual long? CountWithin(long firstMs, long lastMs) => null;
+    /// <summary>See <see cref="CompiledSchedule.CountOccurrences"/>.</summary>
+    public virtual long? CountOccurrences(long firstMs, long lastMs) => null;
 
     /// <summary>Explains all matching times in [from, to), whether the schedule fires or not, in order.</summary>
     public abstract IEnumerable<Explanation> Explain(long fromMs, long toMs);

@@ -31,7 +31,7 @@ public sealed record ScheduleDefinition
     /// What happens to local times that do not exist. Null: <see cref="GapPolicy.Shift"/> for RRULE, otherwise
     /// <see cref="GapPolicy.NextValid"/>.
     /// </summary>
-    public GapPolicy? Gap { get; init; }
+    public GapPolicy? DstGap { get; init; }
 
     /// <summary>What happens to local times that occur twice.</summary>
     public OverlapPolicy DstRepeat { get; init; } = OverlapPolicy.Auto;
@@ -68,10 +68,10 @@ public sealed record FixedDelaySpec(string Duration) : TimeSpec
 public sealed record ManualSpec : TimeSpec;
 
 /// <summary>Every n calendar days, at given local times.</summary>
-/// <param name="Days">The interval in days, at least 1.</param>
-/// <param name="Times">Local times of day, such as <c>09:00</c>.</param>
-/// <param name="Anchor">A date from which the days are counted; empty for 1970-01-01.</param>
-public sealed record DaysSpec(int Days, IReadOnlyList<string> Times, string Anchor = "") : TimeSpec;
+/// <param name="IntervalDays">The interval in days, at least 1.</param>
+/// <param name="TimesOfDay">Local times of day, such as <c>09:00</c>.</param>
+/// <param name="AnchorDate">A date from which the days are counted; empty for 1970-01-01.</param>
+public sealed record DaysSpec(int IntervalDays, IReadOnlyList<string> TimesOfDay, string AnchorDate = "") : TimeSpec;
 
 /// <summary>A recurrence rule of RFC 5545, with its DTSTART if it has one.</summary>
 /// <param name="Text">The rule, such as <c>DTSTART:20260101T090000;FREQ=MONTHLY;BYDAY=-1FR</c>.</param>
@@ -92,8 +92,8 @@ public readonly record struct DateRange(int FirstDay, int LastDay)
     {
         ArgumentNullException.ThrowIfNull(text);
         var slash = text.IndexOf('/', StringComparison.Ordinal);
-        if (ClockText.TryParseDay(slash < 0 ? text : text[..slash], out var first)
-            && ClockText.TryParseDay(slash < 0 ? text : text[(slash + 1)..], out var last)
+        if (DateTimeParser.TryParseDay(slash < 0 ? text : text[..slash], out var first)
+            && DateTimeParser.TryParseDay(slash < 0 ? text : text[(slash + 1)..], out var last)
             && first <= last)
         {
             return new DateRange(first, last);

@@ -8,15 +8,15 @@ namespace Sched.Calendar;
 public sealed class StepBudget(long steps)
 {
     /// <summary>The remaining steps.</summary>
-    public long Left { get; private set; } = steps;
+    public long RemainingSteps { get; private set; } = steps;
 
     /// <summary>Resets the budget for another request.</summary>
-    public void Renew(long steps) => Left = steps;
+    public void Reset(long steps) => RemainingSteps = steps;
 
-    internal void Spend(long steps)
+    internal void ConsumeSteps(long steps)
     {
-        Left = Math.Max(0, Left - steps);
-        if (Left == 0)
+        RemainingSteps = Math.Max(0, RemainingSteps - steps);
+        if (RemainingSteps == 0)
         {
             throw new CalendarException(
                 CalendarError.BudgetExceeded,

@@ -8,12 +8,12 @@ internal readonly record struct ValueRange(int First, int Last)
     /// <summary>
     /// The minimum length at which schedule descriptions write a range as "a to b" instead of listing its values.
     /// </summary>
-    public const int LongMin = 3;
+    public const int MinLengthForRangeText = 3;
 
     public int Length => Last - First + 1;
 
     /// <summary>The ranges of consecutive set bits, lowest first.</summary>
-    public static IEnumerable<ValueRange> AllOf(uint bits)
+    public static IEnumerable<ValueRange> FromSetBits(uint bits)
     {
         for (var rest = (ulong)bits; rest != 0;)
         {

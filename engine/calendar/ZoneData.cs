@@ -12,25 +12,25 @@ public sealed class ZoneData
 {
     // Zones are loaded for slightly more than the supported years (1970 to 2199), so that times at either end need no
     // special handling.
-    private static readonly Instant From = Instant.FromUtc(1969, 12, 1, 0, 0);
-    private static readonly Instant To = Instant.FromUtc(2200, 2, 1, 0, 0);
+    private static readonly Instant LoadRangeStart = Instant.FromUtc(1969, 12, 1, 0, 0);
+    private static readonly Instant LoadRangeEnd = Instant.FromUtc(2200, 2, 1, 0, 0);
 
-    private readonly TzdbDateTimeZoneSource _source;
-    private readonly ConcurrentDictionary<string, Zone> _zones = new(StringComparer.Ordinal);
+    private readonly TzdbDateTimeZoneSource _tzdbSource;
+    private readonly ConcurrentDictionary<string, Zone> _zonesByName = new(StringComparer.Ordinal);
 
-    private ZoneData(TzdbDateTimeZoneSource source) => _source = source;
+    private ZoneData(TzdbDateTimeZoneSource source) => _tzdbSource = source;
 
     /// <summary>The time zone data embedded in the binary.</summary>
     public static ZoneData Embedded { get; } = new(TzdbDateTimeZoneSource.Default);
 
     /// <summary>The database's version, such as <c>2026a</c>.</summary>
-    public string Version => _source.TzdbVersion;
+    public string Version => _tzdbSource.TzdbVersion;
 
     /// <summary>All zone names, including old names that are links to others.</summary>
-    public IEnumerable<string> ZoneNames => _source.GetIds().Order(StringComparer.Ordinal);
+    public IEnumerable<string> ZoneNames => _tzdbSource.GetIds().Order(StringComparer.Ordinal);
 
     /// <summary>The built-in database as bytes for <see cref="Load"/>.</summary>
-    public static byte[] EmbeddedBytes()
+    public static byte[] ReadEmbeddedBytes()
     {
         using var stream = typeof(DateTimeZone).Assembly.GetManifestResourceStream("NodaTime.TimeZones.Tzdb.nzd")!;
         using var copy = new MemoryStream();
@@ -60,11 +60,11 @@ public sealed class ZoneData
 
     /// <summary>Reads all zones. <see cref="Load"/> reads zones lazily, so it does not detect all corruption.</summary>
     /// <exception cref="CalendarException">A zone cannot be read.</exception>
-    public void CheckAll()
+    public void ValidateAllZones()
     {
-        foreach (var name in _source.GetIds())
+        foreach (var name in _tzdbSource.GetIds())
         {
-            Find(name);
+            GetZone(name);
         }
     }
 
@@ -72,7 +72,7 @@ public sealed class ZoneData
     public bool HasZone(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return _source.CanonicalIdMap.ContainsKey(name);
+        return _tzdbSource.CanonicalIdMap.ContainsKey(name);
     }
 
     /// <summary>
@@ -80,54 +80,54 @@ public sealed class ZoneData
     /// this data lacks the zone, and to UTC if both do.
     /// </summary>
     public int OffsetMinutesAt(string name, DateTimeOffset time) =>
-        HasZone(name) ? Find(name).OffsetAt(time.ToUnixTimeSeconds()) / 60
+        HasZone(name) ? GetZone(name).OffsetAt(time.ToUnixTimeSeconds()) / 60
         : this == Embedded ? 0
         : Embedded.OffsetMinutesAt(name, time);
 
     /// <summary>Maps Windows time zone names to IANA names.</summary>
-    public IEnumerable<KeyValuePair<string, string>> WindowsZones => _source.WindowsMapping.PrimaryMapping;
+    public IEnumerable<KeyValuePair<string, string>> WindowsToIanaNames => _tzdbSource.WindowsMapping.PrimaryMapping;
 
     /// <summary>
     /// Builds the error message for an unknown zone name. Suggests the correct name for a Windows zone name, a bare
     /// city name or incorrect casing.
     /// </summary>
-    public string DescribeUnknown(string name)
+    public string DescribeUnknownZone(string name)
     {
-        var near = WindowsZones
+        var suggestion = WindowsToIanaNames
             .FirstOrDefault(zone => zone.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value
-            ?? _source.GetIds().FirstOrDefault(id => id.Equals(name, StringComparison.OrdinalIgnoreCase))
-            ?? _source.GetIds().FirstOrDefault(
+            ?? _tzdbSource.GetIds().FirstOrDefault(id => id.Equals(name, StringComparison.OrdinalIgnoreCase))
+            ?? _tzdbSource.GetIds().FirstOrDefault(
                 id => id.EndsWith($"/{name.Replace(' ', '_')}", StringComparison.OrdinalIgnoreCase));
         return $"'{name}' is not a known time zone (version {Version}). Use "
-            + $"{near ?? "a name such as Europe/Berlin or UTC"}.";
+            + $"{suggestion ?? "a name such as Europe/Berlin or UTC"}.";
     }
 
-    internal Zone Find(string name)
+    internal Zone GetZone(string name)
     {
-        if (_zones.TryGetValue(name, out var zone))
+        if (_zonesByName.TryGetValue(name, out var zone))
         {
             return zone;
         }
 
         if (!HasZone(name))
         {
-            throw new CalendarException(CalendarError.UnknownZone, "time_zone", 0, DescribeUnknown(name));
+            throw new CalendarException(CalendarError.UnknownZone, "time_zone", 0, DescribeUnknownZone(name));
         }
 
         // Aliases share one Zone instance with their canonical name.
-        var canonical = _source.CanonicalIdMap[name];
-        zone = _zones.GetOrAdd(canonical, Build);
-        _zones.TryAdd(name, zone);
+        var canonical = _tzdbSource.CanonicalIdMap[name];
+        zone = _zonesByName.GetOrAdd(canonical, BuildZone);
+        _zonesByName.TryAdd(name, zone);
         return zone;
     }
 
-    private Zone Build(string name)
+    private Zone BuildZone(string name)
     {
         var starts = new List<long>();
         var offsets = new List<int>();
         try
         {
-            foreach (var interval in _source.ForId(name).GetZoneIntervals(From, To))
+            foreach (var interval in _tzdbSource.ForId(name).GetZoneIntervals(LoadRangeStart, LoadRangeEnd))
             {
                 // Skip transitions that keep the UTC offset, such as a change of the zone's abbreviation.
                 var offset = interval.WallOffset.Seconds;

@@ -7,133 +7,133 @@ namespace Sched.Calendar;
 /// </summary>
 internal sealed partial class ZonedTimes : OccurrenceTimes
 {
-    private readonly LocalTimes _times;
+    private readonly LocalTimes _localTimes;
     private readonly Zone _zone;
-    private readonly GapPolicy _gap;
-    private readonly bool _isFirstPassSkipped;
-    private readonly bool _isSecondPassSkipped;
+    private readonly GapPolicy _gapPolicy;
+    private readonly bool _skipsFirstDstRepeat;
+    private readonly bool _skipsSecondDstRepeat;
 
     public ZonedTimes(LocalTimes times, Zone zone, GapPolicy gap, OverlapPolicy overlap)
     {
-        _times = times;
+        _localTimes = times;
         _zone = zone;
-        _gap = times.IsIntervalLike ? GapPolicy.Skip : gap;
-        _isFirstPassSkipped = overlap == OverlapPolicy.Last;
-        _isSecondPassSkipped = overlap == OverlapPolicy.First
+        _gapPolicy = times.IsIntervalLike ? GapPolicy.Skip : gap;
+        _skipsFirstDstRepeat = overlap == OverlapPolicy.Last;
+        _skipsSecondDstRepeat = overlap == OverlapPolicy.First
             || (overlap == OverlapPolicy.Auto && !times.IsIntervalLike);
     }
 
-    public override long After(long occurrenceMs)
+    public override long NextAfter(long occurrenceMs)
     {
-        if (occurrenceMs >= Limits.SecondsEnd * 1_000)
+        if (occurrenceMs >= Limits.EndUnixSeconds * 1_000)
         {
-            return NoneAfter;
+            return NoNextOccurrence;
         }
 
-        var found = AtOrAfter(occurrenceMs < 0 ? 0 : (occurrenceMs / 1_000) + 1);
-        return found == LocalTimes.NoneAfter ? NoneAfter : found * 1_000;
+        var found = FindAtOrAfter(occurrenceMs < 0 ? 0 : (occurrenceMs / 1_000) + 1);
+        return found == LocalTimes.NoNextMatch ? NoNextOccurrence : found * 1_000;
     }
 
-    public override long Before(long occurrenceMs)
+    public override long PreviousBefore(long occurrenceMs)
     {
         if (occurrenceMs <= 0)
         {
-            return NoneBefore;
+            return NoPreviousOccurrence;
         }
 
         // Search backward from the last whole second before the given time.
-        var found = AtOrBefore(Math.Min((occurrenceMs - 1) / 1_000, Limits.SecondsEnd - 1));
-        return found == LocalTimes.NoneBefore ? NoneBefore : found * 1_000;
+        var found = FindAtOrBefore(Math.Min((occurrenceMs - 1) / 1_000, Limits.EndUnixSeconds - 1));
+        return found == LocalTimes.NoPreviousMatch ? NoPreviousOccurrence : found * 1_000;
     }
 
     /// <summary>
     /// Counts the occurrences in local time. Returns null if the range is at or near a clock change, where local times
     /// do not map one-to-one to instants.
     /// </summary>
-    public override long? CountWithin(long firstMs, long lastMs)
+    public override long? CountOccurrences(long firstMs, long lastMs)
     {
         var (first, last) = (firstMs / 1_000, lastMs / 1_000);
         var segment = _zone.SegmentAt(first);
-        var isBetween = (segment == 0 || first >= _zone.Start(segment) + Math.Abs(_zone.JumpAtStart(segment)))
-            && last < _zone.End(segment) - Math.Abs(_zone.JumpAtEnd(segment));
-        return isBetween ? _times.CountWithin(first + _zone.Offset(segment), last + _zone.Offset(segment)) : null;
+        var avoidsClockChanges = (segment == 0 || first >= _zone.SegmentStart(segment) + Math.Abs(_zone.OffsetChangeAtStart(segment)))
+            && last < _zone.SegmentEnd(segment) - Math.Abs(_zone.OffsetChangeAtEnd(segment));
+        return avoidsClockChanges ? _localTimes.CountMatches(first + _zone.SegmentOffset(segment), last + _zone.SegmentOffset(segment)) : null;
     }
 
-    private long AtOrAfter(long occurrence)
+    private long FindAtOrAfter(long occurrence)
     {
-        for (var segment = _zone.SegmentAt(occurrence); segment < _zone.Segments; segment++)
+        for (var segment = _zone.SegmentAt(occurrence); segment < _zone.SegmentCount; segment++)
         {
-            var found = FirstInSegment(segment, occurrence, out var local);
-            if (found != LocalTimes.NoneAfter)
+            var found = FindFirstInSegment(segment, occurrence, out var local);
+            if (found != LocalTimes.NoNextMatch)
             {
-                return found < Limits.SecondsEnd ? found : LocalTimes.NoneAfter;
+                return found < Limits.EndUnixSeconds ? found : LocalTimes.NoNextMatch;
             }
 
-            if (local == LocalTimes.NoneAfter && !WillRepeat(segment, occurrence))
+            if (local == LocalTimes.NoNextMatch && !IsInFirstDstRepeat(segment, occurrence))
             {
-                return LocalTimes.NoneAfter;
+                return LocalTimes.NoNextMatch;
             }
 
-            segment = SkipAhead(segment, occurrence, local);
+            segment = SkipSegmentsForward(segment, occurrence, local);
         }
 
-        return LocalTimes.NoneAfter;
+        return LocalTimes.NoNextMatch;
     }
 
     /// <summary>
     /// Returns the first fire time in the segment at or after the given time. <paramref name="local"/> receives the
     /// next matching local time, even if it is beyond the segment.
     /// </summary>
-    private long FirstInSegment(int segment, long occurrence, out long local)
+    private long FindFirstInSegment(int segment, long occurrence, out long local)
     {
-        var offset = _zone.Offset(segment);
-        var start = _zone.Start(segment);
-        var jump = _zone.JumpAtStart(segment);
+        var offset = _zone.SegmentOffset(segment);
+        var start = _zone.SegmentStart(segment);
+        var jump = _zone.OffsetChangeAtStart(segment);
         var from = Math.Max(occurrence, start) + offset;
-        var fromGap = LocalTimes.NoneAfter;
-        if (jump > 0 && _gap != GapPolicy.Skip && occurrence < start + jump)
+        var fromGap = LocalTimes.NoNextMatch;
+        if (jump > 0 && _gapPolicy != GapPolicy.Skip && occurrence < start + jump)
         {
-            fromGap = FirstFromGap(start, offset, jump, occurrence);
+            fromGap = FindFirstInDstGap(start, offset, jump, occurrence);
         }
-        else if (jump < 0 && _isSecondPassSkipped && occurrence < start - jump)
+        else if (jump < 0 && _skipsSecondDstRepeat && occurrence < start - jump)
         {
             from = start + offset - jump;
         }
 
-        local = _times.AtOrAfter(from);
-        return local < LocalEnd(segment, offset) ? Math.Min(fromGap, local - offset) : fromGap;
+        local = _localTimes.FindAtOrAfter(from);
+        return local < GetSegmentLocalEnd(segment, offset) ? Math.Min(fromGap, local - offset) : fromGap;
     }
 
     /// <summary>
     /// Applies the gap policy to the local times that a clock change skips. Returns the first resulting fire time at or
     /// after the given time.
     /// </summary>
-    private long FirstFromGap(long start, int offset, int jump, long occurrence)
+    private long FindFirstInDstGap(long start, int offset, int jump, long occurrence)
     {
-        var before = offset - jump;
-        if (_gap == GapPolicy.NextValid)
+        var offsetBefore = offset - jump;
+        if (_gapPolicy == GapPolicy.NextValid)
         {
-            var isHit = occurrence <= start && _times.AtOrAfter(start + before) < start + offset;
-            return isHit ? start : LocalTimes.NoneAfter;
+            var isHit = occurrence <= start && _localTimes.FindAtOrAfter(start + offsetBefore) < start + offset;
+            return isHit ? start : LocalTimes.NoNextMatch;
         }
 
-        var local = _times.AtOrAfter(Math.Max(occurrence, start) + before);
-        return local < start + offset ? local - before : LocalTimes.NoneAfter;
+        var local = _localTimes.FindAtOrAfter(Math.Max(occurrence, start) + offsetBefore);
+        return local < start + offset ? local - offsetBefore : LocalTimes.NoNextMatch;
     }
 
     /// <summary>
     /// Returns the local time at which the segment ends. Excludes the local times that a backward clock change repeats,
     /// if the schedule fires only at their second instance.
     /// </summary>
-    private long LocalEnd(int segment, int offset)
+    private long GetSegmentLocalEnd(int segment, int offset)
     {
-        if (segment + 1 == _zone.Segments)
+        if (segment + 1 == _zone.SegmentCount)
         {
             return long.MaxValue;
         }
 
-        var jump = _zone.JumpAtEnd(segment);
-        return _zone.End(segment) + offset + (jump < 0 && _isFirstPassSkipped ? jump : 0);
+        var jump = _zone.OffsetChangeAtEnd(segment);
+        return _zone.SegmentEnd(segment) + offset + (jump < 0 && _skipsFirstDstRepeat ? jump : 0);
     }
 
     /// <summary>
@@ -141,90 +141,90 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
     /// leap days can skip hundreds. Nothing is skipped if the clocks are about to go back, because the repeated local
     /// times may match.
     /// </summary>
-    private int SkipAhead(int segment, long occurrence, long local)
+    private int SkipSegmentsForward(int segment, long occurrence, long local)
     {
-        if (WillRepeat(segment, occurrence) || local == LocalTimes.NoneAfter)
+        if (IsInFirstDstRepeat(segment, occurrence) || local == LocalTimes.NoNextMatch)
         {
             return segment;
         }
 
         // Subtracting the largest possible UTC offset gives the earliest instant at which this local time could occur.
-        var reached = _zone.SegmentAt(local - Limits.OffsetSecondsMax - 1);
+        var reached = _zone.SegmentAt(local - Limits.MaxUtcOffsetSeconds - 1);
         return Math.Max(segment, reached - 1);
     }
 
-    private bool WillRepeat(int segment, long occurrence)
+    private bool IsInFirstDstRepeat(int segment, long occurrence)
     {
-        var jump = _zone.JumpAtEnd(segment);
-        return jump < 0 && occurrence > _zone.End(segment) + jump;
+        var jump = _zone.OffsetChangeAtEnd(segment);
+        return jump < 0 && occurrence > _zone.SegmentEnd(segment) + jump;
     }
 
-    private long AtOrBefore(long occurrence)
+    private long FindAtOrBefore(long occurrence)
     {
         for (var segment = _zone.SegmentAt(occurrence); segment >= 0; segment--)
         {
-            var found = LastInSegment(segment, occurrence, out var local);
-            if (found != LocalTimes.NoneBefore)
+            var found = FindLastInSegment(segment, occurrence, out var local);
+            if (found != LocalTimes.NoPreviousMatch)
             {
-                return found >= 0 ? found : LocalTimes.NoneBefore;
+                return found >= 0 ? found : LocalTimes.NoPreviousMatch;
             }
 
-            if (local != LocalTimes.NoneBefore)
+            if (local != LocalTimes.NoPreviousMatch)
             {
-                segment = SkipBack(segment, occurrence, local);
+                segment = SkipSegmentsBackward(segment, occurrence, local);
             }
-            else if (!IsRepeated(segment, occurrence))
+            else if (!IsInSecondDstRepeat(segment, occurrence))
             {
-                return LocalTimes.NoneBefore;
+                return LocalTimes.NoPreviousMatch;
             }
         }
 
-        return LocalTimes.NoneBefore;
+        return LocalTimes.NoPreviousMatch;
     }
 
     /// <summary>
     /// Returns the last fire time in the segment at or before the given time. <paramref name="local"/> receives the
     /// previous matching local time, even if it is before the segment.
     /// </summary>
-    private long LastInSegment(int segment, long occurrence, out long local)
+    private long FindLastInSegment(int segment, long occurrence, out long local)
     {
-        var offset = _zone.Offset(segment);
-        var start = _zone.Start(segment);
-        var jump = _zone.JumpAtStart(segment);
-        var fromGap = LocalTimes.NoneBefore;
-        if (jump > 0 && _gap != GapPolicy.Skip)
+        var offset = _zone.SegmentOffset(segment);
+        var start = _zone.SegmentStart(segment);
+        var jump = _zone.OffsetChangeAtStart(segment);
+        var fromGap = LocalTimes.NoPreviousMatch;
+        if (jump > 0 && _gapPolicy != GapPolicy.Skip)
         {
-            fromGap = LastFromGap(start, offset, jump, occurrence);
+            fromGap = FindLastInDstGap(start, offset, jump, occurrence);
         }
 
-        var to = Math.Min(LocalEnd(segment, offset) - 1, occurrence + offset);
-        local = _times.AtOrBefore(to);
-        var from = segment == 0 ? long.MinValue : start + offset - (jump < 0 && _isSecondPassSkipped ? jump : 0);
-        return local >= from && local != LocalTimes.NoneBefore ? Math.Max(fromGap, local - offset) : fromGap;
+        var to = Math.Min(GetSegmentLocalEnd(segment, offset) - 1, occurrence + offset);
+        local = _localTimes.FindAtOrBefore(to);
+        var from = segment == 0 ? long.MinValue : start + offset - (jump < 0 && _skipsSecondDstRepeat ? jump : 0);
+        return local >= from && local != LocalTimes.NoPreviousMatch ? Math.Max(fromGap, local - offset) : fromGap;
     }
 
-    private long LastFromGap(long start, int offset, int jump, long occurrence)
+    private long FindLastInDstGap(long start, int offset, int jump, long occurrence)
     {
-        var before = offset - jump;
-        if (_gap == GapPolicy.NextValid)
+        var offsetBefore = offset - jump;
+        if (_gapPolicy == GapPolicy.NextValid)
         {
-            return _times.AtOrBefore(start + offset - 1) >= start + before ? start : LocalTimes.NoneBefore;
+            return _localTimes.FindAtOrBefore(start + offset - 1) >= start + offsetBefore ? start : LocalTimes.NoPreviousMatch;
         }
 
-        var local = _times.AtOrBefore(Math.Min(occurrence, start + jump - 1) + before);
-        return local >= start + before ? local - before : LocalTimes.NoneBefore;
+        var local = _localTimes.FindAtOrBefore(Math.Min(occurrence, start + jump - 1) + offsetBefore);
+        return local >= start + offsetBefore ? local - offsetBefore : LocalTimes.NoPreviousMatch;
     }
 
-    private int SkipBack(int segment, long occurrence, long local)
+    private int SkipSegmentsBackward(int segment, long occurrence, long local)
     {
-        if (IsRepeated(segment, occurrence))
+        if (IsInSecondDstRepeat(segment, occurrence))
         {
             return segment;
         }
 
         // Find the latest instant at which this local time could fire. Add the maximum UTC offset once for the zone,
         // and twice for a possible shift out of a DST gap.
-        var reached = _zone.SegmentAt(local + (3 * Limits.OffsetSecondsMax));
+        var reached = _zone.SegmentAt(local + (3 * Limits.MaxUtcOffsetSeconds));
         return Math.Min(segment, reached + 1);
     }
 
@@ -232,9 +232,9 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
     /// True if the given time falls in the repeated interval after clocks were set back. The previous segment then
     /// contains later local times, so a backward search must not skip that segment.
     /// </summary>
-    private bool IsRepeated(int segment, long occurrence)
+    private bool IsInSecondDstRepeat(int segment, long occurrence)
     {
-        var jump = _zone.JumpAtStart(segment);
-        return jump < 0 && occurrence < _zone.Start(segment) - jump;
+        var jump = _zone.OffsetChangeAtStart(segment);
+        return jump < 0 && occurrence < _zone.SegmentStart(segment) - jump;
     }
 }

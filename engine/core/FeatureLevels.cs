@@ -8,8 +8,8 @@ namespace Sched.Engine;
 public static class FeatureLevels
 {
     /// <summary>The behavior of version 0.1.</summary>
-    public const int First = 1;
+    public const int Initial = 1;
 
     /// <summary>The highest feature level that this build supports.</summary>
-    public static int Newest => First;
+    public static int MaxSupported => Initial;
 }

@@ -15,5 +15,5 @@ public static class HashMixer
     }
 
     /// <summary>Adds a word to an order-dependent hash.</summary>
-    public static ulong Chain(ulong chain, ulong word) => Mix(chain ^ Mix(word));
+    public static ulong Combine(ulong chain, ulong word) => Mix(chain ^ Mix(word));
 }

@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// </summary>
 public readonly record struct FencingToken(long Value) : IComparable<FencingToken>
 {
-    private const int Bits = 52;
+    private const int MaxValueBits = 52;
 
     /// <summary>No lease, or a lease that was revoked.</summary>
     public static FencingToken None => default;
@@ -15,7 +15,7 @@ public readonly record struct FencingToken(long Value) : IComparable<FencingToke
 
     public static FencingToken Create(long value)
     {
-        Invariant.Holds(value is > 0 and < (1L << Bits));
+        Invariant.Holds(value is > 0 and < (1L << MaxValueBits));
         return new FencingToken(value);
     }
 
@@ -46,18 +46,18 @@ public readonly record struct HashKey(ulong Low, ulong High);
 /// </summary>
 public readonly record struct NameKey(ulong High, ulong Low)
 {
-    private const int PositionMask = (1 << JobIds.PositionBits) - 1;
+    private const int PositionMask = (1 << JobIds.SeriesPositionBits) - 1;
 
     public bool IsInSeries => High >> 62 == 3;
 
     /// <summary>The position of this ID in its series of consecutive job IDs.</summary>
-    public int Position => (int)(Low & PositionMask);
+    public int PositionInSeries => (int)(Low & PositionMask);
 
     /// <summary>Returns the key at the given position in the same series of job IDs.</summary>
-    public NameKey At(int position) => new(High, (Low & ~(ulong)PositionMask) | (uint)position);
+    public NameKey WithPosition(int position) => new(High, (Low & ~(ulong)PositionMask) | (uint)position);
 
     /// <summary>
     /// Returns this key's position minus the other key's position, or null if they belong to different ID series.
     /// </summary>
-    public int? DistanceFrom(NameKey other) => At(0) == other.At(0) ? Position - other.Position : null;
+    public int? DistanceFrom(NameKey other) => WithPosition(0) == other.WithPosition(0) ? PositionInSeries - other.PositionInSeries : null;
 }

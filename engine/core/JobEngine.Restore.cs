@@ -6,15 +6,15 @@ public sealed partial class JobEngine
     // A restored cluster derives its first fencing token and sequence number from the milliseconds since this epoch
     // (2020-01-01). Both have 42 bits for that value, enough until 2159.
     private const long CounterEpochUnixMs = 1_577_836_800_000;
-    private const int MsBits = 42;
-    private const int TokenBitsPerMs = 10;
+    private const int CounterTimestampBits = 42;
+    private const int FencingTokenBitsPerMs = 10;
     private const int SeqBitsPerMs = 6;
 
     /// <summary>
     /// True while the cluster is paused: its clock is frozen and workers are rejected. Nothing becomes due or runs, but
     /// reads and writes still work.
     /// </summary>
-    public bool IsPaused => _entry.IsPaused;
+    public bool IsPaused => _applyContext.IsClusterPaused;
 
     /// <summary>
     /// Turns one cluster's state into the initial state of a new cluster. The old cluster may have issued fencing
@@ -29,30 +29,30 @@ public sealed partial class JobEngine
     /// <param name="disablesAuth">Whether to disable authentication, for inspecting a backup.</param>
     public void RestoreAsNewCluster(Guid clusterId, long unixMs, bool isPaused, bool disablesAuth = false)
     {
-        NeedsTokens &= !disablesAuth;
+        RequiresApiTokens &= !disablesAuth;
         var ms = unixMs - CounterEpochUnixMs;
-        Invariant.Holds(ms is > 0 and < 1L << MsBits);
-        (ClusterId, _entry.IsPaused) = (clusterId, isPaused);
-        _leases.TokenCounter = Math.Max(_leases.TokenCounter, ms << TokenBitsPerMs);
+        Invariant.Holds(ms is > 0 and < 1L << CounterTimestampBits);
+        (ClusterId, _applyContext.IsClusterPaused) = (clusterId, isPaused);
+        _leases.LastFencingToken = Math.Max(_leases.LastFencingToken, ms << FencingTokenBitsPerMs);
         _runs.LastSeq = Math.Max(_runs.LastSeq, ms << SeqBitsPerMs);
 
         // End all sessions, because a worker that resumed its session would be sent its old leases again, with the same
         // fencing tokens.
-        _leases.EndAllSessions();
+        _leases.MarkAllSessionsExpiring();
 
         // The old cluster may have ended these logins. Unlike an API token, a login is easy to replace.
         TokenTable.RevokeLogins();
     }
 
     /// <summary>Resumes the clock from the given time. Does nothing if the cluster is not paused.</summary>
-    internal Result Resume(ResumeCluster resume)
+    internal Result ApplyResumeCluster(ResumeCluster resume)
     {
         if (!IsPaused)
         {
-            return Result.Of(ResultCode.Done, _entry.ClockMs);
+            return Result.FromCode(ResultCode.Done, _applyContext.ClockMs);
         }
 
-        _entry.IsPaused = false;
-        return TimeAdvanceHandler.Step(new StepTime(resume.ToMs));
+        _applyContext.IsClusterPaused = false;
+        return TimeAdvanceHandler.StepClockForward(new StepTime(resume.ToMs));
     }
 }

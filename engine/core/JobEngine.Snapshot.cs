@@ -10,7 +10,7 @@ public sealed partial class JobEngine : ISnapshotPart
 {
     // The tables pinned by the current snapshot. Another thread may read this list, so each snapshot allocates a new
     // list.
-    private List<IPinned> _pinned = [];
+    private List<IPinned> _pinnedTables = [];
 
     /// <summary>
     /// Takes a copy-on-write snapshot, pinned until <see cref="ReleaseSnapshot"/>. Only one snapshot can exist at a
@@ -18,16 +18,16 @@ public sealed partial class JobEngine : ISnapshotPart
     /// </summary>
     public EngineSnapshot TakeSnapshot()
     {
-        _pool.Pin();
-        _pinned = [];
-        return new EngineSnapshot(PartOf, _pinned);
+        _chunkPool.Pin();
+        _pinnedTables = [];
+        return new EngineSnapshot(GetSnapshotPart, _pinnedTables);
     }
 
     /// <summary>Releases the snapshot. Call only from the apply thread.</summary>
     public void ReleaseSnapshot()
     {
-        _pool.Unpin();
-        _pinned.ForEach(static table => table.Unpin());
+        _chunkPool.Unpin();
+        _pinnedTables.ForEach(static table => table.Unpin());
     }
 
     /// <summary>Reads one section into an engine that has applied nothing yet.</summary>
@@ -37,18 +37,18 @@ public sealed partial class JobEngine : ISnapshotPart
     /// Decodes the section but discards most data, to verify a snapshot with little memory. The engine cannot be used
     /// afterwards.
     /// </param>
-    public void ReadSection(EngineSection section, Func<ReadOnlySpan<byte>> nextBlock, bool verifyOnly = false)
+    public void ReadSnapshotSection(EngineSection section, Func<ReadOnlySpan<byte>> nextBlock, bool verifyOnly = false)
     {
         var fields = new SnapshotFields(new SnapshotInput(nextBlock, verifyOnly));
-        PartOf(section).SerializeFields(ref fields);
+        GetSnapshotPart(section).SerializeFields(ref fields);
         Invariant.Holds(fields.IsAtEnd);
         if (section == EngineSection.Schedules && !verifyOnly)
         {
-            _scheduleRuns.Restore();
+            _scheduleRuns.RebuildFromSnapshot();
         }
     }
 
-    private ISnapshotPart PartOf(EngineSection section) => section switch
+    private ISnapshotPart GetSnapshotPart(EngineSection section) => section switch
     {
         EngineSection.Cluster => this,
         EngineSection.Runs => _runs,
@@ -61,8 +61,8 @@ public sealed partial class JobEngine : ISnapshotPart
         EngineSection.Schedules => _schedules,
         EngineSection.Changes => _changes,
         EngineSection.Rewinds => _clockRewinder,
-        EngineSection.BulkOperations => _bulk,
-        EngineSection.Audit => _audit,
+        EngineSection.BulkOperations => _bulkOperations,
+        EngineSection.Audit => _auditLog,
         EngineSection.Alerts => AlertTable,
         EngineSection.Notices => NotificationTable,
         EngineSection.Tokens => TokenTable,
@@ -77,11 +77,11 @@ public sealed partial class JobEngine : ISnapshotPart
         IsBootstrapped = fields.Serialize(IsBootstrapped);
         EpochUnixMs = fields.Serialize(EpochUnixMs);
         ClusterId = fields.Serialize(ClusterId);
-        _entry.Level = fields.Serialize(_entry.Level);
-        UnsupportedFeatureLevelException.ThrowIfUnknown(_entry.Level);
-        NeedsTokens = fields.Serialize(NeedsTokens);
-        LastIndex = fields.Serialize(LastIndex);
-        LastTerm = fields.Serialize(LastTerm);
-        _entry.SerializeFields(ref fields);
+        _applyContext.FeatureLevel = fields.Serialize(_applyContext.FeatureLevel);
+        UnsupportedFeatureLevelException.ThrowIfUnsupported(_applyContext.FeatureLevel);
+        RequiresApiTokens = fields.Serialize(RequiresApiTokens);
+        LastAppliedIndex = fields.Serialize(LastAppliedIndex);
+        LastAppliedTerm = fields.Serialize(LastAppliedTerm);
+        _applyContext.SerializeFields(ref fields);
     }
 }

@@ -21,53 +21,53 @@ public sealed partial class JobEngine : IDisposable
     private const long MsPerDay = 24 * 3_600_000L;
 
     // The end of the year 9999, the maximum supported date.
-    private const long EpochUnixMsMax = 253_402_300_799_999;
+    private const long MaxEpochUnixMs = 253_402_300_799_999;
 
-    private readonly ApplyContext _entry = new();
-    private readonly ChunkPool _pool = new();
+    private readonly ApplyContext _applyContext = new();
+    private readonly ChunkPool _chunkPool = new();
     private readonly RunTable _runs;
     private readonly QueueTable _queues;
     private readonly ReadyRuns _ready;
     private readonly LeaseTable _leases;
     private readonly RunHistory _history;
-    private readonly ChangeLog _changes;
+    private readonly ScheduleChangeLog _changes;
     private readonly ScheduleTable _schedules;
     private readonly ScheduleRuns _scheduleRuns;
-    private readonly BulkTable _bulk;
+    private readonly BulkTable _bulkOperations;
     private readonly BatchTable _batches;
-    private readonly AuditLog _audit;
-    private readonly RunLookup _lookup;
+    private readonly AuditLog _auditLog;
+    private readonly RunLookup _runLookup;
     private readonly ClockRewinder _clockRewinder;
 
     public JobEngine(IJobStore store)
     {
-        var (entry, pool, reads) = (_entry, _pool, new EntryReads(store));
+        var (entry, pool, reads) = (_applyContext, _chunkPool, new EntryRecordCache(store));
         var runs = _runs = new RunTable(entry, pool);
         var queues = _queues = new QueueTable(entry, reads, pool, runs);
         var ready = _ready = new ReadyRuns(entry, pool, runs, queues);
         var leases = _leases = new LeaseTable(entry, reads, pool, runs, queues, ready);
         var batches = _batches = new BatchTable(entry, queues);
-        _bulk = new BulkTable(entry);
-        var history = _history = new RunHistory(entry, reads, pool, runs, queues, batches, _bulk);
-        var zones = ZoneTable = new ZoneTable(entry);
+        _bulkOperations = new BulkTable(entry);
+        var history = _history = new RunHistory(entry, reads, pool, runs, queues, batches, _bulkOperations);
+        var zones = ZoneTable = new TimeZoneTable(entry);
         AppBuildTable = new AppBuildTable(entry, queues);
-        var changes = _changes = new ChangeLog(entry, reads, runs, queues, history);
+        var changes = _changes = new ScheduleChangeLog(entry, reads, runs, queues, history);
         var schedules = _schedules = new ScheduleTable(entry, reads, pool, runs, queues, history, changes);
         var scheduleRuns = _scheduleRuns = new ScheduleRuns(entry, runs, batches, schedules);
-        _audit = new AuditLog(entry, runs, new AuditSettings(entry, queues, zones, _bulk));
+        _auditLog = new AuditLog(entry, runs, new AuditSettings(entry, queues, zones, _bulkOperations));
         var transitions = new RunTransitions(entry, reads, runs, queues, ready, leases, history, scheduleRuns);
         var clockRewinder = _clockRewinder = new ClockRewinder(entry, pool, runs, queues, ready, schedules);
-        var lookup = _lookup = new RunLookup(entry, reads, runs, queues, leases, history, clockRewinder);
+        var lookup = _runLookup = new RunLookup(entry, reads, runs, queues, leases, history, clockRewinder);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, transitions);
         var sweeper = new WheelSweeper(runs, schedules);
 
         QueueCommands = new QueueCommands(
-            entry, queues, ready, _bulk, AppBuildTable, batches, TokenTable, ClusterSettings);
+            entry, queues, ready, _bulkOperations, AppBuildTable, batches, TokenTable, ClusterSettings);
         JobMutationHandler = new JobMutationHandler(
             entry, runs, queues, history, transitions, lookup, uniqueKeys, scheduleRuns);
         BulkOperationHandler = new BulkOperationHandler(
-            entry, runs, queues, leases, history, lookup, JobMutationHandler, _bulk);
+            entry, runs, queues, leases, history, lookup, JobMutationHandler, _bulkOperations);
         BatchHandler = new BatchHandler(entry, reads, runs, queues, batches, BulkOperationHandler, scheduleRuns);
         var runFactory = new RunFactory(
             entry, reads, runs, queues, ready, transitions, uniqueKeys, JobMutationHandler);
@@ -82,35 +82,35 @@ public sealed partial class JobEngine : IDisposable
             entry, runs, history, clockRewinder, new DueTicketHandler(runs, queues, ready, schedules),
             [ready, firing, transitions, LeaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), CalendarHandler],
             [
-                zones.RemoveExpiredParts, changes.RemoveExpired, _bulk.RemoveExpired, queues.PurgeDeleted,
+                zones.DiscardExpiredUpload, changes.RemoveExpired, _bulkOperations.RemoveExpired, queues.PurgeDeletedQueues,
                 sweeper.SweepIfWasteful,
             ]);
 
-        Clock = new ClockQueries(_entry, _runs);
-        Due = new DueQueries(_runs, _queues, _schedules, TimeAdvanceHandler);
-        Namespaces = new NamespaceQueries(_entry, _queues);
+        Clock = new ClockQueries(_applyContext, _runs);
+        DueRuns = new DueQueries(_runs, _queues, _schedules, TimeAdvanceHandler);
+        Namespaces = new NamespaceQueries(_applyContext, _queues);
         Queues = new QueueQueries(_queues, _ready);
-        Runs = new RunQueries(store, _runs, _lookup);
-        History = new HistoryQueries(_entry, _history, _batches);
-        Sessions = new SessionQueries(_entry, _queues, _ready, _leases);
-        Schedules = new ScheduleQueries(_entry, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
-        Planning = new PlanningQueries(_schedules, ZoneTable);
+        Runs = new RunQueries(store, _runs, _runLookup);
+        History = new HistoryQueries(_applyContext, _history, _batches);
+        Sessions = new SessionQueries(_applyContext, _queues, _ready, _leases);
+        Schedules = new ScheduleQueries(_applyContext, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
+        SchedulePlanning = new PlanningQueries(_schedules, ZoneTable);
         Calendars = new CalendarQueries(_schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(_batches);
-        BulkOperations = new BulkOperationQueries(_bulk);
-        Cluster = new ClusterQueries(TokenTable, ClusterSettings, AlertTable, NotificationTable, _audit);
-        Memory = new MemoryQueries(_pool, _queues, _schedules);
+        BulkOperations = new BulkOperationQueries(_bulkOperations);
+        Cluster = new ClusterQueries(TokenTable, ClusterSettings, AlertTable, NotificationTable, _auditLog);
+        Memory = new MemoryQueries(_chunkPool, _queues, _schedules);
     }
 
     public ClockQueries Clock { get; }
-    public DueQueries Due { get; }
+    public DueQueries DueRuns { get; }
     public NamespaceQueries Namespaces { get; }
     public QueueQueries Queues { get; }
     public RunQueries Runs { get; }
     public HistoryQueries History { get; }
     public SessionQueries Sessions { get; }
     public ScheduleQueries Schedules { get; }
-    public PlanningQueries Planning { get; }
+    public PlanningQueries SchedulePlanning { get; }
     public CalendarQueries Calendars { get; }
     public BatchQueries Batches { get; }
     public BulkOperationQueries BulkOperations { get; }
@@ -122,29 +122,29 @@ public sealed partial class JobEngine : IDisposable
 
     public long EpochUnixMs { get; private set; }
     public Guid ClusterId { get; private set; }
-    public HashKey HashKey => _entry.HashKey;
+    public HashKey HashKey => _applyContext.HashKey;
 
     /// <summary>The feature level in effect: see <see cref="FeatureLevels"/>.</summary>
-    public int Level => _entry.Level;
+    public int FeatureLevel => _applyContext.FeatureLevel;
 
     /// <summary>Whether callers must present an API token.</summary>
-    public bool NeedsTokens { get; private set; }
+    public bool RequiresApiTokens { get; private set; }
 
-    public long LastIndex { get; private set; }
-    public long LastTerm { get; private set; }
+    public long LastAppliedIndex { get; private set; }
+    public long LastAppliedTerm { get; private set; }
 
     /// <summary>Hash of all results and of the state. Equal on nodes that have applied the same entries.</summary>
-    public ulong Digest => HashMixer.Chain(_entry.ResultsHash, _entry.StateHash);
+    public ulong Digest => HashMixer.Combine(_applyContext.ResultsHash, _applyContext.StateHash);
 
     /// <summary>
     /// The index of the job that the last <see cref="SubmitJobs"/> command was processing. If the command threw an
     /// exception, this identifies the job that caused it.
     /// </summary>
-    public int SubmittedItem => SubmitHandler.CurrentItem;
+    public int CurrentSubmitItemIndex => SubmitHandler.CurrentJobIndex;
 
     // The tables and handlers that commands call.
     internal LeaseTable LeaseTable => _leases;
-    internal ZoneTable ZoneTable { get; }
+    internal TimeZoneTable ZoneTable { get; }
     internal AppBuildTable AppBuildTable { get; }
     internal TokenTable TokenTable { get; } = new();
     internal ClusterSettings ClusterSettings { get; } = new();
@@ -170,14 +170,14 @@ public sealed partial class JobEngine : IDisposable
     /// <param name="effects">Cleared, then filled with the entry's effects on workers and the leader.</param>
     public void Apply(in EntryHeader header, ReadOnlySpan<Command> commands, Span<Result> results, Effects effects)
     {
-        Invariant.Holds(header.Index > LastIndex);
-        Invariant.Holds(header.Term >= LastTerm);
+        Invariant.Holds(header.Index > LastAppliedIndex);
+        Invariant.Holds(header.Term >= LastAppliedTerm);
         Invariant.Holds(results.Length == commands.Length);
 
-        LastIndex = header.Index;
-        LastTerm = header.Term;
-        _entry.Begin(in header, effects);
-        _pool.Trim();
+        LastAppliedIndex = header.Index;
+        LastAppliedTerm = header.Term;
+        _applyContext.BeginEntry(in header, effects);
+        _chunkPool.Trim();
         _batches.RemoveExpired();
         _queues.Versions.RemoveExpired();
         foreach (var command in commands)
@@ -185,22 +185,22 @@ public sealed partial class JobEngine : IDisposable
             command.ExpandLeaseBlocks(_leases);
         }
 
-        _lookup.Prefetch(commands);
+        _runLookup.PrefetchRecords(commands);
         for (var i = 0; i < commands.Length; i++)
         {
-            (_entry.Caller, _entry.Restrictions) = (header.Callers?[i] ?? "", commands[i].Restrictions);
+            (_applyContext.CallerName, _applyContext.Restrictions) = (header.Callers?[i] ?? "", commands[i].Restrictions);
 
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
             // leased more runs.
             commands[i].ExpandLeaseBlocks(_leases);
-            var settings = _audit.CaptureSettings(commands[i]);
+            var settings = _auditLog.CaptureSettings(commands[i]);
             results[i] = Apply(commands[i]);
-            _audit.Record(commands[i], results[i], settings);
+            _auditLog.RecordCommand(commands[i], results[i], settings);
             AddToDigest(results[i]);
         }
 
-        _runs.CompleteDigest();
-        AddToDigest(effects.Granted);
+        _runs.FlushStateHash();
+        AddToDigest(effects.GrantedLeases);
     }
 
     /// <summary>
@@ -208,11 +208,11 @@ public sealed partial class JobEngine : IDisposable
     /// <see cref="CorruptRecordException"/>, which does not identify the command because the records for all commands
     /// in a log entry are read together.
     /// </summary>
-    public int FindUnreadable(Command[] commands) => Array.FindIndex(commands, command =>
+    public int FindUnreadableCommandIndex(Command[] commands) => Array.FindIndex(commands, command =>
     {
         try
         {
-            _lookup.Prefetch([command]);
+            _runLookup.PrefetchRecords([command]);
             return false;
         }
         catch (CorruptRecordException)
@@ -232,24 +232,24 @@ public sealed partial class JobEngine : IDisposable
         _schedules.Dispose();
         _clockRewinder.Dispose();
         _changes.Dispose();
-        _pool.Dispose();
+        _chunkPool.Dispose();
     }
 
     private Result Apply(Command command)
     {
         if (command is Genesis == IsBootstrapped)
         {
-            return Result.Of(ResultCode.BootstrapOutOfOrder);
+            return Result.FromCode(ResultCode.BootstrapOutOfOrder);
         }
 
         if (IsPaused && command.IsRejectedWhilePaused)
         {
-            return Result.Of(ResultCode.ClusterPaused);
+            return Result.FromCode(ResultCode.ClusterPaused);
         }
 
-        if (command.Restrictions.Token != 0 && !TokenTable.Contains(command.Restrictions.Token))
+        if (command.Restrictions.ApiTokenId != 0 && !TokenTable.Contains(command.Restrictions.ApiTokenId))
         {
-            return Result.Of(ResultCode.TokenRevoked);
+            return Result.FromCode(ResultCode.TokenRevoked);
         }
 
         return command.Apply(this);
@@ -258,28 +258,28 @@ public sealed partial class JobEngine : IDisposable
     internal Result Bootstrap(Genesis genesis)
     {
         Invariant.Holds(_queues.NamespaceCount == 0);
-        if (genesis.EpochUnixMs % MsPerDay != 0 || genesis.EpochUnixMs is < 0 or > EpochUnixMsMax
-            || genesis.Level < FeatureLevels.First || genesis.Level > FeatureLevels.Newest)
+        if (genesis.EpochUnixMs % MsPerDay != 0 || genesis.EpochUnixMs is < 0 or > MaxEpochUnixMs
+            || genesis.Level < FeatureLevels.Initial || genesis.Level > FeatureLevels.MaxSupported)
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
         IsBootstrapped = true;
         EpochUnixMs = genesis.EpochUnixMs;
-        _entry.HashKey = genesis.HashKey;
+        _applyContext.HashKey = genesis.HashKey;
         ClusterId = genesis.ClusterId;
-        _entry.Level = genesis.Level;
-        NeedsTokens = genesis.NeedsTokens;
+        _applyContext.FeatureLevel = genesis.Level;
+        RequiresApiTokens = genesis.NeedsTokens;
         _queues.AddNamespace(DefaultNamespace);
-        return Result.Of(ResultCode.Done);
+        return Result.FromCode(ResultCode.Done);
     }
 
-    internal Result Change(ChangeAlerts change)
+    internal Result ApplyChangeAlerts(ChangeAlerts change)
     {
-        var result = AlertTable.Change(change);
+        var result = AlertTable.ApplyChanges(change);
         if (result.Code == ResultCode.Done)
         {
-            NotificationTable.Add(change.Notifications, _entry.ClockMs);
+            NotificationTable.Add(change.Notifications, _applyContext.ClockMs);
         }
 
         return result;
@@ -287,21 +287,21 @@ public sealed partial class JobEngine : IDisposable
 
     internal Result BeginTerm()
     {
-        _entry.TermStartMs = _entry.SteadyMs;
-        return Result.Of(ResultCode.Done);
+        _applyContext.TermStartMs = _applyContext.SteadyMs;
+        return Result.FromCode(ResultCode.Done);
     }
 
     private void AddToDigest(Result result)
     {
-        _entry.AddResult((ulong)result.Code ^ ((ulong)result.Number << 8));
+        _applyContext.AddToResultsHash((ulong)result.Code ^ ((ulong)result.ReturnValue << 8));
         foreach (var itemResult in result.Items)
         {
-            _entry.AddResult(((ulong)itemResult.Seq << 8) | (ulong)itemResult.Code);
+            _applyContext.AddToResultsHash(((ulong)itemResult.RunSeq << 8) | (ulong)itemResult.Code);
         }
 
-        foreach (var itemResult in result.Rejected)
+        foreach (var itemResult in result.RejectedAcks)
         {
-            _entry.AddResult((ulong)itemResult.Token.Value ^ (ulong)itemResult.Code);
+            _applyContext.AddToResultsHash((ulong)itemResult.Token.Value ^ (ulong)itemResult.Code);
         }
     }
 
@@ -309,10 +309,10 @@ public sealed partial class JobEngine : IDisposable
     {
         foreach (var block in granted)
         {
-            _entry.AddResult((ulong)block.FirstToken.Value ^ ((ulong)block.Session << 32));
+            _applyContext.AddToResultsHash((ulong)block.FirstToken.Value ^ ((ulong)block.Session << 32));
             foreach (var run in block.Runs)
             {
-                _entry.AddResult((ulong)run.Seq);
+                _applyContext.AddToResultsHash((ulong)run.Seq);
             }
         }
     }

@@ -12,60 +12,60 @@ public static class Limits
     /// The number of work units that one log entry may spend. Moving a ticket or releasing a lease costs one unit. An
     /// entry that spends its whole budget takes about 1 ms to apply.
     /// </summary>
-    public const int UnitsPerEntry = 16_384;
+    public const int MaxWorkUnitsPerEntry = 16_384;
 
     /// <summary>
     /// The work units charged for writing an outcome to the store. Moving one wheel entry costs one unit.
     /// </summary>
-    public const int UnitsPerOutcome = 16;
+    public const int WorkUnitsPerOutcome = 16;
 
     /// <summary>
     /// The maximum number of runs in a lease block. A block is sent as one message, and its ack bitmap of one bit per
     /// run takes 32 bytes.
     /// </summary>
-    public const int RunsPerGrant = 256;
+    public const int MaxRunsPerGrant = 256;
 
     /// <summary>
     /// The maximum payload bytes per lease block, so that the block's message fits in the stream's flow-control window.
     /// </summary>
-    public const long BytesPerGrant = 1 << 20;
+    public const long MaxBytesPerGrant = 1 << 20;
 
     /// <summary>The maximum number of leases per worker session, counting slots and prefetch.</summary>
     /// <remarks>A single log entry must be able to release them all when the session expires.</remarks>
-    public const int LeasesPerSession = 4_096;
+    public const int MaxLeasesPerSession = 4_096;
 
     /// <summary>The maximum number of queues per worker session.</summary>
-    public const int QueuesPerSession = 16;
+    public const int MaxQueuesPerSession = 16;
 
     /// <summary>
     /// The maximum number of worker sessions in a cluster. One client address can open a quarter as many streams.
     /// </summary>
     /// <remarks>Each session takes memory on every node, even when idle.</remarks>
-    public const int SessionsMax = 20_000;
+    public const int MaxSessions = 20_000;
 
     /// <summary>The maximum number of queues in a cluster.</summary>
     /// <remarks>The 24-bit queue number in a wheel entry would allow more, but only a million were tested.</remarks>
-    public const int QueuesMax = 1_000_000;
+    public const int MaxQueues = 1_000_000;
 
     /// <summary>The maximum number of namespaces in a cluster.</summary>
-    public const int NamespacesMax = 10_000;
+    public const int MaxNamespaces = 10_000;
 
     /// <summary>
     /// The default quota of queues per namespace, so that one tenant cannot use up the cluster's queues.
     /// </summary>
-    public const int QueuesPerNamespaceDefault = 10_000;
+    public const int DefaultQueueQuota = 10_000;
 
     /// <summary>The default quota of schedules per namespace.</summary>
-    public const int SchedulesPerNamespaceDefault = 100_000;
+    public const int DefaultScheduleQuota = 100_000;
 
     /// <summary>
-    /// Effectively unlimited: more than <see cref="JobsMax"/> payloads of <see cref="PayloadBytesMax"/>.
+    /// Effectively unlimited: more than <see cref="MaxLiveJobs"/> payloads of <see cref="MaxPayloadBytes"/>.
     /// </summary>
-    public const long PayloadBytesPerNamespaceMax = 1L << 46;
+    public const long MaxPayloadBytesPerNamespace = 1L << 46;
 
     /// <summary>The maximum number of unfinished jobs in a cluster.</summary>
     /// <remarks>This is about half of the 31-bit row number range, which leaves room for schedule runs.</remarks>
-    public const int JobsMax = 1_000_000_000;
+    public const int MaxLiveJobs = 1_000_000_000;
 
     /// <summary>
     /// The latest due time, measured from the cluster's epoch. The epoch is one year before the cluster was created, so
@@ -75,51 +75,51 @@ public static class Limits
     /// This is also the maximum cluster time. Jobs that are due later are kept in the timing wheel one millisecond past
     /// this time, so they never fire.
     /// </remarks>
-    public const long DueMsMax = Ticket.DueMax - 1;
+    public const long MaxDueMs = Ticket.DueMax - 1;
 
     /// <summary>
     /// The maximum number of distinct job policies in use per namespace, because each policy is kept in memory.
     /// </summary>
-    public const int PoliciesMax = 65_536;
+    public const int MaxPoliciesPerNamespace = 65_536;
 
     /// <summary>
     /// The maximum number of ranges of already-fired occurrences that a schedule remembers, so that they do not fire
     /// again after a clock rewind. Each rewind adds one range.
     /// </summary>
-    public const int FiredRangesPerSchedule = 8;
+    public const int MaxFiredRangesPerSchedule = 8;
 
     /// <summary>The number of priority levels. Level 0 is the most urgent.</summary>
-    public const int Priorities = 8;
+    public const int PriorityCount = 8;
 
     /// <summary>The default priority.</summary>
-    public const byte PriorityDefault = 3;
+    public const byte DefaultPriority = 3;
 
-    /// <summary>The maximum <see cref="QueueView.AgingMs"/>: 7 days per priority level.</summary>
-    public const long AgingMsMax = 7 * 24 * 3_600_000L;
+    /// <summary>The maximum <see cref="QueueView.PriorityAgingMs"/>: 7 days per priority level.</summary>
+    public const long MaxPriorityAgingMs = 7 * 24 * 3_600_000L;
 
     /// <summary>The default number of attempts, including the first.</summary>
-    public const int MaxAttemptsDefault = 12;
+    public const int DefaultMaxAttempts = 12;
 
     /// <summary>The maximum number of attempts.</summary>
-    public const int MaxAttemptsMax = 1_000;
+    public const int MaxAllowedAttempts = 1_000;
 
     /// <summary>The default initial delay, if a retry policy uses exponential backoff.</summary>
-    public const long BackoffMsDefault = 1_000;
+    public const long DefaultInitialBackoffMs = 1_000;
 
     /// <summary>The default maximum delay, if a retry policy uses exponential backoff.</summary>
-    public const long BackoffMsMaxDefault = 3_600_000;
+    public const long DefaultMaxBackoffMs = 3_600_000;
 
     /// <summary>The maximum number of explicit retry delays.</summary>
-    public const int DelaysMax = 16;
+    public const int MaxRetryDelayCount = 16;
 
     /// <summary>The minimum run timeout.</summary>
-    public const long RunTimeoutMsMin = 1_000;
+    public const long MinRunTimeoutMs = 1_000;
 
     /// <summary>The maximum run timeout.</summary>
-    public const long RunTimeoutMsMax = 7 * 24 * 3_600_000L;
+    public const long MaxRunTimeoutMs = 7 * 24 * 3_600_000L;
 
     /// <summary>The minimum snooze. Shorter snoozes would flood the log.</summary>
-    public const long SnoozeMsMin = 1_000;
+    public const long MinSnoozeMs = 1_000;
 
     /// <summary>
     /// A lease expires after this multiple of the run timeout. The margin is needed because a prefetched job may wait
@@ -130,349 +130,349 @@ public static class Limits
     /// <summary>
     /// The most that a new leader extends a lease deadline, so that an outage does not count as run time.
     /// </summary>
-    public const long DeadlineGraceMsMax = 10 * 60_000L;
+    public const long MaxLeaseGraceMs = 10 * 60_000L;
 
     /// <summary>
     /// The time slice that each fairness key gets per turn, in ms. It covers one long run or up to
-    /// <see cref="Quantum"/> short runs, so that a key with long runs cannot starve other keys.
+    /// <see cref="MaxRunsPerFairnessTurn"/> short runs, so that a key with long runs cannot starve other keys.
     /// </summary>
-    public const int TurnMs = 100;
+    public const int FairnessTimeSliceMs = 100;
 
     /// <summary>
     /// The maximum number of runs that one fairness key gets per round-robin turn. A larger value would not further
     /// reduce the overhead of switching keys.
     /// </summary>
-    public const int Quantum = 16;
+    public const int MaxRunsPerFairnessTurn = 16;
 
     /// <summary>The maximum number of jobs per period in a rate limit.</summary>
-    public const int RateMax = 1_000_000;
+    public const int MaxJobsPerRatePeriod = 1_000_000;
 
     /// <summary>The maximum period of a rate limit.</summary>
-    public const long RatePeriodMsMax = 24 * 3_600_000L;
+    public const long MaxRatePeriodMs = 24 * 3_600_000L;
 
     /// <summary>The maximum number of unfinished batches per namespace.</summary>
-    public const int BatchesPerNamespace = 10_000;
+    public const int MaxLiveBatchesPerNamespace = 10_000;
 
     /// <summary>
     /// The maximum number of batches retained per namespace. Each takes about 800 bytes of memory. At the limit, a new
     /// batch evicts the oldest batch in a final state.
     /// </summary>
-    public const int BatchesKeptPerNamespace = 1_000_000;
+    public const int MaxRetainedBatchesPerNamespace = 1_000_000;
 
     /// <summary>
     /// The maximum number of jobs in a batch. A batch keeps all its job IDs on disk, and no quota covers that space.
     /// </summary>
-    public const int JobsPerBatch = 10_000_000;
+    public const int MaxJobsPerBatch = 10_000_000;
 
     /// <summary>The maximum total size of a job's follow-ups, excluding their payloads.</summary>
-    public const int FollowUpPlainBytesMax = 16 * 1024;
+    public const int MaxFollowUpMetadataBytes = 16 * 1024;
 
     /// <summary>The maximum total size of a job's follow-ups, including their payloads.</summary>
-    public const int FollowUpBytesMax = PayloadBytesMax + FollowUpPlainBytesMax;
+    public const int MaxFollowUpBytes = MaxPayloadBytes + MaxFollowUpMetadataBytes;
 
     /// <summary>
     /// How many closed sessions are remembered, and for how long, so that late acks from their workers can still be
     /// accepted.
     /// </summary>
-    public const int EndedSessionsMax = 65_536;
+    public const int MaxClosedSessions = 65_536;
 
-    public const long EndedSessionsKeptMs = 24 * 3_600_000L;
+    public const long ClosedSessionRetentionMs = 24 * 3_600_000L;
 
     /// <summary>
     /// How many times a job can be released without using an attempt. Further releases use an attempt, so a job that
     /// crashes its workers eventually becomes dead.
     /// </summary>
-    public const int FreeReturnsMax = 10;
+    public const int MaxUncountedReleases = 10;
 
     /// <summary>
     /// The maximum number of schedules in a cluster. A schedule takes about as much memory as ten jobs.
     /// </summary>
-    public const int SchedulesMax = 10_000_000;
+    public const int MaxSchedules = 10_000_000;
 
     /// <summary>The maximum number of named calendars in a cluster.</summary>
-    public const int CalendarsMax = 1_000;
+    public const int MaxCalendars = 1_000;
 
     /// <summary>The maximum number of named calendars in a namespace.</summary>
-    public const int CalendarsPerNamespace = 100;
+    public const int MaxCalendarsPerNamespace = 100;
 
     /// <summary>The maximum size of a calendar in bytes, which is enough for more than 2,000 dates.</summary>
-    public const int CalendarBytesMax = 32 * 1024;
+    public const int MaxCalendarBytes = 32 * 1024;
 
     /// <summary>The maximum number of schedule sets in a namespace. They count toward its schedule quota.</summary>
     /// <remarks>A set takes up to 30 KB of memory, far more than a schedule.</remarks>
-    public const int SetsPerNamespace = 1_000;
+    public const int MaxScheduleSetsPerNamespace = 1_000;
 
-    public const int BuildsPerSet = 32;
+    public const int MaxBuildsPerScheduleSet = 32;
 
     /// <summary>
     /// The maximum number of processes tracked per application build. Additional processes can run the build, but their
     /// shutdown is not recorded.
     /// </summary>
-    public const int ProcessesPerBuild = 32;
+    public const int MaxProcessesPerAppBuild = 32;
 
     /// <summary>
     /// The maximum number of values that the server can store with a schedule set, one per declared schedule.
     /// </summary>
-    public const int StateValuesPerSet = 1_000;
+    public const int MaxStateValuesPerScheduleSet = 1_000;
 
     /// <summary>
     /// An application build that has not renewed its claim on its schedule set for this long is considered to have
     /// stopped running.
     /// </summary>
-    public const long BuildTimeoutMs = 10 * 60_000;
+    public const long AppBuildClaimTimeoutMs = 10 * 60_000;
 
     /// <summary>
     /// The default minimum interval between a schedule's occurrences. It guards against typos such as <c>1ms</c> for
     /// <c>1m</c>, which would fill the disk within minutes. A namespace can override it.
     /// </summary>
-    public const long ScheduleIntervalMsDefault = 1_000;
+    public const long DefaultMinScheduleIntervalMs = 1_000;
 
-    public const long ScheduleIntervalMsMax = 24 * 3_600_000;
+    public const long MaxScheduleIntervalFloorMs = 24 * 3_600_000;
 
     /// <summary>
     /// The work units charged for firing one occurrence, which creates a run, an options row and a history row.
     /// </summary>
-    public const int UnitsPerOccurrence = 8;
+    public const int WorkUnitsPerOccurrence = 8;
 
     /// <summary>The maximum number of unfinished runs per schedule, regardless of its overlap policy.</summary>
-    public const int RunsPerSchedule = 1_000;
+    public const int MaxLiveRunsPerSchedule = 1_000;
 
     /// <summary>How long a replaced or deleted schedule revision can be restored.</summary>
-    public const long ChangesKeptMs = 30 * 24 * 3_600_000L;
+    public const long ScheduleChangeRetentionMs = 30 * 24 * 3_600_000L;
 
     /// <summary>
     /// The maximum number of changes retained per schedule, so that a schedule that changes every second cannot fill
     /// the disk.
     /// </summary>
-    public const int ChangesPerSchedule = 100;
+    public const int MaxChangesPerSchedule = 100;
 
     /// <summary>
     /// The maximum number of schedule changes retained per cluster. Each takes about 80 bytes of memory.
     /// </summary>
-    public const int ChangesPerCluster = 1_000_000;
+    public const int MaxScheduleChangesPerCluster = 1_000_000;
 
     /// <summary>
     /// The maximum number of audit events retained. A full audit log adds a few MB to each checkpoint. A busy cluster
     /// produces a few dozen events a day.
     /// </summary>
-    public const int AuditRowsMax = 10_000;
+    public const int MaxAuditEvents = 10_000;
 
     /// <summary>Maximum audit events for logins and rejected tokens. These are kept in a separate list.</summary>
-    public const int AuditLoginsMax = 2_000;
+    public const int MaxLoginAuditEvents = 2_000;
 
     /// <summary>
     /// Repeated logins with the same caller and login name within this window produce one audit event.
     /// </summary>
-    public const long AuditLoginMergeMs = 3_600_000;
+    public const long AuditLoginMergeWindowMs = 3_600_000;
 
     /// <summary>Audit retention: one quarter, as auditors typically require.</summary>
-    public const long AuditKeptMs = 90 * 24 * 3_600_000L;
+    public const long AuditRetentionMs = 90 * 24 * 3_600_000L;
 
     /// <summary>
     /// Repeated job actions by the same caller within this window are merged into one audit event. Otherwise an
     /// application that constantly cancels jobs would push operator actions out of the audit log.
     /// </summary>
-    public const long AuditMergeMs = 60_000;
+    public const long AuditMergeWindowMs = 60_000;
 
     /// <summary>
     /// A partial time zone data upload is discarded if the next part does not arrive within this time.
     /// </summary>
-    public const long ZonePartsKeptMs = 60_000;
+    public const long TimeZoneUploadTimeoutMs = 60_000;
 
     /// <summary>The maximum number of a schedule's occurrences that may wait for an earlier run to finish.</summary>
-    public const int WaitingPerSchedule = 64;
+    public const int MaxWaitingOccurrences = 64;
 
     /// <summary>
     /// The maximum number of missed occurrences that may wait to run, per schedule and across outages. It is low enough
     /// that one log entry can update all their jobs.
     /// </summary>
-    public const int MissedWaitingPerSchedule = UnitsPerEntry / UnitsPerOutcome;
+    public const int MaxWaitingMissedOccurrences = MaxWorkUnitsPerEntry / WorkUnitsPerOutcome;
 
     /// <summary>
     /// The maximum number of days of skipped occurrences that one planning step reports. It matches the one-year
     /// retention of daily stats.
     /// </summary>
-    public const int DaysPerSkip = 366;
+    public const int MaxSkippedDaysPerPlanStep = 366;
 
     /// <summary>The default number of missed occurrences that a schedule catches up on.</summary>
-    public const int MissedMaxDefault = 100;
+    public const int DefaultCatchUpOccurrences = 100;
 
     /// <summary>The maximum number of missed occurrences that a schedule catches up on.</summary>
-    public const int MissedMax = 1_000;
+    public const int MaxCatchUpOccurrences = 1_000;
 
     /// <summary>
     /// The default misfire threshold: an occurrence up to this late counts as on time. It is longer than a leader
     /// failover.
     /// </summary>
-    public const int MisfireThresholdMsDefault = 60_000;
+    public const int DefaultMisfireThresholdMs = 60_000;
 
     /// <summary>The minimum misfire threshold.</summary>
-    public const int MisfireThresholdMsMin = 1_000;
+    public const int MinMisfireThresholdMs = 1_000;
 
     /// <summary>The maximum misfire threshold.</summary>
-    public const int MisfireThresholdMsMax = 3_600_000;
+    public const int MaxMisfireThresholdMs = 3_600_000;
 
     /// <summary>
     /// The maximum number of concurrent bulk operations per namespace. It is low because each operation reads many
     /// records.
     /// </summary>
-    public const int BulkOperationsRunning = 4;
+    public const int MaxRunningBulkOperations = 4;
 
     /// <summary>
     /// The maximum number of concurrent batch cancellations per namespace; further requests are rejected. Without a
     /// limit, clients could start cancellations faster than the leader completes them.
     /// </summary>
-    public const int BatchCancellationsRunning = 1_024;
+    public const int MaxRunningBatchCancellations = 1_024;
 
     /// <summary>
     /// The maximum number of bulk operations retained per namespace. At the limit, a new operation is rejected unless
     /// an old one finished at least an hour ago and can be evicted.
     /// </summary>
-    public const int BulkOperationsKept = 1_024;
+    public const int MaxRetainedBulkOperations = 1_024;
 
     /// <summary>How long a finished bulk operation is retained.</summary>
-    public const long BulkOperationsKeptMs = 24 * 3_600_000L;
+    public const long BulkOperationRetentionMs = 24 * 3_600_000L;
 
     /// <summary>
     /// The maximum number of runs per bulk operation step. Finishing this many runs uses a log entry's whole work
     /// budget.
     /// </summary>
-    public const int RunsPerBulkStep = UnitsPerEntry / UnitsPerOutcome;
+    public const int MaxRunsPerBulkStep = MaxWorkUnitsPerEntry / WorkUnitsPerOutcome;
 
-    public const int FilterBytesMax = 8 * 1024;
+    public const int MaxJobFilterBytes = 8 * 1024;
 
     /// <summary>The maximum number of API tokens per cluster.</summary>
     /// <remarks>All tokens are written to each checkpoint and are listed without paging.</remarks>
-    public const int TokensMax = 10_000;
+    public const int MaxApiTokens = 10_000;
 
     /// <summary>The maximum number of API tokens with the same name, which allows rotation without downtime.</summary>
-    public const int TokensPerName = 2;
+    public const int MaxApiTokensPerName = 2;
 
     /// <summary>
     /// The maximum number of logins per user. Each browser uses one. At the limit, a new login evicts the oldest.
     /// </summary>
-    public const int LoginsPerName = 10;
+    public const int MaxLoginsPerUser = 10;
 
     /// <summary>The maximum number of cluster settings. All are written to each checkpoint.</summary>
-    public const int SettingsMax = 200;
+    public const int MaxClusterSettings = 200;
 
-    public const int SettingBytesMax = 16 * 1024;
+    public const int MaxSettingBytes = 16 * 1024;
 
     /// <summary>
     /// The maximum size of a token's serialized role bindings, which is enough for a few hundred queues or namespaces.
     /// </summary>
-    public const int GrantBytesMax = 16 * 1024;
+    public const int MaxRoleBindingBytes = 16 * 1024;
 
     /// <summary>The lower bound of the default grace period before an overdue schedule is reported as late.</summary>
-    public const long LateMsMin = 5 * 60_000L;
+    public const long MinLateScheduleGraceMs = 5 * 60_000L;
 
     /// <summary>The upper bound of the default grace period before an overdue schedule is reported as late.</summary>
-    public const long LateMsMax = 4 * 3_600_000L;
+    public const long MaxLateScheduleGraceMs = 4 * 3_600_000L;
 
     /// <summary>
     /// The maximum number of firing alerts across all namespaces. Together they use less than a megabyte.
     /// </summary>
-    public const int AlertsMax = 1_000;
+    public const int MaxFiringAlerts = 1_000;
 
     /// <summary>The maximum number of alert notifications waiting for delivery.</summary>
-    public const int NotificationsMax = 10_000;
+    public const int MaxPendingNotifications = 10_000;
 
-    public const int NotificationBytesMax = 4 * 1024;
+    public const int MaxNotificationBytes = 4 * 1024;
 
     /// <summary>
     /// The maximum length of an alert's cause, which is enough for the first line of an error plus a few words.
     /// </summary>
-    public const int CauseCharsMax = 512;
+    public const int MaxAlertCauseChars = 512;
 
     /// <summary>The maximum length of a job ID.</summary>
-    public const int IdCharsMax = 128;
+    public const int MaxJobIdChars = 128;
 
     /// <summary>The maximum length of a job type, key, queue name or namespace name.</summary>
-    public const int NameCharsMax = 128;
+    public const int MaxNameChars = 128;
 
     /// <summary>
     /// The maximum length of the note that explains why a queue or schedule is paused. It is short because all notes
     /// are held in memory.
     /// </summary>
-    public const int NoteCharsMax = 200;
+    public const int MaxPauseNoteChars = 200;
 
     /// <summary>The maximum size of a job's error: 1 KiB for the message and 4 KiB for the stack trace.</summary>
-    public const int ErrorBytesMax = 5 * 1_024;
+    public const int MaxErrorBytes = 5 * 1_024;
 
     /// <summary>The maximum size of a job's result.</summary>
-    public const int ResultBytesMax = 4_096;
+    public const int MaxResultBytes = 4_096;
 
     /// <summary>The maximum size of a job's payload.</summary>
-    public const int PayloadBytesMax = 64 * 1024;
+    public const int MaxPayloadBytes = 64 * 1024;
 
     /// <summary>The maximum number of jobs in one submit request.</summary>
-    public const int JobsPerSubmitMax = 1_000;
+    public const int MaxJobsPerSubmit = 1_000;
 
     /// <summary>
     /// The maximum total size of the jobs in one submit request. Fields shared by a block count once per job.
     /// </summary>
-    public const int SubmitBytesMax = 4 * 1024 * 1024;
+    public const int MaxSubmitBytes = 4 * 1024 * 1024;
 
     /// <summary>The default session TTL of a streaming worker.</summary>
-    public const long SessionTtlMsDefault = 15_000;
+    public const long DefaultSessionTtlMs = 15_000;
 
     /// <summary>The minimum session TTL of a streaming worker. Shorter sessions could expire by accident.</summary>
-    public const long SessionTtlMsMin = 3_000;
+    public const long MinSessionTtlMs = 3_000;
 
     /// <summary>
     /// The maximum session TTL of a streaming worker. Longer sessions would delay a lost worker's jobs.
     /// </summary>
-    public const long SessionTtlMsMax = 60_000;
+    public const long MaxSessionTtlMs = 60_000;
 
     /// <summary>
     /// The default session TTL of a polling worker. It is long because these workers send no keep-alives while a
     /// handler runs.
     /// </summary>
-    public const long PollTtlMsDefault = 5 * 60_000;
+    public const long DefaultPollSessionTtlMs = 5 * 60_000;
 
     /// <summary>The minimum session TTL of a polling worker.</summary>
-    public const long PollTtlMsMin = 10_000;
+    public const long MinPollSessionTtlMs = 10_000;
 
     /// <summary>The maximum session TTL of a polling worker.</summary>
-    public const long PollTtlMsMax = 12 * 3_600_000;
+    public const long MaxPollSessionTtlMs = 12 * 3_600_000;
 
     /// <summary>The default retention of successful jobs. A queue can override it.</summary>
-    public const int SuccessKeptHours = 24;
+    public const int DefaultSuccessRetentionHours = 24;
 
     /// <summary>The default retention of jobs that finished without succeeding.</summary>
-    public const int FailureKeptHours = 14 * 24;
+    public const int DefaultFailureRetentionHours = 14 * 24;
 
     /// <summary>The maximum retention of finished jobs.</summary>
-    public const int KeptHoursMax = 366 * 24;
+    public const int MaxRetentionHours = 366 * 24;
 
     /// <summary>
     /// The minimum retention of a finished job, even beyond the limits on the number of finished jobs. Duplicate
     /// submissions are detected for at least this long.
     /// </summary>
-    public const long HistoryKeptMsMin = 3_600_000;
+    public const long MinRetentionMs = 3_600_000;
 
     /// <summary>
     /// How long the highest version of a unique key or schedule name is retained after it was last raised. A repeated
     /// or reordered operation is detected for this long.
     /// </summary>
     /// <remarks>This equals the default retention of a succeeded job, and therefore of its ID.</remarks>
-    public const long VersionKeptMs = 24 * 3_600_000L;
+    public const long KeyVersionRetentionMs = 24 * 3_600_000L;
 
     /// <summary>The bytes that each retained version counts toward its namespace's byte quota.</summary>
     /// <remarks>This is about the memory that its row and its index entry use.</remarks>
-    public const int VersionBytes = 64;
+    public const int QuotaBytesPerVersion = 64;
 
     /// <summary>The number of versions that a namespace may retain for each job of its job quota.</summary>
     /// <remarks>A version outlives its job by a day, so this allows one job after another every 15 minutes.</remarks>
-    public const int VersionsPerJob = 100;
+    public const int VersionQuotaPerJob = 100;
 
     /// <summary>The number of versions that a namespace without a job quota may retain.</summary>
     /// <remarks>This is about 640 MB, or 115 new keys per second all day.</remarks>
-    public const int VersionsPerNamespaceDefault = 10_000_000;
+    public const int DefaultVersionQuota = 10_000_000;
 
     /// <summary>The maximum number of finished jobs retained per queue.</summary>
-    public const long OutcomesKeptPerQueue = 1_000_000;
+    public const long MaxOutcomesPerQueue = 1_000_000;
 
     /// <summary>The maximum number of finished jobs retained per cluster.</summary>
-    public const long OutcomesKeptPerCluster = 20_000_000;
+    public const long MaxOutcomesPerCluster = 20_000_000;
 }

@@ -21,35 +21,35 @@ public static class SipHash
         var rest = bytes;
         while (rest.Length >= 8)
         {
-            Compress(BinaryPrimitives.ReadUInt64LittleEndian(rest), ref v0, ref v1, ref v2, ref v3);
+            CompressWord(BinaryPrimitives.ReadUInt64LittleEndian(rest), ref v0, ref v1, ref v2, ref v3);
             rest = rest[8..];
         }
 
-        Span<byte> last = stackalloc byte[8];
-        last.Clear();
-        rest.CopyTo(last);
-        last[7] = (byte)bytes.Length;
-        Compress(BinaryPrimitives.ReadUInt64LittleEndian(last), ref v0, ref v1, ref v2, ref v3);
+        Span<byte> lastWord = stackalloc byte[8];
+        lastWord.Clear();
+        rest.CopyTo(lastWord);
+        lastWord[7] = (byte)bytes.Length;
+        CompressWord(BinaryPrimitives.ReadUInt64LittleEndian(lastWord), ref v0, ref v1, ref v2, ref v3);
 
         v2 ^= 0xee;
-        Rounds(4, ref v0, ref v1, ref v2, ref v3);
+        ApplyRounds(4, ref v0, ref v1, ref v2, ref v3);
         var low = v0 ^ v1 ^ v2 ^ v3;
         v1 ^= 0xdd;
-        Rounds(4, ref v0, ref v1, ref v2, ref v3);
+        ApplyRounds(4, ref v0, ref v1, ref v2, ref v3);
         return (low, v0 ^ v1 ^ v2 ^ v3);
     }
 
     // Inlining keeps the four state words in registers.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Compress(ulong word, ref ulong v0, ref ulong v1, ref ulong v2, ref ulong v3)
+    private static void CompressWord(ulong word, ref ulong v0, ref ulong v1, ref ulong v2, ref ulong v3)
     {
         v3 ^= word;
-        Rounds(2, ref v0, ref v1, ref v2, ref v3);
+        ApplyRounds(2, ref v0, ref v1, ref v2, ref v3);
         v0 ^= word;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Rounds(int count, ref ulong v0, ref ulong v1, ref ulong v2, ref ulong v3)
+    private static void ApplyRounds(int count, ref ulong v0, ref ulong v1, ref ulong v2, ref ulong v3)
     {
         for (var i = 0; i < count; i++)
         {

@@ -12,13 +12,13 @@ public sealed class UnsupportedFeatureLevelException(string message) : Exception
 
     /// <param name="level">The level of an entry or a snapshot.</param>
     /// <exception cref="UnsupportedFeatureLevelException">This build does not support the level.</exception>
-    public static void ThrowIfUnknown(int level)
+    public static void ThrowIfUnsupported(int level)
     {
-        if (level > FeatureLevels.Newest)
+        if (level > FeatureLevels.MaxSupported)
         {
             throw new UnsupportedFeatureLevelException(
                 $"The cluster is at feature level {level}, but this version of schedd only supports up "
-                + $"to level {FeatureLevels.Newest}. Install the version that the other nodes run.");
+                + $"to level {FeatureLevels.MaxSupported}. Install the version that the other nodes run.");
         }
     }
 }

@@ -3,170 +3,170 @@ namespace Sched.Engine;
 /// <summary>The current state of a queue.</summary>
 public readonly record struct QueueView(
     uint Number,
-    uint Namespace,
+    uint NamespaceNumber,
     string Name,
-    long Scheduled,
-    long Ready,
-    long Leased,
-    RunPolicy Defaults)
+    long ScheduledCount,
+    long ReadyCount,
+    long LeasedCount,
+    RunPolicy DefaultPolicy)
 {
     /// <summary>After this many consecutive failures, the whole queue is considered to be failing.</summary>
-    public const int FailuresMin = 5;
+    public const int FailureStreakThreshold = 5;
 
-    public long Succeeded { get; init; }
-    public long Dead { get; init; }
-    public long Cancelled { get; init; }
-    public long Expired { get; init; }
-    public long Unknown { get; init; }
+    public long SucceededCount { get; init; }
+    public long DeadCount { get; init; }
+    public long CancelledCount { get; init; }
+    public long ExpiredCount { get; init; }
+    public long UnknownCount { get; init; }
 
     /// <summary>The number of ready runs that are blocked by a per-key limit.</summary>
-    public long Throttled { get; init; }
+    public long ThrottledCount { get; init; }
 
     /// <summary>The policy for runs that specify no options.</summary>
-    public RunPolicy Rules => Defaults.WithDefaults(RunPolicy.Default);
+    public RunPolicy EffectivePolicy => DefaultPolicy.WithQueueDefaults(RunPolicy.Default);
 
     /// <summary>The number of attempts that have failed since the queue's last successful run.</summary>
     public long ConsecutiveFailures { get; init; }
 
     /// <summary>The most recently failed run; 0 if a run has succeeded since.</summary>
-    public long LastFailed { get; init; }
+    public long LastFailedRunSeq { get; init; }
 
     /// <summary>
-    /// When a success last ended a streak of at least <see cref="FailuresMin"/> failures; 0 for never.
+    /// When a success last ended a streak of at least <see cref="FailureStreakThreshold"/> failures; 0 for never.
     /// </summary>
-    public long RecoveredMs { get; init; }
+    public long RecoveredAtMs { get; init; }
 
     /// <summary>
     /// Whether the whole queue appears to be failing: it still has live or dead jobs, and its consecutive failures are
     /// too many to be caused by individual jobs.
     /// </summary>
-    public bool IsFailing => ConsecutiveFailures >= FailuresMin && Scheduled + Ready + Leased + Dead + Unknown > 0;
+    public bool IsFailing => ConsecutiveFailures >= FailureStreakThreshold && ScheduledCount + ReadyCount + LeasedCount + DeadCount + UnknownCount > 0;
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
-    public long Failed { get; init; }
+    public long FailedCount { get; init; }
 
     public QueueLimits Limits { get; init; }
 
     /// <summary>The part of <see cref="Limits"/> that an application has declared in code.</summary>
     public QueueLimits DeclaredLimits { get; init; }
 
-    public RetentionPolicy History { get; init; }
+    public RetentionPolicy Retention { get; init; }
 
     /// <summary>
     /// Priority aging: after waiting this long, a run ranks like a new run of the next higher priority. 0 means strict
     /// priority order.
     /// </summary>
-    public long AgingMs { get; init; }
+    public long PriorityAgingMs { get; init; }
 
     public KeyOrdering Ordering { get; init; }
 
     /// <summary>The number of keys that a dead or unknown job blocks.</summary>
-    public int BlockedKeys { get; init; }
+    public int BlockedKeyCount { get; init; }
 
     public bool IsPaused { get; init; }
 
     /// <summary>A human-readable reason for the pause.</summary>
-    public string Note { get; init; } = "";
+    public string PauseNote { get; init; } = "";
 
     /// <summary>Whether the queue was deleted and only its history remains.</summary>
     public bool IsDeleted { get; init; }
 
     /// <summary>The number of schedules whose jobs go to this queue.</summary>
-    public int Schedules { get; init; }
+    public int ScheduleCount { get; init; }
 
     /// <summary>The number of follow-ups waiting to be submitted for this queue's finished jobs.</summary>
-    public int FollowUps { get; init; }
+    public int PendingFollowUpCount { get; init; }
 
     /// <summary>The number of open sessions that pull from the queue.</summary>
-    public int Sessions { get; init; }
+    public int SessionCount { get; init; }
 
     /// <summary>
     /// The queue's newest open session, or else its last recorded closed session; 0 for none. Approximate, because
     /// sessions that never held a lease are recorded at most once a minute.
     /// </summary>
-    public uint LastSession { get; init; }
+    public uint LastSessionNumber { get; init; }
 }
 
 /// <summary>The current state and limits of a namespace.</summary>
 public sealed record NamespaceView(string Name, NamespaceLimits Limits)
 {
-    public int Queues { get; init; }
+    public int QueueCount { get; init; }
 
     /// <summary>
     /// The number of deleted queues whose history is still retained. They count toward the namespace's queue limit.
     /// </summary>
-    public int KeptQueues { get; init; }
+    public int DeletedQueueCount { get; init; }
 
-    public long Schedules { get; init; }
-    public long LiveJobs { get; init; }
+    public long ScheduleCount { get; init; }
+    public long LiveJobCount { get; init; }
 
     /// <summary>The number of follow-ups of finished jobs that have not been submitted yet.</summary>
-    public long FollowUps { get; init; }
+    public long PendingFollowUpCount { get; init; }
 
     /// <summary>What the live jobs and the retained versions count toward the byte quota.</summary>
-    public long PayloadBytes { get; init; }
+    public long UsedQuotaBytes { get; init; }
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
-    public long Failed { get; init; }
+    public long FailedCount { get; init; }
 
-    public long Dead { get; init; }
-    public long Unknown { get; init; }
+    public long DeadCount { get; init; }
+    public long UnknownCount { get; init; }
 
     /// <summary>The number of open worker sessions.</summary>
-    public int Sessions { get; init; }
+    public int SessionCount { get; init; }
 
-    public long Scheduled { get; init; }
-    public long Ready { get; init; }
-    public long Leased { get; init; }
+    public long ScheduledCount { get; init; }
+    public long ReadyCount { get; init; }
+    public long LeasedCount { get; init; }
     public StatsView Stats { get; init; }
 }
 
 /// <summary>The current state of a live run. <see cref="State"/> is None if the run is not live.</summary>
 public readonly record struct RunView(
-    RunState State, int Attempts, FencingToken Token, long DueMs, long LeasedMs, bool IsCancelling)
+    RunState State, int Attempts, FencingToken LeaseToken, long DueMs, long LeasedAtMs, bool IsCancelling)
 {
     /// <summary>When the run could first start. Its maximum age is measured from this time.</summary>
     public long FirstDueMs { get; init; }
 
     /// <summary>The run's current queue. It may have been moved since submission.</summary>
-    public uint Queue { get; init; }
+    public uint QueueNumber { get; init; }
 
     /// <summary>The session that holds the lease, or held it last.</summary>
-    public uint Session { get; init; }
+    public uint SessionNumber { get; init; }
 
     /// <summary>Fencing token of the newest lease that has an <see cref="AttemptRecord"/>.</summary>
-    public FencingToken LastAttempt { get; init; }
+    public FencingToken LastAttemptToken { get; init; }
 
     /// <summary>When the last attempt failed; 0 if it did not fail.</summary>
-    public long FailedMs { get; init; }
+    public long FailedAtMs { get; init; }
 
     /// <summary>See <see cref="OutcomeRecord.MayHaveRunTwice"/>.</summary>
     public bool MayHaveRunTwice { get; init; }
 
     /// <summary>How many workers were lost while holding the run, up to 255.</summary>
-    public int LostWorkers { get; init; }
+    public int LostWorkerCount { get; init; }
 
     /// <summary>
     /// The sequence number of the older run with the same unique key that this run is waiting for; 0 for none.
     /// </summary>
-    public long WaitReason { get; init; }
+    public long BlockedByRunSeq { get; init; }
 }
 
 /// <summary>A schedule that needs more occurrences planned.</summary>
-/// <param name="Schedule">The schedule's sequence number.</param>
+/// <param name="ScheduleSeq">The schedule's sequence number.</param>
 /// <param name="Revision">The schedule revision to plan occurrences for.</param>
-/// <param name="AfterMs">All occurrences up to this time are already planned.</param>
+/// <param name="PlanAfterMs">All occurrences up to this time are already planned.</param>
 /// <param name="PausedUntilMs">Occurrences up to this time are skipped, because the schedule was paused.</param>
-/// <param name="OccurrencesMax">The maximum number of additional occurrences that may be planned.</param>
+/// <param name="MaxOccurrences">The maximum number of additional occurrences that may be planned.</param>
 /// <param name="IsBackfill">Whether the schedule is a backfill.</param>
 public readonly record struct PlanningRequest(
-    long Schedule, long Revision, long AfterMs, long PausedUntilMs, int OccurrencesMax, bool IsBackfill)
+    long ScheduleSeq, long Revision, long PlanAfterMs, long PausedUntilMs, int MaxOccurrences, bool IsBackfill)
 {
     /// <summary>See <see cref="ScheduleStep.ReplacesMs"/>.</summary>
-    public long? ReplacesMs { get; init; }
+    public long? ReplacedFireTimeMs { get; init; }
 
     /// <summary>The due time of the last planned catch-up run; 0 for none.</summary>
-    public long MissedDueMs { get; init; }
+    public long LastCatchUpDueMs { get; init; }
 
     /// <summary>The schedule's calendar; null for none.</summary>
     public CalendarView? Calendar { get; init; }
@@ -175,10 +175,10 @@ public readonly record struct PlanningRequest(
     /// For a schedule that moves occurrences, when its fire times were put, unless it was paused. Occurrences that the
     /// calendar moves to this time or earlier never run. Otherwise null.
     /// </summary>
-    public long? MovedAfterMs { get; init; }
+    public long? MovedOccurrenceCutoffMs { get; init; }
 
     /// <summary>
-    /// Whether <see cref="MovedAfterMs"/> is the schedule's creation, so that earlier occurrences need no outcome.
+    /// Whether <see cref="MovedOccurrenceCutoffMs"/> is the schedule's creation, so that earlier occurrences need no outcome.
     /// </summary>
     public bool IsFirstDefinition { get; init; }
 
@@ -186,19 +186,19 @@ public readonly record struct PlanningRequest(
     /// The time up to which a put must settle the occurrences of a schedule that moves them: the time of the put, or
     /// the start of the pause. They are not merged with later occurrences. Null for none.
     /// </summary>
-    public long? SplitMs { get; init; }
+    public long? MergeBoundaryMs { get; init; }
 
-    /// <summary>Whether the schedule is paused. Only the occurrences up to <see cref="SplitMs"/> are needed.</summary>
+    /// <summary>Whether the schedule is paused. Only the occurrences up to <see cref="MergeBoundaryMs"/> are needed.</summary>
     public bool IsPaused { get; init; }
 
     /// <summary>When the last run finished; 0 for never.</summary>
-    public long FinishedMs { get; init; }
+    public long LastRunFinishedAtMs { get; init; }
 
     /// <summary>Occurrences that fired before a clock rewind. They do not fire again.</summary>
     public IReadOnlyList<FiredRange> FiredRanges { get; init; } = [];
 
     /// <summary>The job's payload size, rounded up to a power of two.</summary>
-    public long BytesMax { get; init; }
+    public long MaxPayloadBytes { get; init; }
 }
 
 /// <summary>A range of occurrences, both ends included.</summary>
@@ -208,10 +208,10 @@ public readonly record struct FiredRange(long FromMs, long ToMs)
 }
 
 /// <summary>The current state of a schedule.</summary>
-public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint Queue)
+public sealed record ScheduleView(long Seq, long Revision, uint NamespaceNumber, uint QueueNumber)
 {
     /// <summary>The maximum length of <see cref="RecentRuns"/>.</summary>
-    public const int RecentRunsMax = OccurrenceHistory.RecentMax;
+    public const int MaxRecentRuns = OccurrenceHistory.RecentMax;
 
     /// <summary>Hash of the whole definition: <see cref="Engine.ContentHash"/>.</summary>
     public ulong ContentHash { get; init; }
@@ -219,7 +219,7 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     public bool IsPaused { get; init; }
 
     /// <summary>A human-readable reason for the pause.</summary>
-    public string Note { get; init; } = "";
+    public string PauseNote { get; init; } = "";
 
     /// <summary>Whether the schedule is paused only by <see cref="ScheduleChange.PauseUndeclared"/>.</summary>
     public bool IsPausedBySet { get; init; }
@@ -233,27 +233,27 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     public long PlannedUntilMs { get; init; }
 
     /// <summary>The upcoming occurrences that are planned but have not fired yet.</summary>
-    public IReadOnlyList<PlannedOccurrence> Armed { get; init; } = [];
+    public IReadOnlyList<PlannedOccurrence> UpcomingOccurrences { get; init; } = [];
 
     /// <summary>The live runs of the schedule, oldest first.</summary>
-    public IReadOnlyList<long> Runs { get; init; } = [];
+    public IReadOnlyList<long> LiveRunSeqs { get; init; } = [];
 
     /// <summary>
     /// The live runs that were triggered manually. Unlike scheduled runs, they have client-supplied job IDs.
     /// </summary>
-    public IReadOnlyList<long> ManualRuns { get; init; } = [];
+    public IReadOnlyList<long> ManualRunSeqs { get; init; } = [];
 
     /// <summary>
     /// The number of occurrences that have fired but are waiting for their due time or for an earlier run to finish.
     /// </summary>
-    public int Waiting { get; init; }
+    public int WaitingOccurrenceCount { get; init; }
 
     public int RunsLeft { get; init; }
-    public long SucceededMs { get; init; }
-    public long FailedMs { get; init; }
+    public long LastSucceededAtMs { get; init; }
+    public long LastFailedAtMs { get; init; }
 
     /// <summary>When the last run finished, whatever its outcome; 0 for never.</summary>
-    public long FinishedMs { get; init; }
+    public long LastFinishedAtMs { get; init; }
 
     /// <inheritdoc cref="SchedulePolicy.HasFixedDelay"/>
     public bool HasFixedDelay { get; init; }
@@ -265,7 +265,7 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     public bool MovesOccurrences { get; init; }
 
     /// <summary>Whether the last finished run failed.</summary>
-    public bool HasLastRunFailed => FailedMs > SucceededMs;
+    public bool HasLastRunFailed => LastFailedAtMs > LastSucceededAtMs;
 
     /// <summary>When the schedule became late, meaning that no run succeeded in time; null if it is not late.</summary>
     public long? LateSinceMs { get; init; }
@@ -280,72 +280,72 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     /// The number of occurrences with each outcome since the schedule was created, indexed by
     /// <see cref="ScheduleOutcome"/>.
     /// </summary>
-    public IReadOnlyList<long> Totals { get; init; } = [];
+    public IReadOnlyList<long> CountsByOutcome { get; init; } = [];
 }
 
 /// <summary>A schedule that has gone too long without a successful run.</summary>
 /// <param name="Revision">Sequence number of the record that holds the schedule's name.</param>
-/// <param name="Namespace">The namespace.</param>
-/// <param name="Queue">The schedule's target queue.</param>
-/// <param name="ExpectedSinceMs">The first due time after the schedule's last success.</param>
-public readonly record struct OverdueSchedule(long Revision, uint Namespace, uint Queue, long ExpectedSinceMs);
+/// <param name="NamespaceNumber">The namespace.</param>
+/// <param name="QueueNumber">The schedule's target queue.</param>
+/// <param name="SuccessExpectedSinceMs">The first due time after the schedule's last success.</param>
+public readonly record struct OverdueSchedule(long Revision, uint NamespaceNumber, uint QueueNumber, long SuccessExpectedSinceMs);
 
 /// <summary>When a schedule last succeeded.</summary>
-/// <param name="Revision">Sequence number of the record that holds the schedule's name.</param>
-/// <param name="Namespace">The namespace.</param>
-/// <param name="AtMs">The time of the last success; 0 for never.</param>
-/// <param name="IsLate">Whether the schedule has gone too long without a successful run.</param>
-public readonly record struct LastSuccess(long Revision, uint Namespace, long AtMs, bool IsLate);
+/// <param name="ScheduleRevision">Sequence number of the record that holds the schedule's name.</param>
+/// <param name="NamespaceNumber">The namespace.</param>
+/// <param name="SucceededAtMs">The time of the last success; 0 for never.</param>
+/// <param name="IsScheduleLate">Whether the schedule has gone too long without a successful run.</param>
+public readonly record struct LastSuccess(long ScheduleRevision, uint NamespaceNumber, long SucceededAtMs, bool IsScheduleLate);
 
 /// <summary>The load on a queue.</summary>
-/// <param name="Number">The queue.</param>
-/// <param name="Namespace">Its namespace.</param>
-/// <param name="Jobs">
+/// <param name="QueueNumber">The queue.</param>
+/// <param name="NamespaceNumber">Its namespace.</param>
+/// <param name="RecentJobCount">
 /// The number of jobs that are ready or running, or were started in the current or previous hour.
 /// </param>
-public readonly record struct QueueLoad(uint Number, uint Namespace, long Jobs)
+public readonly record struct QueueLoad(uint QueueNumber, uint NamespaceNumber, long RecentJobCount)
 {
     /// <summary>The number of unfinished jobs.</summary>
-    public long Live { get; init; }
+    public long LiveJobCount { get; init; }
 
     /// <summary>The number of jobs ever received, excluding cancelled jobs and dead jobs that were purged.</summary>
-    public long Received { get; init; }
+    public long ReceivedJobCount { get; init; }
 }
 
 /// <summary>The outcome of one occurrence, or of consecutive occurrences with the same outcome.</summary>
 /// <param name="Outcome">The outcome.</param>
-/// <param name="FirstMs">The first occurrence.</param>
-/// <param name="LastMs">The last occurrence.</param>
+/// <param name="FirstFireTimeMs">The first occurrence.</param>
+/// <param name="LastFireTimeMs">The last occurrence.</param>
 /// <param name="Count">The number of occurrences.</param>
-/// <param name="IsAtLeast">Whether the count is only a lower bound.</param>
-/// <param name="Run">The run that was started; 0 for none.</param>
+/// <param name="IsCountLowerBound">Whether the count is only a lower bound.</param>
+/// <param name="RunSeq">The run that was started; 0 for none.</param>
 public readonly record struct OccurrenceEntry(
-    ScheduleOutcome Outcome, long FirstMs, long LastMs, int Count, bool IsAtLeast, long Run)
+    ScheduleOutcome Outcome, long FirstFireTimeMs, long LastFireTimeMs, int Count, bool IsCountLowerBound, long RunSeq)
 {
     /// <summary>The run's final state; None if it is unfinished or there is no run.</summary>
-    public RunState State { get; init; }
+    public RunState FinalRunState { get; init; }
 
-    /// <summary>See <see cref="OutcomeRecord.RunMs"/>. Rounded up by 0.1 % at most.</summary>
-    public int RunMs { get; init; }
+    /// <summary>See <see cref="OutcomeRecord.DurationMs"/>. Rounded up by 0.1 % at most.</summary>
+    public int RunDurationMs { get; init; }
 }
 
 /// <summary>The current state of an open session.</summary>
 public sealed record SessionView(
     uint Number,
     SessionId Id,
-    uint Namespace,
-    uint[] Queues,
+    uint NamespaceNumber,
+    uint[] QueueNumbers,
     long TtlMs,
     string WorkerName,
-    int Leased,
+    int LeasedCount,
     long LeasedBytes)
 {
     public bool IsExpiring { get; init; }
-    public long OpenedMs { get; init; }
+    public long OpenedAtMs { get; init; }
     public string WorkerVersion { get; init; } = "";
 
     /// <summary>The caller that opened the session. The session counts against that client's limit.</summary>
-    public string Client { get; init; } = "";
+    public string CallerName { get; init; } = "";
 
     /// <summary>
     /// When the session may lease its next run, or null if it is not quarantined. A session is quarantined if its
@@ -356,4 +356,4 @@ public sealed record SessionView(
 
 /// <summary>A lease held by a session.</summary>
 public readonly record struct LeaseView(
-    uint Queue, LeasedRun Run, FencingToken Token, long RunTimeoutMs, long DeadlineMs);
+    uint QueueNumber, LeasedRun Run, FencingToken Token, long RunTimeoutMs, long DeadlineMs);

@@ -11,11 +11,11 @@ namespace Sched.Store.Disk;
 public static class CheckedFile
 {
     /// <summary>Waits until the file's bytes and its length are on the disk.</summary>
-    public static void Fsync(SafeHandle handle, string path) => Check(HostSystem.Current.Sync(handle), "fsync", path);
+    public static void Fsync(SafeHandle handle, string path) => ThrowIfSyncFailed(HostSystem.Current.Sync(handle), "fsync", path);
 
     /// <summary>Waits until the file's bytes are on the disk, but not its timestamps.</summary>
     public static void Fdatasync(SafeHandle handle, string path) =>
-        Check(HostSystem.Current.SyncData(handle), "fdatasync", path);
+        ThrowIfSyncFailed(HostSystem.Current.SyncData(handle), "fdatasync", path);
 
     /// <summary>Evicts a synced file from the page cache, so that the next read comes from disk.</summary>
     public static void EvictFromCache(SafeHandle handle) => HostSystem.Current.Evict(handle);
@@ -38,7 +38,7 @@ public static class CheckedFile
     /// Creates or replaces a file atomically. After a crash or an error, such as a full disk, the file has either its
     /// old or its new content. <c>BannedSymbols.Files.txt</c> bans the other ways to write a file.
     /// </summary>
-    public static void Replace(string path, ReadOnlySpan<byte> bytes)
+    public static void WriteAtomically(string path, ReadOnlySpan<byte> bytes)
     {
         var temporary = path + ".tmp";
         using (var handle = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
@@ -65,9 +65,9 @@ public static class CheckedFile
     /// Checks that this machine reports failed writes and syncs. Call it once at startup: a node that cannot detect a
     /// failed fsync must not vote.
     /// </summary>
-    public static void SelfTest() => HostSystem.Current.CheckDiskErrorReporting();
+    public static void VerifyErrorReporting() => HostSystem.Current.CheckDiskErrorReporting();
 
-    private static void Check(int error, string name, string path)
+    private static void ThrowIfSyncFailed(int error, string name, string path)
     {
         if (error != 0)
         {

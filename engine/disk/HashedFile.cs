@@ -9,24 +9,24 @@ namespace Sched.Store.Disk;
 /// <param name="Hash">The XxHash3 hash of the covered bytes.</param>
 public sealed record HashedFile(string Path, long Length, ulong Hash)
 {
-    private const int BlockBytes = 1 << 18;
+    private const int ReadBufferBytes = 1 << 18;
 
     /// <summary>Reads a file and computes its hash.</summary>
     /// <param name="directory">The directory to which the result's path is relative.</param>
     /// <param name="path">The file.</param>
     /// <param name="length">How many bytes to read; null for the whole file.</param>
-    public static HashedFile Measure(string directory, string path, long? length = null)
+    public static HashedFile FromFile(string directory, string path, long? length = null)
     {
         var count = length ?? new FileInfo(path).Length;
-        return new HashedFile(RelativePath(directory, path), count, HashOf(path, count, null));
+        return new HashedFile(GetRelativePath(directory, path), count, ComputeHash(path, count, null));
     }
 
     /// <summary>Returns a file's path in the form of <see cref="Path"/>, so that backups are portable.</summary>
-    public static string RelativePath(string directory, string path) =>
+    public static string GetRelativePath(string directory, string path) =>
         System.IO.Path.GetRelativePath(directory, path).Replace(System.IO.Path.DirectorySeparatorChar, '/');
 
     /// <summary>Whether a path from another machine could lead out of its base directory.</summary>
-    public static bool IsOutside(string path) =>
+    public static bool EscapesBaseDirectory(string path) =>
         System.IO.Path.IsPathRooted(path) || path.Split('/', '\\').Contains("..");
 
     /// <summary>Compares the file with its hash.</summary>
@@ -36,17 +36,17 @@ public sealed record HashedFile(string Path, long Length, ulong Hash)
     public void Verify(string directory, Action<int>? onRead = null)
     {
         var path = System.IO.Path.Combine(directory, Path);
-        if (HashOf(path, Length, onRead) != Hash)
+        if (ComputeHash(path, Length, onRead) != Hash)
         {
             throw new IOException($"'{path}' is corrupt: its first {Length} bytes have changed.");
         }
     }
 
-    private static ulong HashOf(string path, long length, Action<int>? onRead)
+    private static ulong ComputeHash(string path, long length, Action<int>? onRead)
     {
         using var file = CheckedFile.OpenRead(path);
         var hash = new XxHash3();
-        var block = ArrayPool<byte>.Shared.Rent(BlockBytes);
+        var block = ArrayPool<byte>.Shared.Rent(ReadBufferBytes);
         try
         {
             for (var position = 0L; position < length;)

@@ -9,23 +9,23 @@ namespace Sched.Store.Disk;
 /// <param name="bytesPerSecond">The maximum average rate, measured from this object's creation.</param>
 public sealed class IoThrottle(long bytesPerSecond)
 {
-    private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);
 
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly long _startTimestamp = Stopwatch.GetTimestamp();
 
     /// <summary>The bytes counted so far.</summary>
-    public long Bytes { get; private set; }
+    public long TotalBytes { get; private set; }
 
     /// <summary>How long to wait before the next read or write.</summary>
-    public TimeSpan Wait
+    public TimeSpan RequiredDelay
     {
         get
         {
-            var ahead = TimeSpan.FromSeconds((double)Bytes / bytesPerSecond) - Stopwatch.GetElapsedTime(_startedAt);
-            return ahead > WaitMin ? ahead : TimeSpan.Zero;
+            var ahead = TimeSpan.FromSeconds((double)TotalBytes / bytesPerSecond) - Stopwatch.GetElapsedTime(_startTimestamp);
+            return ahead > MinDelay ? ahead : TimeSpan.Zero;
         }
     }
 
     /// <summary>Counts bytes that were read or written.</summary>
-    public void Add(long bytes) => Bytes += bytes;
+    public void AddBytes(long bytes) => TotalBytes += bytes;
 }

@@ -7,20 +7,20 @@ namespace Sched.Store.Disk;
 /// </summary>
 public sealed class ThrottledStream : Stream
 {
-    private const int BytesPerStep = 16 << 20;
+    private const int BytesBetweenPauses = 16 << 20;
 
     private readonly string _path;
     private readonly IoThrottle _throttle;
     private readonly Func<bool> _isUrgent;
-    private readonly CancellationToken _token;
-    private readonly SafeFileHandle _file;
-    private long _stepBytes;
+    private readonly CancellationToken _cancellationToken;
+    private readonly SafeFileHandle _fileHandle;
+    private long _bytesSincePause;
 
     private ThrottledStream(
         string path, FileAccess access, long bytesPerSecond, Func<bool> isUrgent, CancellationToken token)
     {
-        (_path, _throttle, _isUrgent, _token) = (path, new IoThrottle(bytesPerSecond), isUrgent, token);
-        _file = File.OpenHandle(path, access == FileAccess.Write ? FileMode.Create : FileMode.Open, access);
+        (_path, _throttle, _isUrgent, _cancellationToken) = (path, new IoThrottle(bytesPerSecond), isUrgent, token);
+        _fileHandle = File.OpenHandle(path, access == FileAccess.Write ? FileMode.Create : FileMode.Open, access);
         CanWrite = access == FileAccess.Write;
     }
 
@@ -30,11 +30,11 @@ public sealed class ThrottledStream : Stream
 
     public override bool CanWrite { get; }
 
-    public override long Length => _throttle.Bytes;
+    public override long Length => _throttle.TotalBytes;
 
     public override long Position
     {
-        get => _throttle.Bytes;
+        get => _throttle.TotalBytes;
         set => throw new NotSupportedException();
     }
 
@@ -53,26 +53,26 @@ public sealed class ThrottledStream : Stream
     public static ThrottledStream OpenRead(string path, long bytesPerSecond, CancellationToken token)
     {
         var file = new ThrottledStream(path, FileAccess.Read, bytesPerSecond, static () => false, token);
-        CheckedFile.EvictFromCache(file._file);
+        CheckedFile.EvictFromCache(file._fileHandle);
         return file;
     }
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        RandomAccess.Write(_file, buffer, Position);
-        if (IsStepDone(buffer.Length))
+        RandomAccess.Write(_fileHandle, buffer, Position);
+        if (AddBytesAndCheckPause(buffer.Length))
         {
             Flush();
-            Wait();
+            PauseForRateLimit();
         }
     }
 
     public override int Read(Span<byte> buffer)
     {
-        var read = RandomAccess.Read(_file, buffer, Position);
-        if (IsStepDone(read))
+        var read = RandomAccess.Read(_fileHandle, buffer, Position);
+        if (AddBytesAndCheckPause(read))
         {
-            Wait();
+            PauseForRateLimit();
         }
 
         return read;
@@ -81,7 +81,7 @@ public sealed class ThrottledStream : Stream
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     /// <summary>Waits until all bytes are on the disk.</summary>
-    public override void Flush() => CheckedFile.Fsync(_file, _path);
+    public override void Flush() => CheckedFile.Fsync(_fileHandle, _path);
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -93,25 +93,25 @@ public sealed class ThrottledStream : Stream
     {
         if (disposing)
         {
-            _file.Dispose();
+            _fileHandle.Dispose();
         }
 
         base.Dispose(disposing);
     }
 
-    private bool IsStepDone(int bytes)
+    private bool AddBytesAndCheckPause(int bytes)
     {
-        _throttle.Add(bytes);
-        _stepBytes += bytes;
-        var isDone = _stepBytes >= BytesPerStep;
-        _stepBytes = isDone ? 0 : _stepBytes;
+        _throttle.AddBytes(bytes);
+        _bytesSincePause += bytes;
+        var isDone = _bytesSincePause >= BytesBetweenPauses;
+        _bytesSincePause = isDone ? 0 : _bytesSincePause;
         return isDone;
     }
 
-    private void Wait()
+    private void PauseForRateLimit()
     {
-        _token.ThrowIfCancellationRequested();
-        if (_throttle.Wait is var wait && wait > TimeSpan.Zero && !_isUrgent())
+        _cancellationToken.ThrowIfCancellationRequested();
+        if (_throttle.RequiredDelay is var wait && wait > TimeSpan.Zero && !_isUrgent())
         {
             Thread.Sleep(wait);
         }

@@ -26,19 +26,19 @@ internal sealed class BackgroundTasks(SerialScheduler scheduler, TimeProvider ti
     /// <summary>Creates an unarmed timer whose action runs on the leader's scheduler.</summary>
     /// <param name="callback">The action.</param>
     /// <param name="clock">The clock that drives the timer. Defaults to the node's clock.</param>
-    public ITimer NewTimer(Action callback, TimeProvider? clock = null) =>
+    public ITimer CreateTimer(Action callback, TimeProvider? clock = null) =>
         (clock ?? time).CreateTimer(_ => Post(callback), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
     /// <summary>Lets a task run in the background and reports its failure.</summary>
-    public void Watch(Task work)
+    public void ObserveFailure(Task work)
     {
         if (!work.IsCompletedSuccessfully)
         {
-            _ = ReportAsync(work);
+            _ = ReportFailureAsync(work);
         }
     }
 
-    private async Task ReportAsync(Task work)
+    private async Task ReportFailureAsync(Task work)
     {
         try
         {

@@ -10,39 +10,39 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed partial class BulkOperationRunner(
     EngineHost host, ProposalLanes lanes, Func<IReadOnlyCollection<ulong>> failedRequests, BackgroundTasks tasks,
-    TimeProvider time, LeaderOptions options, ILogger logger) : ILeaderPart
+    TimeProvider time, LeaderOptions options, ILogger logger) : ILeaderComponent
 {
-    private bool _isActive;
-    private bool _isRunning;
+    private bool _isLeading;
+    private bool _isLoopRunning;
 
-    public void Begin(in TermStart start)
+    public void OnTermStarted(in TermStart start)
     {
-        _isActive = true;
-        Wake();
+        _isLeading = true;
+        EnsureLoopRunning();
     }
 
-    public void End() => _isActive = false;
+    public void OnTermEnded() => _isLeading = false;
 
     public void OnApplied(AppliedEntry applied)
     {
-        if (applied.Effects.HasBulkOperation)
+        if (applied.Effects.HasStartedBulkOperation)
         {
-            Wake();
+            EnsureLoopRunning();
         }
     }
 
-    private void Wake()
+    private void EnsureLoopRunning()
     {
-        if (_isActive && !_isRunning && options.BulkSteps is { } steps)
+        if (_isLeading && !_isLoopRunning && options.BulkSteps is { } steps)
         {
-            _isRunning = true;
-            tasks.Watch(RunAsync(steps));
+            _isLoopRunning = true;
+            tasks.ObserveFailure(RunOperationsAsync(steps));
         }
     }
 
-    private async Task RunAsync(IBulkStepSource steps)
+    private async Task RunOperationsAsync(IBulkStepSource steps)
     {
-        while (_isActive && ListRunning() is { Count: > 0 } running)
+        while (_isLeading && ListRunningOperations() is { Count: > 0 } running)
         {
             // Run one step of each operation in turn, so that a small operation does not wait for a large one to
             // finish.
@@ -52,9 +52,9 @@ internal sealed partial class BulkOperationRunner(
                 {
                     // Propose the step in the bulk operation's name rather than the leader's. If the step cannot be
                     // applied, only this operation stops, whereas a failed leader command would halt the whole cluster.
-                    Command next = HasFailed(operation) ? Stop(operation) : await steps.NextAsync(operation);
+                    Command next = HasFailedToApply(operation) ? CreateStopCommand(operation) : await steps.NextAsync(operation);
 
-                    var code = (await lanes.ProposeAsync($"change {operation.Command.Id}", next)).Result.Code;
+                    var code = (await lanes.ProposeAsync($"change {operation.StartCommand.Id}", next)).Result.Code;
                     if (code == ResultCode.StepRejected)
                     {
                         // The step was already applied, or the operation was stopped.
@@ -68,21 +68,21 @@ internal sealed partial class BulkOperationRunner(
                 catch (Exception error)
                 {
                     // Retrying is safe: if the step was applied anyway, the engine rejects the duplicate.
-                    Log.CannotStep(logger, operation.Command.Id, error);
+                    Log.CannotStep(logger, operation.StartCommand.Id, error);
                     await Task.Delay(options.RetryDelay, time);
                 }
             }
         }
 
-        _isRunning = false;
+        _isLoopRunning = false;
     }
 
-    private bool HasFailed(BulkView operation) =>
-        failedRequests().Contains(RequestFingerprint.Of(new BulkStep(operation.Number, 0, [], default)));
+    private bool HasFailedToApply(BulkView operation) =>
+        failedRequests().Contains(RequestFingerprint.Compute(new BulkStep(operation.Number, 0, [], default)));
 
-    private static StopBulkOperation Stop(BulkView operation) => new(operation.Command.Namespace, operation.Command.Id);
+    private static StopBulkOperation CreateStopCommand(BulkView operation) => new(operation.StartCommand.Namespace, operation.StartCommand.Id);
 
-    private IReadOnlyList<BulkView> ListRunning() => host.Read(static engine => engine.BulkOperations.ListRunning());
+    private IReadOnlyList<BulkView> ListRunningOperations() => host.Read(static engine => engine.BulkOperations.ListRunning());
 
     private static partial class Log
     {

@@ -7,31 +7,31 @@ namespace Sched.Leader;
 public sealed partial class LeaderRuntime
 {
     /// <summary>This node's view of cluster time, or null if it has not received any yet.</summary>
-    public ClusterTime? Time => IsLeading
-        ? new ClusterTime(Term, _clock.OffsetTicks, _clock.Rewinds)
-        : _receivedTime;
+    public ClusterTime? CurrentClusterTime => IsLeading
+        ? new ClusterTime(Term, _clock.OffsetTicks, _clock.RewindCount)
+        : _lastReceivedTime;
 
     /// <summary>Cluster time in engine milliseconds. On a follower, the time of the last entry.</summary>
-    public long NowMs => Term >= 0 ? _clock.NowMs() : _host.Read(static engine => engine.Clock.NowMs);
+    public long NowMs => Term >= 0 ? _clock.NowMs() : _engineHost.Read(static engine => engine.Clock.NowMs);
 
     /// <summary>The time since this node was leader or last heard from a leader.</summary>
     public TimeSpan TimeWithoutLeader =>
-        IsLeading ? TimeSpan.Zero : TimeSpan.FromTicks(_time.BootTicks() - _receivedTimeAt);
+        IsLeading ? TimeSpan.Zero : TimeSpan.FromTicks(_timeProvider.BootTicks() - _timeReceivedAtTicks);
 
     /// <summary>True if this node is the leader of a cluster that is paused after a restore.</summary>
-    public bool IsPaused => IsLeading && _clock.IsPaused;
+    public bool IsClusterPaused => IsLeading && _clock.IsPaused;
 
     /// <summary>How far the members' clocks are ahead of cluster time; negative if they are behind.</summary>
-    public TimeSpan TimeError => IsLeading ? _clock.Error : TimeSpan.Zero;
+    public TimeSpan ClusterTimeLag => IsLeading ? _clock.LagBehindAgreedTime : TimeSpan.Zero;
 
     /// <summary>Call this on receiving the cluster time from a leader.</summary>
-    public void ReceiveTime(ClusterTime received)
+    public void ReceiveClusterTime(ClusterTime received)
     {
         ArgumentNullException.ThrowIfNull(received);
-        if (_receivedTime is null
-            || (received.Rewinds, received.Term).CompareTo((_receivedTime.Rewinds, _receivedTime.Term)) >= 0)
+        if (_lastReceivedTime is null
+            || (received.RewindCount, received.Term).CompareTo((_lastReceivedTime.RewindCount, _lastReceivedTime.Term)) >= 0)
         {
-            (_receivedTime, _receivedTimeAt) = (received, _time.BootTicks());
+            (_lastReceivedTime, _timeReceivedAtTicks) = (received, _timeProvider.BootTicks());
         }
     }
 
@@ -48,12 +48,12 @@ public sealed partial class LeaderRuntime
         }
 
         _clock.RecordAgreedTime(_options.Clocks?.AgreedTime?.OffsetTicks);
-        _clock.Steer(agreed);
-        _timeAdvancer.Recheck();
-        var isBehind = _clock.Error > ClusterTime.SkewTolerance;
-        if ((isBehind || (mayRewind && IsFarAhead)) && !_isStepping)
+        _clock.SteerToward(agreed);
+        _timeAdvancer.RescheduleTimer();
+        var isBehind = _clock.LagBehindAgreedTime > ClusterTime.SkewTolerance;
+        if ((isBehind || (mayRewind && IsClockFarAhead)) && !_isCorrectingTime)
         {
-            _tasks.Watch(StepAsync());
+            _backgroundTasks.ObserveFailure(AutoCorrectTimeAsync());
         }
     }
 
@@ -61,12 +61,12 @@ public sealed partial class LeaderRuntime
     /// At an operator's request, accepts the time that the members' clocks agree on. Cluster time jumps to that time if
     /// it is running behind, or more than ten minutes ahead.
     /// </summary>
-    public async Task<AppliedCommand> AcceptTimeAsync(string caller, ClockReading agreed)
+    public async Task<AppliedCommand> AcceptAgreedTimeAsync(string caller, ClockReading agreed)
     {
         await WhenServingAsync();
         _clock.RecordAgreedTime(agreed.OffsetTicks);
-        _clock.Steer(agreed);
-        return await CorrectAsync(caller);
+        _clock.SteerToward(agreed);
+        return await ProposeTimeJumpAsync(caller);
     }
 
     /// <summary>Resumes a paused cluster at the time the members' clocks agree on.</summary>
@@ -74,52 +74,52 @@ public sealed partial class LeaderRuntime
     {
         await WhenServingAsync();
         _clock.RecordAgreedTime(agreed.OffsetTicks);
-        _clock.Steer(agreed);
-        var toMs = Math.Max(_clock.AgreedMs(), _clock.RequestMs());
-        var resumed = await _lanes.ProposeAsync(caller, new ResumeCluster(toMs));
+        _clock.SteerToward(agreed);
+        var toMs = Math.Max(_clock.GetAgreedTimeMs(), _clock.GetEntryTimeMs());
+        var resumed = await _proposalLanes.ProposeAsync(caller, new ResumeCluster(toMs));
 
         // The timer for the next due job was set while the clock stood still.
-        _timeAdvancer.Recheck();
+        _timeAdvancer.RescheduleTimer();
         return resumed;
     }
 
-    private bool IsFarAhead => _clock.Error < -ClusterTime.HalfSpeedMax;
+    private bool IsClockFarAhead => _clock.LagBehindAgreedTime < -ClusterTime.MaxLeadForHalfSpeed;
 
     // Steps or rewinds cluster time to the agreed time. The engine rejects a rewind until it has processed all due
     // jobs. That work is driven by AdvanceTime, but the leader's clock is stopped while it is far ahead, so propose an
     // AdvanceTime before each rewind attempt.
-    private async Task<AppliedCommand> CorrectAsync(string caller)
+    private async Task<AppliedCommand> ProposeTimeJumpAsync(string caller)
     {
-        while (IsFarAhead)
+        while (IsClockFarAhead)
         {
-            var byMs = (long)-_clock.Error.TotalMilliseconds;
+            var byMs = (long)-_clock.LagBehindAgreedTime.TotalMilliseconds;
             var applied = await Task.WhenAll(
-                _lanes.ProposeAsync(new AdvanceTime(_clock.NowMs())),
-                _lanes.ProposeAsync(caller, new RewindTime(byMs, _clock.Rewinds)));
+                _proposalLanes.ProposeAsync(new AdvanceTime(_clock.NowMs())),
+                _proposalLanes.ProposeAsync(caller, new RewindTime(byMs, _clock.RewindCount)));
             if (applied[1].Result.Code != ResultCode.Partial)
             {
                 return applied[1];
             }
 
-            await Task.Delay(_options.RetryDelay, _time);
+            await Task.Delay(_options.RetryDelay, _timeProvider);
         }
 
-        var stepped = await _lanes.ProposeAsync(caller, new StepTime(_clock.AgreedMs()));
+        var stepped = await _proposalLanes.ProposeAsync(caller, new StepTime(_clock.GetAgreedTimeMs()));
 
         // The timer for the next due job was set before the jump.
-        _timeAdvancer.Recheck();
+        _timeAdvancer.RescheduleTimer();
         return stepped;
     }
 
     // Corrects cluster time through a log entry. The leader's clock jumps only once that entry is applied, so that
     // leases keep their remaining time.
-    private async Task StepAsync()
+    private async Task AutoCorrectTimeAsync()
     {
-        _isStepping = true;
-        var error = _clock.Error;
+        _isCorrectingTime = true;
+        var error = _clock.LagBehindAgreedTime;
         try
         {
-            if ((await CorrectAsync(EntryHeader.LeaderName)).Result.Code != ResultCode.Done)
+            if ((await ProposeTimeJumpAsync(EntryHeader.LeaderCallerName)).Result.Code != ResultCode.Done)
             {
                 return;
             }
@@ -139,25 +139,25 @@ public sealed partial class LeaderRuntime
         }
         finally
         {
-            _isStepping = false;
+            _isCorrectingTime = false;
         }
     }
 
     // Determines the cluster time for a new leader, retrying until it is known. Returns null if the term ends first.
-    private async Task<ClusterTime?> FindTimeAsync(long term)
+    private async Task<ClusterTime?> FindClusterTimeAsync(long term)
     {
         while (Term == term)
         {
             // Use the time last received from a leader only if it is recent, because the cluster may have corrected its
             // time while this node was partitioned.
-            if (_receivedTime is { } lastReceived && _time.BootTicks() - _receivedTimeAt < ReceivedTimeAgeMax.Ticks)
+            if (_lastReceivedTime is { } lastReceived && _timeProvider.BootTicks() - _timeReceivedAtTicks < MaxReceivedTimeAge.Ticks)
             {
                 return lastReceived;
             }
 
             var clusterTime = _options.Clocks is { } clocks
                 ? await clocks.FindInitialTimeAsync()
-                : new ClusterTime(0, _time.WallOffsetTicks(), 0);
+                : new ClusterTime(0, _timeProvider.WallOffsetTicks(), 0);
             if (Term == term && clusterTime is not null)
             {
                 return clusterTime;
@@ -165,7 +165,7 @@ public sealed partial class LeaderRuntime
 
             // Wait before asking the other members for the time again. They may reject the request immediately, which
             // would cause a busy loop.
-            await Task.Delay(_options.RetryDelay, _time);
+            await Task.Delay(_options.RetryDelay, _timeProvider);
         }
 
         return null;

@@ -13,40 +13,40 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private const int RewindHeadroomDays = 366;
 
     // A follower needs at least this many new entries to take a checkpoint.
-    private const int EntriesPerCheckpoint = 8;
+    private const int MinEntriesForCheckpoint = 8;
 
     // The delay before the leader reinitializes after an internal error, so that a recurring error cannot flood the
     // Raft log or fill the disk with log messages.
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan ReceivedTimeAgeMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxReceivedTimeAge = TimeSpan.FromSeconds(10);
 
-    private readonly IReplicatedLog _log;
-    private readonly EngineHost _host;
+    private readonly IReplicatedLog _replicatedLog;
+    private readonly EngineHost _engineHost;
     private readonly SerialScheduler _scheduler;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _timeProvider;
     private readonly Func<ulong> _random;
     private readonly LeaderOptions _options;
     private readonly ILogger _logger;
-    private readonly BackgroundTasks _tasks;
+    private readonly BackgroundTasks _backgroundTasks;
     private readonly LeaderClock _clock;
-    private readonly ProposalLanes _lanes;
+    private readonly ProposalLanes _proposalLanes;
     private readonly TimeAdvancer _timeAdvancer;
     private readonly Dispatcher _dispatcher;
-    private readonly SessionTracker _sessions;
+    private readonly SessionTracker _sessionTracker;
     private readonly PayloadPrefetcher _prefetcher;
-    private readonly ScheduleDriver _schedules;
+    private readonly ScheduleDriver _scheduleDriver;
 
     // The leader's components. Each may depend on those before it, so they start in this order and stop in reverse.
-    private readonly ILeaderPart[] _parts;
-    private readonly SharedBarrier _barrier;
-    private readonly Mailbox<AppliedEntry> _applied;
-    private TaskCompletionSource _serving = new();
-    private ClusterTime? _receivedTime;
-    private long _receivedTimeAt;
-    private bool _isStepping;
-    private long _endedTerm = -1;
-    private long _startIndex;
+    private readonly ILeaderComponent[] _components;
+    private readonly SharedBarrier _readBarrier;
+    private readonly Mailbox<AppliedEntry> _appliedEntryMailbox;
+    private TaskCompletionSource _servingSignal = new();
+    private ClusterTime? _lastReceivedTime;
+    private long _timeReceivedAtTicks;
+    private bool _isCorrectingTime;
+    private long _lastEndedTerm = -1;
+    private long _termStartIndex;
 
     public LeaderRuntime(
         IReplicatedLog log,
@@ -58,34 +58,34 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         LeaderOptions options,
         ILogger logger)
     {
-        (_log, _host, _scheduler, _time) = (log, host, scheduler, time);
+        (_replicatedLog, _engineHost, _scheduler, _timeProvider) = (log, host, scheduler, time);
         (_random, _options, _logger) = (random, options, logger);
-        _tasks = new BackgroundTasks(scheduler, time, Restart);
+        _backgroundTasks = new BackgroundTasks(scheduler, time, RestartAfterError);
         _clock = new LeaderClock(time, options.Clocks);
-        _lanes = new ProposalLanes(log, _tasks, _clock, options, logger);
-        _timeAdvancer = new TimeAdvancer(_clock, _lanes, _tasks, options.Disk);
-        _dispatcher = new Dispatcher(host, _lanes, options);
-        _prefetcher = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _tasks, logger);
-        _sessions = new SessionTracker(
-            host, _lanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock, _tasks,
+        _proposalLanes = new ProposalLanes(log, _backgroundTasks, _clock, options, logger);
+        _timeAdvancer = new TimeAdvancer(_clock, _proposalLanes, _backgroundTasks, options.Disk);
+        _dispatcher = new Dispatcher(host, _proposalLanes, options);
+        _prefetcher = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _backgroundTasks, logger);
+        _sessionTracker = new SessionTracker(
+            host, _proposalLanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock, _backgroundTasks,
             options, logger);
         var planner = new BlockPlanner(payloads, _clock, options.Planning ?? scheduler, logger);
-        _schedules = new ScheduleDriver(host, _lanes, _dispatcher, planner, _tasks, time, options, logger);
-        _parts =
+        _scheduleDriver = new ScheduleDriver(host, _proposalLanes, _dispatcher, planner, _backgroundTasks, time, options, logger);
+        _components =
         [
             _dispatcher,
-            _sessions,
+            _sessionTracker,
             _timeAdvancer,
             _prefetcher,
-            new FollowUps(host, _lanes, payloads, time, options, logger),
-            _schedules,
-            new BulkOperationRunner(host, _lanes, () => FailedRequests(), _tasks, time, options, logger),
+            new FollowUpSubmitter(host, _proposalLanes, payloads, time, options, logger),
+            _scheduleDriver,
+            new BulkOperationRunner(host, _proposalLanes, () => FailedRequestHashes(), _backgroundTasks, time, options, logger),
         ];
-        _barrier = new SharedBarrier(log);
-        _applied = new Mailbox<AppliedEntry>(scheduler, OnApplied);
-        _lanes.Attach(_dispatcher, _timeAdvancer);
-        _lanes.TermLost += End;
-        _sessions.ProgressReported = token => ProgressReported?.Invoke(token);
+        _readBarrier = new SharedBarrier(log);
+        _appliedEntryMailbox = new Mailbox<AppliedEntry>(scheduler, OnApplied);
+        _proposalLanes.SetCommandSources(_dispatcher, _timeAdvancer);
+        _proposalLanes.TermLost += EndTerm;
+        _sessionTracker.ProgressReported = token => ProgressReported?.Invoke(token);
     }
 
     /// <summary>True if this node is the leader and has applied the first command of its term.</summary>
@@ -95,10 +95,10 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     public long Term { get; private set; } = -1;
 
     /// <summary>On the leader, the cluster's feature level, including any increase that is not committed yet.</summary>
-    public int Level => _lanes.Level;
+    public int FeatureLevel => _proposalLanes.FeatureLevel;
 
     /// <summary>The <see cref="RequestFingerprint"/> hashes of requests that the cluster failed to apply.</summary>
-    public Func<IReadOnlyCollection<ulong>> FailedRequests { get; set; } = static () => [];
+    public Func<IReadOnlyCollection<ulong>> FailedRequestHashes { get; set; } = static () => [];
 
     /// <summary>
     /// True if the whole cluster has halted at an entry it cannot apply. Reads still work and return the state before
@@ -118,15 +118,15 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <summary>Raised when the handler of a lease has reported progress.</summary>
     public event Action<FencingToken>? ProgressReported;
 
-    private int InitialFeatureLevel => _options.Bootstrap?.FeatureLevel ?? FeatureLevels.Newest;
+    private int InitialFeatureLevel => _options.Bootstrap?.FeatureLevel ?? FeatureLevels.MaxSupported;
 
     /// <summary>Subscribes to the replicated log's events.</summary>
     public void Start()
     {
-        _receivedTimeAt = _time.BootTicks();
-        _host.Applied += _applied.Post;
-        _log.Leading += OnLeading;
-        _log.Stopped += OnStopped;
+        _timeReceivedAtTicks = _timeProvider.BootTicks();
+        _engineHost.Applied += _appliedEntryMailbox.Post;
+        _replicatedLog.LeadershipAcquired += OnLeadershipAcquired;
+        _replicatedLog.LeadershipLost += OnLeadershipLost;
     }
 
     /// <summary>Proposes a command and waits for its result.</summary>
@@ -138,20 +138,20 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         // Reject requests that previously failed to apply. Submits are exempt, because the API layer checks each job
         // individually.
-        if (command is not SubmitJobs && FailedRequests() is { Count: > 0 } failed
-            && failed.Contains(RequestFingerprint.Of(command)))
+        if (command is not SubmitJobs && FailedRequestHashes() is { Count: > 0 } failed
+            && failed.Contains(RequestFingerprint.Compute(command)))
         {
             throw new RequestSkippedException();
         }
 
-        return _lanes.ProposeAsync(caller, command);
+        return _proposalLanes.ProposeAsync(caller, command);
     }
 
     /// <summary>Raises the cluster's feature level, starting with this command's entry.</summary>
-    public Task<AppliedCommand> ProposeLevelAsync(string caller, int level)
+    public Task<AppliedCommand> RaiseFeatureLevelAsync(string caller, int level)
     {
-        _lanes.RaiseLevel(level);
-        return _lanes.ProposeAsync(caller, new RecordAuditEvent(AuditAction.FinalizeUpgrade, $"{level}"));
+        _proposalLanes.RaiseFeatureLevel(level);
+        return _proposalLanes.ProposeAsync(caller, new RecordAuditEvent(AuditAction.FinalizeUpgrade, $"{level}"));
     }
 
     /// <summary>
@@ -159,148 +159,148 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// the call.
     /// </summary>
     /// <exception cref="NotLeaderException">This node is no longer the leader.</exception>
-    public async Task<long> BarrierAsync(CancellationToken token)
+    public async Task<long> ReadBarrierAsync(CancellationToken token)
     {
         if (IsHalted || StaleRead.IsAllowed)
         {
-            return _host.AppliedIndex;
+            return _engineHost.AppliedIndex;
         }
 
         await WhenServingAsync();
-        return await _barrier.WaitAsync(Term, token);
+        return await _readBarrier.WaitAsync(Term, token);
     }
 
     /// <summary>
     /// Appends enough log entries to let another node take a checkpoint, then performs a read barrier and returns its
-    /// index. See <see cref="BarrierAsync"/>.
+    /// index. See <see cref="ReadBarrierAsync"/>.
     /// </summary>
     public async Task<long> AdvanceForCheckpointAsync(CancellationToken token)
     {
         await WhenServingAsync();
-        for (var i = 0; i < EntriesPerCheckpoint; i++)
+        for (var i = 0; i < MinEntriesForCheckpoint; i++)
         {
-            await _lanes.ProposeAsync(new AdvanceTime(_clock.NowMs()));
+            await _proposalLanes.ProposeAsync(new AdvanceTime(_clock.NowMs()));
         }
 
-        return await BarrierAsync(token);
+        return await ReadBarrierAsync(token);
     }
 
     /// <summary>
     /// Waits until the next block of schedules has been planned. A schedule change that was rejected with
     /// <see cref="ResultCode.NotSettled"/> can then be retried.
     /// </summary>
-    public Task WhenPlannedAsync() => _schedules.NextBlockAsync();
+    public Task WhenNextBlockPlannedAsync() => _scheduleDriver.WhenNextBlockPlannedAsync();
 
     /// <summary>Opens a worker session on a new connection, or resumes the requested session.</summary>
-    public async Task<SessionConnection> OpenWorkerAsync(string caller, WorkerHello hello, IWorkerSink sink)
+    public async Task<SessionConnection> OpenWorkerSessionAsync(string caller, WorkerHello hello, IWorkerSink sink)
     {
         await WhenServingAsync();
-        if (hello.ResumeSession.Length > 0)
+        if (hello.ResumeSessionId.Length > 0)
         {
             // Confirm leadership before resuming the session, because a newer leader may have accepted acks that this
             // node has not seen. Resending an already acked lease would run the job twice with the same fencing token.
-            await _barrier.WaitAsync(Term, CancellationToken.None);
+            await _readBarrier.WaitAsync(Term, CancellationToken.None);
         }
 
-        return await _sessions.OpenAsync(caller, hello, hello.NewId ?? new SessionId(_random(), _random()), sink);
+        return await _sessionTracker.OpenOrResumeAsync(caller, hello, hello.NewSessionId ?? new SessionId(_random(), _random()), sink);
     }
 
     /// <summary>Looks up the numeric ID of a session that is open or was closed within the last day.</summary>
-    public uint? NumberOf(string session) => SessionIds.TryParse(session, out var id)
-        ? _host.Read(engine => engine.Sessions.TryFind(id, out var number) ? number : (uint?)null)
+    public uint? FindSessionNumber(string session) => SessionIds.TryParse(session, out var id)
+        ? _engineHost.Read(engine => engine.Sessions.TryFindNumber(id, out var number) ? number : (uint?)null)
         : null;
 
     /// <summary>The latest progress reported for a lease, or null.</summary>
-    public RunProgress? ProgressOf(uint session, FencingToken token) => _sessions.ProgressOf(session, token);
+    public RunProgress? GetLeaseProgress(uint session, FencingToken token) => _sessionTracker.GetLeaseProgress(session, token);
 
     /// <summary>Acks a lease on behalf of a polling worker.</summary>
-    public async Task<ResultCode> AckAsync(SessionId session, AckItem item)
+    public async Task<ResultCode> AckLeaseAsync(SessionId session, AckItem item)
     {
         await WhenServingAsync();
-        return await _sessions.AckAsync(session, item);
+        return await _sessionTracker.AckLeaseAsync(session, item);
     }
 
     /// <summary>Releases a lease on behalf of a polling worker that has interrupted the handler.</summary>
-    public async Task<ResultCode> ReleaseAsync(SessionId session, RunRef run)
+    public async Task<ResultCode> ReleaseLeaseAsync(SessionId session, RunRef run)
     {
         await WhenServingAsync();
-        return await _sessions.ReleaseAsync(session, run);
+        return await _sessionTracker.ReleaseLeaseAsync(session, run);
     }
 
     /// <summary>
     /// Handles a polling worker's heartbeat. Returns whether the handler should stop, or null if the lease is lost.
     /// </summary>
-    public async Task<bool?> RenewAsync(SessionId session, FencingToken token, (int Percent, string Note)? progress)
+    public async Task<bool?> RenewLeaseAsync(SessionId session, FencingToken token, (int Percent, string Note)? progress)
     {
         await WhenServingAsync();
-        return await _sessions.RenewAsync(session, token, progress);
+        return await _sessionTracker.RenewLeaseAsync(session, token, progress);
     }
 
     /// <summary>Handles a polling worker's keep-alive. Returns false if the session is not open.</summary>
     public async Task<bool> RenewSessionAsync(SessionId session, string address, int? slots)
     {
         await WhenServingAsync();
-        return await _sessions.RenewSessionAsync(session, address, slots);
+        return await _sessionTracker.RenewSessionAsync(session, address, slots);
     }
 
     /// <summary>The leader's view of a session's worker, or null if the session is not open.</summary>
-    public WorkerView? FindWorker(uint session) => _sessions.FindWorker(session);
+    public WorkerView? FindWorker(uint session) => _sessionTracker.FindWorker(session);
 
     /// <summary>Drains a worker: it receives no new jobs, finishes its current jobs and exits.</summary>
-    public void DrainWorker(uint session) => _sessions.Drain(session);
+    public void DrainWorker(uint session) => _sessionTracker.DrainWorker(session);
 
     /// <summary>The workers subscribed to a queue, oldest first.</summary>
-    public IReadOnlyList<WorkerView> WorkersOf(uint queue, int countMax) => _sessions.WorkersOf(queue, countMax);
+    public IReadOnlyList<WorkerView> ListQueueWorkers(uint queue, int maxCount) => _sessionTracker.ListQueueWorkers(queue, maxCount);
 
-    /// <inheritdoc cref="SessionTracker.CountAbandoned"/>
-    public Dictionary<uint, int> CountAbandoned() => _sessions.CountAbandoned();
+    /// <inheritdoc cref="SessionTracker.CountAbandonedSessions"/>
+    public Dictionary<uint, int> CountAbandonedSessions() => _sessionTracker.CountAbandonedSessions();
 
     public async ValueTask DisposeAsync()
     {
-        _log.Leading -= OnLeading;
-        _log.Stopped -= OnStopped;
-        _host.Applied -= _applied.Post;
-        await _scheduler.Factory.StartNew(() => End(Term));
-        _sessions.Dispose();
+        _replicatedLog.LeadershipAcquired -= OnLeadershipAcquired;
+        _replicatedLog.LeadershipLost -= OnLeadershipLost;
+        _engineHost.Applied -= _appliedEntryMailbox.Post;
+        await _scheduler.Factory.StartNew(() => EndTerm(Term));
+        _sessionTracker.Dispose();
         _prefetcher.Dispose();
         _timeAdvancer.Dispose();
-        _lanes.Dispose();
+        _proposalLanes.Dispose();
     }
 
-    private void OnLeading(long term) => _tasks.Post(() => Begin(term));
+    private void OnLeadershipAcquired(long term) => _backgroundTasks.Post(() => BeginTermIfLeader(term));
 
-    private void OnStopped(long term) => _tasks.Post(() =>
+    private void OnLeadershipLost(long term) => _backgroundTasks.Post(() =>
     {
-        _endedTerm = Math.Max(_endedTerm, term);
-        End(term);
+        _lastEndedTerm = Math.Max(_lastEndedTerm, term);
+        EndTerm(term);
     });
 
     // Starts leading in a term. Leadership events may arrive late or out of order, so the call is ignored unless the
     // term is newer than any seen so far and this node is still its leader.
-    private void Begin(long term)
+    private void BeginTermIfLeader(long term)
     {
-        if (term <= _endedTerm || term <= Term || _log.LeaderTerm != term)
+        if (term <= _lastEndedTerm || term <= Term || _replicatedLog.LeaderTerm != term)
         {
             return;
         }
 
-        End(Term);
-        Open(term, TimeSpan.Zero);
+        EndTerm(Term);
+        OpenTerm(term, TimeSpan.Zero);
     }
 
-    private void Open(long term, TimeSpan delay)
+    private void OpenTerm(long term, TimeSpan delay)
     {
         Invariant.Holds(Term < 0);
         Term = term;
-        _serving = new TaskCompletionSource();
-        _lanes.Open(term);
+        _servingSignal = new TaskCompletionSource();
+        _proposalLanes.OpenTerm(term);
         Log.Elected(_logger, term);
-        _tasks.Watch(InitializeTermAsync(term, delay));
+        _backgroundTasks.ObserveFailure(InitializeTermAsync(term, delay));
     }
 
     // Rebuilds the leader's in-memory state from the engine after an unexpected error, as a new leader would. Exiting
     // would be worse: a client that retries the offending request would crash each leader in turn.
-    private void Restart(Exception error)
+    private void RestartAfterError(Exception error)
     {
         // Do not restart for these errors: the first three are expected when a term ends or the node is overloaded, and
         // CorruptStateException already stops the node.
@@ -311,16 +311,16 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
         Log.Failed(_logger, error);
         var (term, isLeading) = (Term, IsLeading);
-        End(term);
-        if (isLeading && _log.LeaderTerm == term)
+        EndTerm(term);
+        if (isLeading && _replicatedLog.LeaderTerm == term)
         {
-            Open(term, RestartDelay);
+            OpenTerm(term, RestartDelay);
         }
 
         Failed?.Invoke(error, term >= 0 && !isLeading);
     }
 
-    private void End(long term)
+    private void EndTerm(long term)
     {
         if (term < 0 || term != Term)
         {
@@ -328,42 +328,42 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         }
 
         Log.Ended(_logger, term);
-        _endedTerm = Math.Max(_endedTerm, term);
+        _lastEndedTerm = Math.Max(_lastEndedTerm, term);
         if (IsLeading)
         {
-            ReceiveTime(Time!);
+            ReceiveClusterTime(CurrentClusterTime!);
         }
 
         IsLeading = false;
         Term = -1;
-        _host.Jobs.Stop();
-        _lanes.Close();
-        foreach (var part in _parts.Reverse())
+        _engineHost.JobCache.Stop();
+        _proposalLanes.CloseTerm();
+        foreach (var part in _components.Reverse())
         {
-            part.End();
+            part.OnTermEnded();
         }
 
-        _serving.TrySetException(new NotLeaderException());
-        _ = _serving.Task.Exception;
+        _servingSignal.TrySetException(new NotLeaderException());
+        _ = _servingSignal.Task.Exception;
         TermEnded?.Invoke();
     }
 
     private async Task InitializeTermAsync(long term, TimeSpan delay)
     {
-        await Task.Delay(delay, _time);
-        if (await FindTimeAsync(term) is not { } clusterTime)
+        await Task.Delay(delay, _timeProvider);
+        if (await FindClusterTimeAsync(term) is not { } clusterTime)
         {
             return;
         }
 
-        _clock.Begin(clusterTime, _options.Clocks?.AgreedTime);
+        _clock.StartTerm(clusterTime, _options.Clocks?.AgreedTime);
         while (Term == term && !IsLeading)
         {
-            var (isBootstrapped, epochUnixMs, level, clockMs, rewinds) = _host.Read(static engine =>
-                (engine.IsBootstrapped, engine.EpochUnixMs, engine.Level, engine.Clock.NowMs, engine.Clock.Rewinds));
-            Command first = isBootstrapped ? new NewTerm() : NewGenesis();
-            _clock.Bind(first is Genesis genesis ? genesis.EpochUnixMs : epochUnixMs, clockMs, rewinds);
-            var outcome = await _lanes.ProposeAloneAsync(
+            var (isBootstrapped, epochUnixMs, level, clockMs, rewinds) = _engineHost.Read(static engine =>
+                (engine.IsBootstrapped, engine.EpochUnixMs, engine.FeatureLevel, engine.Clock.NowMs, engine.Clock.RewindCount));
+            Command first = isBootstrapped ? new NewTerm() : CreateGenesisCommand();
+            _clock.SetEpochAndSync(first is Genesis genesis ? genesis.EpochUnixMs : epochUnixMs, clockMs, rewinds);
+            var outcome = await _proposalLanes.ProposeInOwnEntryAsync(
                 _clock.NowMs(), isBootstrapped ? level : InitialFeatureLevel,
                 !isBootstrapped && _options.Bootstrap?.CreateFirstToken() is { } token ? [first, token] : [first]);
             if (outcome == ProposalOutcome.Applied && isBootstrapped)
@@ -374,19 +374,19 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
             if (outcome != ProposalOutcome.Applied)
             {
-                await Task.Delay(_options.RetryDelay, _time);
+                await Task.Delay(_options.RetryDelay, _timeProvider);
             }
 
-            if (Term == term && _log.LeaderTerm != term)
+            if (Term == term && _replicatedLog.LeaderTerm != term)
             {
-                End(term);
+                EndTerm(term);
             }
         }
     }
 
-    private Genesis NewGenesis()
+    private Genesis CreateGenesisCommand()
     {
-        var now = DateTimeOffset.UnixEpoch.AddTicks(_clock.OffsetTicks + _time.BootTicks());
+        var now = DateTimeOffset.UnixEpoch.AddTicks(_clock.OffsetTicks + _timeProvider.BootTicks());
 
         // Set the epoch a year in the past. The nodes' clocks may be wrongly ahead right now, and cluster time can
         // never be rewound to before its epoch.
@@ -406,20 +406,20 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         try
         {
-            ProcessApplied(applied);
+            ProcessAppliedEntry(applied);
         }
         catch (Exception error)
         {
-            (applied.Context as PendingEntry)?.Fail(ProposalOutcome.Unknown);
-            Restart(error);
+            (applied.ProposerContext as PendingEntry)?.FailProposals(ProposalOutcome.Unknown);
+            RestartAfterError(error);
         }
     }
 
-    private void ProcessApplied(AppliedEntry applied)
+    private void ProcessAppliedEntry(AppliedEntry applied)
     {
-        if (applied.Context is PendingEntry entry)
+        if (applied.ProposerContext is PendingEntry entry)
         {
-            _lanes.Complete(entry, applied);
+            _proposalLanes.CompleteEntry(entry, applied);
         }
 
         if (applied.Term != Term)
@@ -434,58 +434,58 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
                 return;
             }
 
-            Serve();
+            StartServing();
         }
 
-        if (_clock.IsPaused && !_host.Read(static engine => engine.IsPaused))
+        if (_clock.IsPaused && !_engineHost.Read(static engine => engine.IsPaused))
         {
             // The cluster was just resumed after a restore. All worker sessions predate the restore, so they expire
             // now. It is unknown which of their leased runs had started, so all are treated as started.
             _clock.Resume();
-            _sessions.Begin();
+            _sessionTracker.Begin();
         }
 
-        _clock.SyncToLog(applied.ClockMs, applied.Rewinds);
+        _clock.SyncToLog(applied.ClockMs, applied.RewindCount);
 
         // Skip entries that were already applied when Serve read the engine's state.
-        if (applied.Index > _startIndex)
+        if (applied.Index > _termStartIndex)
         {
-            foreach (var part in _parts)
+            foreach (var part in _components)
             {
                 part.OnApplied(applied);
             }
 
-            _lanes.Wake();
+            _proposalLanes.ScheduleFlush();
         }
     }
 
     // Starts serving as leader. All components are initialized from the engine's state, because nothing is kept from
     // earlier terms.
-    private void Serve()
+    private void StartServing()
     {
-        var start = _host.Read(engine => new TermStart(
-            _host.AppliedIndex, engine.Level, engine.EpochUnixMs, engine.Clock.NowMs, engine.Clock.Rewinds,
-            engine.Due.NextMs, engine.IsPaused));
-        _startIndex = start.Index;
+        var start = _engineHost.Read(engine => new TermStart(
+            _engineHost.AppliedIndex, engine.FeatureLevel, engine.EpochUnixMs, engine.Clock.NowMs, engine.Clock.RewindCount,
+            engine.DueRuns.NextDueMs, engine.IsPaused));
+        _termStartIndex = start.AppliedIndex;
         IsLeading = true;
-        _clock.Bind(start.EpochUnixMs, start.ClockMs, start.Rewinds);
-        if (start.IsPaused)
+        _clock.SetEpochAndSync(start.EpochUnixMs, start.ClockMs, start.RewindCount);
+        if (start.IsClusterPaused)
         {
             _clock.Pause(start.ClockMs);
         }
 
-        _host.Jobs.Start();
-        foreach (var part in _parts)
+        _engineHost.JobCache.Start();
+        foreach (var part in _components)
         {
-            part.Begin(in start);
+            part.OnTermStarted(in start);
         }
 
-        _lanes.Serve(start.Level);
-        _serving.TrySetResult();
+        _proposalLanes.StartProposing(start.FeatureLevel);
+        _servingSignal.TrySetResult();
         Log.Serving(_logger, Term);
     }
 
-    private Task WhenServingAsync() => Term < 0 ? throw new NotLeaderException() : _serving.Task;
+    private Task WhenServingAsync() => Term < 0 ? throw new NotLeaderException() : _servingSignal.Task;
 
     private static partial class Log
     {

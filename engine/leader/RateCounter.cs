@@ -6,29 +6,29 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class RateCounter
 {
-    private long _second;
-    private int _current;
-    private int _previous;
+    private long _currentSecond;
+    private int _currentSecondCount;
+    private int _previousSecondCount;
 
     public void Add(int count, long nowMs)
     {
-        MoveTo(nowMs / 1_000);
-        _current += count;
+        AdvanceToSecond(nowMs / 1_000);
+        _currentSecondCount += count;
     }
 
-    public int Of(long nowMs)
+    public int GetRatePerSecond(long nowMs)
     {
-        MoveTo(nowMs / 1_000);
-        return Math.Max(_current, _previous);
+        AdvanceToSecond(nowMs / 1_000);
+        return Math.Max(_currentSecondCount, _previousSecondCount);
     }
 
-    private void MoveTo(long second)
+    private void AdvanceToSecond(long second)
     {
-        if (second != _second)
+        if (second != _currentSecond)
         {
-            _previous = second == _second + 1 ? _current : 0;
-            _current = 0;
-            _second = second;
+            _previousSecondCount = second == _currentSecond + 1 ? _currentSecondCount : 0;
+            _currentSecondCount = 0;
+            _currentSecond = second;
         }
     }
 }

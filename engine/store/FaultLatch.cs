@@ -7,29 +7,29 @@ namespace Sched.Store;
 /// </summary>
 internal sealed class FaultLatch
 {
-    private readonly TaskCompletionSource<string> _trip = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Action<string>? _failed;
+    private readonly TaskCompletionSource<string> _faultReasonSource = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Action<string>? _faultCallback;
 
-    public bool IsTripped => _trip.Task.IsCompleted;
+    public bool IsTripped => _faultReasonSource.Task.IsCompleted;
 
     /// <summary>Completes with the reason when a fault occurs.</summary>
-    public Task<string> WhenTripped => _trip.Task;
+    public Task<string> WhenTripped => _faultReasonSource.Task;
 
     /// <summary>
     /// Registers the fault callback, which is invoked at most once. Before this call a fault is only recorded, because
     /// a fault while opening the store may be recoverable by opening another checkpoint.
     /// </summary>
-    public void Arm(Action<string> failed)
+    public void SetFaultCallback(Action<string> onFault)
     {
-        _failed = failed;
-        Notify();
+        _faultCallback = onFault;
+        InvokeCallbackIfTripped();
     }
 
     /// <summary>Records a fault. Only the first one counts.</summary>
     public void Trip(string reason)
     {
-        _trip.TrySetResult(reason);
-        Notify();
+        _faultReasonSource.TrySetResult(reason);
+        InvokeCallbackIfTripped();
     }
 
     /// <summary>Call this after an operation and before using its result. Throws if there was a fault.</summary>
@@ -37,15 +37,15 @@ internal sealed class FaultLatch
     {
         if (IsTripped)
         {
-            throw new StoreFailedException($"The job store has failed: {_trip.Task.Result}");
+            throw new StoreFailedException($"The job store has failed: {_faultReasonSource.Task.Result}");
         }
     }
 
-    private void Notify()
+    private void InvokeCallbackIfTripped()
     {
         if (IsTripped)
         {
-            Interlocked.Exchange(ref _failed, null)?.Invoke(_trip.Task.Result);
+            Interlocked.Exchange(ref _faultCallback, null)?.Invoke(_faultReasonSource.Task.Result);
         }
     }
 }

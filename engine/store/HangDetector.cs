@@ -7,53 +7,53 @@ namespace Sched.Store;
 /// </summary>
 internal sealed class HangDetector : IDisposable
 {
-    private const int PollsMax = 10;
+    private const int PollsUntilHang = 10;
 
     private readonly FaultLatch _faultLatch;
     private readonly TimeSpan _pollInterval;
-    private readonly ManualResetEventSlim _stopped = new();
-    private readonly Thread _thread;
+    private readonly ManualResetEventSlim _stopSignal = new();
+    private readonly Thread _watchdogThread;
 
     // Incremented when a call starts and ends, so it is odd during a call. Only the apply thread writes it.
-    private long _calls;
+    private long _callEdgeCounter;
 
-    public HangDetector(FaultLatch faultLatch, TimeSpan callMax)
+    public HangDetector(FaultLatch faultLatch, TimeSpan callTimeout)
     {
         _faultLatch = faultLatch;
-        _pollInterval = callMax / PollsMax;
-        _thread = new Thread(Watch) { IsBackground = true, Name = "store watch" };
-        _thread.Start();
+        _pollInterval = callTimeout / PollsUntilHang;
+        _watchdogThread = new Thread(RunWatchdogLoop) { IsBackground = true, Name = "store watch" };
+        _watchdogThread.Start();
     }
 
     /// <summary>Watches a call until the result is disposed. Calls must not be nested.</summary>
-    public MonitoredCall Call()
+    public MonitoredCall MonitorCall()
     {
-        Step();
+        MarkCallStartOrEnd();
         return new MonitoredCall(this);
     }
 
     public void Dispose()
     {
-        _stopped.Set();
-        _thread.Join();
-        _stopped.Dispose();
+        _stopSignal.Set();
+        _watchdogThread.Join();
+        _stopSignal.Dispose();
     }
 
-    private void Step() => Volatile.Write(ref _calls, _calls + 1);
+    private void MarkCallStartOrEnd() => Volatile.Write(ref _callEdgeCounter, _callEdgeCounter + 1);
 
-    private void Watch()
+    private void RunWatchdogLoop()
     {
         var last = 0L;
         var polls = 0;
-        while (!_stopped.Wait(_pollInterval))
+        while (!_stopSignal.Wait(_pollInterval))
         {
-            var calls = Volatile.Read(ref _calls);
+            var calls = Volatile.Read(ref _callEdgeCounter);
             var isSameCall = calls == last && (calls & 1) == 1;
             polls = isSameCall ? polls + 1 : 0;
             last = calls;
-            if (polls == PollsMax)
+            if (polls == PollsUntilHang)
             {
-                _faultLatch.Trip($"a store operation has been blocked for {_pollInterval * PollsMax}");
+                _faultLatch.Trip($"a store operation has been blocked for {_pollInterval * PollsUntilHang}");
             }
         }
     }
@@ -61,6 +61,6 @@ internal sealed class HangDetector : IDisposable
     /// <summary>A call that is being watched.</summary>
     public readonly ref struct MonitoredCall(HangDetector detector)
     {
-        public void Dispose() => detector.Step();
+        public void Dispose() => detector.MarkCallStartOrEnd();
     }
 }

@@ -13,50 +13,50 @@ using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunct
 /// </summary>
 public sealed class JobReader : IDisposable
 {
-    private readonly Session _session;
-    private readonly RecordBlock _block;
-    private readonly SuccessReader _successes;
-    private readonly BlockReader _blocks;
+    private readonly Session _fasterSession;
+    private readonly RecordBatchReader _recordReader;
+    private readonly SuccessReader _successReader;
+    private readonly BlockReader _blockReader;
 
     internal JobReader(Session session, Faster faster, FaultLatch faultLatch)
     {
-        _session = session;
-        _block = new RecordBlock(session, faster, faultLatch);
-        _successes = new SuccessReader(_block);
-        _blocks = new BlockReader(_block);
+        _fasterSession = session;
+        _recordReader = new RecordBatchReader(session, faster, faultLatch);
+        _successReader = new SuccessReader(_recordReader);
+        _blockReader = new BlockReader(_recordReader);
     }
 
-    public void ReadJobs(ReadOnlySpan<long> seqs, Span<JobRecord> found) => _blocks.ReadJobs(seqs, found);
+    public void ReadJobs(ReadOnlySpan<long> seqs, Span<JobRecord> found) => _blockReader.ReadJobs(seqs, found);
 
-    /// <inheritdoc cref="BlockReader.ReadSlices"/>
-    public BlockRecord[]? ReadSlices(ReadOnlySpan<long> seqs) => _blocks.ReadSlices(seqs);
+    /// <inheritdoc cref="BlockReader.ReadBlockSlices"/>
+    public BlockRecord[]? ReadBlockSlices(ReadOnlySpan<long> seqs) => _blockReader.ReadBlockSlices(seqs);
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found)
     {
-        _block.Read(keys, found, RecordKey.OfName, NameRecordLayout.TryRead);
-        _blocks.FillNames(keys, found);
+        _recordReader.Read(keys, found, RecordKey.OfName, NameRecordLayout.TryRead);
+        _blockReader.FillMissingNames(keys, found);
     }
 
     public void ReadOutcomes(ReadOnlySpan<long> seqs, Span<OutcomeRecord> found)
     {
-        _block.Read(seqs, found, RecordKey.OfOutcome, OutcomeRecordLayout.TryRead);
-        _successes.Fill(seqs, found);
+        _recordReader.Read(seqs, found, RecordKey.OfOutcome, OutcomeRecordLayout.TryRead);
+        _successReader.FillMissingOutcomes(seqs, found);
     }
 
     /// <summary>Whether any of these success records still exists.</summary>
-    public bool HasSuccesses(ReadOnlySpan<long> ids) => _successes.HasAny(ids);
+    public bool HasAnySuccessRecord(ReadOnlySpan<long> ids) => _successReader.HasAnyRecord(ids);
 
     public void ReadAttempts(ReadOnlySpan<FencingToken> tokens, Span<AttemptRecord> found) =>
-        _block.Read(tokens, found, RecordKey.OfAttempt, AttemptRecordLayout.TryRead);
+        _recordReader.Read(tokens, found, RecordKey.OfAttempt, AttemptRecordLayout.TryRead);
 
     public void ReadSessions(ReadOnlySpan<uint> numbers, Span<SessionRecord> found) =>
-        _block.Read(numbers, found, RecordKey.OfSession, SessionRecordLayout.TryRead);
+        _recordReader.Read(numbers, found, RecordKey.OfSession, SessionRecordLayout.TryRead);
 
-    public void ReadEnds(ReadOnlySpan<long> pages, Span<OutcomePage> found) =>
-        _block.Read(pages, found, RecordKey.OfEnds, OutcomePageLayout.TryRead);
+    public void ReadOutcomePages(ReadOnlySpan<long> pages, Span<OutcomePage> found) =>
+        _recordReader.Read(pages, found, RecordKey.OfEnds, OutcomePageLayout.TryRead);
 
     public void ReadPeriods(ReadOnlySpan<PeriodKey> keys, Span<PeriodRecord> found) =>
-        _block.Read(keys, found, static key => RecordKey.OfPeriod(in key), PeriodRecordLayout.TryRead);
+        _recordReader.Read(keys, found, static key => RecordKey.OfPeriod(in key), PeriodRecordLayout.TryRead);
 
-    public void Dispose() => _session.Dispose();
+    public void Dispose() => _fasterSession.Dispose();
 }

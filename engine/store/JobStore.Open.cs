@@ -14,36 +14,36 @@ public sealed partial class JobStore
     private const int PagesToPreload = 1;
 
     /// <summary>
-    /// Opens the store from a checkpoint, or creates an empty store if none is given. Call <see cref="Verify"/> on the
+    /// Opens the store from a checkpoint, or creates an empty store if none is given. Call <see cref="VerifyCheckpoint"/> on the
     /// checkpoint first. Creating an empty store deletes any existing store files. Opening an older checkpoint modifies
     /// files that newer checkpoints depend on, so durably record which checkpoint was chosen before calling this.
     /// </summary>
     /// <param name="options">The store's settings.</param>
     /// <param name="directory">The store's directory.</param>
-    /// <param name="from">The checkpoint; null for an empty store.</param>
-    /// <param name="failed">
+    /// <param name="checkpoint">The checkpoint; null for an empty store.</param>
+    /// <param name="onFault">
     /// Called once, on any thread, if the store fails later; the node must then stop. Errors while opening are thrown
     /// instead, so that the caller can try another checkpoint.
     /// </param>
-    public static JobStore Open(JobStoreOptions options, string directory, StoreCheckpoint? from, Action<string> failed)
+    public static JobStore Open(JobStoreOptions options, string directory, StoreCheckpoint? checkpoint, Action<string> onFault)
     {
-        PrepareDirectory(directory, from);
+        PrepareDirectory(directory, checkpoint);
         var latch = new FaultLatch();
-        var log = new MonitoredDevice(options.OpenFile(StoreDirectory.Log(directory)), latch);
-        var tokens = new DeviceLogCommitCheckpointManager(
-            new MonitoredFactory(latch, options.OpenFile),
-            new DefaultCheckpointNamingScheme(StoreDirectory.Checkpoints(directory)),
+        var log = new MonitoredDevice(options.OpenFile(StoreDirectory.GetLogPath(directory)), latch);
+        var checkpointManager = new DeviceLogCommitCheckpointManager(
+            new MonitoredDeviceFactory(latch, options.OpenFile),
+            new DefaultCheckpointNamingScheme(StoreDirectory.GetCheckpointsDir(directory)),
             removeOutdated: false);
-        from = from is not null && NeedsIndexResize(options, from) ? WithNewIndex(options, from) : from;
-        var faster = NewFaster(options, from?.IndexBuckets ?? options.IndexBucketsMin, log, tokens);
-        if (from is not null)
+        checkpoint = checkpoint is not null && NeedsIndexResize(options, checkpoint) ? WithIndexRebuild(options, checkpoint) : checkpoint;
+        var faster = CreateFaster(options, checkpoint?.IndexBucketCount ?? options.MinIndexBuckets, log, checkpointManager);
+        if (checkpoint is not null)
         {
-            Recover(faster, log, latch, from);
+            RecoverFromCheckpoint(faster, log, latch, checkpoint);
         }
 
-        var checkpoints = new StoreCheckpointer(faster, tokens, latch, directory, options.CheckpointMax, from);
-        var store = new JobStore(latch, new HangDetector(latch, options.CallMax), log, faster, checkpoints);
-        latch.Arm(failed);
+        var checkpoints = new StoreCheckpointer(faster, checkpointManager, latch, directory, options.CheckpointTimeout, checkpoint);
+        var store = new JobStore(latch, new HangDetector(latch, options.CallTimeout), log, faster, checkpoints);
+        latch.SetFaultCallback(onFault);
         return store;
     }
 
@@ -52,7 +52,7 @@ public sealed partial class JobStore
     {
         if (Directory.Exists(directory))
         {
-            StoreDirectory.Clear(directory);
+            StoreDirectory.DeleteStoreFiles(directory);
         }
     }
 
@@ -61,49 +61,49 @@ public sealed partial class JobStore
     /// </summary>
     /// <param name="directory">The store's directory.</param>
     /// <param name="checkpoint">The checkpoint.</param>
-    /// <param name="logBytesMax">How many log bytes to verify by hash, newest first.</param>
-    public static IReadOnlyList<string> Verify(
-        string directory, StoreCheckpoint checkpoint, long logBytesMax = long.MaxValue) =>
-        CheckpointFiles.FindFaults(directory, checkpoint, logBytesMax);
+    /// <param name="maxLogBytes">How many log bytes to verify by hash, newest first.</param>
+    public static IReadOnlyList<string> VerifyCheckpoint(
+        string directory, StoreCheckpoint checkpoint, long maxLogBytes = long.MaxValue) =>
+        CheckpointFiles.VerifyFiles(directory, checkpoint, maxLogBytes);
 
     /// <summary>
     /// Recomputes a checkpoint's file hashes after another checkpoint, <paramref name="opened"/>, was opened in the
     /// same directory. Opening rewrites the last sector of their shared log.
     /// </summary>
-    public static StoreCheckpoint AfterOpening(string directory, StoreCheckpoint checkpoint, StoreCheckpoint opened) =>
-        checkpoint with { Files = CheckpointFiles.Rehash(directory, checkpoint, opened.LastPage) };
+    public static StoreCheckpoint RehashAfterOpening(string directory, StoreCheckpoint checkpoint, StoreCheckpoint opened) =>
+        checkpoint with { Files = CheckpointFiles.RehashSegmentsFrom(directory, checkpoint, opened.LastPageAddress) };
 
     // Whether the hash index must be rebuilt at a different size. FASTER cannot shrink an index in place, and growing
     // it duplicates the index entry of every on-disk record.
     private static bool NeedsIndexResize(JobStoreOptions options, StoreCheckpoint checkpoint)
     {
-        var buckets = BucketsFor(options, checkpoint);
-        return buckets > checkpoint.IndexBuckets * 2 || buckets < checkpoint.IndexBuckets / 4;
+        var buckets = ComputeIndexBuckets(options, checkpoint);
+        return buckets > checkpoint.IndexBucketCount * 2 || buckets < checkpoint.IndexBucketCount / 4;
     }
 
-    private static long BucketsFor(JobStoreOptions options, StoreCheckpoint checkpoint) =>
-        Math.Max(options.IndexBucketsMin, JobStoreOptions.BucketsFor(checkpoint.IndexEntries));
+    private static long ComputeIndexBuckets(JobStoreOptions options, StoreCheckpoint checkpoint) =>
+        Math.Max(options.MinIndexBuckets, JobStoreOptions.ComputeIndexBuckets(checkpoint.IndexEntryCount));
 
     // Without an index token, FASTER rebuilds the index from the log, at five million records per second.
-    private static StoreCheckpoint WithNewIndex(JobStoreOptions options, StoreCheckpoint checkpoint) =>
-        checkpoint with { IndexBuckets = BucketsFor(options, checkpoint), IndexToken = Guid.Empty };
+    private static StoreCheckpoint WithIndexRebuild(JobStoreOptions options, StoreCheckpoint checkpoint) =>
+        checkpoint with { IndexBucketCount = ComputeIndexBuckets(options, checkpoint), IndexToken = Guid.Empty };
 
-    private static void PrepareDirectory(string directory, StoreCheckpoint? from)
+    private static void PrepareDirectory(string directory, StoreCheckpoint? checkpoint)
     {
-        if (from is not null)
+        if (checkpoint is not null)
         {
             // Check that the files exist, because FASTER treats a missing file as empty and would silently lose
             // records. The contents were already verified.
-            var faults = Verify(directory, from, logBytesMax: -1);
+            var faults = VerifyCheckpoint(directory, checkpoint, maxLogBytes: -1);
             if (faults.Count > 0)
             {
                 throw new StoreFailedException(
-                    $"The store at index {from.Index} is corrupt: {string.Join(' ', faults)}");
+                    $"The store at index {checkpoint.AppliedIndex} is corrupt: {string.Join(' ', faults)}");
             }
         }
         else if (Directory.Exists(directory))
         {
-            StoreDirectory.Clear(directory);
+            StoreDirectory.DeleteStoreFiles(directory);
         }
         else
         {
@@ -113,29 +113,29 @@ public sealed partial class JobStore
     }
 
     // FASTER's record locking is disabled, because the store has a single writer and never updates values in place.
-    private static Faster NewFaster(
-        JobStoreOptions options, long indexBuckets, MonitoredDevice log, ICheckpointManager tokens) =>
+    private static Faster CreateFaster(
+        JobStoreOptions options, long indexBuckets, MonitoredDevice log, ICheckpointManager checkpointManager) =>
         new(
             indexBuckets,
             new LogSettings
             {
                 LogDevice = log,
-                PageSizeBits = StoreFormat.PageBits,
-                SegmentSizeBits = StoreFormat.SegmentBits,
-                MemorySizeBits = options.MemoryBits,
+                PageSizeBits = StoreFormat.PageSizeBits,
+                SegmentSizeBits = StoreFormat.SegmentSizeBits,
+                MemorySizeBits = options.LogMemorySizeBits,
                 MutableFraction = 0.5,
             },
-            new CheckpointSettings { CheckpointManager = tokens },
+            new CheckpointSettings { CheckpointManager = checkpointManager },
             comparer: new RecordKeyComparer(),
             concurrencyControlMode: ConcurrencyControlMode.None,
             logger: options.Logger);
 
     // Recovers on another thread, because FASTER may hang after a failed read.
-    private static void Recover(Faster faster, MonitoredDevice log, FaultLatch faultLatch, StoreCheckpoint from)
+    private static void RecoverFromCheckpoint(Faster faster, MonitoredDevice log, FaultLatch faultLatch, StoreCheckpoint checkpoint)
     {
         var recovery = Task.Run(() =>
         {
-            faster.Recover(from.IndexToken, from.LogToken, PagesToPreload);
+            faster.Recover(checkpoint.IndexToken, checkpoint.LogToken, PagesToPreload);
             RewriteLastSector(faster);
         });
         try
@@ -143,7 +143,7 @@ public sealed partial class JobStore
             Task.WaitAny(recovery, faultLatch.WhenTripped);
             faultLatch.ThrowIfTripped();
             recovery.GetAwaiter().GetResult();
-            CheckIndex(faster, from);
+            VerifyRecoveredLogIndex(faster, checkpoint);
         }
         catch (Exception fault) when (fault is FasterException or StoreFailedException)
         {
@@ -153,7 +153,7 @@ public sealed partial class JobStore
                 log.Dispose();
             }
 
-            throw new StoreFailedException($"The store at index {from.Index} cannot be opened: {fault.Message}", fault);
+            throw new StoreFailedException($"The store at index {checkpoint.AppliedIndex} cannot be opened: {fault.Message}", fault);
         }
     }
 
@@ -161,7 +161,7 @@ public sealed partial class JobStore
     // FASTER would otherwise flush them at some later time, altering a sector that a checkpoint has already hashed.
     private static unsafe void RewriteLastSector(Faster faster)
     {
-        using var session = NewSession(faster);
+        using var session = CreateFasterSession(faster);
         var key = RecordKey.OfOpening;
         var nothing = 0L;
         var value = SpanByte.FromPointer((byte*)&nothing, sizeof(long));
@@ -169,9 +169,9 @@ public sealed partial class JobStore
         faster.Log.ShiftReadOnlyAddress(faster.Log.TailAddress, wait: true);
     }
 
-    private static void CheckIndex(Faster faster, StoreCheckpoint from)
+    private static void VerifyRecoveredLogIndex(Faster faster, StoreCheckpoint checkpoint)
     {
-        if (!StoreCheckpointer.CookieOf(from.Index).AsSpan().SequenceEqual(faster.RecoveredCommitCookie))
+        if (!StoreCheckpointer.EncodeCommitCookie(checkpoint.AppliedIndex).AsSpan().SequenceEqual(faster.RecoveredCommitCookie))
         {
             throw new StoreFailedException("Its files belong to a different log index.");
         }

@@ -14,34 +14,34 @@ using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunct
 public sealed partial class JobStore : IJobStore, IDisposable
 {
     private readonly FaultLatch _faultLatch;
-    private readonly HangDetector _detector;
-    private readonly MonitoredDevice _log;
+    private readonly HangDetector _hangDetector;
+    private readonly MonitoredDevice _logDevice;
     private readonly Faster _faster;
-    private readonly Session _session;
-    private readonly RecordBlock _block;
-    private readonly SuccessReader _successes;
-    private readonly BlockReader _blocks;
-    private readonly StoreCheckpointer _checkpoints;
+    private readonly Session _fasterSession;
+    private readonly RecordBatchReader _recordReader;
+    private readonly SuccessReader _successReader;
+    private readonly BlockReader _blockReader;
+    private readonly StoreCheckpointer _checkpointer;
 
     // Prevents compaction from copying records while a checkpoint is determining its end address. A record copied at
     // that moment could land below the end address, and recovery would then have to modify the log.
-    private readonly Lock _boundaryLock = new();
+    private readonly Lock _checkpointStartLock = new();
 
     // Encoding buffer. Grows to fit the largest value.
-    private byte[] _value = new byte[1024];
+    private byte[] _encodeBuffer = new byte[1024];
 
     private JobStore(FaultLatch faultLatch, HangDetector detector, MonitoredDevice log, Faster faster,
         StoreCheckpointer checkpoints)
     {
         _faultLatch = faultLatch;
-        _detector = detector;
-        _log = log;
+        _hangDetector = detector;
+        _logDevice = log;
         _faster = faster;
-        _checkpoints = checkpoints;
-        _session = NewSession();
-        _block = new RecordBlock(_session, faster, faultLatch);
-        _successes = new SuccessReader(_block);
-        _blocks = new BlockReader(_block);
+        _checkpointer = checkpoints;
+        _fasterSession = CreateFasterSession();
+        _recordReader = new RecordBatchReader(_fasterSession, faster, faultLatch);
+        _successReader = new SuccessReader(_recordReader);
+        _blockReader = new BlockReader(_recordReader);
     }
 
     /// <summary>The total number of bytes ever written.</summary>
@@ -49,125 +49,125 @@ public sealed partial class JobStore : IJobStore, IDisposable
 
     public void Put(in JobRecord record)
     {
-        var value = GetBuffer(JobRecordLayout.LengthMax(record));
+        var value = GetEncodeBuffer(JobRecordLayout.LengthMax(record));
         Put(RecordKey.OfJob(record.Seq), JobRecordLayout.Write(record, value));
     }
 
     public void Put(in NameRecord record)
     {
-        var value = GetBuffer(NameRecordLayout.LengthMax(record));
-        Put(RecordKey.OfName(record.Key), NameRecordLayout.Write(record, value));
+        var value = GetEncodeBuffer(NameRecordLayout.LengthMax(record));
+        Put(RecordKey.OfName(record.LookupKey), NameRecordLayout.Write(record, value));
     }
 
     public void Put(in BlockRecord record)
     {
         if (!BlockReader.ShouldStoreAsBlock(record.Jobs))
         {
-            record.PutEach(this);
+            record.StoreEachJob(this);
             return;
         }
 
-        for (var start = 0; start < record.Count;)
+        for (var start = 0; start < record.JobCount;)
         {
-            var (blockKey, jobsMax) = BlockReader.LocationOf(record.FirstSeq + start);
-            var part = record.Slice(start, Math.Min(jobsMax, record.Count - start));
-            Put(blockKey, BlockRecordLayout.Write(blockKey, in part, GetBuffer(BlockRecordLayout.LengthMax(in part))));
-            start += part.Count;
+            var (blockKey, maxJobs) = BlockReader.GetBlockKeyAndCapacity(record.FirstSeq + start);
+            var part = record.Slice(start, Math.Min(maxJobs, record.JobCount - start));
+            Put(blockKey, BlockRecordLayout.Write(blockKey, in part, GetEncodeBuffer(BlockRecordLayout.LengthMax(in part))));
+            start += part.JobCount;
         }
 
-        for (var start = 0; start < record.Count; start += JobBlock.PartJobs)
+        for (var start = 0; start < record.JobCount; start += JobBlock.JobsPerPart)
         {
-            var name = record.FirstName.At(record.FirstName.Position + start);
+            var name = record.FirstIdKey.WithPosition(record.FirstIdKey.PositionInSeries + start);
             var series = new SeriesRecord(
-                record.FirstSeq + start, name.Position, Math.Min(JobBlock.PartJobs, record.Count - start));
+                record.FirstSeq + start, name.PositionInSeries, Math.Min(JobBlock.JobsPerPart, record.JobCount - start));
             var key = RecordKey.OfSeries(name);
-            Put(key, SeriesRecordLayout.Write(key, in series, GetBuffer(SeriesRecordLayout.Length)));
+            Put(key, SeriesRecordLayout.Write(key, in series, GetEncodeBuffer(SeriesRecordLayout.Length)));
         }
     }
 
     public void Put(in OutcomeRecord record)
     {
-        var value = GetBuffer(OutcomeRecordLayout.LengthMax(record));
+        var value = GetEncodeBuffer(OutcomeRecordLayout.LengthMax(record));
         Put(RecordKey.OfOutcome(record.Seq), OutcomeRecordLayout.Write(record, value));
     }
 
     public void Put(in SuccessRecord record)
     {
-        var groups = _successes.GroupsFor(record.Runs.Span);
+        var groups = _successReader.GetGroupsIfBatchable(record.RunSeqs.Span);
         if (groups is null)
         {
-            record.PutEach(this);
+            record.StoreOutcomesSeparately(this);
             return;
         }
 
-        var value = GetBuffer(SuccessRecordLayout.LengthMax(in record));
+        var value = GetEncodeBuffer(SuccessRecordLayout.LengthMax(in record));
         Put(RecordKey.OfSuccesses(record.Id), SuccessRecordLayout.Write(in record, value));
         foreach (var group in groups)
         {
-            var index = _successes.Add(group, record.Id);
+            var index = _successReader.AddToGroupIndex(group, record.Id);
             var key = RecordKey.OfSuccessPlace(group);
-            Put(key, SuccessIndexLayout.Write(key, in index, _value));
+            Put(key, SuccessIndexLayout.Write(key, in index, _encodeBuffer));
         }
     }
 
     public void Put(in AttemptRecord record)
     {
-        var value = GetBuffer(AttemptRecordLayout.LengthMax(record));
+        var value = GetEncodeBuffer(AttemptRecordLayout.LengthMax(record));
         Put(RecordKey.OfAttempt(record.Token), AttemptRecordLayout.Write(record, value));
     }
 
     public void Put(in SessionRecord record)
     {
-        var value = GetBuffer(SessionRecordLayout.LengthMax(record));
+        var value = GetEncodeBuffer(SessionRecordLayout.LengthMax(record));
         Put(RecordKey.OfSession(record.Number), SessionRecordLayout.Write(record, value));
     }
 
     public void Put(in OutcomePage record)
     {
-        var value = GetBuffer(OutcomePageLayout.LengthMax(record));
-        Put(RecordKey.OfEnds(record.Number), OutcomePageLayout.Write(record, value));
+        var value = GetEncodeBuffer(OutcomePageLayout.LengthMax(record));
+        Put(RecordKey.OfEnds(record.PageNumber), OutcomePageLayout.Write(record, value));
     }
 
     public void Put(in PeriodRecord record)
     {
-        var value = GetBuffer(PeriodRecordLayout.LengthMax(record));
+        var value = GetEncodeBuffer(PeriodRecordLayout.LengthMax(record));
         Put(RecordKey.OfPeriod(record.Key), PeriodRecordLayout.Write(record, value));
     }
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found)
     {
-        using var call = _detector.Call();
-        _block.Read(keys, found, RecordKey.OfName, NameRecordLayout.TryRead);
-        _blocks.FillNames(keys, found);
+        using var call = _hangDetector.MonitorCall();
+        _recordReader.Read(keys, found, RecordKey.OfName, NameRecordLayout.TryRead);
+        _blockReader.FillMissingNames(keys, found);
     }
 
     public void ReadJobs(ReadOnlySpan<long> seqs, Span<JobRecord> found)
     {
-        using var call = _detector.Call();
-        _blocks.ReadJobs(seqs, found);
+        using var call = _hangDetector.MonitorCall();
+        _blockReader.ReadJobs(seqs, found);
     }
 
     public void ReadOutcomes(ReadOnlySpan<long> seqs, Span<OutcomeRecord> found)
     {
-        using var call = _detector.Call();
-        _block.Read(seqs, found, RecordKey.OfOutcome, OutcomeRecordLayout.TryRead);
-        _successes.Fill(seqs, found);
+        using var call = _hangDetector.MonitorCall();
+        _recordReader.Read(seqs, found, RecordKey.OfOutcome, OutcomeRecordLayout.TryRead);
+        _successReader.FillMissingOutcomes(seqs, found);
     }
 
     public void ReadAttempts(ReadOnlySpan<FencingToken> tokens, Span<AttemptRecord> found)
     {
-        using var call = _detector.Call();
-        _block.Read(tokens, found, RecordKey.OfAttempt, AttemptRecordLayout.TryRead);
+        using var call = _hangDetector.MonitorCall();
+        _recordReader.Read(tokens, found, RecordKey.OfAttempt, AttemptRecordLayout.TryRead);
     }
 
     /// <summary>Opens a reader for another thread. Dispose it before the store.</summary>
-    public JobReader OpenReader() => new(NewSession(), _faster, _faultLatch);
+    public JobReader OpenReader() => new(CreateFasterSession(), _faster, _faultLatch);
 
     /// <summary>Opens a log compactor. Dispose it before the store.</summary>
     /// <param name="liveness">Determines which records are still live.</param>
     /// <param name="partBytes">How many bytes of the log to remove at a time; a multiple of the page size.</param>
-    public LogCompactor OpenCompactor(IRecordLiveness liveness, long partBytes = LogCompactor.PartBytesDefault) =>
-        new(_faster, NewSession(), NewSession(), liveness, _boundaryLock, _faultLatch, partBytes);
+    public LogCompactor OpenCompactor(IRecordLiveness liveness, long partBytes = LogCompactor.DefaultRangeBytes) =>
+        new(_faster, CreateFasterSession(), CreateFasterSession(), liveness, _checkpointStartLock, _faultLatch, partBytes);
 
     /// <summary>
     /// Begins a checkpoint that contains everything stored so far. Call this on the apply thread, between two entries.
@@ -176,10 +176,10 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// <param name="withIndex">Also writes the hash index. The first checkpoint of a store always does.</param>
     public void BeginCheckpoint(long index, bool withIndex)
     {
-        lock (_boundaryLock)
+        lock (_checkpointStartLock)
         {
-            using var call = _detector.Call();
-            _checkpoints.Begin(index, withIndex, _session);
+            using var call = _hangDetector.MonitorCall();
+            _checkpointer.BeginCheckpoint(index, withIndex, _fasterSession);
         }
     }
 
@@ -188,48 +188,48 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// thread.
     /// </summary>
     public Task<StoreCheckpoint> CompleteCheckpointAsync(CancellationToken cancellationToken) =>
-        _checkpoints.CompleteAsync(cancellationToken);
+        _checkpointer.CompleteCheckpointAsync(cancellationToken);
 
     /// <summary>
     /// Deletes the files that none of the given checkpoints needs. Call this only once their manifests are durable. The
     /// list must include any checkpoints that other nodes are still downloading.
     /// </summary>
-    public void KeepOnly(IReadOnlyCollection<StoreCheckpoint> kept) => _checkpoints.KeepOnly(kept, _log);
+    public void DeleteCheckpointsExcept(IReadOnlyCollection<StoreCheckpoint> kept) => _checkpointer.DeleteCheckpointsExcept(kept, _logDevice);
 
     public void Dispose()
     {
-        _detector.Dispose();
-        _session.Dispose();
+        _hangDetector.Dispose();
+        _fasterSession.Dispose();
         _faster.Dispose();
-        _log.Dispose();
+        _logDevice.Dispose();
     }
 
-    private Session NewSession() => NewSession(_faster);
+    private Session CreateFasterSession() => CreateFasterSession(_faster);
 
-    private static Session NewSession(Faster faster) =>
+    private static Session CreateFasterSession(Faster faster) =>
         faster.For(new RecordFunctions()).NewSession<RecordFunctions>();
 
-    private Span<byte> GetBuffer(int lengthMax)
+    private Span<byte> GetEncodeBuffer(int minLength)
     {
-        if (_value.Length < lengthMax)
+        if (_encodeBuffer.Length < minLength)
         {
-            _value = new byte[lengthMax];
+            _encodeBuffer = new byte[minLength];
         }
 
-        return _value;
+        return _encodeBuffer;
     }
 
     private unsafe void Put(RecordKey key, int length)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, StoreFormat.ValueBytesMax);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, StoreFormat.MaxValueBytes);
         Invariant.Holds(length > 0);
-        Invariant.Holds(length <= _value.Length);
+        Invariant.Holds(length <= _encodeBuffer.Length);
 
-        fixed (byte* pointer = _value)
+        fixed (byte* pointer = _encodeBuffer)
         {
             var value = SpanByte.FromPointer(pointer, length);
-            using var call = _detector.Call();
-            _session.Upsert(ref key, ref value);
+            using var call = _hangDetector.MonitorCall();
+            _fasterSession.Upsert(ref key, ref value);
         }
 
         _faultLatch.ThrowIfTripped();

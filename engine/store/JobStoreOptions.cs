@@ -19,38 +19,38 @@ public sealed record JobStoreOptions
 
     // The number of index entries per job: one for its job record and one for its name record. Entries for results are
     // not counted, because retention limits their number.
-    private const int EntriesPerJob = 2;
+    private const int IndexEntriesPerJob = 2;
 
-    private const long IndexBytesMin = 4 << 20;
-    private const long SmallNodeJobs = 1_000_000;
+    private const long MinIndexBytes = 4 << 20;
+    private const long DefaultExpectedJobs = 1_000_000;
 
     /// <summary>
     /// The number of jobs the index is initially sized for. A store that holds many more gets a larger index when it is
     /// opened. Default: 1,000,000.
     /// </summary>
-    public long ExpectedJobs { get; init; } = SmallNodeJobs;
+    public long ExpectedJobs { get; init; } = DefaultExpectedJobs;
 
     /// <summary>
     /// The size of the in-memory part of the log, as a power of two in bytes. The minimum is 26 (64 MB, or sixteen
     /// pages).
     /// </summary>
-    public int MemoryBits
+    public int LogMemorySizeBits
     {
-        get => field == 0 ? (ExpectedJobs <= SmallNodeJobs ? StoreFormat.MemoryBitsMin : 28) : field;
-        init => field = Math.Max(value, StoreFormat.MemoryBitsMin);
+        get => field == 0 ? (ExpectedJobs <= DefaultExpectedJobs ? StoreFormat.MinMemorySizeBits : 28) : field;
+        init => field = Math.Max(value, StoreFormat.MinMemorySizeBits);
     }
 
     /// <summary>The minimum number of index buckets.</summary>
-    public long IndexBucketsMin => BucketsFor(Math.Max(0, ExpectedJobs) * EntriesPerJob);
+    public long MinIndexBuckets => ComputeIndexBuckets(Math.Max(0, ExpectedJobs) * IndexEntriesPerJob);
 
     /// <summary>A FASTER call that takes longer than this is treated as a disk fault. Default: 10 s.</summary>
-    public TimeSpan CallMax { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// A checkpoint that takes longer than this is treated as a disk fault. The default of 10 min leaves ample margin,
     /// because writing the largest index takes about a minute.
     /// </summary>
-    public TimeSpan CheckpointMax { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan CheckpointTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Receives FASTER's disk error messages.</summary>
     public ILogger Logger { get; init; } = NullLogger.Instance;
@@ -59,8 +59,8 @@ public sealed record JobStoreOptions
     public static JobStoreOptions Small => new() { ExpectedJobs = 10_000 };
 
     /// <summary>The number of hash buckets needed for the given number of index entries.</summary>
-    internal static long BucketsFor(long entries) => Math.Max(
-        IndexBytesMin / BucketBytes, (long)BitOperations.RoundUpToPowerOf2((ulong)(entries / EntriesPerBucket)));
+    internal static long ComputeIndexBuckets(long entries) => Math.Max(
+        MinIndexBytes / BucketBytes, (long)BitOperations.RoundUpToPowerOf2((ulong)(entries / EntriesPerBucket)));
 
     /// <summary>Opens a file. Tests replace this to inject faults. Reads use the OS page cache.</summary>
     internal Func<string, IDevice> OpenFile { get; init; } =

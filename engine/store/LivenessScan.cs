@@ -18,10 +18,10 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
     // Maps each run in the scanned range to the total size of its records. Entries are in log order, so that runs
     // stored next to each other are later read together.
-    private readonly Dictionary<long, int> _runs = [];
+    private readonly Dictionary<long, int> _recordBytesByRun = [];
 
     // The payload size of each run whose payload is large enough to be worth dropping.
-    private readonly Dictionary<long, int> _largePayloads = [];
+    private readonly Dictionary<long, int> _largePayloadBytesByRun = [];
 
     // Batched success records and their sizes.
     private readonly List<(SuccessRecord Successes, int Bytes)> _successRecords = [];
@@ -31,128 +31,128 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
     // The block and series records in the scanned range, with their first job, job count and size. For duplicate keys,
     // the newer record wins.
-    private readonly Dictionary<RecordKey, (long FirstSeq, int Count, int Bytes)> _blocks = [];
+    private readonly Dictionary<RecordKey, (long FirstSeq, int Count, int Bytes)> _blocksByKey = [];
 
     // Final outcomes found by the scan, keyed by run. They can never be superseded, so they need not be reread from the
     // store.
-    private readonly Dictionary<long, OutcomeRecord> _finalOutcomes = [];
+    private readonly Dictionary<long, OutcomeRecord> _finalOutcomesByRun = [];
 
-    public ObsoleteRecords Obsolete { get; } = new([], []);
+    public ObsoleteRecords ObsoleteRecords { get; } = new([], []);
 
     /// <summary>Finished runs that are retained only as history, so their large payloads can be dropped.</summary>
-    public List<long> WithoutPayload { get; } = [];
+    public List<long> RunsToDropPayload { get; } = [];
 
     /// <summary>Live jobs in mostly obsolete blocks. They are rewritten as individual records.</summary>
-    public List<long> Separated { get; } = [];
+    public List<long> JobsToExtractFromBlocks { get; } = [];
 
-    public long Bytes { get; private set; }
+    public long ScannedBytes { get; private set; }
 
-    public long NeededBytes { get; private set; }
+    public long LiveBytes { get; private set; }
 
     /// <summary>Scans the records between two addresses, up to a limit.</summary>
     /// <param name="begin">The address of a record.</param>
     /// <param name="end">The address at which to stop.</param>
-    /// <param name="runsMax">The number of runs after which to stop.</param>
-    public void Add(long begin, long end, int runsMax = int.MaxValue)
+    /// <param name="maxRuns">The number of runs after which to stop.</param>
+    public void AddRecords(long begin, long end, int maxRuns = int.MaxValue)
     {
-        var before = _runs.Count;
+        var before = _recordBytesByRun.Count;
         using var records = faster.Log.Scan(begin, end, ScanBufferingMode.SinglePageBuffering);
-        while (_runs.Count - before < runsMax && records.GetNext(out _))
+        while (_recordBytesByRun.Count - before < maxRuns && records.GetNext(out _))
         {
             var bytes = (int)(records.NextAddress - records.CurrentAddress);
-            Add(records.GetKey(), records.GetValue().AsReadOnlySpan(), bytes);
+            AddRecords(records.GetKey(), records.GetValue().AsReadOnlySpan(), bytes);
         }
     }
 
     /// <summary>Checks with the engine which records are live.</summary>
-    public void Check()
+    public void MarkObsolete()
     {
-        foreach (var runs in _runs.Keys.Chunk(RunsPerBatch))
+        foreach (var runs in _recordBytesByRun.Keys.Chunk(RunsPerBatch))
         {
-            var areNeeded = liveness.AreNeeded(runs);
-            var ended = runs.Where((_, i) => !areNeeded[i]).ToArray();
-            var areSeen = AreRetained(ended);
-            for (var i = 0; i < ended.Length; i++)
+            var areNeeded = liveness.AreRunsNeeded(runs);
+            var finished = runs.Where((_, i) => !areNeeded[i]).ToArray();
+            var areRetained = AreOutcomesRetained(finished);
+            for (var i = 0; i < finished.Length; i++)
             {
-                if (!areSeen[i])
+                if (!areRetained[i])
                 {
-                    Obsolete.Runs.Add(ended[i]);
-                    NeededBytes -= _runs[ended[i]];
+                    ObsoleteRecords.RunSeqs.Add(finished[i]);
+                    LiveBytes -= _recordBytesByRun[finished[i]];
                 }
-                else if (_largePayloads.TryGetValue(ended[i], out var bytes))
+                else if (_largePayloadBytesByRun.TryGetValue(finished[i], out var bytes))
                 {
-                    WithoutPayload.Add(ended[i]);
-                    NeededBytes -= bytes;
+                    RunsToDropPayload.Add(finished[i]);
+                    LiveBytes -= bytes;
                 }
             }
         }
 
-        CheckSuccesses();
-        foreach (var (key, (firstSeq, count, bytes)) in _blocks)
+        MarkObsoleteSuccesses();
+        foreach (var (key, (firstSeq, count, bytes)) in _blocksByKey)
         {
-            Check(key, firstSeq, count, bytes);
+            MarkObsolete(key, firstSeq, count, bytes);
         }
     }
 
     // Marks a block or series record obsolete if none of its jobs is live. A block with fewer than half of its jobs
     // live is also marked obsolete, and those jobs are rewritten as individual records.
-    private void Check(RecordKey key, long firstSeq, int count, int bytes)
+    private void MarkObsolete(RecordKey key, long firstSeq, int count, int bytes)
     {
-        long[] left =
-            [.. Enumerable.Range(0, count).Select(i => firstSeq + i).Where(run => !Obsolete.Runs.Contains(run))];
-        if (left.Length == 0 || (key.IsBlock && left.Length * 2 < count))
+        long[] live =
+            [.. Enumerable.Range(0, count).Select(i => firstSeq + i).Where(run => !ObsoleteRecords.RunSeqs.Contains(run))];
+        if (live.Length == 0 || (key.IsBlock && live.Length * 2 < count))
         {
-            Obsolete.Others.Add(key);
-            Separated.AddRange(left);
-            NeededBytes -= (long)bytes * (count - left.Length) / count;
+            ObsoleteRecords.NonRunKeys.Add(key);
+            JobsToExtractFromBlocks.AddRange(live);
+            LiveBytes -= (long)bytes * (count - live.Length) / count;
         }
     }
 
-    private bool[] AreRetained(long[] runs)
+    private bool[] AreOutcomesRetained(long[] runs)
     {
-        var outcomes = OutcomesOf(runs);
-        var (areSeen, areDeleted) = (liveness.AreRetained(outcomes), liveness.AreDeleted(outcomes));
+        var outcomes = GetOutcomes(runs);
+        var (areRetained, areDeleted) = (liveness.AreOutcomesRetained(outcomes), liveness.AreJobsDeleted(outcomes));
 
         // Deleting a job writes a newer outcome, which may lie outside the scanned range and be retained for longer.
         // Read that outcome and check it instead.
-        int[] old = [.. Enumerable.Range(0, runs.Length).Where(i => !areSeen[i] && areDeleted[i])];
-        var newest = new OutcomeRecord[old.Length];
-        reader.ReadOutcomes(old.Select(i => runs[i]).ToArray(), newest);
-        foreach (var (i, isSeen) in old.Zip(liveness.AreRetained(newest)))
+        int[] deleted = [.. Enumerable.Range(0, runs.Length).Where(i => !areRetained[i] && areDeleted[i])];
+        var newest = new OutcomeRecord[deleted.Length];
+        reader.ReadOutcomes(deleted.Select(i => runs[i]).ToArray(), newest);
+        foreach (var (i, isRetained) in deleted.Zip(liveness.AreOutcomesRetained(newest)))
         {
-            areSeen[i] = isSeen;
+            areRetained[i] = isRetained;
         }
 
-        return areSeen;
+        return areRetained;
     }
 
     // Marks a batched success record obsolete once all its runs are obsolete, and a success index once all its records
     // are.
-    private void CheckSuccesses()
+    private void MarkObsoleteSuccesses()
     {
         foreach (var (successes, bytes) in _successRecords)
         {
-            if (successes.Runs.ToArray().All(Obsolete.Runs.Contains))
+            if (successes.RunSeqs.ToArray().All(ObsoleteRecords.RunSeqs.Contains))
             {
-                Obsolete.Others.Add(RecordKey.OfSuccesses(successes.Id));
-                NeededBytes -= bytes;
+                ObsoleteRecords.NonRunKeys.Add(RecordKey.OfSuccesses(successes.Id));
+                LiveBytes -= bytes;
             }
         }
 
         foreach (var (key, (index, bytes)) in _successIndexes)
         {
-            long[] left = [.. index.Ids.ToArray().Where(id => !Obsolete.Others.Contains(RecordKey.OfSuccesses(id)))];
-            if (!reader.HasSuccesses(left))
+            long[] live = [.. index.Ids.ToArray().Where(id => !ObsoleteRecords.NonRunKeys.Contains(RecordKey.OfSuccesses(id)))];
+            if (!reader.HasAnySuccessRecord(live))
             {
-                Obsolete.Others.Add(key);
-                NeededBytes -= bytes;
+                ObsoleteRecords.NonRunKeys.Add(key);
+                LiveBytes -= bytes;
             }
         }
     }
 
-    private void Add(RecordKey key, ReadOnlySpan<byte> value, int bytes)
+    private void AddRecords(RecordKey key, ReadOnlySpan<byte> value, int bytes)
     {
-        Bytes += bytes;
+        ScannedBytes += bytes;
         if (key.IsOpening)
         {
             return;
@@ -162,12 +162,12 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         {
             // Check for a disk fault first, because a failed read also causes a checksum mismatch.
             faultLatch.ThrowIfTripped();
-            throw RecordBlock.Corrupt(key);
+            throw RecordBatchReader.CorruptRecordError(key);
         }
 
-        if (IsExpired(key, value))
+        if (IsRecordExpired(key, value))
         {
-            Obsolete.Others.Add(key);
+            ObsoleteRecords.NonRunKeys.Add(key);
             return;
         }
 
@@ -175,12 +175,12 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         {
             // This record is still retained, so keep its key even if an older, expired record with the same key was
             // marked obsolete.
-            Obsolete.Others.Remove(key);
+            ObsoleteRecords.NonRunKeys.Remove(key);
         }
 
         if (key.IsSuccesses && SuccessRecordLayout.TryRead(key, value, out var successes))
         {
-            Add(in successes, bytes);
+            AddRecords(in successes, bytes);
         }
 
         if (key.IsSuccessPlace && SuccessIndexLayout.TryRead(key, value, out var index))
@@ -190,69 +190,69 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
         if (key.IsBlock && BlockRecordLayout.TryRead(key, value, out var block))
         {
-            Add(key, block.FirstSeq, block.Count, bytes);
+            AddRecords(key, block.FirstSeq, block.JobCount, bytes);
         }
 
         if (key.IsSeries && SeriesRecordLayout.TryRead(key, value, out var series))
         {
-            Add(key, series.FirstSeq, series.Count, bytes);
+            AddRecords(key, series.FirstSeq, series.Count, bytes);
         }
 
-        if (ObsoleteRecords.RunOf(key, value) is var run and > 0)
+        if (ObsoleteRecords.GetRunSeq(key, value) is var run and > 0)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_runs, run, out _) += bytes;
-            if (key.IsJob && value.Length > JobBody.KeptPayloadMax && PayloadBytesOf(key, value) is > 0 and var payload)
+            CollectionsMarshal.GetValueRefOrAddDefault(_recordBytesByRun, run, out _) += bytes;
+            if (key.IsJob && value.Length > JobBody.KeptPayloadMax && GetDroppablePayloadBytes(key, value) is > 0 and var payload)
             {
-                _largePayloads[run] = payload;
+                _largePayloadBytesByRun[run] = payload;
             }
 
             if (key.IsOutcome && OutcomeRecordLayout.TryRead(key, value, out var end)
                 && !end.State.IsFinalFailure())
             {
-                _finalOutcomes[run] = end;
+                _finalOutcomesByRun[run] = end;
             }
         }
 
-        NeededBytes += bytes;
+        LiveBytes += bytes;
     }
 
-    private void Add(RecordKey key, long firstSeq, int count, int bytes)
+    private void AddRecords(RecordKey key, long firstSeq, int count, int bytes)
     {
-        NeededBytes -= _blocks.GetValueOrDefault(key).Bytes;
-        _blocks[key] = (firstSeq, count, bytes);
+        LiveBytes -= _blocksByKey.GetValueOrDefault(key).Bytes;
+        _blocksByKey[key] = (firstSeq, count, bytes);
         for (var i = 0; i < count; i++)
         {
-            _runs.TryAdd(firstSeq + i, 0);
+            _recordBytesByRun.TryAdd(firstSeq + i, 0);
         }
     }
 
-    private void Add(in SuccessRecord successes, int bytes)
+    private void AddRecords(in SuccessRecord successes, int bytes)
     {
         _successRecords.Add((successes, bytes));
-        for (var i = 0; i < successes.Runs.Length; i++)
+        for (var i = 0; i < successes.RunSeqs.Length; i++)
         {
-            var end = successes.OutcomeAt(i);
-            _runs.TryAdd(end.Seq, 0);
-            _finalOutcomes.TryAdd(end.Seq, end);
+            var end = successes.GetOutcomeAt(i);
+            _recordBytesByRun.TryAdd(end.Seq, 0);
+            _finalOutcomesByRun.TryAdd(end.Seq, end);
         }
     }
 
-    private bool IsExpired(RecordKey key, ReadOnlySpan<byte> value) =>
+    private bool IsRecordExpired(RecordKey key, ReadOnlySpan<byte> value) =>
         (key.IsSession && SessionRecordLayout.TryRead(key, value, out var session) && !liveness.IsRetained(in session))
         || (key.IsEnds && OutcomePageLayout.TryRead(key, value, out var page) && !liveness.IsRetained(in page))
         || (key.IsPeriod && PeriodRecordLayout.TryRead(key, value, out var period) && !liveness.IsRetained(in period));
 
-    private static int PayloadBytesOf(RecordKey key, ReadOnlySpan<byte> value) =>
+    private static int GetDroppablePayloadBytes(RecordKey key, ReadOnlySpan<byte> value) =>
         JobRecordLayout.TryRead(key, value, out var job) ? job.Spec.Body.Length - JobBody.Kept(job.Spec.Body).Length
             : 0;
 
-    private OutcomeRecord[] OutcomesOf(long[] runs)
+    private OutcomeRecord[] GetOutcomes(long[] runs)
     {
         var outcomes = new OutcomeRecord[runs.Length];
         var unknown = new List<int>();
         for (var i = 0; i < runs.Length; i++)
         {
-            if (!_finalOutcomes.TryGetValue(runs[i], out outcomes[i]))
+            if (!_finalOutcomesByRun.TryGetValue(runs[i], out outcomes[i]))
             {
                 unknown.Add(i);
             }

@@ -13,41 +13,41 @@ using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunct
 /// </summary>
 public sealed class LogCompactor : IDisposable
 {
-    public const long PartBytesDefault = 64L << 20;
+    public const long DefaultRangeBytes = 64L << 20;
 
     // Added to the compaction threshold, so that small logs are not compacted.
-    private const long SmallLogBytes = 128L << 20;
+    private const long ThresholdSlackBytes = 128L << 20;
 
-    private const long PageBytes = 1L << StoreFormat.PageBits;
+    private const long PageBytes = 1L << StoreFormat.PageSizeBits;
 
     // The number of pages sampled to estimate how much data is live. Kept low, because each sample reads a whole page.
-    private const int SamplesPerPart = 2;
-    private const int SamplesPerLog = 8;
+    private const int SamplePagesPerRange = 2;
+    private const int SamplePagesPerLog = 8;
     private const int RunsPerSample = 1_024;
 
     // The number of jobs read per batch. Kept low because payloads may be large.
     private const int RunsPerBatch = 64;
 
     private readonly Faster _faster;
-    private readonly Session _session;
+    private readonly Session _fasterSession;
     private readonly JobReader _reader;
     private readonly IRecordLiveness _liveness;
-    private readonly Lock _boundary;
+    private readonly Lock _checkpointStartLock;
     private readonly FaultLatch _faultLatch;
-    private readonly long _partBytes;
+    private readonly long _compactionRangeBytes;
 
     internal LogCompactor(
-        Faster faster, Session session, Session readSession, IRecordLiveness liveness, Lock boundary,
+        Faster faster, Session session, Session readSession, IRecordLiveness liveness, Lock checkpointStartLock,
         FaultLatch faultLatch, long partBytes)
     {
-        (_faster, _session, _liveness, _boundary) = (faster, session, liveness, boundary);
-        (_faultLatch, _partBytes) = (faultLatch, partBytes);
+        (_faster, _fasterSession, _liveness, _checkpointStartLock) = (faster, session, liveness, checkpointStartLock);
+        (_faultLatch, _compactionRangeBytes) = (faultLatch, partBytes);
         _reader = new JobReader(readSession, faster, faultLatch);
     }
 
     public long LogBytes => _faster.Log.TailAddress - _faster.Log.BeginAddress;
 
-    private static long PageOf(long address) => address & ~(PageBytes - 1);
+    private static long AlignDownToPage(long address) => address & ~(PageBytes - 1);
 
     /// <summary>
     /// Compacts the oldest part of the log if worthwhile; otherwise returns null. It is worthwhile if at most a quarter
@@ -61,63 +61,63 @@ public sealed class LogCompactor : IDisposable
     {
         // End the range on a page boundary. Records never cross pages, so no record is split.
         var begin = _faster.Log.BeginAddress;
-        var until = PageOf(begin) + _partBytes;
-        Invariant.Holds(until == PageOf(until));
+        var until = AlignDownToPage(begin) + _compactionRangeBytes;
+        Invariant.Holds(until == AlignDownToPage(until));
         if (until > _faster.Log.SafeReadOnlyAddress || !ShouldCompact(begin, until, isSpaceShort))
         {
             return null;
         }
 
         var scan = new LivenessScan(_faster, _reader, _liveness, _faultLatch);
-        scan.Add(begin, until);
-        scan.Check();
-        Rewrite(scan.Separated, static job => job);
-        Rewrite(scan.WithoutPayload, static job => job with
+        scan.AddRecords(begin, until);
+        scan.MarkObsolete();
+        RewriteJobs(scan.JobsToExtractFromBlocks, static job => job);
+        RewriteJobs(scan.RunsToDropPayload, static job => job with
         {
             Spec = job.Spec with { Body = JobBody.Kept(job.Spec.Body) },
         });
-        CompactUntil(until, scan.Obsolete);
-        return new CompactedRange(until - begin, scan.NeededBytes);
+        CompactUntil(until, scan.ObsoleteRecords);
+        return new CompactedRange(until - begin, scan.LiveBytes);
     }
 
     public void Dispose()
     {
-        _session.Dispose();
+        _fasterSession.Dispose();
         _reader.Dispose();
     }
 
     private bool ShouldCompact(long begin, long until, bool isSpaceShort)
     {
-        if (EstimateLiveBytes(begin, until, SamplesPerPart) <= (until - begin) / 4)
+        if (EstimateLiveBytes(begin, until, SamplePagesPerRange) <= (until - begin) / 4)
         {
             return true;
         }
 
         // The newest records are not sampled and count as live.
         var end = _faster.Log.SafeReadOnlyAddress;
-        var obsoleteBytesMin = isSpaceShort ? LogBytes / 8 : (LogBytes / 2) + SmallLogBytes;
-        return end - begin > obsoleteBytesMin
-            && end - begin - EstimateLiveBytes(begin, end, SamplesPerLog) > obsoleteBytesMin;
+        var minObsoleteBytes = isSpaceShort ? LogBytes / 8 : (LogBytes / 2) + ThresholdSlackBytes;
+        return end - begin > minObsoleteBytes
+            && end - begin - EstimateLiveBytes(begin, end, SamplePagesPerLog) > minObsoleteBytes;
     }
 
     /// <summary>Estimates the live bytes between two addresses by sampling across the range.</summary>
-    private long EstimateLiveBytes(long begin, long end, int samplesMax)
+    private long EstimateLiveBytes(long begin, long end, int maxSamples)
     {
-        var pages = (PageOf(end) - PageOf(begin)) / PageBytes;
-        var samples = Math.Min(pages, samplesMax);
+        var pages = (AlignDownToPage(end) - AlignDownToPage(begin)) / PageBytes;
+        var samples = Math.Min(pages, maxSamples);
         var scan = new LivenessScan(_faster, _reader, _liveness, _faultLatch);
         for (var i = 0; i < samples; i++)
         {
-            var page = PageOf(begin) + (pages * i / samples * PageBytes);
-            scan.Add(Math.Max(begin, page), page + PageBytes, RunsPerSample);
+            var page = AlignDownToPage(begin) + (pages * i / samples * PageBytes);
+            scan.AddRecords(Math.Max(begin, page), page + PageBytes, RunsPerSample);
         }
 
-        scan.Check();
-        return (long)((double)scan.NeededBytes / scan.Bytes * (end - begin));
+        scan.MarkObsolete();
+        return (long)((double)scan.LiveBytes / scan.ScannedBytes * (end - begin));
     }
 
     // Rewrites the jobs as new records, so that compaction skips their old records.
-    private void Rewrite(List<long> runs, Func<JobRecord, JobRecord> change)
+    private void RewriteJobs(List<long> runs, Func<JobRecord, JobRecord> change)
     {
         foreach (var batch in runs.Chunk(RunsPerBatch))
         {
@@ -125,12 +125,12 @@ public sealed class LogCompactor : IDisposable
             _reader.ReadJobs(batch, jobs);
             foreach (var job in jobs.Where(static job => job.Seq != 0))
             {
-                Put(change(job));
+                WriteJobRecord(change(job));
             }
         }
     }
 
-    private unsafe void Put(in JobRecord job)
+    private unsafe void WriteJobRecord(in JobRecord job)
     {
         var key = RecordKey.OfJob(job.Seq);
         var bytes = new byte[JobRecordLayout.LengthMax(in job)];
@@ -138,9 +138,9 @@ public sealed class LogCompactor : IDisposable
         fixed (byte* pointer = bytes)
         {
             var value = SpanByte.FromPointer(pointer, length);
-            lock (_boundary)
+            lock (_checkpointStartLock)
             {
-                _session.Upsert(ref key, ref value);
+                _fasterSession.Upsert(ref key, ref value);
             }
         }
     }
@@ -151,9 +151,9 @@ public sealed class LogCompactor : IDisposable
         // it starts a checkpoint.
         for (var begin = _faster.Log.BeginAddress; begin < until; begin = _faster.Log.BeginAddress)
         {
-            lock (_boundary)
+            lock (_checkpointStartLock)
             {
-                _session.Compact(PageOf(begin) + PageBytes, CompactionType.Lookup, obsolete);
+                _fasterSession.Compact(AlignDownToPage(begin) + PageBytes, CompactionType.Lookup, obsolete);
             }
 
             _faultLatch.ThrowIfTripped();
@@ -162,4 +162,4 @@ public sealed class LogCompactor : IDisposable
 }
 
 /// <summary>The size of a compacted part of the log, and how much of it was live.</summary>
-public readonly record struct CompactedRange(long Bytes, long NeededBytes);
+public readonly record struct CompactedRange(long TotalBytes, long LiveBytes);

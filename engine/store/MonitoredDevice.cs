@@ -12,9 +12,9 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
 {
     // The maximum bytes per transfer. A larger transfer is split into pieces that run one at a time, so that it does
     // not stall the Raft log's fsyncs on the same disk.
-    private const uint PieceBytes = 64 << 20;
+    private const uint MaxTransferBytes = 64 << 20;
 
-    private readonly ReadAhead _readAhead = new(read => Read(inner, faultLatch, read));
+    private readonly ReadAheadCache _readAhead = new(read => Read(inner, faultLatch, read));
 
     private delegate void Transfer(uint at, uint count, DeviceIOCompletionCallback then);
 
@@ -41,8 +41,8 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         DeviceIOCompletionCallback callback,
         object context) =>
         Write(
-            (at, count, then) => inner.WriteAsync(
-                alignedSourceAddress + (nint)at, alignedDestinationAddress + at, count, then, null!),
+            (offset, count, onDone) => inner.WriteAsync(
+                alignedSourceAddress + (nint)offset, alignedDestinationAddress + offset, count, onDone, null!),
             numBytesToWrite,
             (error, count, _) =>
             {
@@ -59,8 +59,8 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         DeviceIOCompletionCallback callback,
         object context) =>
         Write(
-            (at, count, then) => inner.WriteAsync(
-                sourceAddress + (nint)at, segmentId, destinationAddress + at, count, then, null!),
+            (offset, count, onDone) => inner.WriteAsync(
+                sourceAddress + (nint)offset, segmentId, destinationAddress + offset, count, onDone, null!),
             numBytesToWrite, callback, context);
 
     public void ReadAsync(
@@ -80,8 +80,8 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         DeviceIOCompletionCallback callback,
         object context) =>
         Read(
-            (at, count, then) => inner.ReadAsync(
-                segmentId, sourceAddress + at, destinationAddress + (nint)at, count, then, null!),
+            (offset, count, onDone) => inner.ReadAsync(
+                segmentId, sourceAddress + offset, destinationAddress + (nint)offset, count, onDone, null!),
             readLength, callback, context);
 
     /// <summary>
@@ -119,8 +119,8 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
     public void Dispose() => inner.Dispose();
 
     private static void Read(IDevice inner, FaultLatch faultLatch, FileRead read) => RunTransfer(
-        inner, faultLatch, (at, count, then) => inner.ReadAsync(read.From + at, read.To + (nint)at, count, then, null!),
-        read.Count, isRead: true, read.Done, read.Context);
+        inner, faultLatch, (offset, count, onDone) => inner.ReadAsync(read.FileOffset + offset, read.Destination + (nint)offset, count, onDone, null!),
+        read.ByteCount, isRead: true, read.OnCompleted, read.Context);
 
     private void Write(Transfer transfer, uint count, DeviceIOCompletionCallback done, object context) =>
         RunTransfer(inner, faultLatch, transfer, count, isRead: false, done, context);
@@ -133,37 +133,37 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         DeviceIOCompletionCallback done,
         object context)
     {
-        uint moved = 0;
-        Next();
+        uint totalBytes = 0;
+        StartNextPiece();
 
-        void Next()
+        void StartNextPiece()
         {
-            var piece = Math.Min(PieceBytes, count - moved);
-            transfer(moved, piece, (error, transferred, _) => OnCompleted(piece, error, transferred));
+            var piece = Math.Min(MaxTransferBytes, count - totalBytes);
+            transfer(totalBytes, piece, (error, transferred, _) => OnCompleted(piece, error, transferred));
         }
 
         void OnCompleted(uint piece, uint error, uint transferred)
         {
-            moved += transferred;
+            totalBytes += transferred;
             if (error != 0 || !IsPlausible(piece, transferred))
             {
-                var what = isRead ? "read" : "write";
-                faultLatch.Trip($"{what} of {inner.FileName}: error 0x{error:x}, {moved} of {count} bytes");
-                done(error == 0 ? uint.MaxValue : error, moved, context);
+                var operation = isRead ? "read" : "write";
+                faultLatch.Trip($"{operation} of {inner.FileName}: error 0x{error:x}, {totalBytes} of {count} bytes");
+                done(error == 0 ? uint.MaxValue : error, totalBytes, context);
             }
-            else if (moved < count && transferred > 0)
+            else if (totalBytes < count && transferred > 0)
             {
-                Next();
+                StartNextPiece();
             }
             else
             {
-                done(0, moved, context);
+                done(0, totalBytes, context);
             }
         }
 
         // FASTER reads whole sectors, so a read that stops short at the end of the file is normal and is not a fault. A
         // read that returns no bytes at all means that the file is corrupt.
         bool IsPlausible(uint piece, uint transferred) =>
-            isRead ? piece == 0 || moved > 0 : transferred == piece;
+            isRead ? piece == 0 || totalBytes > 0 : transferred == piece;
     }
 }

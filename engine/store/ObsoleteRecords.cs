@@ -7,13 +7,13 @@ namespace Sched.Store;
 /// The records that are no longer needed. During compaction, FASTER checks each record against this set before copying
 /// it.
 /// </summary>
-/// <param name="Runs">Runs whose records are all obsolete.</param>
-/// <param name="Others">Obsolete records that do not belong to a single run.</param>
-internal readonly record struct ObsoleteRecords(HashSet<long> Runs, HashSet<RecordKey> Others)
+/// <param name="RunSeqs">Runs whose records are all obsolete.</param>
+/// <param name="NonRunKeys">Obsolete records that do not belong to a single run.</param>
+internal readonly record struct ObsoleteRecords(HashSet<long> RunSeqs, HashSet<RecordKey> NonRunKeys)
     : ICompactionFunctions<RecordKey, SpanByte>
 {
     /// <summary>The run to which a record belongs; 0 when it belongs to none.</summary>
-    public static long RunOf(RecordKey key, ReadOnlySpan<byte> value) =>
+    public static long GetRunSeq(RecordKey key, ReadOnlySpan<byte> value) =>
         key.IsJob || key.IsOutcome ? key.Seq
         : key.IsName ? NameRecordLayout.SeqOf(value)
         : key.IsAttempt ? AttemptRecordLayout.SeqOf(value)
@@ -21,6 +21,6 @@ internal readonly record struct ObsoleteRecords(HashSet<long> Runs, HashSet<Reco
 
     public bool IsDeleted(ref RecordKey key, ref SpanByte value) =>
         key.IsOpening
-        || Others.Contains(key)
-        || Runs.Contains(RunOf(key, value.AsReadOnlySpan()));
+        || NonRunKeys.Contains(key)
+        || RunSeqs.Contains(GetRunSeq(key, value.AsReadOnlySpan()));
 }

@@ -12,14 +12,14 @@ internal sealed class RecordFunctions : FunctionsBase<RecordKey, SpanByte, Slot,
     public override bool SingleReader(
         ref RecordKey key, ref Slot input, ref SpanByte value, ref Slot dst, ref ReadInfo readInfo)
     {
-        dst.Fill(value.AsReadOnlySpan());
+        dst.SetValue(value.AsReadOnlySpan());
         return true;
     }
 
     public override bool ConcurrentReader(
         ref RecordKey key, ref Slot input, ref SpanByte value, ref Slot dst, ref ReadInfo readInfo)
     {
-        dst.Fill(value.AsReadOnlySpan());
+        dst.SetValue(value.AsReadOnlySpan());
         return true;
     }
 

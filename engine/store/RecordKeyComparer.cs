@@ -15,28 +15,28 @@ namespace Sched.Store;
 /// </summary>
 internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
 {
-    private const ulong Spread = 0x9E3779B97F4A7C15;
-    private const ulong Mix = 0xD6E8FEB86659FD93;
+    private const ulong HighWordMultiplier = 0x9E3779B97F4A7C15;
+    private const ulong MixMultiplier = 0xD6E8FEB86659FD93;
     private const int TagShift = 50;
 
     // For each requested key, the value of CorruptKeysSeen when its lookup last hit a corrupt stored key.
-    private readonly ConcurrentDictionary<RecordKey, long> _corruptAt = [];
-    private long _corruptKeysSeen;
+    private readonly ConcurrentDictionary<RecordKey, long> _lastCorruptHitByKey = [];
+    private long _corruptKeyHitCount;
 
     /// <summary>How many times a lookup has hit a corrupt key.</summary>
-    public long CorruptKeysSeen => Interlocked.Read(ref _corruptKeysSeen);
+    public long CorruptKeyHitCount => Interlocked.Read(ref _corruptKeyHitCount);
 
-    /// <summary>Whether a lookup of this key hit a corrupt key after <see cref="CorruptKeysSeen"/> was read.</summary>
-    public bool HasHitCorruptKey(RecordKey key, long seenBefore) =>
-        CorruptKeysSeen != seenBefore && _corruptAt.GetValueOrDefault(key) > seenBefore;
+    /// <summary>Whether a lookup of this key hit a corrupt key after <see cref="CorruptKeyHitCount"/> was read.</summary>
+    public bool HasHitCorruptKey(RecordKey key, long hitCountBefore) =>
+        CorruptKeyHitCount != hitCountBefore && _lastCorruptHitByKey.GetValueOrDefault(key) > hitCountBefore;
 
     public long GetHashCode64(ref RecordKey k)
     {
-        var hash = (k.High * Spread) ^ k.Low;
+        var hash = (k.High * HighWordMultiplier) ^ k.Low;
         hash ^= hash >> 32;
-        hash *= Mix;
+        hash *= MixMultiplier;
         hash ^= hash >> 32;
-        hash *= Mix;
+        hash *= MixMultiplier;
         hash ^= hash >> 32;
         if (!k.IsName)
         {
@@ -65,7 +65,7 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
 
     private void RecordCorruptKey(RecordKey requested)
     {
-        var seen = Interlocked.Increment(ref _corruptKeysSeen);
-        _corruptAt.AddOrUpdate(requested, seen, (_, last) => Math.Max(last, seen));
+        var seen = Interlocked.Increment(ref _corruptKeyHitCount);
+        _lastCorruptHitByKey.AddOrUpdate(requested, seen, (_, last) => Math.Max(last, seen));
     }
 }

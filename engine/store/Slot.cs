@@ -6,23 +6,23 @@ internal sealed class Slot
     private const int NotFound = -1;
 
     // Large enough for most values. Grows as needed and never shrinks.
-    private byte[] _bytes = new byte[256];
-    private int _length = NotFound;
+    private byte[] _buffer = new byte[256];
+    private int _valueLength = NotFound;
 
-    public bool IsFound => _length != NotFound;
+    public bool IsFound => _valueLength != NotFound;
 
-    public ReadOnlySpan<byte> Value => _bytes.AsSpan(0, _length);
+    public ReadOnlySpan<byte> Value => _buffer.AsSpan(0, _valueLength);
 
-    public void Clear() => _length = NotFound;
+    public void Clear() => _valueLength = NotFound;
 
-    public void Fill(ReadOnlySpan<byte> value)
+    public void SetValue(ReadOnlySpan<byte> value)
     {
-        if (_bytes.Length < value.Length)
+        if (_buffer.Length < value.Length)
         {
-            _bytes = new byte[value.Length];
+            _buffer = new byte[value.Length];
         }
 
-        value.CopyTo(_bytes);
-        _length = value.Length;
+        value.CopyTo(_buffer);
+        _valueLength = value.Length;
     }
 }

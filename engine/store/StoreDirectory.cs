@@ -5,39 +5,39 @@ namespace Sched.Store;
 /// <summary>The names of FASTER's files in the store's directory.</summary>
 internal static class StoreDirectory
 {
-    public const string LogName = "hlog";
+    public const string LogFileName = "hlog";
 
-    private const string CheckpointsName = "checkpoints";
-    private const string LogTokensName = "cpr-checkpoints";
-    private const string IndexTokensName = "index-checkpoints";
+    private const string CheckpointsDirName = "checkpoints";
+    private const string LogCheckpointsDirName = "cpr-checkpoints";
+    private const string IndexCheckpointsDirName = "index-checkpoints";
 
-    public static string Log(string directory) => Path.Combine(directory, LogName);
+    public static string GetLogPath(string directory) => Path.Combine(directory, LogFileName);
 
-    public static string Checkpoints(string directory) => Path.Combine(directory, CheckpointsName);
+    public static string GetCheckpointsDir(string directory) => Path.Combine(directory, CheckpointsDirName);
 
-    public static string LogTokens(string directory) => Path.Combine(Checkpoints(directory), LogTokensName);
+    public static string GetLogCheckpointsDir(string directory) => Path.Combine(GetCheckpointsDir(directory), LogCheckpointsDirName);
 
-    public static string IndexTokens(string directory) => Path.Combine(Checkpoints(directory), IndexTokensName);
+    public static string GetIndexCheckpointsDir(string directory) => Path.Combine(GetCheckpointsDir(directory), IndexCheckpointsDirName);
 
-    public static string LogToken(string directory, Guid token) => Path.Combine(LogTokens(directory), token.ToString());
+    public static string GetLogTokenDir(string directory, Guid token) => Path.Combine(GetLogCheckpointsDir(directory), token.ToString());
 
-    public static string IndexToken(string directory, Guid token) =>
-        Path.Combine(IndexTokens(directory), token.ToString());
+    public static string GetIndexTokenDir(string directory, Guid token) =>
+        Path.Combine(GetIndexCheckpointsDir(directory), token.ToString());
 
     /// <summary>The path prefix of the files of a FASTER index checkpoint.</summary>
-    public static string IndexPrefix(Guid token) => $"{CheckpointsName}/{IndexTokensName}/{token}/";
+    public static string GetIndexPathPrefix(Guid token) => $"{CheckpointsDirName}/{IndexCheckpointsDirName}/{token}/";
 
-    public static string SegmentName(long number) => string.Create(CultureInfo.InvariantCulture, $"{LogName}.{number}");
+    public static string GetSegmentFileName(long number) => string.Create(CultureInfo.InvariantCulture, $"{LogFileName}.{number}");
 
-    public static bool IsLogSegment(string name) => name.StartsWith(LogName + ".", StringComparison.Ordinal);
+    public static bool IsLogSegment(string name) => name.StartsWith(LogFileName + ".", StringComparison.Ordinal);
 
     /// <summary>The number of a log segment; -1 for other files.</summary>
-    public static long SegmentOf(string name) => IsLogSegment(name)
-        ? long.Parse(name.AsSpan(LogName.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture)
+    public static long ParseSegmentNumber(string name) => IsLogSegment(name)
+        ? long.Parse(name.AsSpan(LogFileName.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture)
         : -1;
 
     /// <summary>The log segments between two addresses, each with its first address.</summary>
-    public static IEnumerable<(string Name, long Start)> Segments(long begin, long end)
+    public static IEnumerable<(string Name, long Start)> ListSegments(long begin, long end)
     {
         if (begin == end)
         {
@@ -45,9 +45,9 @@ internal static class StoreDirectory
             yield break;
         }
 
-        for (var segment = begin >> StoreFormat.SegmentBits; segment <= (end - 1) >> StoreFormat.SegmentBits; segment++)
+        for (var segment = begin >> StoreFormat.SegmentSizeBits; segment <= (end - 1) >> StoreFormat.SegmentSizeBits; segment++)
         {
-            yield return (SegmentName(segment), segment << StoreFormat.SegmentBits);
+            yield return (GetSegmentFileName(segment), segment << StoreFormat.SegmentSizeBits);
         }
     }
 
@@ -55,23 +55,23 @@ internal static class StoreDirectory
     /// Deletes the store's files and leaves other files in the directory alone. Call this only if no checkpoint needs
     /// the store.
     /// </summary>
-    public static void Clear(string directory)
+    public static void DeleteStoreFiles(string directory)
     {
-        foreach (var segment in Directory.GetFiles(directory, LogName + ".*"))
+        foreach (var segment in Directory.GetFiles(directory, LogFileName + ".*"))
         {
             File.Delete(segment);
         }
 
-        if (Directory.Exists(Checkpoints(directory)))
+        if (Directory.Exists(GetCheckpointsDir(directory)))
         {
-            Directory.Delete(Checkpoints(directory), recursive: true);
+            Directory.Delete(GetCheckpointsDir(directory), recursive: true);
         }
     }
 
     /// <summary>Deletes the checkpoint token directories that no retained checkpoint uses.</summary>
-    public static void DeleteTokensExcept(string directory, HashSet<Guid> kept)
+    public static void DeleteTokenDirsExcept(string directory, HashSet<Guid> kept)
     {
-        foreach (var tokens in new[] { LogTokens(directory), IndexTokens(directory) }.Where(Directory.Exists))
+        foreach (var tokens in new[] { GetLogCheckpointsDir(directory), GetIndexCheckpointsDir(directory) }.Where(Directory.Exists))
         {
             foreach (var path in Directory.GetDirectories(tokens))
             {

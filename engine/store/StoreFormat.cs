@@ -7,18 +7,18 @@ public static class StoreFormat
     /// The log page size as a power of two (4 MB). Pages are large because records never cross pages, which wastes
     /// space at the end of each page.
     /// </summary>
-    public const int PageBits = 22;
+    public const int PageSizeBits = 22;
 
-    public const int SegmentBits = 28;
+    public const int SegmentSizeBits = 28;
 
-    public const long SegmentBytes = 1L << SegmentBits;
+    public const long SegmentBytes = 1L << SegmentSizeBits;
 
     /// <summary>The minimum size of the in-memory log as a power of two, equal to sixteen pages.</summary>
-    public const int MemoryBitsMin = PageBits + 4;
+    public const int MinMemorySizeBits = PageSizeBits + 4;
 
     /// <summary>The format version. Covers records, keys and checkpoint descriptions.</summary>
     public const byte Version = 3;
 
     /// <summary>The maximum size of a value: the page size minus a record's header, key and length prefix.</summary>
-    public const int ValueBytesMax = (1 << PageBits) - 28;
+    public const int MaxValueBytes = (1 << PageSizeBits) - 28;
 }

@@ -9,5 +9,5 @@ internal readonly record struct CheckpointId(long Index, long Term)
 
     public bool IsNone => Index == 0;
 
-    public string Directory => Index.ToString(CultureInfo.InvariantCulture);
+    public string DirectoryName => Index.ToString(CultureInfo.InvariantCulture);
 }

@@ -10,17 +10,17 @@ namespace Sched.Raft;
 /// follower that needs the checkpoint; the follower then downloads the files.
 /// </summary>
 internal sealed record CheckpointManifest(
-    CheckpointId Id, long MembersVersion, byte[] Members, byte[] Digest, IReadOnlyList<PartManifest> Parts)
+    CheckpointId Id, long MembersVersion, byte[] EncodedMembers, byte[] StateDigest, IReadOnlyList<PartManifest> Parts)
 {
     public const string FileName = "manifest";
-    private const int Version = 2;
+    private const int FileFormatVersion = 2;
     private const int ChecksumBytes = 8;
 
     /// <summary>The most recently skipped entries. Retries of the requests in these entries are rejected.</summary>
     public IReadOnlyList<SkipEntryRecord> SkippedEntries { get; init; } = [];
 
     /// <summary>Returns the manifest of the given part.</summary>
-    public PartManifest Of(ICheckpointPart part) =>
+    public PartManifest GetPart(ICheckpointPart part) =>
         Parts.FirstOrDefault(saved => saved.Name == part.Name)
             ?? throw new IOException($"Checkpoint {Id.Index} has no part '{part.Name}'.");
 
@@ -28,12 +28,12 @@ internal sealed record CheckpointManifest(
     {
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream, Encoding.UTF8);
-        writer.Write(Version);
+        writer.Write(FileFormatVersion);
         writer.Write(Id.Index);
         writer.Write(Id.Term);
         writer.Write(MembersVersion);
-        WriteBytes(writer, Members);
-        WriteBytes(writer, Digest);
+        WriteBytes(writer, EncodedMembers);
+        WriteBytes(writer, StateDigest);
         writer.Write(Parts.Count);
         foreach (var part in Parts)
         {
@@ -83,9 +83,9 @@ internal sealed record CheckpointManifest(
         }
 
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()), Encoding.UTF8);
-        if (reader.ReadInt32() is var version && version != Version)
+        if (reader.ReadInt32() is var version && version != FileFormatVersion)
         {
-            throw new IOException($"{subject} has version {version}, but this build reads version {Version}.");
+            throw new IOException($"{subject} has version {version}, but this build reads version {FileFormatVersion}.");
         }
 
         return Decode(reader);
@@ -106,7 +106,7 @@ internal sealed record CheckpointManifest(
         var skipped = new SkipEntryRecord[reader.ReadInt32()];
         for (var i = 0; i < skipped.Length; i++)
         {
-            skipped[i] = SkipEntryRecord.Decode(reader.ReadBytes(SkipEntryRecord.Size));
+            skipped[i] = SkipEntryRecord.Decode(reader.ReadBytes(SkipEntryRecord.EncodedSize));
         }
 
         return new CheckpointManifest(checkpoint, membersVersion, members, digest, parts) { SkippedEntries = skipped };
@@ -115,7 +115,7 @@ internal sealed record CheckpointManifest(
     private static void WritePart(BinaryWriter writer, PartManifest part)
     {
         writer.Write(part.Name);
-        WriteBytes(writer, part.State.Span);
+        WriteBytes(writer, part.Metadata.Span);
         writer.Write(part.Files.Length);
         foreach (var file in part.Files)
         {

@@ -7,7 +7,7 @@ namespace Sched.Raft;
 /// files can be downloaded. The Raft library could send the files itself, but the whole transfer would have to finish
 /// within one heartbeat.
 /// </summary>
-internal sealed record CheckpointOffer(string Address, CheckpointManifest Manifest)
+internal sealed record CheckpointOffer(string DownloadAddress, CheckpointManifest Manifest)
 {
     public static byte[] Encode(string address, ReadOnlySpan<byte> manifest)
     {

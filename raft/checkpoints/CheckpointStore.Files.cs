@@ -8,21 +8,21 @@ internal sealed partial class CheckpointStore
     private async Task WriteFilesAsync(PendingCheckpoint pending, CancellationToken token)
     {
         DeleteCheckpoint(pending.Id);
-        var temporary = TempDirectoryOf(pending.Id);
+        var temporary = GetTempDirectory(pending.Id);
         Directory.CreateDirectory(temporary);
         var manifest = await CompletePartsAsync(pending, temporary, token).ConfigureAwait(false);
-        CheckedFile.Replace(Path.Combine(temporary, CheckpointManifest.FileName), manifest.Encode());
-        CheckedFile.RenameDirectory(temporary, DirectoryOf(pending.Id));
-        _manifests[pending.Id] = ReadVerified(pending.Id);
+        CheckedFile.WriteAtomically(Path.Combine(temporary, CheckpointManifest.FileName), manifest.Encode());
+        CheckedFile.RenameDirectory(temporary, GetDirectory(pending.Id));
+        _manifestsById[pending.Id] = ReadVerifiedManifest(pending.Id);
     }
 
-    private string TempDirectoryOf(CheckpointId checkpoint) => DirectoryOf(checkpoint) + ".tmp";
+    private string GetTempDirectory(CheckpointId checkpoint) => GetDirectory(checkpoint) + ".tmp";
 
     private void DeleteCheckpoint(CheckpointId checkpoint)
     {
-        _manifests.TryRemove(checkpoint, out _);
-        DeleteDirectory(TempDirectoryOf(checkpoint));
-        DeleteDirectory(DirectoryOf(checkpoint));
+        _manifestsById.TryRemove(checkpoint, out _);
+        DeleteDirectory(GetTempDirectory(checkpoint));
+        DeleteDirectory(GetDirectory(checkpoint));
     }
 
     private async Task<CheckpointManifest> CompletePartsAsync(
@@ -31,29 +31,29 @@ internal sealed partial class CheckpointStore
         var parts = new List<PartManifest>();
         foreach (var part in _parts)
         {
-            var saved = await part.CompleteAsync(directory, token).ConfigureAwait(false);
-            Fsync(saved);
-            parts.Add(saved with { Files = [.. saved.Files.Select(file => AfterRename(file, directory, pending.Id))] });
+            var saved = await part.WriteStateAsync(directory, token).ConfigureAwait(false);
+            FsyncPartFiles(saved);
+            parts.Add(saved with { Files = [.. saved.Files.Select(file => MapToFinalPath(file, directory, pending.Id))] });
         }
 
-        return new CheckpointManifest(pending.Id, pending.MembersVersion, pending.Members, pending.Digest, parts)
+        return new CheckpointManifest(pending.Id, pending.MembersVersion, pending.EncodedMembers, pending.StateDigest, parts)
         {
             SkippedEntries = pending.SkippedEntries,
         };
     }
 
-    private HashedFile AfterRename(HashedFile file, string directory, CheckpointId checkpoint)
+    private HashedFile MapToFinalPath(HashedFile file, string directory, CheckpointId checkpoint)
     {
         var inDirectory = Path.GetRelativePath(directory, Path.Combine(_dataDirectory, file.Path));
         return inDirectory.StartsWith("..", StringComparison.Ordinal)
             ? file
             : file with
             {
-                Path = HashedFile.RelativePath(_dataDirectory, Path.Combine(DirectoryOf(checkpoint), inDirectory)),
+                Path = HashedFile.GetRelativePath(_dataDirectory, Path.Combine(GetDirectory(checkpoint), inDirectory)),
             };
     }
 
-    private void Fsync(PartManifest part)
+    private void FsyncPartFiles(PartManifest part)
     {
         var directories = new HashSet<string>();
         foreach (var file in part.Files)
@@ -71,28 +71,28 @@ internal sealed partial class CheckpointStore
 
     // Deletes the files of replaced checkpoints. Call this only after the updated CURRENT file is on disk, because
     // until then a restart would load the old checkpoints.
-    private void DeleteObsolete()
+    private void DeleteObsoleteFiles()
     {
         var (latest, previous) = _current;
-        foreach (var id in _manifests.Keys.Where(id => id != latest && id != previous).ToArray())
+        foreach (var id in _manifestsById.Keys.Where(id => id != latest && id != previous).ToArray())
         {
-            _manifests.TryRemove(id, out _);
+            _manifestsById.TryRemove(id, out _);
         }
 
         // If a manifest is corrupt, there is no way to tell which files it references, so keep all files.
-        var isPreviousKnown = previous.IsNone || _manifests.ContainsKey(previous);
+        var isPreviousKnown = previous.IsNone || _manifestsById.ContainsKey(previous);
         if (isPreviousKnown)
         {
             foreach (var part in _parts)
             {
-                part.Release([.. _manifests.Values.Select(manifest => manifest.Of(part))]);
+                part.DeleteUnreferencedFiles([.. _manifestsById.Values.Select(manifest => manifest.GetPart(part))]);
             }
         }
 
-        foreach (var directory in Directory.GetDirectories(_root))
+        foreach (var directory in Directory.GetDirectories(_checkpointsDirectory))
         {
             var name = Path.GetFileName(directory);
-            if (name != latest.Directory && name != previous.Directory)
+            if (name != latest.DirectoryName && name != previous.DirectoryName)
             {
                 DeleteDirectory(directory);
             }

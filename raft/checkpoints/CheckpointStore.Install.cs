@@ -6,11 +6,11 @@ namespace Sched.Raft;
 internal sealed partial class CheckpointStore
 {
     /// <summary>The directory that holds the downloaded files until they are complete.</summary>
-    public const string IncomingName = "incoming";
+    public const string IncomingDirectoryName = "incoming";
 
     // A marker file, created before any existing file is deleted and removed once CURRENT points to the new checkpoint.
     // If the marker exists at startup, the installation is resumed, because the old state may already be gone.
-    private const string InstallingName = "INSTALLING";
+    private const string InstallingMarkerName = "INSTALLING";
 
     /// <summary>
     /// Replaces this node's state with a fully downloaded checkpoint. If this throws, the node has no state: the
@@ -18,14 +18,14 @@ internal sealed partial class CheckpointStore
     /// </summary>
     public void Install(CheckpointId checkpoint)
     {
-        new CurrentCheckpoints(checkpoint, checkpoint).Write(InstallingPath);
+        new CurrentCheckpoints(checkpoint, checkpoint).Write(InstallingMarkerPath);
         foreach (var part in _parts)
         {
-            part.Close();
+            part.CloseState();
         }
 
         FinishInstallation();
-        _manifests.Clear();
+        _manifestsById.Clear();
         if (!TryLoad(checkpoint, out var error))
         {
             throw new InvalidDataException(
@@ -33,15 +33,15 @@ internal sealed partial class CheckpointStore
         }
 
         _current = new CurrentCheckpoints(checkpoint, checkpoint);
-        FinishOpening(_current);
-        DeleteObsolete();
+        RewriteManifestsAfterOpen(_current);
+        DeleteObsoleteFiles();
         Log.Installed(_logger, checkpoint.Index);
     }
 
     /// <summary>True when an installation has begun, so the downloaded files are part of this node's state.</summary>
-    public bool IsInstalling => File.Exists(InstallingPath);
+    public bool IsInstalling => File.Exists(InstallingMarkerPath);
 
-    private string InstallingPath => Path.Combine(_dataDirectory, InstallingName);
+    private string InstallingMarkerPath => Path.Combine(_dataDirectory, InstallingMarkerName);
 
     private void FinishInstallation()
     {
@@ -50,8 +50,8 @@ internal sealed partial class CheckpointStore
             return;
         }
 
-        var installed = CurrentCheckpoints.Read(InstallingPath);
-        var incoming = Path.Combine(_dataDirectory, IncomingName);
+        var installed = CurrentCheckpoints.Read(InstallingMarkerPath);
+        var incoming = Path.Combine(_dataDirectory, IncomingDirectoryName);
         if (Directory.Exists(incoming))
         {
             // Subdirectories of "checkpoints" are moved individually. Any other directory is replaced as a whole.
@@ -65,10 +65,10 @@ internal sealed partial class CheckpointStore
             }
         }
 
-        CheckedFile.FsyncPath(_root);
+        CheckedFile.FsyncPath(_checkpointsDirectory);
         CheckedFile.FsyncPath(_dataDirectory);
-        installed.Write(_currentPath);
-        File.Delete(InstallingPath);
+        installed.Write(_currentFilePath);
+        File.Delete(InstallingMarkerPath);
         DeleteDirectory(incoming);
         CheckedFile.FsyncPath(_dataDirectory);
     }

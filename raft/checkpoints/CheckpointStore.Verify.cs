@@ -6,7 +6,7 @@ namespace Sched.Raft;
 internal sealed partial class CheckpointStore
 {
     /// <summary>Reports that the process exited while it was changing the checkpoints.</summary>
-    public static DataDirFault Interrupted(string dataDirectory) => new(
+    public static DataDirFault CreateInterruptedFault(string dataDirectory) => new(
         $"The checkpoints in '{dataDirectory}' were being changed when the process exited, so they were not verified. "
         + "Start the node once, then verify again.",
         IsFatal: false);
@@ -15,33 +15,33 @@ internal sealed partial class CheckpointStore
     /// <exception cref="InvalidDataException">The file that names the checkpoints is corrupt.</exception>
     public IEnumerable<DataDirFault> FindFaults()
     {
-        var (latest, previous) = CurrentCheckpoints.Read(IsInstalling ? InstallingPath : _currentPath);
-        if (IsInstalling || File.Exists(OpeningPath))
+        var (latest, previous) = CurrentCheckpoints.Read(IsInstalling ? InstallingMarkerPath : _currentFilePath);
+        if (IsInstalling || File.Exists(OpeningMarkerPath))
         {
-            return [Interrupted(_dataDirectory)];
+            return [CreateInterruptedFault(_dataDirectory)];
         }
 
-        var latestErrors = ErrorsOf(latest);
-        var previousErrors = latest == previous ? latestErrors : ErrorsOf(previous);
+        var latestErrors = FindFileErrors(latest);
+        var previousErrors = latest == previous ? latestErrors : FindFileErrors(previous);
 
         // A start falls back only if it notices the corruption, and it does not read all of a large checkpoint.
         var isFatal = latestErrors.Length > 0
-            && (previousErrors.Length > 0 || TryRun(() => ReadVerified(latest), out _));
+            && (previousErrors.Length > 0 || TryRunIo(() => ReadVerifiedManifest(latest), out _));
         return latestErrors.Union(previousErrors).Select(error => new DataDirFault(error, isFatal));
     }
 
-    private string[] ErrorsOf(CheckpointId checkpoint)
+    private string[] FindFileErrors(CheckpointId checkpoint)
     {
         HashedFile[] files = [];
         if (!checkpoint.IsNone
-            && !TryRun(() => files = FilesOf(CheckpointManifest.Read(DirectoryOf(checkpoint))), out var manifestError))
+            && !TryRunIo(() => files = GetFiles(CheckpointManifest.Read(GetDirectory(checkpoint))), out var manifestError))
         {
             return [manifestError!.Message];
         }
 
         return
         [
-            .. files.Select(file => TryRun(() => file.Verify(_dataDirectory), out var error) ? null : error!.Message)
+            .. files.Select(file => TryRunIo(() => file.Verify(_dataDirectory), out var error) ? null : error!.Message)
                 .OfType<string>(),
         ];
     }

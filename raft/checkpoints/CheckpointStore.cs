@@ -16,36 +16,36 @@ internal sealed partial class CheckpointStore
     public const string DirectoryName = "checkpoints";
 
     /// <summary>The name of a file that exists while a checkpoint is being opened.</summary>
-    public const string OpeningName = "OPENING";
+    public const string OpeningMarkerName = "OPENING";
 
     /// <summary>The name of the file that lists the checkpoints in use.</summary>
-    public const string CurrentName = "CURRENT";
+    public const string CurrentFileName = "CURRENT";
 
     private readonly string _dataDirectory;
-    private readonly string _root;
-    private readonly string _currentPath;
+    private readonly string _checkpointsDirectory;
+    private readonly string _currentFilePath;
     private readonly IReadOnlyList<ICheckpointPart> _parts;
     private readonly ILogger _logger;
 
     // The manifests of the retained checkpoints. Concurrent because the threads that serve downloads to other nodes
     // also read it.
-    private readonly ConcurrentDictionary<CheckpointId, CheckpointManifest> _manifests = [];
+    private readonly ConcurrentDictionary<CheckpointId, CheckpointManifest> _manifestsById = [];
     private volatile CurrentCheckpoints _current = CurrentCheckpoints.None;
     private volatile bool _isFrozen;
 
     public CheckpointStore(string dataDirectory, IReadOnlyList<ICheckpointPart> parts, ILogger logger)
     {
         _dataDirectory = dataDirectory;
-        _root = Path.Combine(dataDirectory, DirectoryName);
-        _currentPath = Path.Combine(dataDirectory, CurrentName);
+        _checkpointsDirectory = Path.Combine(dataDirectory, DirectoryName);
+        _currentFilePath = Path.Combine(dataDirectory, CurrentFileName);
         _parts = parts;
         _logger = logger;
     }
 
     /// <summary>Deletes all checkpoints of a node that is not started yet.</summary>
-    public static void Delete(string dataDirectory)
+    public static void DeleteAll(string dataDirectory)
     {
-        foreach (var name in new[] { CurrentName, OpeningName })
+        foreach (var name in new[] { CurrentFileName, OpeningMarkerName })
         {
             File.Delete(Path.Combine(dataDirectory, name));
         }
@@ -57,33 +57,33 @@ internal sealed partial class CheckpointStore
     public CurrentCheckpoints Current => _current;
 
     /// <summary>The path of the file CURRENT.</summary>
-    public string PathOfCurrent => _currentPath;
+    public string CurrentFilePath => _currentFilePath;
 
-    public string DirectoryOf(CheckpointId checkpoint) => Path.Combine(_root, checkpoint.Directory);
+    public string GetDirectory(CheckpointId checkpoint) => Path.Combine(_checkpointsDirectory, checkpoint.DirectoryName);
 
     /// <summary>Loads the latest checkpoint into the parts. If it is corrupt, loads the previous one.</summary>
-    public CheckpointId Open()
+    public CheckpointId LoadLatest()
     {
-        Directory.CreateDirectory(_root);
+        Directory.CreateDirectory(_checkpointsDirectory);
         CheckedFile.FsyncPath(_dataDirectory);
         FinishInstallation();
-        var current = CurrentCheckpoints.Read(_currentPath);
-        FinishOpening(current);
+        var current = CurrentCheckpoints.Read(_currentFilePath);
+        RewriteManifestsAfterOpen(current);
         if (!TryLoad(current.Latest, out var error))
         {
-            current = FallBack(current, error);
+            current = FallBackToPrevious(current, error);
         }
 
-        ReadPrevious(current.Previous);
-        FinishOpening(current);
+        LoadPreviousManifest(current.Previous);
+        RewriteManifestsAfterOpen(current);
         _current = current;
-        DeleteObsolete();
+        DeleteObsoleteFiles();
         return current.Latest;
     }
 
     /// <summary>
     /// Writes and commits a checkpoint whose state has already been captured. The steps are ordered so that
-    /// <see cref="Open"/> finds a usable state after a crash between any two of them.
+    /// <see cref="LoadLatest"/> finds a usable state after a crash between any two of them.
     /// </summary>
     /// <param name="pending">The checkpoint to write.</param>
     /// <param name="isPreviousInUse">
@@ -104,7 +104,7 @@ internal sealed partial class CheckpointStore
             DeleteCheckpoint(pending.Id);
             foreach (var part in _parts)
             {
-                part.Abort();
+                part.DiscardCapturedState();
             }
 
             throw;
@@ -112,18 +112,18 @@ internal sealed partial class CheckpointStore
 
         var (latest, previous) = _current;
         var next = new CurrentCheckpoints(pending.Id, isPreviousInUse() ? previous : latest);
-        next.Write(_currentPath);
+        next.Write(_currentFilePath);
         _current = next;
-        DeleteObsolete();
+        DeleteObsoleteFiles();
     }
 
     /// <summary>
     /// Prevents any further checkpoint from being committed. Call this when applying an entry fails, because the state
     /// may be partially updated.
     /// </summary>
-    public void Freeze() => _isFrozen = true;
+    public void FreezeAfterFailure() => _isFrozen = true;
 
-    /// <summary>Throws after <see cref="Freeze"/>.</summary>
+    /// <summary>Throws after <see cref="FreezeAfterFailure"/>.</summary>
     public void ThrowIfFrozen()
     {
         if (_isFrozen)
@@ -136,22 +136,22 @@ internal sealed partial class CheckpointStore
     /// Throws if the next checkpoint will not fit on disk. The estimate is the size of the latest checkpoint, excluding
     /// the store's files, which checkpoints share.
     /// </summary>
-    public void ThrowIfNoSpace(long space)
+    public void ThrowIfNoSpace(long freeBytes)
     {
-        var directory = Path.Combine(DirectoryName, _current.Latest.Directory);
-        var bytes = FilesOf(_current.Latest).Where(file => Path.GetDirectoryName(file.Path) == directory)
+        var directory = Path.Combine(DirectoryName, _current.Latest.DirectoryName);
+        var bytes = GetFiles(_current.Latest).Where(file => Path.GetDirectoryName(file.Path) == directory)
             .Sum(static file => file.Length);
-        if (bytes > space)
+        if (bytes > freeBytes)
         {
             throw new IOException(
-                $"The next checkpoint does not fit on the disk, so the log grows. {DiskSpaceMessage.Of(bytes, space)}");
+                $"The next checkpoint does not fit on the disk, so the log grows. {DiskSpaceMessage.Format(bytes, freeBytes)}");
         }
     }
 
     /// <summary>Makes the next startup load a checkpoint from before the given entry.</summary>
     public void RollBackBefore(long index)
     {
-        Freeze();
+        FreezeAfterFailure();
         if (_current.Latest.Index < index)
         {
             return;
@@ -162,37 +162,37 @@ internal sealed partial class CheckpointStore
             throw new InvalidDataException($"No checkpoint from before entry {index} remains. Replace this node.");
         }
 
-        new CurrentCheckpoints(_current.Previous, _current.Previous).Write(_currentPath);
+        new CurrentCheckpoints(_current.Previous, _current.Previous).Write(_currentFilePath);
     }
 
     /// <summary>The entries skipped before the latest checkpoint.</summary>
     public IReadOnlyList<SkipEntryRecord> SkippedEntries =>
-        _manifests.TryGetValue(_current.Latest, out var manifest) ? manifest.SkippedEntries : [];
+        _manifestsById.TryGetValue(_current.Latest, out var manifest) ? manifest.SkippedEntries : [];
 
     /// <summary>The files of a checkpoint; empty when the checkpoint has been replaced.</summary>
-    public IReadOnlyList<HashedFile> FilesOf(CheckpointId checkpoint) =>
-        _manifests.TryGetValue(checkpoint, out var manifest) ? FilesOf(manifest) : [];
+    public IReadOnlyList<HashedFile> GetFiles(CheckpointId checkpoint) =>
+        _manifestsById.TryGetValue(checkpoint, out var manifest) ? GetFiles(manifest) : [];
 
     /// <summary>
     /// Looks up a file for another node to download. Returns its path and the number of its bytes that belong to the
     /// checkpoint, or null if the checkpoint has been replaced or has no such file.
     /// </summary>
-    public (string Path, long Length)? Find(long checkpointIndex, string path)
+    public (string Path, long Length)? FindFile(long checkpointIndex, string path)
     {
         var id = _current.Previous.Index == checkpointIndex ? _current.Previous : _current.Latest;
-        var file = id.Index == checkpointIndex ? FilesOf(id).FirstOrDefault(file => file.Path == path) : null;
+        var file = id.Index == checkpointIndex ? GetFiles(id).FirstOrDefault(file => file.Path == path) : null;
         return file is null ? null : (Path.Combine(_dataDirectory, path), file.Length);
     }
 
     /// <summary>Opens the latest checkpoint's files. Must not run concurrently with a checkpoint write.</summary>
-    public OpenCheckpoint OpenLatest()
+    public OpenCheckpoint OpenLatestFiles()
     {
         var latest = _current.Latest;
-        var manifest = _manifests[latest];
+        var manifest = _manifestsById[latest];
         var files = new List<(SafeFileHandle File, long Length)>();
         try
         {
-            foreach (var file in FilesOf(manifest))
+            foreach (var file in GetFiles(manifest))
             {
                 files.Add((CheckedFile.OpenRead(Path.Combine(_dataDirectory, file.Path)), file.Length));
             }
@@ -206,42 +206,42 @@ internal sealed partial class CheckpointStore
         return new OpenCheckpoint(manifest.Encode(), files);
     }
 
-    private HashedFile[] FilesOf(CheckpointManifest manifest) =>
-        [.. _parts.SelectMany(part => part.FilesOf(manifest.Of(part)))];
+    private HashedFile[] GetFiles(CheckpointManifest manifest) =>
+        [.. _parts.SelectMany(part => part.GetFiles(manifest.GetPart(part)))];
 
-    private string OpeningPath => Path.Combine(_dataDirectory, OpeningName);
+    private string OpeningMarkerPath => Path.Combine(_dataDirectory, OpeningMarkerName);
 
     // Rewrites the manifests of the latest and the previous checkpoint, because opening a checkpoint modifies files
     // that the two may share. If the process crashes before this is done, the next startup finds the OPENING file and
     // repeats this step.
-    private void FinishOpening(CurrentCheckpoints current)
+    private void RewriteManifestsAfterOpen(CurrentCheckpoints current)
     {
-        if (!File.Exists(OpeningPath))
+        if (!File.Exists(OpeningMarkerPath))
         {
             return;
         }
 
-        if (!current.Latest.IsNone && CheckpointManifest.TryRead(DirectoryOf(current.Latest)) is { } opened)
+        if (!current.Latest.IsNone && CheckpointManifest.TryRead(GetDirectory(current.Latest)) is { } opened)
         {
             foreach (var checkpoint in new[] { current.Latest, current.Previous }.Distinct())
             {
-                if (CheckpointManifest.TryRead(DirectoryOf(checkpoint)) is { } manifest)
+                if (CheckpointManifest.TryRead(GetDirectory(checkpoint)) is { } manifest)
                 {
-                    _manifests[checkpoint] = manifest with
+                    _manifestsById[checkpoint] = manifest with
                     {
-                        Parts = [.. _parts.Select(part => part.AfterOpening(manifest.Of(part), opened.Of(part)))],
+                        Parts = [.. _parts.Select(part => part.UpdateManifestAfterLoad(manifest.GetPart(part), opened.GetPart(part)))],
                     };
-                    var path = Path.Combine(DirectoryOf(checkpoint), CheckpointManifest.FileName);
-                    CheckedFile.Replace(path, _manifests[checkpoint].Encode());
+                    var path = Path.Combine(GetDirectory(checkpoint), CheckpointManifest.FileName);
+                    CheckedFile.WriteAtomically(path, _manifestsById[checkpoint].Encode());
                 }
             }
         }
 
-        File.Delete(OpeningPath);
+        File.Delete(OpeningMarkerPath);
         CheckedFile.FsyncPath(_dataDirectory);
     }
 
-    private CurrentCheckpoints FallBack(CurrentCheckpoints current, Exception? error)
+    private CurrentCheckpoints FallBackToPrevious(CurrentCheckpoints current, Exception? error)
     {
         if (current.Latest == current.Previous)
         {
@@ -253,7 +253,7 @@ internal sealed partial class CheckpointStore
         // Update the CURRENT file first, because opening the older checkpoint modifies files that the newer checkpoint
         // depends on.
         var older = new CurrentCheckpoints(current.Previous, current.Previous);
-        older.Write(_currentPath);
+        older.Write(_currentFilePath);
         Log.FellBack(_logger, current.Latest.Index, current.Previous.Index, error);
         if (!TryLoad(older.Latest, out error))
         {
@@ -272,40 +272,40 @@ internal sealed partial class CheckpointStore
         {
             foreach (var part in _parts)
             {
-                part.Open(null, null);
+                part.LoadState(null, null);
             }
 
             return true;
         }
 
         CheckpointManifest? manifest = null;
-        if (!TryRun(() => manifest = ReadVerified(checkpoint), out error))
+        if (!TryRunIo(() => manifest = ReadVerifiedManifest(checkpoint), out error))
         {
             return false;
         }
 
         // A failure here indicates a bad disk, not a corrupt checkpoint, so let startup fail instead of falling back to
         // the older checkpoint.
-        CheckedFile.Replace(OpeningPath, []);
-        return TryRun(
+        CheckedFile.WriteAtomically(OpeningMarkerPath, []);
+        return TryRunIo(
             () =>
             {
                 foreach (var part in _parts)
                 {
-                    part.Prepare(manifest!.Of(part), DirectoryOf(checkpoint));
+                    part.PrefetchState(manifest!.GetPart(part), GetDirectory(checkpoint));
                 }
 
                 foreach (var part in _parts)
                 {
-                    part.Open(manifest!.Of(part), DirectoryOf(checkpoint));
+                    part.LoadState(manifest!.GetPart(part), GetDirectory(checkpoint));
                 }
 
-                _manifests[checkpoint] = manifest!;
+                _manifestsById[checkpoint] = manifest!;
             },
             out error);
     }
 
-    private static bool TryRun(Action read, out Exception? error)
+    private static bool TryRunIo(Action read, out Exception? error)
     {
         try
         {
@@ -322,16 +322,16 @@ internal sealed partial class CheckpointStore
 
     // A corrupt previous checkpoint does not prevent startup: the latest is loaded, and the next checkpoint replaces
     // the corrupt one.
-    private void ReadPrevious(CheckpointId previous)
+    private void LoadPreviousManifest(CheckpointId previous)
     {
-        if (previous.IsNone || _manifests.ContainsKey(previous))
+        if (previous.IsNone || _manifestsById.ContainsKey(previous))
         {
             return;
         }
 
         try
         {
-            _manifests[previous] = CheckpointManifest.Read(DirectoryOf(previous));
+            _manifestsById[previous] = CheckpointManifest.Read(GetDirectory(previous));
         }
         catch (IOException e)
         {
@@ -339,9 +339,9 @@ internal sealed partial class CheckpointStore
         }
     }
 
-    private CheckpointManifest ReadVerified(CheckpointId checkpoint)
+    private CheckpointManifest ReadVerifiedManifest(CheckpointId checkpoint)
     {
-        var directory = DirectoryOf(checkpoint);
+        var directory = GetDirectory(checkpoint);
         var manifest = CheckpointManifest.Read(directory);
         if (manifest.Id != checkpoint)
         {
@@ -350,7 +350,7 @@ internal sealed partial class CheckpointStore
 
         foreach (var part in _parts)
         {
-            part.Verify(manifest.Of(part), directory);
+            part.VerifyFiles(manifest.GetPart(part), directory);
         }
 
         return manifest;

@@ -7,32 +7,32 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider time)
 {
-    private const double IdleThreshold = 0.5;
-    private const double IdleGrowthMax = 0.01;
+    private const double IdleGrowthThreshold = 0.5;
+    private const double MaxIdleGrowth = 0.01;
 
-    private static readonly TimeSpan IdleInterval = TimeSpan.FromDays(1);
+    private static readonly TimeSpan IdleCheckpointInterval = TimeSpan.FromDays(1);
 
-    private long _bytes;
-    private long _entries;
-    private long? _startedAt;
-    private double _threshold = NextThreshold();
-    private double _checkedGrowth;
+    private long _bytesSinceCheckpoint;
+    private long _entriesSinceCheckpoint;
+    private long? _lastCheckpointAt;
+    private double _jitteredThreshold = PickJitteredThreshold();
+    private double _growthAtLastIdleCheck;
 
     // The log growth since the last checkpoint, as a fraction of the policy's threshold.
-    private double Growth => Math.Max((double)_bytes / policy.LogBytes, (double)_entries / policy.LogEntries);
+    private double LogGrowthRatio => Math.Max((double)_bytesSinceCheckpoint / policy.LogBytesThreshold, (double)_entriesSinceCheckpoint / policy.LogEntryThreshold);
 
     // True if the minimum interval has passed. Always true for the first checkpoint after startup; otherwise a
     // crash-looping node's log would grow without bound.
-    private bool HasIntervalElapsed => IsOlderThan(policy.IntervalMin);
+    private bool HasMinIntervalElapsed => IsCheckpointOlderThan(policy.MinInterval);
 
-    private bool IsIdleIntervalDue => _entries >= policy.IdleEntries && IsOlderThan(IdleInterval);
+    private bool IsIdleIntervalDue => _entriesSinceCheckpoint >= policy.IdleEntryThreshold && IsCheckpointOlderThan(IdleCheckpointInterval);
 
     /// <summary>Call this for each applied entry, under the apply lock. True when a checkpoint is due.</summary>
     public bool RecordEntry(long bytes)
     {
-        _bytes += bytes;
-        _entries++;
-        return Growth >= _threshold && HasIntervalElapsed;
+        _bytesSinceCheckpoint += bytes;
+        _entriesSinceCheckpoint++;
+        return LogGrowthRatio >= _jitteredThreshold && HasMinIntervalElapsed;
     }
 
     /// <summary>
@@ -41,22 +41,22 @@ internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider ti
     /// </summary>
     public bool IsDueWhileIdle()
     {
-        var isIdle = Growth - _checkedGrowth < IdleGrowthMax;
-        _checkedGrowth = Growth;
-        return isIdle && HasIntervalElapsed && (Growth >= IdleThreshold || IsIdleIntervalDue);
+        var isIdle = LogGrowthRatio - _growthAtLastIdleCheck < MaxIdleGrowth;
+        _growthAtLastIdleCheck = LogGrowthRatio;
+        return isIdle && HasMinIntervalElapsed && (LogGrowthRatio >= IdleGrowthThreshold || IsIdleIntervalDue);
     }
 
     /// <summary>Call this when a checkpoint has begun.</summary>
-    public void RecordStart()
+    public void RecordCheckpointStart()
     {
-        _bytes = 0;
-        _entries = 0;
-        _checkedGrowth = 0;
-        _startedAt = time.GetTimestamp();
-        _threshold = NextThreshold();
+        _bytesSinceCheckpoint = 0;
+        _entriesSinceCheckpoint = 0;
+        _growthAtLastIdleCheck = 0;
+        _lastCheckpointAt = time.GetTimestamp();
+        _jitteredThreshold = PickJitteredThreshold();
     }
 
-    private bool IsOlderThan(TimeSpan age) => _startedAt is not { } at || time.GetElapsedTime(at) >= age;
+    private bool IsCheckpointOlderThan(TimeSpan age) => _lastCheckpointAt is not { } at || time.GetElapsedTime(at) >= age;
 
-    private static double NextThreshold() => 1 + (Random.Shared.NextDouble() / 2);
+    private static double PickJitteredThreshold() => 1 + (Random.Shared.NextDouble() / 2);
 }

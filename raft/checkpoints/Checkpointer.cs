@@ -5,22 +5,22 @@ namespace Sched.Raft;
 
 /// <summary>Takes checkpoints, one at a time, concurrently with applying entries.</summary>
 internal sealed partial class Checkpointer(
-    EngineStateMachine stateMachine, CheckpointStore checkpoints, CheckpointFetch fetch, DurableLog log,
+    EngineStateMachine stateMachine, CheckpointStore checkpoints, CheckpointFetcher fetch, DurableLog log,
     Func<bool> isPreviousInUse, RaftOptions options, FailStop failStop, ILogger logger)
     : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
-    private Task _running = Task.CompletedTask;
-    private int _isStarted;
+    private Task _checkpointTask = Task.CompletedTask;
+    private int _isCheckpointRunning;
 
     /// <summary>
     /// Starts a checkpoint unless one is running. Returns immediately, because the caller holds the apply lock.
     /// </summary>
-    public void Start()
+    public void StartInBackground()
     {
-        if (Interlocked.Exchange(ref _isStarted, 1) == 0 && !_stopping.IsCancellationRequested)
+        if (Interlocked.Exchange(ref _isCheckpointRunning, 1) == 0 && !_stopping.IsCancellationRequested)
         {
-            _running = Task.Run(RunAsync);
+            _checkpointTask = Task.Run(RunBackgroundCheckpointAsync);
         }
     }
 
@@ -28,10 +28,10 @@ internal sealed partial class Checkpointer(
     /// Takes a checkpoint of the current state and waits for it. Returns the index of the latest checkpoint, which may
     /// be an older one if nothing new was applied.
     /// </summary>
-    public async Task<long> TakeAsync(CancellationToken token)
+    public async Task<long> TakeCheckpointAsync(CancellationToken token)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
-        await stateMachine.FilesGate.WaitAsync(linked.Token).ConfigureAwait(false);
+        await stateMachine.CheckpointFilesLock.WaitAsync(linked.Token).ConfigureAwait(false);
         try
         {
             var startedAt = options.Time.GetTimestamp();
@@ -43,13 +43,13 @@ internal sealed partial class Checkpointer(
                 log.Flush();
                 Invariant.Holds(log.LastEntryIndex >= pending.Id.Index);
                 await checkpoints.WriteAsync(pending, isPreviousInUse, linked.Token).ConfigureAwait(false);
-                log.RemoveThrough(checkpoints.Current.Previous);
+                log.CompactThrough(checkpoints.Current.Previous);
 
                 // The node has caught up, so any partial download is no longer needed.
                 await fetch.AbortAsync().ConfigureAwait(false);
                 Log.Written(
                     logger, pending.Id.Index, options.Time.GetElapsedTime(startedAt).TotalSeconds,
-                    pending.Pause.TotalMilliseconds, checkpoints.Current.Previous.Index);
+                    pending.CaptureDuration.TotalMilliseconds, checkpoints.Current.Previous.Index);
                 options.CheckpointObserver.OnCheckpointEnded(null);
             }
 
@@ -57,7 +57,7 @@ internal sealed partial class Checkpointer(
         }
         catch (FsyncFailedException e)
         {
-            failStop.Fail(e);
+            failStop.TerminateProcess(e);
             throw;
         }
         catch (Exception e) when (!linked.IsCancellationRequested)
@@ -68,24 +68,24 @@ internal sealed partial class Checkpointer(
         }
         finally
         {
-            stateMachine.FilesGate.Release();
+            stateMachine.CheckpointFilesLock.Release();
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(false);
-        await stateMachine.FilesGate.WaitAsync().ConfigureAwait(false);
-        stateMachine.FilesGate.Release();
+        await _checkpointTask.ConfigureAwait(false);
+        await stateMachine.CheckpointFilesLock.WaitAsync().ConfigureAwait(false);
+        stateMachine.CheckpointFilesLock.Release();
         _stopping.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunBackgroundCheckpointAsync()
     {
         try
         {
-            await TakeAsync(_stopping.Token).ConfigureAwait(false);
+            await TakeCheckpointAsync(_stopping.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -97,7 +97,7 @@ internal sealed partial class Checkpointer(
         }
         finally
         {
-            Volatile.Write(ref _isStarted, 0);
+            Volatile.Write(ref _isCheckpointRunning, 0);
         }
     }
 

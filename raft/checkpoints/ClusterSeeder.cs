@@ -13,12 +13,12 @@ public static class ClusterSeeder
     /// <exception cref="IOException">
     /// The manifest is corrupt, or names a file outside of the data directory.
     /// </exception>
-    public static IReadOnlyList<HashedFile> FilesOf(ReadOnlySpan<byte> manifest, IReadOnlyList<ICheckpointPart> parts)
+    public static IReadOnlyList<HashedFile> GetCheckpointFiles(ReadOnlySpan<byte> manifest, IReadOnlyList<ICheckpointPart> parts)
     {
         var decoded = CheckpointManifest.Decode(manifest, "The list of files");
-        HashedFile[] files = [.. parts.SelectMany(part => part.FilesOf(decoded.Of(part)))];
+        HashedFile[] files = [.. parts.SelectMany(part => part.GetFiles(decoded.GetPart(part)))];
         var outside = Array.Find(
-            files, static file => HashedFile.IsOutside(file.Path));
+            files, static file => HashedFile.EscapesBaseDirectory(file.Path));
         return outside is null
             ? files
             : throw new IOException($"'{outside.Path}' is not a checkpoint file.");
@@ -26,8 +26,8 @@ public static class ClusterSeeder
 
     /// <summary>The members of the cluster in which a checkpoint was taken.</summary>
     /// <exception cref="IOException">The manifest is corrupt.</exception>
-    public static IReadOnlyList<ClusterMember> MembersOf(ReadOnlySpan<byte> manifest) =>
-        ClusterMember.ReadList(CheckpointManifest.Decode(manifest, "The list of files").Members);
+    public static IReadOnlyList<ClusterMember> GetCheckpointMembers(ReadOnlySpan<byte> manifest) =>
+        ClusterMember.DecodeList(CheckpointManifest.Decode(manifest, "The list of files").EncodedMembers);
 
     /// <summary>
     /// Makes a checkpoint the new cluster's initial state. Its files must already be in the data directory.
@@ -35,25 +35,25 @@ public static class ClusterSeeder
     /// <param name="dataDirectory">The data directory.</param>
     /// <param name="manifest">The checkpoint's manifest.</param>
     /// <param name="change">Transforms a part's saved state and returns its new manifest.</param>
-    public static void Begin(string dataDirectory, ReadOnlySpan<byte> manifest, Func<PartManifest, PartManifest> change)
+    public static void SeedFromCheckpoint(string dataDirectory, ReadOnlySpan<byte> manifest, Func<PartManifest, PartManifest> change)
     {
         var decoded = CheckpointManifest.Decode(manifest, "The list of files");
         var (id, store) = (decoded.Id, new CheckpointStore(dataDirectory, [], NullLogger.Instance));
 
         // Clear the old cluster's member list, because a node that joins from this checkpoint would reject every node
         // that is not in that list.
-        var first = decoded with
+        var seedManifest = decoded with
         {
             MembersVersion = 0,
-            Members = MemberSet.Empty.Bytes,
+            EncodedMembers = MemberSet.Empty.EncodedBytes,
             Parts = [.. decoded.Parts.Select(change)],
         };
-        CheckedFile.Replace(Path.Combine(store.DirectoryOf(id), CheckpointManifest.FileName), first.Encode());
+        CheckedFile.WriteAtomically(Path.Combine(store.GetDirectory(id), CheckpointManifest.FileName), seedManifest.Encode());
 
         // The order matters: after a crash between these steps, the node can still be opened and seeding can be
         // retried.
-        new CurrentCheckpoints(id, id).Write(store.PathOfCurrent);
-        LogRecovery.BeginAfter(dataDirectory, id);
-        File.Delete(Path.Combine(dataDirectory, MemberList.FileName));
+        new CurrentCheckpoints(id, id).Write(store.CurrentFilePath);
+        LogRecovery.ResetToCheckpoint(dataDirectory, id);
+        File.Delete(Path.Combine(dataDirectory, MemberListStore.FileName));
     }
 }

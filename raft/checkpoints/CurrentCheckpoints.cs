@@ -12,7 +12,7 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed record CurrentCheckpoints(CheckpointId Latest, CheckpointId Previous)
 {
-    private const string Header = "sched checkpoints 1";
+    private const string FileHeader = "sched checkpoints 1";
 
     public static readonly CurrentCheckpoints None = new(CheckpointId.None, CheckpointId.None);
 
@@ -26,10 +26,10 @@ internal sealed record CurrentCheckpoints(CheckpointId Latest, CheckpointId Prev
         }
 
         var lines = File.ReadAllLines(path);
-        if (lines is [Header, var latest, var previous, var checksum]
-            && checksum == ChecksumOf(latest, previous)
-            && TryParse(latest, "latest", out var latestId)
-            && TryParse(previous, "previous", out var previousId))
+        if (lines is [FileHeader, var latest, var previous, var checksum]
+            && checksum == ComputeChecksum(latest, previous)
+            && TryParseLine(latest, "latest", out var latestId)
+            && TryParseLine(previous, "previous", out var previousId))
         {
             return new CurrentCheckpoints(latestId, previousId);
         }
@@ -40,20 +40,20 @@ internal sealed record CurrentCheckpoints(CheckpointId Latest, CheckpointId Prev
     public void Write(string path)
     {
         Invariant.Holds(Previous.Index <= Latest.Index);
-        var latest = Line("latest", Latest);
-        var previous = Line("previous", Previous);
-        var text = $"{Header}\n{latest}\n{previous}\n{ChecksumOf(latest, previous)}\n";
-        CheckedFile.Replace(path, Encoding.ASCII.GetBytes(text));
+        var latest = FormatLine("latest", Latest);
+        var previous = FormatLine("previous", Previous);
+        var text = $"{FileHeader}\n{latest}\n{previous}\n{ComputeChecksum(latest, previous)}\n";
+        CheckedFile.WriteAtomically(path, Encoding.ASCII.GetBytes(text));
     }
 
-    private static string Line(string label, CheckpointId checkpoint)
+    private static string FormatLine(string label, CheckpointId checkpoint)
         => string.Create(CultureInfo.InvariantCulture, $"{label} {checkpoint.Index} {checkpoint.Term}");
 
-    private static string ChecksumOf(string latest, string previous)
+    private static string ComputeChecksum(string latest, string previous)
         => Crc32.HashToUInt32(Encoding.ASCII.GetBytes(latest + "\n" + previous))
             .ToString("x8", CultureInfo.InvariantCulture);
 
-    private static bool TryParse(string line, string label, out CheckpointId checkpoint)
+    private static bool TryParseLine(string line, string label, out CheckpointId checkpoint)
     {
         checkpoint = CheckpointId.None;
         if (line.Split(' ') is not [var first, var index, var term] || first != label

@@ -10,6 +10,6 @@ public interface ICheckpointSource
     /// <param name="address">The other node's <see cref="RaftOptions.FilesAddress"/>.</param>
     /// <param name="checkpointIndex">The index of the checkpoint that the file belongs to.</param>
     /// <param name="path">The file's path, relative to the data directory.</param>
-    IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
+    IAsyncEnumerable<ReadOnlyMemory<byte>> DownloadFileAsync(
         string address, long checkpointIndex, string path, long offset, long length, CancellationToken token);
 }

@@ -10,17 +10,17 @@ internal static class StateRemoval
 {
     // A marker file that exists until the removal is complete. If it exists at startup, the remaining files are
     // deleted.
-    private const string MarkerName = "REMOVING";
+    private const string MarkerFileName = "REMOVING";
 
     /// <summary>Schedules the removal. The process must exit; the next startup deletes the files.</summary>
-    public static void Begin(string dataDirectory) => CheckedFile.Replace(Path.Combine(dataDirectory, MarkerName), []);
+    public static void ScheduleForNextStartup(string dataDirectory) => CheckedFile.WriteAtomically(Path.Combine(dataDirectory, MarkerFileName), []);
 
-    public static bool IsPending(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, MarkerName));
+    public static bool IsPending(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, MarkerFileName));
 
     /// <summary>Cancels the removal, unless deletion has already started.</summary>
-    public static void Cancel(string dataDirectory)
+    public static void CancelIfNotStarted(string dataDirectory)
     {
-        var marker = new FileInfo(Path.Combine(dataDirectory, MarkerName));
+        var marker = new FileInfo(Path.Combine(dataDirectory, MarkerFileName));
         if (marker is { Exists: true, Length: 0 })
         {
             marker.Delete();
@@ -29,21 +29,21 @@ internal static class StateRemoval
     }
 
     /// <summary>Performs a scheduled removal. Call this before anything is opened.</summary>
-    public static void Finish(string dataDirectory, IReadOnlyList<ICheckpointPart> parts)
+    public static void RunIfScheduled(string dataDirectory, IReadOnlyList<ICheckpointPart> parts)
     {
-        var marker = Path.Combine(dataDirectory, MarkerName);
+        var marker = Path.Combine(dataDirectory, MarkerFileName);
         if (!File.Exists(marker))
         {
             return;
         }
 
         // A non-empty marker file means that deletion has started and can no longer be cancelled.
-        CheckedFile.Replace(marker, [1]);
+        CheckedFile.WriteAtomically(marker, [1]);
         LogRecovery.DeleteLog(dataDirectory);
-        CheckpointStore.Delete(dataDirectory);
+        CheckpointStore.DeleteAll(dataDirectory);
         foreach (var part in parts)
         {
-            part.Delete();
+            part.DeleteExternalFiles();
         }
 
         CheckedFile.FsyncPath(dataDirectory);

@@ -10,8 +10,8 @@ namespace Sched.Raft;
 /// </summary>
 public sealed record FailedEntry
 {
-    private const byte Version = 1;
-    private const int TextMax = 4096;
+    private const byte FileFormatVersion = 1;
+    private const int MaxTextLength = 4096;
 
     public required long Index { get; init; }
 
@@ -21,20 +21,20 @@ public sealed record FailedEntry
     public required uint Checksum { get; init; }
 
     /// <summary>The kind of the command that failed; empty when the entry could not be decoded.</summary>
-    public required string Command { get; init; }
+    public required string CommandKind { get; init; }
 
     public required string Caller { get; init; }
 
     /// <summary>The <see cref="Engine.Applier.RequestFingerprint"/> of the request that failed.</summary>
-    public ulong Request { get; init; }
+    public ulong RequestFingerprint { get; init; }
 
-    public required string Error { get; init; }
+    public required string ErrorText { get; init; }
 
     /// <summary>The last build that failed on the entry.</summary>
-    public required string Build { get; init; }
+    public required string LastFailedBuild { get; init; }
 
     /// <summary>The entry's cluster time, in Unix milliseconds. Node clocks may be skewed.</summary>
-    public required long AtMs { get; init; }
+    public required long ClusterTimeMs { get; init; }
 
     /// <summary>
     /// True if the client is known to have received no response. Only the proposing process can respond, so this is set
@@ -46,10 +46,10 @@ public sealed record FailedEntry
     /// True if the leader generated the command itself, rather than a client. Skipping such a command does not help,
     /// because the leader would propose it again.
     /// </summary>
-    public required bool IsOwnCommand { get; init; }
+    public required bool IsInternalCommand { get; init; }
 
     /// <summary>The number of times this node has failed on the entry.</summary>
-    public int Failures { get; init; } = 1;
+    public int FailureCount { get; init; } = 1;
 
     public bool IsSameEntry(FailedEntry? other) =>
         other is not null && (Index, Term, Checksum) == (other.Index, other.Term, other.Checksum);
@@ -60,7 +60,7 @@ public sealed record FailedEntry
         : this with
         {
             IsUnacknowledged = IsUnacknowledged || earlier.IsUnacknowledged,
-            Failures = earlier.Failures + 1,
+            FailureCount = earlier.FailureCount + 1,
         };
 
     /// <summary>Writes and fsyncs the file.</summary>
@@ -69,24 +69,24 @@ public sealed record FailedEntry
         using var content = new MemoryStream();
         using var writer = new BinaryWriter(content, Encoding.UTF8);
         writer.Write(0u);
-        writer.Write(Version);
+        writer.Write(FileFormatVersion);
         writer.Write(Index);
         writer.Write(Term);
         writer.Write(Checksum);
-        writer.Write(Request);
-        writer.Write(AtMs);
-        writer.Write(Failures);
+        writer.Write(RequestFingerprint);
+        writer.Write(ClusterTimeMs);
+        writer.Write(FailureCount);
         writer.Write(IsUnacknowledged);
-        writer.Write(IsOwnCommand);
-        foreach (var text in (string[])[Command, Caller, Error, Build])
+        writer.Write(IsInternalCommand);
+        foreach (var text in (string[])[CommandKind, Caller, ErrorText, LastFailedBuild])
         {
-            writer.Write(text.Length > TextMax ? text[..TextMax] : text);
+            writer.Write(text.Length > MaxTextLength ? text[..MaxTextLength] : text);
         }
 
         writer.Flush();
         var bytes = content.ToArray();
         BitConverter.TryWriteBytes(bytes, Crc32.HashToUInt32(bytes.AsSpan(sizeof(uint))));
-        CheckedFile.Replace(path, bytes);
+        CheckedFile.WriteAtomically(path, bytes);
     }
 
     /// <summary>
@@ -109,9 +109,9 @@ public sealed record FailedEntry
             return null;
         }
 
-        if (bytes[sizeof(uint)] != Version)
+        if (bytes[sizeof(uint)] != FileFormatVersion)
         {
-            fault = $"'{path}' has version {bytes[sizeof(uint)]}; this build reads {Version}. "
+            fault = $"'{path}' has version {bytes[sizeof(uint)]}; this build reads {FileFormatVersion}. "
                 + "This node will retry the entry.";
             return null;
         }
@@ -126,14 +126,14 @@ public sealed record FailedEntry
         Index = reader.ReadInt64(),
         Term = reader.ReadInt64(),
         Checksum = reader.ReadUInt32(),
-        Request = reader.ReadUInt64(),
-        AtMs = reader.ReadInt64(),
-        Failures = reader.ReadInt32(),
+        RequestFingerprint = reader.ReadUInt64(),
+        ClusterTimeMs = reader.ReadInt64(),
+        FailureCount = reader.ReadInt32(),
         IsUnacknowledged = reader.ReadBoolean(),
-        IsOwnCommand = reader.ReadBoolean(),
-        Command = reader.ReadString(),
+        IsInternalCommand = reader.ReadBoolean(),
+        CommandKind = reader.ReadString(),
         Caller = reader.ReadString(),
-        Error = reader.ReadString(),
-        Build = reader.ReadString(),
+        ErrorText = reader.ReadString(),
+        LastFailedBuild = reader.ReadString(),
     };
 }

@@ -25,7 +25,7 @@ public enum FailedEntryStep
 }
 
 /// <summary>The action to take for a failed entry, and the reason for it.</summary>
-/// <param name="Step">The action to take.</param>
+/// <param name="NextStep">The action to take.</param>
 /// <param name="Reason">The explanation shown in the status, the alert and error responses.</param>
-/// <param name="Member">The member involved in the action, if any.</param>
-public sealed record FailedEntryDecision(FailedEntryStep Step, string Reason, string? Member = null);
+/// <param name="MemberName">The member involved in the action, if any.</param>
+public sealed record FailedEntryDecision(FailedEntryStep NextStep, string Reason, string? MemberName = null);

@@ -14,7 +14,7 @@ internal sealed partial class FailedEntryFile
     private readonly RaftOptions _options;
     private readonly ILogger _logger;
     private volatile FailedEntry? _entry;
-    private volatile bool _isTryingAgain;
+    private volatile bool _isRetrying;
 
     public FailedEntryFile(RaftOptions options, ILogger logger)
     {
@@ -33,10 +33,10 @@ internal sealed partial class FailedEntryFile
     /// <summary>
     /// The index of the entry that must not be applied; <see cref="long.MaxValue"/> when there is none.
     /// </summary>
-    public long StopsBefore => _isTryingAgain ? long.MaxValue : _entry?.Index ?? long.MaxValue;
+    public long BlockedEntryIndex => _isRetrying ? long.MaxValue : _entry?.Index ?? long.MaxValue;
 
     /// <summary>Lets this process try to apply the entry again.</summary>
-    public void TryAgain() => _isTryingAgain = true;
+    public void AllowRetry() => _isRetrying = true;
 
     /// <summary>Stores the failure on the disk.</summary>
     public void Save(in LogEntry entry, EntryFailedException error, bool isUnacknowledged)
@@ -46,14 +46,14 @@ internal sealed partial class FailedEntryFile
             Index = entry.Index,
             Term = entry.Term,
             Checksum = Crc32.HashToUInt32(entry.Bytes.Span),
-            Command = error.Command,
+            CommandKind = error.CommandType,
             Caller = error.Caller,
-            Request = error.Request,
-            Error = error.InnerException?.ToString() ?? error.Message,
-            Build = _options.Build,
-            AtMs = error.AtMs,
+            RequestFingerprint = error.RequestHash,
+            ErrorText = error.InnerException?.ToString() ?? error.Message,
+            LastFailedBuild = _options.Build,
+            ClusterTimeMs = error.EntryUnixMs,
             IsUnacknowledged = isUnacknowledged,
-            IsOwnCommand = error.IsOwnCommand,
+            IsInternalCommand = error.IsLeaderCommand,
         }.MergeWith(_entry);
         _entry.Save(_path);
     }
@@ -61,7 +61,7 @@ internal sealed partial class FailedEntryFile
     /// <summary>
     /// Call this when entries up to an index have been applied or skipped. Clears the failed entry if it is among them.
     /// </summary>
-    public void ClearThrough(long index)
+    public void ClearIfAtOrBefore(long index)
     {
         // Delete the file before any client gets a response, because the file may record the entry as unacknowledged.
         if (_entry is { } failed && failed.Index <= index)

@@ -6,10 +6,10 @@ namespace Sched.Raft;
 public sealed record FailedEntryInfo
 {
     /// <summary>The status of this node, which failed to apply the entry.</summary>
-    public required MemberStatus Own { get; init; }
+    public required MemberStatus OwnStatus { get; init; }
 
     /// <summary>The other reachable members.</summary>
-    public required IReadOnlyList<MemberStatus> Others { get; init; }
+    public required IReadOnlyList<MemberStatus> OtherMembers { get; init; }
 
     public required int MemberCount { get; init; }
 
@@ -23,23 +23,23 @@ public sealed record FailedEntryInfo
     /// The last entry that the cluster skipped automatically, rather than at an operator's request; null if there is
     /// none.
     /// </summary>
-    public required SkippedEntry? LastSkipped { get; init; }
+    public required SkippedEntry? LastAutoSkippedEntry { get; init; }
 
     /// <summary>
     /// True when a majority has applied all entries before the failed entry. Those entries can no longer be skipped, so
     /// the state is safe to read.
     /// </summary>
-    public bool IsSafeToRead => IsMajority(Others.Count(other => other.AppliedIndex >= Entry.Index - 1) + 1);
+    public bool IsSafeToRead => IsMajority(OtherMembers.Count(other => other.AppliedIndex >= Entry.Index - 1) + 1);
 
-    internal FailedEntry Entry => Own.Failed
-        ?? throw new InvalidOperationException($"Node {Own.Name} has not failed on an entry.");
+    internal FailedEntry Entry => OwnStatus.FailedEntry
+        ?? throw new InvalidOperationException($"Node {OwnStatus.Name} has not failed on an entry.");
 
     /// <summary>All recorded failures for this entry, on this node and on other members.</summary>
-    internal IEnumerable<FailedEntry> Failures =>
-        Others.Select(static other => other.Failed).OfType<FailedEntry>().Where(Entry.IsSameEntry).Prepend(Entry);
+    internal IEnumerable<FailedEntry> ReportedFailures =>
+        OtherMembers.Select(static other => other.FailedEntry).OfType<FailedEntry>().Where(Entry.IsSameEntry).Prepend(Entry);
 
     /// <summary>The members that have applied this entry.</summary>
-    internal IEnumerable<MemberStatus> AppliedBy => Others.Where(other => other.AppliedIndex >= Entry.Index);
+    internal IEnumerable<MemberStatus> MembersThatApplied => OtherMembers.Where(other => other.AppliedIndex >= Entry.Index);
 
     internal bool IsMajority(int count) => count > MemberCount / 2;
 }
@@ -47,6 +47,6 @@ public sealed record FailedEntryInfo
 /// <summary>An entry that the cluster has skipped.</summary>
 /// <param name="Index">The entry's index.</param>
 /// <param name="Term">The entry's term.</param>
-/// <param name="RecordIndex">The index of the skip record.</param>
-/// <param name="AtMs">The cluster time of the leader's decision, in Unix milliseconds.</param>
-public sealed record SkippedEntry(long Index, long Term, long RecordIndex, long AtMs);
+/// <param name="SkipRecordIndex">The index of the skip record.</param>
+/// <param name="SkippedAtMs">The cluster time of the leader's decision, in Unix milliseconds.</param>
+public sealed record SkippedEntry(long Index, long Term, long SkipRecordIndex, long SkippedAtMs);

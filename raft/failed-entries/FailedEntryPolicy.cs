@@ -9,54 +9,54 @@ namespace Sched.Raft;
 /// </summary>
 public static class FailedEntryPolicy
 {
-    private const long RepeatWindowMs = 10 * 60_000;
+    private const long RepeatFailureWindowMs = 10 * 60_000;
 
-    public static FailedEntryDecision Decide(FailedEntryInfo info)
+    public static FailedEntryDecision DecideNextStep(FailedEntryInfo info)
     {
         var index = info.Entry.Index;
-        if (info.AppliedBy.Where(static other => !other.IsStopped).MaxBy(static other => other.IsServing) is { } holder)
+        if (info.MembersThatApplied.Where(static other => !other.IsBlockedOnFailedEntry).MaxBy(static other => other.IsServingLeader) is { } holder)
         {
-            var step = holder.IsServing ? TakeCheckpoint : LetLead;
+            var step = holder.IsServingLeader ? TakeCheckpoint : LetLead;
             return new(step, $"Node {holder.Name} has applied entry {index}.", holder.Name);
         }
 
-        if (RunsFixedBuild(info))
+        if (IsRunningNewBuild(info))
         {
-            return new(TryAgain, $"Build {info.Own.Build} has not failed on entry {index}.");
+            return new(TryAgain, $"Build {info.OwnStatus.Build} has not failed on entry {index}.");
         }
 
-        if ((WhyStateIsBroken(info) ?? WhyMayBeAcknowledged(info)) is { } reason)
+        if ((GetCorruptionReason(info) ?? GetUnsafeSkipReason(info)) is { } reason)
         {
             // Retry once after the first failure, in case the cause was in-memory corruption that the restart fixed.
-            return new(info.Entry.Failures == 1 ? TryAgain : StayReadOnly, reason);
+            return new(info.Entry.FailureCount == 1 ? TryAgain : StayReadOnly, reason);
         }
 
-        var failures = info.Failures.Count();
+        var failures = info.ReportedFailures.Count();
         return info.IsMajority(failures) && IsUnacknowledged(info)
             ? new(SkipEntry, $"A majority of nodes failed on entry {index}, and no client received a response.")
             : new(Wait, $"{failures} of {info.MemberCount} nodes have failed on entry {index}; waiting for the rest.");
     }
 
-    private static bool RunsFixedBuild(FailedEntryInfo info) =>
-        info.Own.Build != info.Entry.Build
-        && info.IsMajority(info.Others.Count + 1)
-        && info.Others.All(other => other.Build == info.Own.Build);
+    private static bool IsRunningNewBuild(FailedEntryInfo info) =>
+        info.OwnStatus.Build != info.Entry.LastFailedBuild
+        && info.IsMajority(info.OtherMembers.Count + 1)
+        && info.OtherMembers.All(other => other.Build == info.OwnStatus.Build);
 
-    private static string? WhyStateIsBroken(FailedEntryInfo info)
+    private static string? GetCorruptionReason(FailedEntryInfo info)
     {
         var entry = info.Entry;
-        if (entry.IsOwnCommand)
+        if (entry.IsInternalCommand)
         {
-            return $"Entry {entry.Index} failed in the internal command {entry.Command}: the state is corrupt.";
+            return $"Entry {entry.Index} failed in the internal command {entry.CommandKind}: the state is corrupt.";
         }
 
-        var sinceLastMs = entry.AtMs - info.LastSkipped?.AtMs;
-        return sinceLastMs < RepeatWindowMs && !IsAfterSkipped(info)
+        var sinceLastMs = entry.ClusterTimeMs - info.LastAutoSkippedEntry?.SkippedAtMs;
+        return sinceLastMs < RepeatFailureWindowMs && !FollowsSkippedEntry(info)
             ? $"Entry {entry.Index} is the second to fail within ten minutes: the state is corrupt."
             : null;
     }
 
-    private static string? WhyMayBeAcknowledged(FailedEntryInfo info)
+    private static string? GetUnsafeSkipReason(FailedEntryInfo info)
     {
         var index = info.Entry.Index;
         if (info.HasLaterCommand)
@@ -64,8 +64,8 @@ public static class FailedEntryPolicy
             return $"Entry {index} may have been acknowledged: a later leader has applied it.";
         }
 
-        var failures = info.Failures.Count();
-        if (failures + info.AppliedBy.Count() < info.MemberCount)
+        var failures = info.ReportedFailures.Count();
+        if (failures + info.MembersThatApplied.Count() < info.MemberCount)
         {
             return null;
         }
@@ -76,13 +76,13 @@ public static class FailedEntryPolicy
     }
 
     private static bool IsUnacknowledged(FailedEntryInfo info) =>
-        info.Failures.Any(static failure => failure.IsUnacknowledged) || IsAfterSkipped(info);
+        info.ReportedFailures.Any(static failure => failure.IsUnacknowledged) || FollowsSkippedEntry(info);
 
     // True if the failed entry follows a skipped entry from the same leader. That leader stopped applying at the
     // skipped entry, so it cannot have acknowledged the failed entry to a client.
-    private static bool IsAfterSkipped(FailedEntryInfo info) =>
-        info.LastSkipped is { } skipped
+    private static bool FollowsSkippedEntry(FailedEntryInfo info) =>
+        info.LastAutoSkippedEntry is { } skipped
         && skipped.Term == info.Entry.Term
         && skipped.Index < info.Entry.Index
-        && info.Entry.Index < skipped.RecordIndex;
+        && info.Entry.Index < skipped.SkipRecordIndex;
 }

@@ -5,36 +5,36 @@ internal abstract partial class DurableLog
 {
     // The maximum number of entries applied inline on the thread that handles a peer's response. Applying more would
     // delay the next request to that peer.
-    private const int InlineAppliesMax = 4;
+    private const int MaxInlineApplies = 4;
 
     // Held while entries are applied and while a checkpoint is installed.
-    private readonly SemaphoreSlim _applying = new(1, 1);
+    private readonly SemaphoreSlim _applyLock = new(1, 1);
 
     // This node's proposals, by log index. After a leader change another entry may occupy the index, so terms are
     // compared on apply. Guarded by _termLock.
-    private readonly Dictionary<long, LogProposal> _proposals = [];
+    private readonly Dictionary<long, LogProposal> _proposalsByIndex = [];
 
     // Guards _waiters and _failure.
     private readonly Lock _waitersLock = new();
-    private readonly PriorityQueue<TaskCompletionSource, long> _waiters = new();
-    private Exception? _failure;
+    private readonly PriorityQueue<TaskCompletionSource, long> _applyWaiters = new();
+    private Exception? _applyFailure;
     private long _appliedIndex;
-    private int _isApplyStarted;
+    private int _isApplyLoopRunning;
 
     public long LastAppliedIndex => Volatile.Read(ref _appliedIndex);
 
     // The highest index that may be applied. Normally this is the commit index, but applying stops before an entry if
     // this node cannot apply it or if its skip record is still uncommitted.
-    private long LastToApply
+    private long MaxApplicableIndex
     {
         get
         {
             var (commit, applied) = (LastCommittedEntryIndex, LastAppliedIndex);
-            var stop = _machine.StopsBefore;
-            foreach (var skip in _entries.Skips)
+            var stop = _stateMachine.BlockedEntryIndex;
+            foreach (var skip in _entries.SkipRecords)
             {
-                stop = skip.RecordIndex > commit && skip.Index > applied ? Math.Min(stop, skip.Index)
-                    : skip.RecordIndex <= commit && skip.Index == stop ? long.MaxValue
+                stop = skip.RecordIndex > commit && skip.SkippedIndex > applied ? Math.Min(stop, skip.SkippedIndex)
+                    : skip.RecordIndex <= commit && skip.SkippedIndex == stop ? long.MaxValue
                     : stop;
             }
 
@@ -42,13 +42,13 @@ internal abstract partial class DurableLog
         }
     }
 
-    private bool HasNext => !_isStopping && LastAppliedIndex < LastToApply;
+    private bool HasEntryToApply => !_isStopping && LastAppliedIndex < MaxApplicableIndex;
 
     /// <summary>Applies the committed entries as far as possible, and waits until that is done.</summary>
     public virtual async Task InitializeAsync(CancellationToken token = default)
     {
         StartApplying(isQueued: true);
-        await WaitForApplyAsync(LastToApply, token).ConfigureAwait(false);
+        await WaitForApplyAsync(MaxApplicableIndex, token).ConfigureAwait(false);
     }
 
     /// <summary>Checks again whether the next entry can be applied.</summary>
@@ -59,9 +59,9 @@ internal abstract partial class DurableLog
     /// </summary>
     public bool HasLaterCommand(long index, long term)
     {
-        var later = _entries.FindAfter(index, (kind, other) => other != term || kind == RecordKind.SkipEntry);
+        var later = _entries.FindIndexAfter(index, (kind, other) => other != term || kind == RecordKind.SkipEntry);
         return later > 0
-            && _entries.FindAfter(later - 1, static (kind, _) => kind is RecordKind.Commands or RecordKind.Members) > 0;
+            && _entries.FindIndexAfter(later - 1, static (kind, _) => kind is RecordKind.Commands or RecordKind.MemberList) > 0;
     }
 
     /// <summary>Waits until the next entry has been applied.</summary>
@@ -81,25 +81,25 @@ internal abstract partial class DurableLog
                 return ValueTask.CompletedTask;
             }
 
-            if (_failure is not null)
+            if (_applyFailure is not null)
             {
-                return ValueTask.FromException(StoppedException(_failure));
+                return ValueTask.FromException(CreateStoppedException(_applyFailure));
             }
 
             // Running the continuation inline on the apply thread is fine, because it only forwards the result.
             waiter = new TaskCompletionSource();
-            _waiters.Enqueue(waiter, index);
+            _applyWaiters.Enqueue(waiter, index);
         }
 
         return new ValueTask(token.CanBeCanceled ? waiter.Task.WaitAsync(token) : waiter.Task);
     }
 
-    private static InvalidOperationException StoppedException(Exception failure) =>
+    private static InvalidOperationException CreateStoppedException(Exception failure) =>
         new("The log has stopped applying entries.", failure);
 
     private void StartApplying(bool isQueued)
     {
-        if (Interlocked.Exchange(ref _isApplyStarted, 1) != 0)
+        if (Interlocked.Exchange(ref _isApplyLoopRunning, 1) != 0)
         {
             return;
         }
@@ -116,22 +116,22 @@ internal abstract partial class DurableLog
 
     private async Task ApplyCommittedAsync()
     {
-        await _applying.WaitAsync().ConfigureAwait(false);
+        await _applyLock.WaitAsync().ConfigureAwait(false);
         try
         {
             do
             {
-                CheckSkipRecords();
-                while (HasNext)
+                ThrowIfSkippedEntryApplied();
+                while (HasEntryToApply)
                 {
-                    await ApplyAsync(_entries.Read(LastAppliedIndex + 1)).ConfigureAwait(false);
-                    WakeWaiters();
+                    await ApplyEntryAsync(_entries.Read(LastAppliedIndex + 1)).ConfigureAwait(false);
+                    CompleteApplyWaiters();
                 }
 
                 // A full fence, so that the commit index is not read before the flag is cleared.
-                Interlocked.Exchange(ref _isApplyStarted, 0);
+                Interlocked.Exchange(ref _isApplyLoopRunning, 0);
             }
-            while (HasNext && Interlocked.Exchange(ref _isApplyStarted, 1) == 0);
+            while (HasEntryToApply && Interlocked.Exchange(ref _isApplyLoopRunning, 1) == 0);
         }
         catch (Exception e)
         {
@@ -139,22 +139,22 @@ internal abstract partial class DurableLog
         }
         finally
         {
-            _applying.Release();
+            _applyLock.Release();
         }
     }
 
-    private async ValueTask ApplyAsync(LogEntry entry)
+    private async ValueTask ApplyEntryAsync(LogEntry entry)
     {
         Invariant.Holds(entry.Index == LastAppliedIndex + 1);
         Invariant.Holds(entry.Index <= LastCommittedEntryIndex);
-        var proposal = TakeProposal(entry.Index);
-        if (_entries.SkipEntryOf(entry.Index) is { } record)
+        var proposal = RemoveProposal(entry.Index);
+        if (_entries.FindSkipRecord(entry.Index) is { } record)
         {
-            _machine.Skip(entry, proposal, record);
+            _stateMachine.SkipEntry(entry, proposal, record);
         }
         else
         {
-            await _machine.ApplyAsync(entry, proposal).ConfigureAwait(false);
+            await _stateMachine.ApplyAsync(entry, proposal).ConfigureAwait(false);
         }
 
         Volatile.Write(ref _appliedIndex, entry.Index);
@@ -162,35 +162,35 @@ internal abstract partial class DurableLog
 
     // Verifies that this node has not applied an entry that the cluster skipped. Runs when a skip record is committed
     // rather than applied, because this node may stall before reaching the record.
-    private void CheckSkipRecords()
+    private void ThrowIfSkippedEntryApplied()
     {
-        foreach (var record in _entries.Skips.Where(record => record.RecordIndex <= LastCommittedEntryIndex))
+        foreach (var record in _entries.SkipRecords.Where(record => record.RecordIndex <= LastCommittedEntryIndex))
         {
-            _machine.ThrowIfApplied(record);
+            _stateMachine.ThrowIfSkippedEntryApplied(record);
         }
     }
 
-    private LogProposal? TakeProposal(long index)
+    private LogProposal? RemoveProposal(long index)
     {
         lock (_termLock)
         {
-            return _proposals.Remove(index, out var proposal) ? proposal : null;
+            return _proposalsByIndex.Remove(index, out var proposal) ? proposal : null;
         }
     }
 
-    private void WakeWaiters()
+    private void CompleteApplyWaiters()
     {
         while (true)
         {
             TaskCompletionSource? waiter;
             lock (_waitersLock)
             {
-                if (!_waiters.TryPeek(out waiter, out var index) || index > LastAppliedIndex)
+                if (!_applyWaiters.TryPeek(out waiter, out var index) || index > LastAppliedIndex)
                 {
                     return;
                 }
 
-                _waiters.Dequeue();
+                _applyWaiters.Dequeue();
             }
 
             waiter.TrySetResult();
@@ -203,15 +203,15 @@ internal abstract partial class DurableLog
         TaskCompletionSource[] waiters;
         lock (_waitersLock)
         {
-            _failure = failure;
-            waiters = [.. _waiters.UnorderedItems.Select(static waiter => waiter.Element)];
-            _waiters.Clear();
+            _applyFailure = failure;
+            waiters = [.. _applyWaiters.UnorderedItems.Select(static waiter => waiter.Element)];
+            _applyWaiters.Clear();
         }
 
         Failed?.Invoke(failure);
         foreach (var waiter in waiters)
         {
-            waiter.TrySetException(StoppedException(failure));
+            waiter.TrySetException(CreateStoppedException(failure));
         }
     }
 }

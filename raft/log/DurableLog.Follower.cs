@@ -8,10 +8,10 @@ namespace Sched.Raft;
 internal abstract partial class DurableLog
 {
     // An upper bound on the index of the last member list in the log.
-    private long _lastMembersIndex;
+    private long _lastMemberListIndex;
 
     // A received message that contains a member list, buffered until the message's commit index is known.
-    private IReadOnlyList<LogEntry>? _pendingMembers;
+    private IReadOnlyList<LogEntry>? _pendingMemberListBlock;
 
     // True from the first message from a leader until this node becomes leader.
     private volatile bool _isFollowing;
@@ -40,19 +40,19 @@ internal abstract partial class DurableLog
         CancellationToken token = default)
         where TEntry : IRaftLogEntry
     {
-        (_isFollowing, _pendingMembers) = (true, null);
+        (_isFollowing, _pendingMemberListBlock) = (true, null);
         if (entries.RemainingCount > 0)
         {
-            var block = await ReceivedBlock.ReadAsync(entries, startIndex, Term, _applier, token).ConfigureAwait(false);
-            if (block.Any(static entry => entry.Kind == RecordKind.Members))
+            var block = await EntryBlockReader.ReadAsync(entries, startIndex, Term, _applier, token).ConfigureAwait(false);
+            if (block.Any(static entry => entry.Kind == RecordKind.MemberList))
             {
                 // Hold the entries until CommitAsync, which the library calls next, because storing a member list
                 // requires the leader's commit index.
-                _pendingMembers = block;
+                _pendingMemberListBlock = block;
                 return;
             }
 
-            StoreOrFail(block);
+            StoreEntriesOrFail(block);
         }
 
         FlushBeforeAck();
@@ -69,14 +69,14 @@ internal abstract partial class DurableLog
             throw new IOException("This node is deleting its log to free space for a checkpoint.");
         }
 
-        _hooks.FollowerResponding?.Invoke(LastEntryIndex);
+        _hooks.BeforeFollowerAck?.Invoke(LastEntryIndex);
     }
 
-    private void StoreOrFail(IReadOnlyList<LogEntry> block)
+    private void StoreEntriesOrFail(IReadOnlyList<LogEntry> block)
     {
         try
         {
-            _entries.Store(block);
+            _entries.StoreReplicatedEntries(block);
         }
         catch (InvalidDataException e)
         {
@@ -96,22 +96,22 @@ internal abstract partial class DurableLog
         }
 
         var offer = await entry.ToByteArrayAsync(token: token).ConfigureAwait(false);
-        await InstallAsync(offer, new CheckpointId(startIndex, entry.Term), token).ConfigureAwait(false);
+        await InstallCheckpointAsync(offer, new CheckpointId(startIndex, entry.Term), token).ConfigureAwait(false);
     }
 
     /// <summary>Replaces this node's state with another node's checkpoint.</summary>
     /// <exception cref="IOException">The checkpoint's files are still being downloaded. Try again.</exception>
-    public async Task InstallAsync(byte[] offer, CheckpointId checkpoint, CancellationToken token)
+    public async Task InstallCheckpointAsync(byte[] offer, CheckpointId checkpoint, CancellationToken token)
     {
-        await _applying.WaitAsync(token).ConfigureAwait(false);
+        await _applyLock.WaitAsync(token).ConfigureAwait(false);
         try
         {
-            await _machine.InstallAsync(offer, checkpoint.Index, token).ConfigureAwait(false);
+            await _stateMachine.InstallCheckpointAsync(offer, checkpoint.Index, token).ConfigureAwait(false);
             ResetToSnapshot(checkpoint.Index, checkpoint.Term);
         }
         finally
         {
-            _applying.Release();
+            _applyLock.Release();
         }
 
         Flush();
@@ -125,7 +125,7 @@ internal abstract partial class DurableLog
         var before = LastCommittedEntryIndex;
         if (_isFollowing)
         {
-            await StoreMembersAsync(endIndex, token).ConfigureAwait(false);
+            await StorePendingMemberListAsync(endIndex, token).ConfigureAwait(false);
             CommitAsFollower(endIndex);
         }
 
@@ -143,22 +143,22 @@ internal abstract partial class DurableLog
     // Applies the previous member list, then stores the buffered one. Elections use the applied list, so it must be at
     // most one version behind the log, or the quorums might not overlap. The previous list is always committed by now,
     // because a leader makes only one change at a time.
-    private async ValueTask StoreMembersAsync(long endIndex, CancellationToken token)
+    private async ValueTask StorePendingMemberListAsync(long endIndex, CancellationToken token)
     {
-        if (_pendingMembers is not { } block)
+        if (_pendingMemberListBlock is not { } block)
         {
             return;
         }
 
-        _pendingMembers = null;
+        _pendingMemberListBlock = null;
         CommitAsFollower(Math.Min(endIndex, block[0].Index - 1));
-        if (_lastMembersIndex > LastAppliedIndex)
+        if (_lastMemberListIndex > LastAppliedIndex)
         {
-            await WaitForApplyAsync(Math.Min(_lastMembersIndex, LastCommittedEntryIndex), token).ConfigureAwait(false);
+            await WaitForApplyAsync(Math.Min(_lastMemberListIndex, LastCommittedEntryIndex), token).ConfigureAwait(false);
         }
 
-        StoreOrFail(block);
-        _lastMembersIndex = Math.Max(_lastMembersIndex, block[^1].Index);
+        StoreEntriesOrFail(block);
+        _lastMemberListIndex = Math.Max(_lastMemberListIndex, block[^1].Index);
         FlushBeforeAck();
     }
 
@@ -166,16 +166,16 @@ internal abstract partial class DurableLog
     // snapshot's last entry, because otherwise they come from a deposed leader.
     private void ResetToSnapshot(long index, long term)
     {
-        if (_entries.TermAt(index) == term)
+        if (_entries.GetTermAt(index) == term)
         {
-            _entries.RemoveThrough(index, term);
+            _entries.CompactThrough(index, term);
         }
         else
         {
-            _entries.Restart(index, term);
+            _entries.ResetToCheckpoint(index, term);
         }
 
         Volatile.Write(ref _appliedIndex, Math.Max(_appliedIndex, index));
-        WakeWaiters();
+        CompleteApplyWaiters();
     }
 }

@@ -9,25 +9,25 @@ namespace Sched.Raft;
 /// <summary>Leader side: appends, replicates and commits entries.</summary>
 internal abstract partial class DurableLog
 {
-    private const int SentEntriesMax = 4095;
-    private const int ResendsPerTerm = 16;
+    private const int MaxEntriesPerRequest = 4095;
+    private const int MaxResendsPerTerm = 16;
 
-    private readonly MemberProgress _progress = new();
-    private readonly SnapshotOffers _offers;
-    private readonly BlockSizes _sizes;
-    private readonly AutoResetEvent _appended = new(false);
-    private readonly Thread _flusher;
+    private readonly MemberProgress _memberProgress = new();
+    private readonly SnapshotOfferLimiter _offerLimiter;
+    private readonly ReplicationBlockSizer _blockSizer;
+    private readonly AutoResetEvent _flushSignal = new(false);
+    private readonly Thread _flushThread;
 
     // Serializes changes to the term, leadership and the leader's log entries. Never held while waiting for the disk.
     private readonly Lock _termLock = new();
     private long _leaderTerm = -1;
 
     // The index of the first entry of this leader's term.
-    private long _termStart;
+    private long _termStartIndex;
 
     // The last term for which ElectionWon was raised. A win is detected from the Raft library's no-op entry, but the
     // library can append more no-ops later in the term, and those must not raise the event again.
-    private long _wonTerm = -1;
+    private long _lastWonTerm = -1;
     private int _resendsLeft;
 
     /// <summary>Raised when this node wins an election, with the term and the index of its first entry.</summary>
@@ -44,18 +44,18 @@ internal abstract partial class DurableLog
     public long LeaderTerm => Volatile.Read(ref _leaderTerm);
 
     /// <summary>The send time of the last heartbeat that a quorum acknowledged.</summary>
-    public long QuorumContactAt => _progress.LastQuorumContact(Members());
+    public long QuorumContactAt => _memberProgress.GetLastQuorumContact(GetMembers());
 
-    /// <inheritdoc cref="MemberProgress.StoredBy"/>
-    public long StoredBy(EndPoint member) => _progress.StoredBy(member);
+    /// <inheritdoc cref="MemberProgress.GetMatchIndex"/>
+    public long GetMatchIndex(EndPoint member) => _memberProgress.GetMatchIndex(member);
 
     /// <summary>Resets each peer's match index. Call this after a membership change.</summary>
     public void ResetMatchIndexes()
     {
-        _progress.Reset();
+        _memberProgress.ClearResponses();
 
         // Wake the flusher to restore the leader's own match index, which was reset too.
-        _appended.Set();
+        _flushSignal.Set();
     }
 
     // When a leader sees a higher term, the library stores the term first and only then steps down. Entries appended in
@@ -73,25 +73,25 @@ internal abstract partial class DurableLog
         long index;
         lock (_termLock)
         {
-            var hasWon = isTermStart && entry.Term == _term && _wonTerm != _term;
+            var hasWon = isTermStart && entry.Term == _term && _lastWonTerm != _term;
             if (entry.Term != _term || (entry.Term != _leaderTerm && !hasWon))
             {
                 throw new StaleTermException(entry.Term, _leaderTerm);
             }
 
-            index = Append(entry, isTermStart, bytes.Span);
+            index = AppendAsLeader(entry, isTermStart, bytes.Span);
             if (!hasWon)
             {
-                _appended.Set();
+                _flushSignal.Set();
                 return index;
             }
 
             BecomeLeader(_term, index);
         }
 
-        _appended.Set();
+        _flushSignal.Set();
         ElectionWon?.Invoke(entry.Term, index);
-        if (_hooks.Elected is { } hook)
+        if (_hooks.OnElectionWon is { } hook)
         {
             await hook(index).ConfigureAwait(false);
         }
@@ -109,43 +109,43 @@ internal abstract partial class DurableLog
             BecomeLeader(term, termStart: 0);
         }
 
-        _appended.Set();
+        _flushSignal.Set();
         ElectionWon?.Invoke(term, LastEntryIndex);
     }
 
-    private long Append<TEntry>(TEntry entry, bool isTermStart, ReadOnlySpan<byte> bytes)
+    private long AppendAsLeader<TEntry>(TEntry entry, bool isTermStart, ReadOnlySpan<byte> bytes)
         where TEntry : IRaftLogEntry
     {
         if (entry is IInputLogEntry { Context: LogProposal proposal })
         {
             proposal.MarkAppended();
-            _proposals[_entries.Last.Index + 1] = proposal;
+            _proposalsByIndex[_entries.LastEntry.Index + 1] = proposal;
         }
 
-        var kind = isTermStart ? RecordKind.TermStart : SkipEntryRecord.KindOf(entry.IsConfiguration, bytes);
+        var kind = isTermStart ? RecordKind.TermStartNoOp : SkipEntryRecord.DetectRecordKind(entry.IsConfiguration, bytes);
         var index = _entries.Append(kind, entry.Term, bytes);
-        _lastMembersIndex = kind == RecordKind.Members ? index : _lastMembersIndex;
+        _lastMemberListIndex = kind == RecordKind.MemberList ? index : _lastMemberListIndex;
         return index;
     }
 
     private void BecomeLeader(long term, long termStart)
     {
-        _progress.Begin(term);
-        Volatile.Write(ref _resendsLeft, ResendsPerTerm);
-        _termStart = termStart;
+        _memberProgress.BeginTerm(term);
+        Volatile.Write(ref _resendsLeft, MaxResendsPerTerm);
+        _termStartIndex = termStart;
         _isFollowing = false;
-        _wonTerm = term;
+        _lastWonTerm = term;
         Volatile.Write(ref _leaderTerm, term);
     }
 
     // The leader flushes entries to its own disk in parallel with replication.
-    private void FlushAsLeader()
+    private void RunLeaderFlushLoop()
     {
         try
         {
             while (true)
             {
-                _appended.WaitOne();
+                _flushSignal.WaitOne();
                 if (_isStopping)
                 {
                     return;
@@ -153,7 +153,7 @@ internal abstract partial class DurableLog
 
                 var term = LeaderTerm;
                 Flush();
-                _progress.Record(_self, term, _entries.FlushedIndex, long.MaxValue);
+                _memberProgress.RecordResponse(_ownEndPoint, term, _entries.FlushedIndex, long.MaxValue);
                 CommitAsLeader(isApplyQueued: true);
             }
         }
@@ -169,40 +169,40 @@ internal abstract partial class DurableLog
     {
         lock (_termLock)
         {
-            var stored = _progress.StoredByMajority(Members());
+            var majorityIndex = _memberProgress.GetMajorityMatchIndex(GetMembers());
 
             // Never commit an entry from an earlier term by counting replicas (Raft, section 5.4.2).
-            if (_leaderTerm < 0 || stored < _termStart || !_entries.TryCommit(stored))
+            if (_leaderTerm < 0 || majorityIndex < _termStartIndex || !_entries.TryCommit(majorityIndex))
             {
                 return;
             }
         }
 
-        StartApplying(isApplyQueued || LastCommittedEntryIndex - LastAppliedIndex > InlineAppliesMax);
+        StartApplying(isApplyQueued || LastCommittedEntryIndex - LastAppliedIndex > MaxInlineApplies);
     }
 
     private async ValueTask<Result<ReplicationStatus>> ReplicateAsync(
         ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> peer, long first, long last,
         CancellationToken token)
     {
-        if (_hooks.Replicating is { } hook)
+        if (_hooks.BeforeReplicate is { } hook)
         {
             await hook(token).ConfigureAwait(false);
         }
 
         var term = LeaderTerm;
         var sentAt = _time.GetTimestamp();
-        var response = first <= last && first <= _entries.Base.Index
-            ? await OfferAsync(peer, term, token).ConfigureAwait(false)
-            : await SendAsync(peer, first, last, token).ConfigureAwait(false);
-        if (IsImplausible(response.Term))
+        var response = first <= last && first <= _entries.LastCompacted.Index
+            ? await OfferSnapshotAsync(peer, term, token).ConfigureAwait(false)
+            : await SendEntriesAsync(peer, first, last, token).ConfigureAwait(false);
+        if (IsImplausibleTerm(response.Term))
         {
             throw new MemberUnavailableException(null!, ImplausibleTermMessage(response.Term));
         }
 
         if (response.Value.Result is HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm)
         {
-            _progress.Record(DotNextAdapter.AddressOf(peer), term, response.Value.LastIndex, sentAt);
+            _memberProgress.RecordResponse(DotNextAdapter.GetPeerAddress(peer), term, response.Value.LastIndex, sentAt);
             CommitAsLeader(isApplyQueued: false);
         }
         else if (response.Value.Result == HeartbeatResult.Rejected && Interlocked.Decrement(ref _resendsLeft) >= 0)
@@ -213,33 +213,33 @@ internal abstract partial class DurableLog
         return response;
     }
 
-    private async ValueTask<Result<ReplicationStatus>> SendAsync(
+    private async ValueTask<Result<ReplicationStatus>> SendEntriesAsync(
         ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> peer, long first, long last,
         CancellationToken token)
     {
-        var entries = ReadOrFail(first, last, _sizes.Get(peer));
+        var entries = ReadEntriesOrFail(first, last, _blockSizer.GetBlockBytes(peer));
         var sent = Array.ConvertAll(entries, static entry => new RaftLogEntryAdapter(entry));
         var sentAt = _time.GetTimestamp();
         try
         {
             var response = await peer.ReadAsync<RaftLogEntryAdapter, RaftLogEntryAdapter[]>(sent, null, token)
                 .ConfigureAwait(false);
-            var bytes = entries.Sum(static entry => (long)LogRecord.SizeOf(entry.Bytes.Length));
-            _sizes.RecordResponse(peer, bytes, _time.GetElapsedTime(sentAt));
+            var bytes = entries.Sum(static entry => (long)LogRecord.GetEncodedSize(entry.Bytes.Length));
+            _blockSizer.RecordResponse(peer, bytes, _time.GetElapsedTime(sentAt));
             return response;
         }
         catch (Exception)
         {
-            _sizes.RecordFailure(peer, _time.GetElapsedTime(sentAt));
+            _blockSizer.RecordFailure(peer, _time.GetElapsedTime(sentAt));
             throw;
         }
     }
 
-    private LogEntry[] ReadOrFail(long first, long last, int bytesMax)
+    private LogEntry[] ReadEntriesOrFail(long first, long last, int maxBytes)
     {
         try
         {
-            return _entries.Read(first, last, SentEntriesMax, bytesMax);
+            return _entries.Read(first, last, MaxEntriesPerRequest, maxBytes);
         }
         catch (InvalidDataException e)
         {
@@ -250,10 +250,10 @@ internal abstract partial class DurableLog
         }
     }
 
-    private async ValueTask<Result<ReplicationStatus>> OfferAsync(
+    private async ValueTask<Result<ReplicationStatus>> OfferSnapshotAsync(
         ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> peer, long term, CancellationToken token)
     {
-        if (_machine.Snapshot is not { } snapshot || !_offers.TryRecordOffer(peer))
+        if (_stateMachine.Snapshot is not { } snapshot || !_offerLimiter.TryRecordOffer(peer))
         {
             throw new MemberUnavailableException(null!);
         }

@@ -11,7 +11,7 @@ internal abstract partial class DurableLog
     /// The maximum plausible term increase. Each election raises the term by one, so a larger jump means corruption or
     /// a forged message. Such jumps are rejected because a term near long.MaxValue would prevent all further elections.
     /// </summary>
-    public const long TermJumpMax = 1_000_000;
+    public const long MaxTermJump = 1_000_000;
 
     // Serializes changes to the term and vote, including the disk write. Acquire before _termLock.
     private readonly Lock _votingLock = new();
@@ -20,13 +20,13 @@ internal abstract partial class DurableLog
     /// <summary>The highest term that this node has seen.</summary>
     public virtual long Term => Volatile.Read(ref _term);
 
-    public virtual bool IsVotedFor(in ClusterMemberId id) => _votes.Vote is not { } vote || vote == id;
+    public virtual bool IsVotedFor(in ClusterMemberId id) => _voteFile.VotedFor is not { } vote || vote == id;
 
     public virtual ValueTask<long> IncrementTermAsync(ClusterMemberId member, CancellationToken token = default)
     {
         lock (_votingLock)
         {
-            Store(Term + 1, member);
+            PersistTermAndVote(Term + 1, member);
             return ValueTask.FromResult(Term);
         }
     }
@@ -34,7 +34,7 @@ internal abstract partial class DurableLog
     public virtual async ValueTask UpdateTermAsync(long term, bool resetLastVote, CancellationToken token = default)
     {
         // The exception makes the library reject the message that contained the term.
-        if (IsImplausible(term))
+        if (IsImplausibleTerm(term))
         {
             throw new InvalidDataException(ImplausibleTermMessage(term));
         }
@@ -42,10 +42,10 @@ internal abstract partial class DurableLog
         var wasLeader = LeaderTerm >= 0;
         lock (_votingLock)
         {
-            Store(term, resetLastVote ? null : _votes.Vote);
+            PersistTermAndVote(term, resetLastVote ? null : _voteFile.VotedFor);
         }
 
-        if (wasLeader && _hooks.TermRaised is { } hook)
+        if (wasLeader && _hooks.OnTermRaised is { } hook)
         {
             await hook().ConfigureAwait(false);
         }
@@ -55,18 +55,18 @@ internal abstract partial class DurableLog
     {
         lock (_votingLock)
         {
-            Store(Term, member);
+            PersistTermAndVote(Term, member);
         }
 
         return ValueTask.CompletedTask;
     }
 
-    private bool IsImplausible(long term) => term - Term > TermJumpMax;
+    private bool IsImplausibleTerm(long term) => term - Term > MaxTermJump;
 
     private string ImplausibleTermMessage(long term) =>
         $"Another node reported an implausible term {term}; this node is at term {Term}.";
 
-    private void Store(long term, ClusterMemberId? vote)
+    private void PersistTermAndVote(long term, ClusterMemberId? vote)
     {
         if (term != Term)
         {
@@ -78,7 +78,7 @@ internal abstract partial class DurableLog
 
         try
         {
-            _votes.Write(term, vote);
+            _voteFile.WriteTermAndVote(term, vote);
         }
         catch (Exception e)
         {

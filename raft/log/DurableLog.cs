@@ -12,17 +12,17 @@ namespace Sched.Raft;
 /// </summary>
 internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncDisposable
 {
-    private static readonly TimeSpan MarkerDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FlushMarkerDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly EntryLog _entries;
-    private readonly VoteFile _votes;
-    private readonly ILogStateMachine _machine;
+    private readonly VoteFile _voteFile;
+    private readonly ILogStateMachine _stateMachine;
     private readonly ILogApplier _applier;
     private readonly TimeProvider _time;
-    private readonly LogHooks _hooks;
-    private readonly EndPoint _self;
-    private readonly ITimer _markerTimer;
-    private int _isMarkerScheduled;
+    private readonly LogTestHooks _hooks;
+    private readonly EndPoint _ownEndPoint;
+    private readonly ITimer _flushMarkerTimer;
+    private int _isFlushMarkerScheduled;
     private volatile bool _isStopping;
 
     /// <param name="dataDirectory">The node's directory.</param>
@@ -30,41 +30,41 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     /// The state machine that applies committed entries, with its latest checkpoint already loaded.
     /// </param>
     /// <param name="checkpoints">The current checkpoints. The log must be contiguous with them.</param>
-    /// <param name="node">The node's options.</param>
+    /// <param name="options">The node's options.</param>
     protected DurableLog(
-        string dataDirectory, ILogStateMachine machine, CurrentCheckpoints checkpoints, RaftOptions node)
+        string dataDirectory, ILogStateMachine machine, CurrentCheckpoints checkpoints, RaftOptions options)
     {
-        (_entries, _votes) = LogRecovery.Open(dataDirectory, checkpoints, node);
-        LogRecovery.CheckTerm(_entries, _votes);
-        _entries.FileCreated += _votes.WriteFilesEnd;
-        _entries.SyncRecovered();
+        (_entries, _voteFile) = LogRecovery.OpenLogAndVoteFile(dataDirectory, checkpoints, options);
+        LogRecovery.ThrowIfTermImplausible(_entries, _voteFile);
+        _entries.FileCreated += _voteFile.WriteAllocatedEnd;
+        _entries.SyncRecoveredEntries();
         if (!checkpoints.Previous.IsNone)
         {
-            RemoveThrough(checkpoints.Previous);
+            CompactThrough(checkpoints.Previous);
         }
 
-        _machine = machine;
-        _applier = node.Applier;
-        _time = node.Time;
-        _hooks = node.Hooks;
-        _self = node.Self;
-        _term = _votes.Term;
+        _stateMachine = machine;
+        _applier = options.Applier;
+        _time = options.Time;
+        _hooks = options.Hooks;
+        _ownEndPoint = options.Self;
+        _term = _voteFile.Term;
         _appliedIndex = checkpoints.Previous.Index;
-        _lastMembersIndex = _entries.Last.Index;
-        _offers = new SnapshotOffers(_time);
-        _sizes = new BlockSizes(node.RequestTimeout);
-        _markerTimer = _time.CreateTimer(_ => Mark(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _flusher = new Thread(FlushAsLeader) { IsBackground = true, Name = "log" };
-        _flusher.Start();
+        _lastMemberListIndex = _entries.LastEntry.Index;
+        _offerLimiter = new SnapshotOfferLimiter(_time);
+        _blockSizer = new ReplicationBlockSizer(options.RequestTimeout);
+        _flushMarkerTimer = _time.CreateTimer(_ => WriteFlushMarker(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _flushThread = new Thread(RunLeaderFlushLoop) { IsBackground = true, Name = "log" };
+        _flushThread.Start();
     }
 
     /// <summary>Raised when the disk has failed or an entry could not be applied. The process must exit.</summary>
     public event Action<Exception>? Failed;
 
     /// <summary>The voting members.</summary>
-    public Func<IReadOnlyCollection<EndPoint>> Members { get; set; } = static () => [];
+    public Func<IReadOnlyCollection<EndPoint>> GetMembers { get; set; } = static () => [];
 
-    public virtual long LastEntryIndex => _entries.Last.Index;
+    public virtual long LastEntryIndex => _entries.LastEntry.Index;
 
     /// <summary>All entries up to this index are on this node's disk.</summary>
     public long FlushedIndex => _entries.FlushedIndex;
@@ -79,7 +79,7 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     public virtual IClusterConfigurationStorage? ConfigurationStorage { get; set; }
 
     /// <summary>The term of an entry, or of the checkpoint that covers it.</summary>
-    public long TermAt(long index) => _entries.TermAt(index)
+    public long GetTermAt(long index) => _entries.GetTermAt(index)
         ?? throw new ArgumentOutOfRangeException(nameof(index), index, $"The log ends at {LastEntryIndex}.");
 
     /// <summary>Blocks until the whole log is on disk.</summary>
@@ -88,7 +88,7 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         try
         {
             _entries.Flush();
-            ScheduleMarker();
+            ScheduleFlushMarker();
         }
         catch (Exception e)
         {
@@ -99,10 +99,10 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     }
 
     /// <summary>The skip records in this log.</summary>
-    public IReadOnlyList<SkipEntryRecord> Skips => _entries.Skips;
+    public IReadOnlyList<SkipEntryRecord> SkipRecords => _entries.SkipRecords;
 
     /// <summary>Removes the log entries covered by the given checkpoint.</summary>
-    public void RemoveThrough(CheckpointId checkpoint) => _entries.RemoveThrough(checkpoint.Index, checkpoint.Term);
+    public void CompactThrough(CheckpointId checkpoint) => _entries.CompactThrough(checkpoint.Index, checkpoint.Term);
 
     // Reads entries for the Raft library, which calls this either to find the term of an entry or to send entries to a
     // peer.
@@ -116,7 +116,7 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
             return (TResult)(object)response;
         }
 
-        var head = new LogEntry(RecordKind.Commands, startIndex, TermAt(startIndex), default);
+        var head = new LogEntry(RecordKind.Commands, startIndex, GetTermAt(startIndex), default);
         return await reader.ReadAsync<RaftLogEntryAdapter, RaftLogEntryAdapter[]>(
             [new RaftLogEntryAdapter(head)], null, token)
             .ConfigureAwait(false);
@@ -125,13 +125,13 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     public async ValueTask DisposeAsync()
     {
         _isStopping = true;
-        _appended.Set();
-        _flusher.Join();
-        await _markerTimer.DisposeAsync().ConfigureAwait(false);
-        await _applying.WaitAsync().ConfigureAwait(false);
+        _flushSignal.Set();
+        _flushThread.Join();
+        await _flushMarkerTimer.DisposeAsync().ConfigureAwait(false);
+        await _applyLock.WaitAsync().ConfigureAwait(false);
         CloseFiles();
-        _appended.Dispose();
-        _applying.Dispose();
+        _flushSignal.Dispose();
+        _applyLock.Dispose();
     }
 
     private void CloseFiles()
@@ -139,8 +139,8 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         try
         {
             _entries.Flush();
-            _entries.Mark();
-            _votes.WriteLogEnd(_entries.End);
+            _entries.TryWriteFlushMarker();
+            _voteFile.WriteLogEnd(_entries.EndPosition);
         }
         catch (IOException)
         {
@@ -148,25 +148,25 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         }
 
         _entries.Dispose();
-        _votes.Dispose();
+        _voteFile.Dispose();
     }
 
-    private void ScheduleMarker()
+    private void ScheduleFlushMarker()
     {
-        if (Interlocked.Exchange(ref _isMarkerScheduled, 1) == 0)
+        if (Interlocked.Exchange(ref _isFlushMarkerScheduled, 1) == 0)
         {
-            _markerTimer.Change(MarkerDelay, Timeout.InfiniteTimeSpan);
+            _flushMarkerTimer.Change(FlushMarkerDelay, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private void Mark()
+    private void WriteFlushMarker()
     {
-        Interlocked.Exchange(ref _isMarkerScheduled, 0);
+        Interlocked.Exchange(ref _isFlushMarkerScheduled, 0);
         try
         {
-            if (!_isStopping && _entries.Mark())
+            if (!_isStopping && _entries.TryWriteFlushMarker())
             {
-                ScheduleMarker();
+                ScheduleFlushMarker();
             }
         }
         catch (Exception e)

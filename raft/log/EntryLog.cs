@@ -12,25 +12,25 @@ internal sealed class EntryLog : IDisposable
     private readonly LogFiles _files;
     private long _commitIndex;
     private long _flushedIndex;
-    private long _markedAt;
+    private long _lastMarkerPosition;
 
     // The skip records in the log. Almost always empty.
-    private volatile SkipEntryRecord[] _skips = [];
+    private volatile SkipEntryRecord[] _skipRecords = [];
 
     /// <summary>Opens the log from the files in a directory.</summary>
     /// <exception cref="InvalidDataException">A file was corrupt or is missing.</exception>
-    public EntryLog(ILogDirectory directory, int fileBytes, long cachedBytesMax = RaftOptions.CachedLogBytesDefault)
+    public EntryLog(ILogDirectory directory, int fileBytes, long maxCachedBytes = RaftOptions.CachedLogBytesDefault)
     {
-        _table = new EntryTable(cachedBytesMax);
-        _files = LogFiles.Open(directory, fileBytes, Replay);
-        _markedAt = _files.End;
-        for (var index = 0L; (index = FindAfter(index, static (kind, _) => kind == RecordKind.SkipEntry)) > 0;)
+        _table = new EntryTable(maxCachedBytes);
+        _files = LogFiles.Open(directory, fileBytes, ReplayRecord);
+        _lastMarkerPosition = _files.EndPosition;
+        for (var index = 0L; (index = FindIndexAfter(index, static (kind, _) => kind == RecordKind.SkipEntry)) > 0;)
         {
-            _skips = [.. _skips, SkipEntryRecord.DecodeEntry(index, Read(index).Bytes.Span)];
+            _skipRecords = [.. _skipRecords, SkipEntryRecord.DecodeAtIndex(index, Read(index).Bytes.Span)];
         }
     }
 
-    /// <summary>Raised when a new file is started, with <see cref="FilesEnd"/>.</summary>
+    /// <summary>Raised when a new file is started, with <see cref="AllocatedEndPosition"/>.</summary>
     public event Action<long>? FileCreated
     {
         add => _files.FileCreated += value;
@@ -38,25 +38,25 @@ internal sealed class EntryLog : IDisposable
     }
 
     /// <summary>The index and term of the entry just before the first retained entry.</summary>
-    public (long Index, long Term) Base
+    public (long Index, long Term) LastCompacted
     {
         get
         {
             lock (_lock)
             {
-                return (_table.Base, _table.BaseTerm);
+                return (_table.BaseIndex, _table.BaseTerm);
             }
         }
     }
 
     /// <summary>The last entry. It may not be on the disk yet.</summary>
-    public (long Index, long Term) Last
+    public (long Index, long Term) LastEntry
     {
         get
         {
             lock (_lock)
             {
-                return (_table.Last, _table.LastTerm);
+                return (_table.LastIndex, _table.LastTerm);
             }
         }
     }
@@ -65,20 +65,20 @@ internal sealed class EntryLog : IDisposable
     public long FlushedIndex => Volatile.Read(ref _flushedIndex);
 
     /// <summary>The size of everything that was added since the last flush, in bytes.</summary>
-    public long UnflushedBytes => _files.End - _files.Flushed;
+    public long UnflushedBytes => _files.EndPosition - _files.FlushedPosition;
 
     /// <summary>The greatest index that is known to be committed.</summary>
     public long CommitIndex => Volatile.Read(ref _commitIndex);
 
     /// <summary>The skip records in this log, in order.</summary>
-    public IReadOnlyList<SkipEntryRecord> Skips => _skips;
+    public IReadOnlyList<SkipEntryRecord> SkipRecords => _skipRecords;
 
     /// <summary>The skip record for the entry at an index, if any.</summary>
-    public SkipEntryRecord? SkipEntryOf(long index)
+    public SkipEntryRecord? FindSkipRecord(long index)
     {
-        foreach (var record in _skips)
+        foreach (var record in _skipRecords)
         {
-            if (record.Index == index)
+            if (record.SkippedIndex == index)
             {
                 return record;
             }
@@ -88,18 +88,18 @@ internal sealed class EntryLog : IDisposable
     }
 
     /// <summary>The position after the last record.</summary>
-    public long End => _files.End;
+    public long EndPosition => _files.EndPosition;
 
     /// <summary>The log position at the end of the newest file's allocated space.</summary>
-    public long FilesEnd => _files.FilesEnd;
+    public long AllocatedEndPosition => _files.AllocatedEndPosition;
 
     /// <summary>
     /// Ensures that entries written by an earlier process are on disk. Call this before acknowledging them.
     /// </summary>
-    public void SyncRecovered()
+    public void SyncRecoveredEntries()
     {
-        var (last, _) = Last;
-        _files.SyncRecovered();
+        var (last, _) = LastEntry;
+        _files.SyncRecoveredRecords();
         Volatile.Write(ref _flushedIndex, last);
     }
 
@@ -108,8 +108,8 @@ internal sealed class EntryLog : IDisposable
     {
         lock (_lock)
         {
-            Add(kind, _table.Last + 1, term, entry);
-            return _table.Last;
+            AppendRecord(kind, _table.LastIndex + 1, term, entry);
+            return _table.LastIndex;
         }
     }
 
@@ -119,18 +119,18 @@ internal sealed class EntryLog : IDisposable
     /// delayed message cannot truncate newer entries.
     /// </summary>
     /// <exception cref="InvalidDataException">An entry conflicts with a committed entry.</exception>
-    public void Store(IReadOnlyList<LogEntry> entries)
+    public void StoreReplicatedEntries(IReadOnlyList<LogEntry> entries)
     {
         lock (_lock)
         {
             foreach (var (kind, index, term, bytes) in entries)
             {
-                if (index > _table.Last + 1)
+                if (index > _table.LastIndex + 1)
                 {
-                    throw new InvalidDataException($"Received entry {index}, but the log ends at {_table.Last}.");
+                    throw new InvalidDataException($"Received entry {index}, but the log ends at {_table.LastIndex}.");
                 }
 
-                if (index <= _table.Base || (index <= _table.Last && _table[index].Term == term))
+                if (index <= _table.BaseIndex || (index <= _table.LastIndex && _table[index].Term == term))
                 {
                     continue;
                 }
@@ -143,9 +143,9 @@ internal sealed class EntryLog : IDisposable
                 }
 
                 _table.TruncateAfter(index - 1);
-                RetainSkips(0, index - 1);
+                RetainSkipRecords(0, index - 1);
                 Volatile.Write(ref _flushedIndex, Math.Min(_flushedIndex, index - 1));
-                Add(kind, index, term, bytes.Span);
+                AppendRecord(kind, index, term, bytes.Span);
             }
         }
     }
@@ -155,7 +155,7 @@ internal sealed class EntryLog : IDisposable
     {
         lock (_lock)
         {
-            index = Math.Min(index, _table.Last);
+            index = Math.Min(index, _table.LastIndex);
             if (index <= _commitIndex)
             {
                 return false;
@@ -167,11 +167,11 @@ internal sealed class EntryLog : IDisposable
     }
 
     /// <summary>The term of the entry at an index; null when the index is after the last entry.</summary>
-    public long? TermAt(long index)
+    public long? GetTermAt(long index)
     {
         lock (_lock)
         {
-            return index <= _table.Last ? _table.TermOf(index) : null;
+            return index <= _table.LastIndex ? _table.GetTermAt(index) : null;
         }
     }
 
@@ -182,25 +182,25 @@ internal sealed class EntryLog : IDisposable
         EntrySlot slot;
         lock (_lock)
         {
-            if (index <= _table.Base || index > _table.Last)
+            if (index <= _table.BaseIndex || index > _table.LastIndex)
             {
-                throw new IOException($"The log contains entries {_table.Base + 1} to {_table.Last}, not {index}.");
+                throw new IOException($"The log contains entries {_table.BaseIndex + 1} to {_table.LastIndex}, not {index}.");
             }
 
             slot = _table[index];
         }
 
         // Read without the lock, so that reading old entries does not delay appending.
-        var record = slot.Record ?? _files.Read(slot.Position, slot.Length);
-        return new LogEntry(slot.Kind, index, slot.Term, record.AsMemory(LogRecord.HeadBytes, slot.Length));
+        var record = slot.CachedRecord ?? _files.ReadRecord(slot.LogPosition, slot.PayloadLength);
+        return new LogEntry(slot.Kind, index, slot.Term, record.AsMemory(LogRecord.HeaderBytes, slot.PayloadLength));
     }
 
     /// <summary>Finds the first entry after an index whose kind and term match. Returns 0 when there is none.</summary>
-    public long FindAfter(long index, Func<RecordKind, long, bool> matches)
+    public long FindIndexAfter(long index, Func<RecordKind, long, bool> matches)
     {
         lock (_lock)
         {
-            for (index = Math.Max(index, _table.Base) + 1; index <= _table.Last; index++)
+            for (index = Math.Max(index, _table.BaseIndex) + 1; index <= _table.LastIndex; index++)
             {
                 if (matches(_table[index].Kind, _table[index].Term))
                 {
@@ -216,9 +216,9 @@ internal sealed class EntryLog : IDisposable
     /// Reads consecutive entries up to a size limit, but always at least one entry. An entry with a member list is
     /// returned alone, so that the follower can commit the previous member list before it stores the new one.
     /// </summary>
-    public LogEntry[] Read(long first, long last, int entriesMax, int bytesMax)
+    public LogEntry[] Read(long first, long last, int maxEntries, int maxBytes)
     {
-        var entries = new LogEntry[CountOf(first, Math.Min(last, first + entriesMax - 1), bytesMax)];
+        var entries = new LogEntry[CountEntriesThatFit(first, Math.Min(last, first + maxEntries - 1), maxBytes)];
         for (var i = 0; i < entries.Length; i++)
         {
             entries[i] = Read(first + i);
@@ -230,12 +230,12 @@ internal sealed class EntryLog : IDisposable
     /// <summary>Blocks until all current entries are on disk.</summary>
     public void Flush()
     {
-        var (index, term) = Last;
+        var (index, term) = LastEntry;
         _files.Flush();
         lock (_lock)
         {
             // Check that the entry was not overwritten by another leader during the flush.
-            if (index <= _table.Last && _table.TermOf(index) == term)
+            if (index <= _table.LastIndex && _table.GetTermAt(index) == term)
             {
                 Volatile.Write(ref _flushedIndex, Math.Max(_flushedIndex, index));
             }
@@ -247,19 +247,19 @@ internal sealed class EntryLog : IDisposable
     /// write. Every record stores the flushed position, so a marker is needed only at the tail of the log. Returns
     /// false if nothing was appended since the last marker.
     /// </summary>
-    public bool Mark()
+    public bool TryWriteFlushMarker()
     {
         lock (_lock)
         {
-            if (_markedAt == _files.End)
+            if (_lastMarkerPosition == _files.EndPosition)
             {
                 return false;
             }
 
-            if (_files.Flushed == _files.End)
+            if (_files.FlushedPosition == _files.EndPosition)
             {
-                _files.Append(RecordKind.Mark, _table.Last, _table.LastTerm, _commitIndex, default);
-                _markedAt = _files.End;
+                _files.Append(RecordKind.FlushMarker, _table.LastIndex, _table.LastTerm, _commitIndex, default);
+                _lastMarkerPosition = _files.EndPosition;
             }
         }
 
@@ -270,39 +270,39 @@ internal sealed class EntryLog : IDisposable
     /// <summary>
     /// Removes the entries covered by a checkpoint, and deletes files that contain only those entries.
     /// </summary>
-    public void RemoveThrough(long index, long term)
+    public void CompactThrough(long index, long term)
     {
-        long needed;
+        long keepFrom;
         lock (_lock)
         {
-            if (index > _table.Last)
+            if (index > _table.LastIndex)
             {
-                throw new ArgumentOutOfRangeException(nameof(index), index, $"The log ends at {_table.Last}.");
+                throw new ArgumentOutOfRangeException(nameof(index), index, $"The log ends at {_table.LastIndex}.");
             }
 
-            if (index >= _table.Base)
+            if (index >= _table.BaseIndex)
             {
                 _table.RemoveThrough(index, term);
-                RetainSkips(index + 1, long.MaxValue);
+                RetainSkipRecords(index + 1, long.MaxValue);
             }
 
             Volatile.Write(ref _commitIndex, Math.Max(_commitIndex, index));
-            needed = _table.Last > _table.Base ? _table[_table.Base + 1].Position : _files.Flushed;
+            keepFrom = _table.LastIndex > _table.BaseIndex ? _table[_table.BaseIndex + 1].LogPosition : _files.FlushedPosition;
         }
 
-        _files.DeleteBefore(Math.Min(needed, _files.Flushed));
+        _files.DeleteFilesBefore(Math.Min(keepFrom, _files.FlushedPosition));
     }
 
     /// <summary>Discards all entries. Used after installing a checkpoint whose last entry is not in the log.</summary>
-    public void Restart(long index, long term)
+    public void ResetToCheckpoint(long index, long term)
     {
         lock (_lock)
         {
             // A checkpoint never rolls back committed entries.
             Invariant.Holds(index >= _commitIndex);
-            _files.Append(RecordKind.Restart, index, term, index, default);
-            _table.Restart(index, term);
-            _skips = [];
+            _files.Append(RecordKind.CheckpointInstalled, index, term, index, default);
+            _table.ResetToIndex(index, term);
+            _skipRecords = [];
             Volatile.Write(ref _commitIndex, index);
             Volatile.Write(ref _flushedIndex, 0);
         }
@@ -310,41 +310,41 @@ internal sealed class EntryLog : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    private void Add(RecordKind kind, long index, long term, ReadOnlySpan<byte> entry)
+    private void AppendRecord(RecordKind kind, long index, long term, ReadOnlySpan<byte> entry)
     {
-        Invariant.Holds(index == _table.Last + 1);
+        Invariant.Holds(index == _table.LastIndex + 1);
         Invariant.Holds(term >= _table.LastTerm);
         var (position, record) = _files.Append(kind, index, term, _commitIndex, entry);
         _table.Add(new EntrySlot
         {
             Term = term,
-            Position = position,
-            Record = record,
-            Length = entry.Length,
+            LogPosition = position,
+            CachedRecord = record,
+            PayloadLength = entry.Length,
             Kind = kind,
         });
-        _table.Evict(_files.Flushed);
+        _table.EvictFlushedRecords(_files.FlushedPosition);
         if (kind == RecordKind.SkipEntry)
         {
-            _skips = [.. _skips, SkipEntryRecord.DecodeEntry(index, entry)];
+            _skipRecords = [.. _skipRecords, SkipEntryRecord.DecodeAtIndex(index, entry)];
         }
     }
 
-    private int CountOf(long first, long last, int bytesMax)
+    private int CountEntriesThatFit(long first, long last, int maxBytes)
     {
         lock (_lock)
         {
-            last = Math.Min(last, _table.Last);
-            if (first <= last && _table[first].Kind == RecordKind.Members)
+            last = Math.Min(last, _table.LastIndex);
+            if (first <= last && _table[first].Kind == RecordKind.MemberList)
             {
                 return 1;
             }
 
             var (count, bytes) = (0, 0L);
-            for (; first + count <= last && _table[first + count].Kind != RecordKind.Members; count++)
+            for (; first + count <= last && _table[first + count].Kind != RecordKind.MemberList; count++)
             {
-                bytes += LogRecord.SizeOf(_table[first + count].Length);
-                if (count > 0 && bytes > bytesMax)
+                bytes += LogRecord.GetEncodedSize(_table[first + count].PayloadLength);
+                if (count > 0 && bytes > maxBytes)
                 {
                     break;
                 }
@@ -354,39 +354,39 @@ internal sealed class EntryLog : IDisposable
         }
     }
 
-    private void RetainSkips(long first, long last)
+    private void RetainSkipRecords(long first, long last)
     {
-        if (_skips.Length > 0)
+        if (_skipRecords.Length > 0)
         {
-            _skips = [.. _skips.Where(skip => skip.RecordIndex >= first && skip.RecordIndex <= last)];
+            _skipRecords = [.. _skipRecords.Where(skip => skip.RecordIndex >= first && skip.RecordIndex <= last)];
         }
     }
 
-    private void Replay(long position, LogRecord record)
+    private void ReplayRecord(long position, LogRecord record)
     {
-        _commitIndex = Math.Max(_commitIndex, record.Commit);
+        _commitIndex = Math.Max(_commitIndex, record.CommitIndex);
         switch (record.Kind)
         {
-            case RecordKind.Mark when _table.Last > 0:
+            case RecordKind.FlushMarker when _table.LastIndex > 0:
                 return;
-            case RecordKind.Mark or RecordKind.Restart:
-                _table.Restart(record.Index, record.Term);
+            case RecordKind.FlushMarker or RecordKind.CheckpointInstalled:
+                _table.ResetToIndex(record.Index, record.Term);
                 return;
         }
 
         // Start the table at the first record found. Earlier entries were compacted into a checkpoint.
-        if (record.Index <= _table.Base || _table.Last == 0)
+        if (record.Index <= _table.BaseIndex || _table.LastIndex == 0)
         {
-            _table.Restart(record.Index - 1, 0);
+            _table.ResetToIndex(record.Index - 1, 0);
         }
 
         _table.TruncateAfter(record.Index - 1);
-        Invariant.Holds(_table.Last == record.Index - 1);
+        Invariant.Holds(_table.LastIndex == record.Index - 1);
         _table.Add(new EntrySlot
         {
             Term = record.Term,
-            Position = position,
-            Length = record.Length,
+            LogPosition = position,
+            PayloadLength = record.PayloadLength,
             Kind = record.Kind,
         });
     }

@@ -4,114 +4,114 @@ namespace Sched.Raft;
 internal struct EntrySlot
 {
     public long Term;
-    public long Position;
+    public long LogPosition;
 
     /// <summary>The encoded record; null if it is only on disk.</summary>
-    public byte[]? Record;
+    public byte[]? CachedRecord;
 
-    public int Length;
+    public int PayloadLength;
     public RecordKind Kind;
 }
 
 /// <summary>The entries after the previous checkpoint, by index. The caller holds the log's lock.</summary>
-/// <param name="bytesMax">The maximum number of bytes of records to keep in memory.</param>
-internal sealed class EntryTable(long bytesMax)
+/// <param name="maxCachedBytes">The maximum number of bytes of records to keep in memory.</param>
+internal sealed class EntryTable(long maxCachedBytes)
 {
     private EntrySlot[] _slots = new EntrySlot[1024];
-    private long _bytes;
+    private long _cachedBytes;
 
     // Entries below this index have been evicted from memory.
-    private long _firstInMemory = 1;
+    private long _firstCachedIndex = 1;
 
     /// <summary>The index before the first entry.</summary>
-    public long Base { get; private set; }
+    public long BaseIndex { get; private set; }
 
-    /// <summary>The term of the entry at <see cref="Base"/>.</summary>
+    /// <summary>The term of the entry at <see cref="BaseIndex"/>.</summary>
     public long BaseTerm { get; private set; }
 
     /// <summary>The index of the last entry.</summary>
-    public long Last { get; private set; }
+    public long LastIndex { get; private set; }
 
-    public long LastTerm => TermOf(Last);
+    public long LastTerm => GetTermAt(LastIndex);
 
-    /// <summary>The entry at an index between <see cref="Base"/> and <see cref="Last"/>.</summary>
+    /// <summary>The entry at an index between <see cref="BaseIndex"/> and <see cref="LastIndex"/>.</summary>
     public ref EntrySlot this[long index] => ref _slots[index & (_slots.Length - 1)];
 
-    public long TermOf(long index) => index <= Base ? BaseTerm : this[index].Term;
+    public long GetTermAt(long index) => index <= BaseIndex ? BaseTerm : this[index].Term;
 
     public void Add(in EntrySlot slot)
     {
-        if (Last - Base == _slots.Length)
+        if (LastIndex - BaseIndex == _slots.Length)
         {
-            Grow();
+            DoubleCapacity();
         }
 
-        Last++;
-        this[Last] = slot;
-        _bytes += slot.Record?.Length ?? 0;
+        LastIndex++;
+        this[LastIndex] = slot;
+        _cachedBytes += slot.CachedRecord?.Length ?? 0;
     }
 
     /// <summary>Removes the entries after an index.</summary>
     public void TruncateAfter(long index)
     {
-        Invariant.Holds(index >= Base);
-        for (; Last > index; Last--)
+        Invariant.Holds(index >= BaseIndex);
+        for (; LastIndex > index; LastIndex--)
         {
-            Remove(Last);
+            ClearSlot(LastIndex);
         }
 
-        _firstInMemory = Math.Min(_firstInMemory, Last + 1);
+        _firstCachedIndex = Math.Min(_firstCachedIndex, LastIndex + 1);
     }
 
     /// <summary>Removes the entries up to the given index, which a checkpoint now covers.</summary>
     public void RemoveThrough(long index, long term)
     {
-        Invariant.Holds(index >= Base);
-        Invariant.Holds(index <= Last);
-        for (var i = Base + 1; i <= index; i++)
+        Invariant.Holds(index >= BaseIndex);
+        Invariant.Holds(index <= LastIndex);
+        for (var i = BaseIndex + 1; i <= index; i++)
         {
-            Remove(i);
+            ClearSlot(i);
         }
 
-        (Base, BaseTerm) = (index, term);
-        _firstInMemory = Math.Max(_firstInMemory, index + 1);
+        (BaseIndex, BaseTerm) = (index, term);
+        _firstCachedIndex = Math.Max(_firstCachedIndex, index + 1);
     }
 
     /// <summary>Removes all entries. The log continues after the given index.</summary>
-    public void Restart(long index, long term)
+    public void ResetToIndex(long index, long term)
     {
-        TruncateAfter(Base);
-        (Base, BaseTerm, Last, _firstInMemory) = (index, term, index, index + 1);
+        TruncateAfter(BaseIndex);
+        (BaseIndex, BaseTerm, LastIndex, _firstCachedIndex) = (index, term, index, index + 1);
     }
 
     /// <summary>Evicts the oldest flushed entries from memory when over the limit.</summary>
-    public void Evict(long flushed)
+    public void EvictFlushedRecords(long flushedPosition)
     {
-        for (; _bytes > bytesMax && _firstInMemory <= Last; _firstInMemory++)
+        for (; _cachedBytes > maxCachedBytes && _firstCachedIndex <= LastIndex; _firstCachedIndex++)
         {
-            ref var slot = ref this[_firstInMemory];
-            if (slot.Position >= flushed)
+            ref var slot = ref this[_firstCachedIndex];
+            if (slot.LogPosition >= flushedPosition)
             {
                 return;
             }
 
-            _bytes -= slot.Record?.Length ?? 0;
-            slot.Record = null;
+            _cachedBytes -= slot.CachedRecord?.Length ?? 0;
+            slot.CachedRecord = null;
         }
     }
 
-    private void Remove(long index)
+    private void ClearSlot(long index)
     {
         ref var slot = ref this[index];
-        _bytes -= slot.Record?.Length ?? 0;
+        _cachedBytes -= slot.CachedRecord?.Length ?? 0;
         slot = default;
     }
 
-    private void Grow()
+    private void DoubleCapacity()
     {
         var old = _slots;
         _slots = new EntrySlot[old.Length * 2];
-        for (var i = Base + 1; i <= Last; i++)
+        for (var i = BaseIndex + 1; i <= LastIndex; i++)
         {
             this[i] = old[i & (old.Length - 1)];
         }

@@ -4,19 +4,19 @@ namespace Sched.Raft;
 internal interface ILogDirectory : IDisposable
 {
     /// <summary>The names of all log files, in any order.</summary>
-    IReadOnlyList<string> Names { get; }
+    IReadOnlyList<string> FileNames { get; }
 
     /// <summary>Opens a file for reading.</summary>
-    ILogFile Open(string name);
+    ILogFile OpenFile(string name);
 
     /// <summary>
     /// Creates a zero-filled file, replacing any file of the same name. The directory entry is durable when the call
     /// returns.
     /// </summary>
-    ILogFile Create(string name, int bytes);
+    ILogFile CreateFile(string name, int bytes);
 
     /// <summary>Deletes a file. The deletion is durable when the call returns.</summary>
-    void Delete(string name);
+    void DeleteFile(string name);
 }
 
 internal interface ILogFile : IDisposable

@@ -12,56 +12,56 @@ namespace Sched.Raft;
 internal sealed class LogDirectory(string path) : ILogDirectory
 {
     private const string Extension = ".log";
-    private const string SpareName = "spare";
-    private const string UrgentName = "urgent";
+    private const string SpareFileName = "spare";
+    private const string FallbackFileName = "urgent";
     private const int ZeroBytesPerSync = 1 << 20;
 
     // Zeros are written one page at a time. Larger writes would make Linux cache the file in large folios (groups of
     // pages), which slows down each later sync of a small log entry.
     private const int ZeroBytesPerWrite = 4_096;
 
-    private Task _preparing = Task.CompletedTask;
+    private Task _spareFileTask = Task.CompletedTask;
 
-    public IReadOnlyList<string> Names =>
+    public IReadOnlyList<string> FileNames =>
     [
         .. Directory.GetFiles(path, "*" + Extension).Select(file => Path.GetFileNameWithoutExtension(file)),
     ];
 
-    public ILogFile Open(string name) => new LogFile(PathOf(name), FileMode.Open);
+    public ILogFile OpenFile(string name) => new LogFile(GetFilePath(name), FileMode.Open);
 
-    public ILogFile Create(string name, int bytes)
+    public ILogFile CreateFile(string name, int bytes)
     {
-        var spare = Path.Combine(path, SpareName);
+        var spare = Path.Combine(path, SpareFileName);
         var fresh = spare;
-        if (!_preparing.IsCompleted || !File.Exists(spare) || new FileInfo(spare).Length < bytes)
+        if (!_spareFileTask.IsCompleted || !File.Exists(spare) || new FileInfo(spare).Length < bytes)
         {
             // The spare file is not ready. Allocate a new file instead of blocking pending entries.
-            fresh = Path.Combine(path, UrgentName);
-            Allocate(fresh, bytes);
+            fresh = Path.Combine(path, FallbackFileName);
+            AllocateFile(fresh, bytes);
         }
 
         // Rename only after preallocating, because recovery assumes that every log file has its full length.
-        CheckedFile.Rename(fresh, PathOf(name));
+        CheckedFile.Rename(fresh, GetFilePath(name));
         CheckedFile.FsyncPath(path);
-        if (_preparing.IsCompleted)
+        if (_spareFileTask.IsCompleted)
         {
-            _preparing = Task.Run(() => Prepare(spare, bytes));
+            _spareFileTask = Task.Run(() => PrepareSpareFile(spare, bytes));
         }
 
-        return Open(name);
+        return OpenFile(name);
     }
 
-    public void Delete(string name)
+    public void DeleteFile(string name)
     {
-        File.Delete(PathOf(name));
+        File.Delete(GetFilePath(name));
         CheckedFile.FsyncPath(path);
     }
 
-    public void Dispose() => _preparing.Wait();
+    public void Dispose() => _spareFileTask.Wait();
 
-    private string PathOf(string name) => Path.Combine(path, name + Extension);
+    private string GetFilePath(string name) => Path.Combine(path, name + Extension);
 
-    private static void Allocate(string path, int bytes)
+    private static void AllocateFile(string path, int bytes)
     {
         using var file = File.OpenHandle(path, FileMode.Create, FileAccess.Write, preallocationSize: bytes);
         RandomAccess.SetLength(file, bytes);
@@ -70,29 +70,29 @@ internal sealed class LogDirectory(string path) : ILogDirectory
 
     // Preallocates the spare file in the background. Errors are ignored: the next Create allocates its own file and
     // reports any error.
-    private static void Prepare(string spare, int bytes)
+    private static void PrepareSpareFile(string spare, int bytes)
     {
         try
         {
-            var unfinished = spare + ".tmp";
-            using (var file = File.OpenHandle(unfinished, FileMode.Create, FileAccess.Write, preallocationSize: bytes))
+            var tempPath = spare + ".tmp";
+            using (var file = File.OpenHandle(tempPath, FileMode.Create, FileAccess.Write, preallocationSize: bytes))
             {
                 var zeros = new byte[ZeroBytesPerWrite];
-                for (var at = 0; at < bytes; at += zeros.Length)
+                for (var offset = 0; offset < bytes; offset += zeros.Length)
                 {
-                    RandomAccess.Write(file, zeros.AsSpan(0, Math.Min(zeros.Length, bytes - at)), at);
+                    RandomAccess.Write(file, zeros.AsSpan(0, Math.Min(zeros.Length, bytes - offset)), offset);
 
                     // Sync in small steps, so that the log's own flushes do not have to wait long.
-                    if ((at + zeros.Length) % ZeroBytesPerSync == 0)
+                    if ((offset + zeros.Length) % ZeroBytesPerSync == 0)
                     {
-                        CheckedFile.Fdatasync(file, unfinished);
+                        CheckedFile.Fdatasync(file, tempPath);
                     }
                 }
 
-                CheckedFile.Fsync(file, unfinished);
+                CheckedFile.Fsync(file, tempPath);
             }
 
-            CheckedFile.Rename(unfinished, spare);
+            CheckedFile.Rename(tempPath, spare);
             CheckedFile.FsyncPath(Path.GetDirectoryName(spare)!);
         }
         catch (IOException)

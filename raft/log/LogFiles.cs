@@ -9,67 +9,67 @@ namespace Sched.Raft;
 internal sealed class LogFiles : IDisposable
 {
     private readonly ILogDirectory _directory;
-    private readonly int _fileBytes;
+    private readonly int _fileSizeBytes;
 
     // Allows one flush at a time. Never taken while _recordsLock is held.
     private readonly Lock _flushLock = new();
 
     // Guards _records and End.
     private readonly Lock _recordsLock = new();
-    private List<byte[]> _records = [];
-    private List<byte[]> _writing = [];
+    private List<byte[]> _pendingRecords = [];
+    private List<byte[]> _recordsBeingWritten = [];
 
     // The open log files, oldest first. Each change creates a new array, so that readers need no lock.
-    private volatile OpenFile[] _files;
-    private long _flushed;
-    private Exception? _failure;
+    private volatile OpenLogFile[] _files;
+    private long _flushedPosition;
+    private Exception? _flushFailure;
 
     // The end of the records found at startup.
-    private readonly long _recoveredEnd;
+    private readonly long _recoveredEndPosition;
 
-    private LogFiles(ILogDirectory directory, int fileBytes, OpenFile[] files, LogScan scan)
+    private LogFiles(ILogDirectory directory, int fileBytes, OpenLogFile[] files, LogScan scan)
     {
         _directory = directory;
-        _fileBytes = fileBytes;
+        _fileSizeBytes = fileBytes;
         _files = files;
-        _flushed = scan.SyncedUpTo;
-        _recoveredEnd = scan.End;
-        End = scan.End;
+        _flushedPosition = scan.SyncedPosition;
+        _recoveredEndPosition = scan.EndPosition;
+        EndPosition = scan.EndPosition;
     }
 
-    /// <summary>Raised before a new file is written, with <see cref="FilesEnd"/>.</summary>
+    /// <summary>Raised before a new file is written, with <see cref="AllocatedEndPosition"/>.</summary>
     public event Action<long>? FileCreated;
 
     /// <summary>The position after the last record.</summary>
-    public long End { get; private set; }
+    public long EndPosition { get; private set; }
 
     /// <summary>Everything before this position is on the disk.</summary>
-    public long Flushed => Volatile.Read(ref _flushed);
+    public long FlushedPosition => Volatile.Read(ref _flushedPosition);
 
     /// <summary>Reads all records in order and passes each to <paramref name="onRecord"/>.</summary>
     /// <exception cref="InvalidDataException">A file is corrupt or missing.</exception>
     public static LogFiles Open(ILogDirectory directory, int fileBytes, Action<long, LogRecord> onRecord)
     {
-        var files = directory.Names.Order(StringComparer.Ordinal)
-            .Select(name => new OpenFile(OpenFile.StartOf(name), directory.Open(name))).ToArray();
-        return new LogFiles(directory, fileBytes, files, LogScan.Read(files, onRecord));
+        var files = directory.FileNames.Order(StringComparer.Ordinal)
+            .Select(name => new OpenLogFile(OpenLogFile.ParseStartPosition(name), directory.OpenFile(name))).ToArray();
+        return new LogFiles(directory, fileBytes, files, LogScan.ScanFiles(files, onRecord));
     }
 
     /// <summary>The log position at the end of the newest file's allocated space; 0 if there is no file.</summary>
-    public long FilesEnd => _files is [.., var last] ? last.Start + last.File.Length : 0;
+    public long AllocatedEndPosition => _files is [.., var last] ? last.StartPosition + last.File.Length : 0;
 
     /// <summary>
     /// Rewrites and syncs the last records found at startup. Call this before acknowledging them, because they may be
     /// only in the page cache if the previous process exited before a successful flush.
     /// </summary>
-    public void SyncRecovered()
+    public void SyncRecoveredRecords()
     {
         lock (_flushLock)
         {
             if (_files is [.. var older, var last])
             {
                 _files = [.. older, ReopenForAppend(last)];
-                Volatile.Write(ref _flushed, _recoveredEnd);
+                Volatile.Write(ref _flushedPosition, _recoveredEndPosition);
             }
         }
     }
@@ -79,13 +79,13 @@ internal sealed class LogFiles : IDisposable
     public (long Position, byte[] Bytes) Append(
         RecordKind kind, long index, long term, long commit, ReadOnlySpan<byte> entry)
     {
-        var record = new LogRecord(kind, index, term, Flushed, commit, entry.Length);
+        var record = new LogRecord(kind, index, term, FlushedPosition, commit, entry.Length);
         lock (_recordsLock)
         {
-            var position = End;
+            var position = EndPosition;
             var bytes = record.Encode(position, entry);
-            _records.Add(bytes);
-            End += bytes.Length;
+            _pendingRecords.Add(bytes);
+            EndPosition += bytes.Length;
             return (position, bytes);
         }
     }
@@ -96,40 +96,40 @@ internal sealed class LogFiles : IDisposable
     /// </summary>
     public void Flush()
     {
-        long needed;
+        long targetPosition;
         lock (_recordsLock)
         {
-            needed = End;
+            targetPosition = EndPosition;
         }
 
         // Return early if there is nothing to flush, so that an empty heartbeat does not wait for another caller's
         // flush.
-        if (Flushed >= needed)
+        if (FlushedPosition >= targetPosition)
         {
             return;
         }
 
         lock (_flushLock)
         {
-            if (Flushed >= needed)
+            if (FlushedPosition >= targetPosition)
             {
                 return;
             }
 
-            if (_failure is not null)
+            if (_flushFailure is not null)
             {
-                throw new IOException("The disk holding the log has failed.", _failure);
+                throw new IOException("The disk holding the log has failed.", _flushFailure);
             }
 
             try
             {
                 var startedAt = Stopwatch.GetTimestamp();
-                WriteRecords();
-                RaftMetrics.Fsync.RecordSince(startedAt);
+                WritePendingRecords();
+                RaftMetrics.FsyncDuration.RecordElapsedSince(startedAt);
             }
             catch (Exception e)
             {
-                _failure = e;
+                _flushFailure = e;
                 throw;
             }
         }
@@ -138,14 +138,14 @@ internal sealed class LogFiles : IDisposable
     /// <summary>Reads a record that is on the disk.</summary>
     /// <exception cref="InvalidDataException">The record is corrupt.</exception>
     /// <exception cref="IOException">The record's file has been deleted.</exception>
-    public byte[] Read(long position, int entryLength)
+    public byte[] ReadRecord(long position, int entryLength)
     {
-        var file = Array.FindLast(_files, file => file.Start <= position)
+        var file = Array.FindLast(_files, file => file.StartPosition <= position)
             ?? throw new IOException($"The log no longer contains position {position}.");
-        var bytes = new byte[LogRecord.SizeOf(entryLength)];
+        var bytes = new byte[LogRecord.GetEncodedSize(entryLength)];
         try
         {
-            file.File.Read(bytes, position - file.Start);
+            file.File.Read(bytes, position - file.StartPosition);
         }
         catch (ObjectDisposedException e)
         {
@@ -155,19 +155,19 @@ internal sealed class LogFiles : IDisposable
         return LogRecord.TryDecode(bytes, position, out _)
             ? bytes
             : throw new InvalidDataException(
-                $"The log file '{file.Path}' is corrupt at byte {position - file.Start}. Replace this node.");
+                $"The log file '{file.RelativePath}' is corrupt at byte {position - file.StartPosition}. Replace this node.");
     }
 
     /// <summary>Deletes the files whose records are all before a position.</summary>
-    public void DeleteBefore(long position)
+    public void DeleteFilesBefore(long position)
     {
         lock (_flushLock)
         {
             // Never delete the file that holds the last record, even if a newer empty file exists, because recovery
             // needs that record to find the end of the log.
-            while (_files is [var oldest, var next, ..] && next.Start <= position && next.Start < Flushed)
+            while (_files is [var oldest, var next, ..] && next.StartPosition <= position && next.StartPosition < FlushedPosition)
             {
-                _directory.Delete(oldest.Name);
+                _directory.DeleteFile(oldest.Name);
                 _files = _files[1..];
                 oldest.File.Dispose();
             }
@@ -186,62 +186,62 @@ internal sealed class LogFiles : IDisposable
 
     // Reopens the newest file for appending and zeroes any torn write after its last record. Creating a new file on
     // each startup could fill the disk of a node that restarts often.
-    private OpenFile ReopenForAppend(OpenFile last)
+    private OpenLogFile ReopenForAppend(OpenLogFile last)
     {
-        var from = Math.Max(Flushed, last.Start);
-        var end = last.Start + last.File.Length;
+        var from = Math.Max(FlushedPosition, last.StartPosition);
+        var end = last.StartPosition + last.File.Length;
         var bytes = new byte[end - from];
-        last.File.Read(bytes.AsSpan(0, (int)(_recoveredEnd - from)), from - last.Start);
-        last.File.Write([bytes], from - last.Start);
+        last.File.Read(bytes.AsSpan(0, (int)(_recoveredEndPosition - from)), from - last.StartPosition);
+        last.File.Write([bytes], from - last.StartPosition);
         last.File.Flush();
-        return last with { WritableUntil = end };
+        return last with { WritableEndPosition = end };
     }
 
-    private void WriteRecords()
+    private void WritePendingRecords()
     {
-        var position = Flushed;
+        var position = FlushedPosition;
         lock (_recordsLock)
         {
-            (_records, _writing) = (_writing, _records);
+            (_pendingRecords, _recordsBeingWritten) = (_recordsBeingWritten, _pendingRecords);
         }
 
-        for (var next = 0; next < _writing.Count;)
+        for (var next = 0; next < _recordsBeingWritten.Count;)
         {
-            var file = FileFor(position, _writing[next].Length);
+            var file = GetOrCreateFile(position, _recordsBeingWritten[next].Length);
             var buffers = new List<ReadOnlyMemory<byte>>();
             var end = position;
-            while (next < _writing.Count && end + _writing[next].Length <= file.WritableUntil)
+            while (next < _recordsBeingWritten.Count && end + _recordsBeingWritten[next].Length <= file.WritableEndPosition)
             {
-                end += _writing[next].Length;
-                buffers.Add(_writing[next++]);
+                end += _recordsBeingWritten[next].Length;
+                buffers.Add(_recordsBeingWritten[next++]);
             }
 
             Invariant.Holds(buffers.Count > 0);
 
             // Recovery relies on each file being fully flushed before the next file is created.
-            file.File.Write(buffers, position - file.Start);
+            file.File.Write(buffers, position - file.StartPosition);
             file.File.Flush();
             position = end;
         }
 
-        _writing.Clear();
-        Volatile.Write(ref _flushed, position);
+        _recordsBeingWritten.Clear();
+        Volatile.Write(ref _flushedPosition, position);
     }
 
-    private OpenFile FileFor(long position, int recordBytes)
+    private OpenLogFile GetOrCreateFile(long position, int recordBytes)
     {
-        if (_files is [.., var last] && position + recordBytes <= last.WritableUntil)
+        if (_files is [.., var last] && position + recordBytes <= last.WritableEndPosition)
         {
             return last;
         }
 
-        var bytes = Math.Max(_fileBytes, recordBytes);
-        var file = new OpenFile(position, _directory.Create(OpenFile.NameOf(position), bytes), position + bytes);
+        var bytes = Math.Max(_fileSizeBytes, recordBytes);
+        var file = new OpenLogFile(position, _directory.CreateFile(OpenLogFile.FormatName(position), bytes), position + bytes);
 
         // The new file replaces any file with the same start position. Such a file was empty but too small for this
         // record.
-        _files = [.. _files.Where(old => old.Start != position), file];
-        FileCreated?.Invoke(FilesEnd);
+        _files = [.. _files.Where(old => old.StartPosition != position), file];
+        FileCreated?.Invoke(AllocatedEndPosition);
         return file;
     }
 }

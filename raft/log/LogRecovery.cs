@@ -8,29 +8,29 @@ namespace Sched.Raft;
 internal static class LogRecovery
 {
     /// <summary>The directory of the log inside a data directory.</summary>
-    public static string DirectoryIn(string dataDirectory) => Path.Combine(dataDirectory, "wal");
+    public static string GetLogDirectory(string dataDirectory) => Path.Combine(dataDirectory, "wal");
 
     /// <summary>Throws if an entry was ever written to the log. Call this if there is no member list.</summary>
-    public static void ThrowIfUsed(string dataDirectory)
+    public static void ThrowIfLogNotEmpty(string dataDirectory)
     {
-        if (MeasureBytes(dataDirectory) > 0)
+        if (MeasureLogBytes(dataDirectory) > 0)
         {
             throw new InvalidDataException(
-                $"'{Path.Combine(dataDirectory, MemberList.FileName)}' is missing, so the log has no member list. "
+                $"'{Path.Combine(dataDirectory, MemberListStore.FileName)}' is missing, so the log has no member list. "
                 + "Replace this node.");
         }
     }
 
     /// <summary>Throws if the vote file is missing or corrupt.</summary>
-    public static void CheckVote(string dataDirectory) => new VoteFile(VotePath(dataDirectory)).Dispose();
+    public static void ValidateVoteFile(string dataDirectory) => new VoteFile(GetVoteFilePath(dataDirectory)).Dispose();
 
-    private static string VotePath(string dataDirectory) => Path.Combine(dataDirectory, "vote");
+    private static string GetVoteFilePath(string dataDirectory) => Path.Combine(dataDirectory, "vote");
 
     /// <summary>The size of the log's files on disk, in bytes.</summary>
-    public static long MeasureBytes(string dataDirectory)
+    public static long MeasureLogBytes(string dataDirectory)
     {
         // A file may be removed after it was listed.
-        var directory = new DirectoryInfo(DirectoryIn(dataDirectory));
+        var directory = new DirectoryInfo(GetLogDirectory(dataDirectory));
         return directory.Exists ? directory.EnumerateFiles().Sum(file => file.Exists ? file.Length : 0) : 0;
     }
 
@@ -38,12 +38,12 @@ internal static class LogRecovery
     /// Creates the log and vote files for a new node, unless they exist. They are created before the member list, so a
     /// member list without them means that data was lost and the node must not vote.
     /// </summary>
-    public static void Create(string dataDirectory)
+    public static void CreateFilesIfMissing(string dataDirectory)
     {
-        var vote = VotePath(dataDirectory);
+        var vote = GetVoteFilePath(dataDirectory);
         if (!File.Exists(vote))
         {
-            Directory.CreateDirectory(DirectoryIn(dataDirectory));
+            Directory.CreateDirectory(GetLogDirectory(dataDirectory));
             VoteFile.Create(vote);
         }
     }
@@ -52,32 +52,32 @@ internal static class LogRecovery
     /// Resets the log and the vote file so that the node starts from a checkpoint alone. The log continues after the
     /// checkpoint's index, and the next term is greater than the checkpoint's term.
     /// </summary>
-    public static void BeginAfter(string dataDirectory, CheckpointId checkpoint)
+    public static void ResetToCheckpoint(string dataDirectory, CheckpointId checkpoint)
     {
-        Directory.CreateDirectory(DirectoryIn(dataDirectory));
-        VoteFile.Create(VotePath(dataDirectory));
-        using (var votes = new VoteFile(VotePath(dataDirectory)))
+        Directory.CreateDirectory(GetLogDirectory(dataDirectory));
+        VoteFile.Create(GetVoteFilePath(dataDirectory));
+        using (var votes = new VoteFile(GetVoteFilePath(dataDirectory)))
         {
-            votes.Write(checkpoint.Term, vote: null);
+            votes.WriteTermAndVote(checkpoint.Term, vote: null);
         }
 
-        DeleteFiles(dataDirectory);
+        DeleteLogFiles(dataDirectory);
     }
 
     /// <summary>Deletes the log but keeps the term and the vote.</summary>
     public static void DeleteLog(string dataDirectory)
     {
-        using (var votes = new VoteFile(VotePath(dataDirectory)))
+        using (var votes = new VoteFile(GetVoteFilePath(dataDirectory)))
         {
             votes.ResetLogEnd();
         }
 
-        DeleteFiles(dataDirectory);
+        DeleteLogFiles(dataDirectory);
     }
 
-    private static void DeleteFiles(string dataDirectory)
+    private static void DeleteLogFiles(string dataDirectory)
     {
-        var directory = DirectoryIn(dataDirectory);
+        var directory = GetLogDirectory(dataDirectory);
 
         // Newest first, so that a crash partway leaves no gap in the remaining files.
         foreach (var file in Directory.GetFiles(directory).OrderDescending(StringComparer.Ordinal))
@@ -90,25 +90,25 @@ internal static class LogRecovery
 
     /// <summary>Opens the log and the vote.</summary>
     /// <exception cref="InvalidDataException">A file is corrupt or missing. The message includes the fix.</exception>
-    public static (EntryLog Entries, VoteFile Votes) Open(
-        string dataDirectory, CurrentCheckpoints checkpoints, RaftOptions node)
+    public static (EntryLog Entries, VoteFile Votes) OpenLogAndVoteFile(
+        string dataDirectory, CurrentCheckpoints checkpoints, RaftOptions options)
     {
-        var directory = DirectoryIn(dataDirectory);
-        var votes = new VoteFile(VotePath(dataDirectory));
+        var directory = GetLogDirectory(dataDirectory);
+        var votes = new VoteFile(GetVoteFilePath(dataDirectory));
         EntryLog? entries = null;
         try
         {
             Directory.CreateDirectory(directory);
             entries = new EntryLog(
-                node.Hooks.MakeDirectory(directory), node.Hooks.LogChunkBytes, node.CachedLogBytesMax);
-            if (entries.End < votes.LogEnd || entries.FilesEnd < votes.FilesEnd)
+                options.Hooks.CreateLogDirectory(directory), options.Hooks.LogFileBytes, options.CachedLogBytesMax);
+            if (entries.EndPosition < votes.LogEndPosition || entries.AllocatedEndPosition < votes.AllocatedEndPosition)
             {
                 throw new InvalidDataException(
-                    $"The log in '{directory}' ends at position {entries.End}, but it was longer before: its newest "
+                    $"The log in '{directory}' ends at position {entries.EndPosition}, but it was longer before: its newest "
                     + "file is missing or too short. Replace this node.");
             }
 
-            Reconcile(entries, checkpoints);
+            ReconcileWithCheckpoints(entries, checkpoints);
             return (entries, votes);
         }
         catch
@@ -120,29 +120,29 @@ internal static class LogRecovery
     }
 
     /// <summary>The difference between the node's term and the term of the last entry.</summary>
-    public static long TermJump(EntryLog entries, VoteFile votes) => votes.Term - entries.Last.Term;
+    public static long ComputeTermJump(EntryLog entries, VoteFile votes) => votes.Term - entries.LastEntry.Term;
 
-    private static void Reconcile(EntryLog entries, CurrentCheckpoints checkpoints)
+    private static void ReconcileWithCheckpoints(EntryLog entries, CurrentCheckpoints checkpoints)
     {
         var (latest, previous) = (checkpoints.Latest, checkpoints.Previous);
-        if (entries.Base.Index > previous.Index)
+        if (entries.LastCompacted.Index > previous.Index)
         {
             throw new InvalidDataException(
-                $"The log begins after entry {entries.Base.Index}, but the previous checkpoint ends at entry "
+                $"The log begins after entry {entries.LastCompacted.Index}, but the previous checkpoint ends at entry "
                 + $"{previous.Index}: entries are missing. Replace this node.");
         }
 
-        if (latest == previous && latest.Index > entries.Base.Index && entries.TermAt(latest.Index) != latest.Term)
+        if (latest == previous && latest.Index > entries.LastCompacted.Index && entries.GetTermAt(latest.Index) != latest.Term)
         {
             // Another node's checkpoint was installed, and the process exited before the log recorded it.
-            entries.Restart(latest.Index, latest.Term);
+            entries.ResetToCheckpoint(latest.Index, latest.Term);
             return;
         }
 
-        if (entries.Last.Index < latest.Index)
+        if (entries.LastEntry.Index < latest.Index)
         {
             throw new InvalidDataException(
-                $"The log ends at entry {entries.Last.Index}, but the latest checkpoint is at entry {latest.Index}: "
+                $"The log ends at entry {entries.LastEntry.Index}, but the latest checkpoint is at entry {latest.Index}: "
                 + "entries are missing. Replace this node.");
         }
 
@@ -153,12 +153,12 @@ internal static class LogRecovery
     /// Throws if the stored term is too high to result from elections. An earlier version of Sched accepted any term
     /// from a peer, so such a term may be on disk.
     /// </summary>
-    public static void CheckTerm(EntryLog entries, VoteFile votes)
+    public static void ThrowIfTermImplausible(EntryLog entries, VoteFile votes)
     {
-        if (TermJump(entries, votes) > DurableLog.TermJumpMax)
+        if (ComputeTermJump(entries, votes) > DurableLog.MaxTermJump)
         {
             throw new InvalidDataException(
-                $"This node has term {votes.Term}, but the last entry of its log has term {entries.Last.Term}: "
+                $"This node has term {votes.Term}, but the last entry of its log has term {entries.LastEntry.Term}: "
                 + "elections cannot have raised it that high. Stop all nodes, run 'schedd lower-term --data-dir DIR' "
                 + "for each, and start them again.");
         }

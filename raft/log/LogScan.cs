@@ -4,68 +4,68 @@ namespace Sched.Raft;
 /// Reads the log files at startup. After a crash, the last flushed record may be followed by a torn write, which is
 /// ignored. Any other error is corruption and fails startup.
 /// </summary>
-/// <param name="End">The position after the last record.</param>
-/// <param name="SyncedUpTo">
+/// <param name="EndPosition">The position after the last record.</param>
+/// <param name="SyncedPosition">
 /// Each record stores the log's flushed position at the time it was written. This is the highest such value.
 /// </param>
-internal readonly record struct LogScan(long End, long SyncedUpTo)
+internal readonly record struct LogScan(long EndPosition, long SyncedPosition)
 {
     /// <summary>Passes each record to <paramref name="onRecord"/>.</summary>
-    public static LogScan Read(IReadOnlyList<OpenFile> files, Action<long, LogRecord> onRecord)
+    public static LogScan ScanFiles(IReadOnlyList<OpenLogFile> files, Action<long, LogRecord> onRecord)
     {
-        var position = files.Count > 0 ? files[0].Start : 0;
+        var position = files.Count > 0 ? files[0].StartPosition : 0;
         var syncedUpTo = position;
         for (var i = 0; i < files.Count; i++)
         {
-            if (files[i].Start != position)
+            if (files[i].StartPosition != position)
             {
-                throw CorruptionError(files[i], 0, $"earlier records are missing, starting at position {position}");
+                throw CreateCorruptionError(files[i], 0, $"earlier records are missing, starting at position {position}");
             }
 
-            position = ReadFile(files[i], i + 1 < files.Count ? files[i + 1].Start : null, Visit);
+            position = ScanFile(files[i], i + 1 < files.Count ? files[i + 1].StartPosition : null, Visit);
         }
 
         return new LogScan(position, syncedUpTo);
 
         void Visit(long at, LogRecord record)
         {
-            syncedUpTo = Math.Max(syncedUpTo, record.Flushed);
+            syncedUpTo = Math.Max(syncedUpTo, record.FlushedPosition);
             onRecord(at, record);
         }
     }
 
-    private static long ReadFile(OpenFile file, long? nextStart, Action<long, LogRecord> onRecord)
+    private static long ScanFile(OpenLogFile file, long? nextStart, Action<long, LogRecord> onRecord)
     {
         var bytes = new byte[file.File.Length];
         file.File.Read(bytes, 0);
-        var position = file.Start;
+        var position = file.StartPosition;
         while (position != nextStart)
         {
-            var rest = bytes.AsSpan((int)(position - file.Start));
+            var rest = bytes.AsSpan((int)(position - file.StartPosition));
             if (!LogRecord.TryDecode(rest, position, out var record))
             {
                 // Only the last file can be incomplete.
-                if (nextStart is not null || WasFlushed(rest, position))
+                if (nextStart is not null || WasPositionFlushed(rest, position))
                 {
-                    throw CorruptionError(file, position, "the record at that offset is corrupt");
+                    throw CreateCorruptionError(file, position, "the record at that offset is corrupt");
                 }
 
                 return position;
             }
 
             onRecord(position, record);
-            position += record.Size;
+            position += record.EncodedSize;
         }
 
         return position;
     }
 
     // Returns true if a later record shows that this position had already been flushed.
-    private static bool WasFlushed(ReadOnlySpan<byte> rest, long position)
+    private static bool WasPositionFlushed(ReadOnlySpan<byte> rest, long position)
     {
-        for (var at = sizeof(long); at + LogRecord.HeadBytes <= rest.Length; at += sizeof(long))
+        for (var offset = sizeof(long); offset + LogRecord.HeaderBytes <= rest.Length; offset += sizeof(long))
         {
-            if (LogRecord.FlushedOf(rest[at..]) > position && LogRecord.TryDecode(rest[at..], position + at, out _))
+            if (LogRecord.ReadFlushedPosition(rest[offset..]) > position && LogRecord.TryDecode(rest[offset..], position + offset, out _))
             {
                 return true;
             }
@@ -74,7 +74,7 @@ internal readonly record struct LogScan(long End, long SyncedUpTo)
         return false;
     }
 
-    private static InvalidDataException CorruptionError(OpenFile file, long position, string reason) => new(
-        $"The log file '{file.Path}' is corrupt at byte {Math.Max(position - file.Start, 0)}: {reason}. "
+    private static InvalidDataException CreateCorruptionError(OpenLogFile file, long position, string reason) => new(
+        $"The log file '{file.RelativePath}' is corrupt at byte {Math.Max(position - file.StartPosition, 0)}: {reason}. "
         + "Replace this node.");
 }

@@ -10,66 +10,66 @@ internal sealed class MemberProgress
 {
     // Guards the fields below. Responses arrive concurrently.
     private readonly Lock _lock = new();
-    private readonly Dictionary<EndPoint, AppendResponse> _responses = [];
+    private readonly Dictionary<EndPoint, AppendResponse> _lastResponseByMember = [];
     private long _term = -1;
 
-    private readonly record struct AppendResponse(long StoredIndex, long SentAt);
+    private readonly record struct AppendResponse(long MatchIndex, long SentAt);
 
     /// <summary>Starts a new term as leader and discards earlier responses.</summary>
-    public void Begin(long term)
+    public void BeginTerm(long term)
     {
         lock (_lock)
         {
-            _responses.Clear();
+            _lastResponseByMember.Clear();
             _term = term;
         }
     }
 
     /// <summary>Discards all responses after a membership change.</summary>
-    public void Reset()
+    public void ClearResponses()
     {
         lock (_lock)
         {
-            _responses.Clear();
+            _lastResponseByMember.Clear();
         }
     }
 
     /// <summary>Records the index that a member has reported as persisted.</summary>
     /// <param name="member">The member's address.</param>
     /// <param name="term">The term in which the request was sent.</param>
-    /// <param name="storedIndex">
+    /// <param name="matchIndex">
     /// The member's match index: the last entry that matches the leader's log and is on the member's disk.
     /// </param>
     /// <param name="sentAt">When the request was sent.</param>
-    public void Record(EndPoint member, long term, long storedIndex, long sentAt)
+    public void RecordResponse(EndPoint member, long term, long matchIndex, long sentAt)
     {
         lock (_lock)
         {
             if (term == _term)
             {
-                _responses[member] = new AppendResponse(storedIndex, sentAt);
+                _lastResponseByMember[member] = new AppendResponse(matchIndex, sentAt);
             }
         }
     }
 
     /// <summary>The highest index that a member has persisted; 0 if it has not responded in this term.</summary>
-    public long StoredBy(EndPoint member)
+    public long GetMatchIndex(EndPoint member)
     {
         lock (_lock)
         {
-            return _responses.GetValueOrDefault(member).StoredIndex;
+            return _lastResponseByMember.GetValueOrDefault(member).MatchIndex;
         }
     }
 
     /// <summary>The highest index that a majority of the members has persisted; 0 if there is none.</summary>
-    public long StoredByMajority(IReadOnlyCollection<EndPoint> members) =>
-        Math.Max(QuorumValue(members, static response => response.StoredIndex), 0);
+    public long GetMajorityMatchIndex(IReadOnlyCollection<EndPoint> members) =>
+        Math.Max(GetMajorityValue(members, static response => response.MatchIndex), 0);
 
     /// <summary>The send time of the last heartbeat that a majority acknowledged.</summary>
-    public long LastQuorumContact(IReadOnlyCollection<EndPoint> members) =>
-        QuorumValue(members, static response => response.SentAt);
+    public long GetLastQuorumContact(IReadOnlyCollection<EndPoint> members) =>
+        GetMajorityValue(members, static response => response.SentAt);
 
-    private long QuorumValue(IReadOnlyCollection<EndPoint> members, Func<AppendResponse, long> value)
+    private long GetMajorityValue(IReadOnlyCollection<EndPoint> members, Func<AppendResponse, long> value)
     {
         if (members.Count == 0)
         {
@@ -82,7 +82,7 @@ internal sealed class MemberProgress
         {
             foreach (var member in members)
             {
-                values[count++] = _responses.TryGetValue(member, out var response) ? value(response) : long.MinValue;
+                values[count++] = _lastResponseByMember.TryGetValue(member, out var response) ? value(response) : long.MinValue;
             }
         }
 

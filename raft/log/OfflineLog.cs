@@ -8,42 +8,42 @@ public static class OfflineLog
     /// voted, so the node cannot vote twice in one term.
     /// </summary>
     /// <returns>The term that the node has now, and whether it was changed.</returns>
-    public static (long Term, bool IsNew) LowerTerm(RaftOptions options)
+    public static (long Term, bool IsNew) LowerImplausibleTerm(RaftOptions options)
     {
         var (entries, votes) = Open(options);
         using (entries)
         using (votes)
         {
-            if (LogRecovery.TermJump(entries, votes) <= DurableLog.TermJumpMax)
+            if (LogRecovery.ComputeTermJump(entries, votes) <= DurableLog.MaxTermJump)
             {
                 return (votes.Term, false);
             }
 
-            votes.Write(entries.Last.Term + (DurableLog.TermJumpMax / 2), vote: null);
+            votes.WriteTermAndVote(entries.LastEntry.Term + (DurableLog.MaxTermJump / 2), vote: null);
             return (votes.Term, true);
         }
     }
 
     /// <summary>Returns the index and term of the last entry in the node's log.</summary>
-    public static (long Index, long Term) LastOf(RaftOptions options)
+    public static (long Index, long Term) ReadLastIndexAndTerm(RaftOptions options)
     {
         var (entries, votes) = Open(options);
         using (entries)
         using (votes)
         {
-            return entries.Last;
+            return entries.LastEntry;
         }
     }
 
     /// <summary>Verifies every entry against its hash. Read-only.</summary>
     /// <exception cref="InvalidDataException">A file is corrupt or missing.</exception>
-    internal static void Check(RaftOptions options)
+    internal static void VerifyEntries(RaftOptions options)
     {
         var (entries, votes) = Open(options);
         using (entries)
         using (votes)
         {
-            LogRecovery.CheckTerm(entries, votes);
+            LogRecovery.ThrowIfTermImplausible(entries, votes);
         }
     }
 
@@ -51,10 +51,10 @@ public static class OfflineLog
     /// Cancels a pending deletion of this node's state, scheduled to make room for a checkpoint download. Use this if
     /// all other copies of the state have since been lost.
     /// </summary>
-    public static void CancelStateRemoval(string dataDirectory) => StateRemoval.Cancel(dataDirectory);
+    public static void CancelStateRemoval(string dataDirectory) => StateRemoval.CancelIfNotStarted(dataDirectory);
 
-    private static (EntryLog Entries, VoteFile Votes) Open(RaftOptions options) => LogRecovery.Open(
+    private static (EntryLog Entries, VoteFile Votes) Open(RaftOptions options) => LogRecovery.OpenLogAndVoteFile(
         options.DataDirectory,
-        CurrentCheckpoints.Read(Path.Combine(options.DataDirectory, CheckpointStore.CurrentName)),
+        CurrentCheckpoints.Read(Path.Combine(options.DataDirectory, CheckpointStore.CurrentFileName)),
         options);
 }

@@ -11,7 +11,7 @@ internal readonly struct RaftLogEntryAdapter(in LogEntry entry) : IRaftLogEntry
 
     public long Term { get; } = entry.Term;
 
-    public bool IsConfiguration { get; } = entry.Kind == RecordKind.Members;
+    public bool IsConfiguration { get; } = entry.Kind == RecordKind.MemberList;
 
     bool ILogEntry.IsSnapshot => false;
 

@@ -7,16 +7,16 @@ internal enum RecordKind : byte
     Commands = 1,
 
     /// <summary>The no-op entry that a leader appends at the start of its term.</summary>
-    TermStart = 2,
+    TermStartNoOp = 2,
 
     /// <summary>An entry with a list of members.</summary>
-    Members = 3,
+    MemberList = 3,
 
     /// <summary>Not an entry: a checkpoint was installed, and the log continues after its index.</summary>
-    Restart = 4,
+    CheckpointInstalled = 4,
 
     /// <summary>Not an entry: a marker recording that all earlier records were flushed.</summary>
-    Mark = 5,
+    FlushMarker = 5,
 
     /// <summary>An entry that skips an earlier one: a <see cref="SkipEntryRecord"/>.</summary>
     SkipEntry = 6,

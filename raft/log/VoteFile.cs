@@ -14,18 +14,18 @@ namespace Sched.Raft;
 internal sealed class VoteFile : IDisposable
 {
     // The two copies are on different disk pages, so a torn write corrupts only one.
-    private const int CopyBytes = 4096;
-    private const int VoteAt = 48;
+    private const int BytesPerCopy = 4096;
+    private const int VoteOffset = 48;
 
     // Record layout, in bytes: hash 8 | sequence number 8 | term 8 | log end 8 | files end 8 | zeros 8 | has-vote flag
     // 1 | vote.
-    private static readonly int RecordBytes = VoteAt + 1 + ClusterMemberId.Size;
+    private static readonly int RecordBytes = VoteOffset + 1 + ClusterMemberId.Size;
 
     private readonly Lock _lock = new();
     private readonly string _path;
     private readonly SafeFileHandle _handle;
-    private long _sequence;
-    private bool _hasFailed;
+    private long _writeSequence;
+    private bool _hasWriteFailed;
 
     /// <exception cref="InvalidDataException">The file is missing, or both copies are corrupt.</exception>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The file has two copies with checksums.")]
@@ -39,48 +39,48 @@ internal sealed class VoteFile : IDisposable
         }
 
         _handle = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Read);
-        Load();
+        LoadNewestCopy();
     }
 
     /// <summary>Creates the file of a node that has never voted.</summary>
     public static void Create(string path)
     {
-        var bytes = new byte[2 * CopyBytes];
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes, HashOf(bytes));
-        CheckedFile.Replace(path, bytes);
+        var bytes = new byte[2 * BytesPerCopy];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, ComputeHash(bytes));
+        CheckedFile.WriteAtomically(path, bytes);
     }
 
     /// <summary>The highest term that this node has seen.</summary>
     public long Term { get; private set; }
 
     /// <summary>The member that this node voted for in the current term.</summary>
-    public ClusterMemberId? Vote { get; private set; }
+    public ClusterMemberId? VotedFor { get; private set; }
 
     /// <summary>A lower bound on the log's end position.</summary>
-    public long LogEnd { get; private set; }
+    public long LogEndPosition { get; private set; }
 
     /// <summary>The log files are allocated at least up to this position.</summary>
-    public long FilesEnd { get; private set; }
+    public long AllocatedEndPosition { get; private set; }
 
     /// <summary>Stores a term and a vote. They are on the disk when the call returns.</summary>
-    public void Write(long term, ClusterMemberId? vote)
+    public void WriteTermAndVote(long term, ClusterMemberId? vote)
     {
         lock (_lock)
         {
-            (Term, Vote) = (term, vote);
-            Store();
+            (Term, VotedFor) = (term, vote);
+            WriteBothCopies();
         }
     }
 
     /// <summary>
     /// Stores the end position of the newest log file, so that recovery can detect a missing or truncated file.
     /// </summary>
-    public void WriteFilesEnd(long position)
+    public void WriteAllocatedEnd(long position)
     {
         lock (_lock)
         {
-            FilesEnd = position;
-            Store();
+            AllocatedEndPosition = position;
+            WriteBothCopies();
         }
     }
 
@@ -89,8 +89,8 @@ internal sealed class VoteFile : IDisposable
     {
         lock (_lock)
         {
-            LogEnd = position;
-            Store();
+            LogEndPosition = position;
+            WriteBothCopies();
         }
     }
 
@@ -99,70 +99,70 @@ internal sealed class VoteFile : IDisposable
     {
         lock (_lock)
         {
-            (LogEnd, FilesEnd) = (0, 0);
-            Store();
+            (LogEndPosition, AllocatedEndPosition) = (0, 0);
+            WriteBothCopies();
         }
     }
 
     public void Dispose() => _handle.Dispose();
 
-    private void Store()
+    private void WriteBothCopies()
     {
-        if (_hasFailed)
+        if (_hasWriteFailed)
         {
             throw new IOException($"The disk holding '{_path}' has failed.");
         }
 
-        _hasFailed = true;
-        _sequence++;
+        _hasWriteFailed = true;
+        _writeSequence++;
         var record = new byte[RecordBytes];
         Encode(record);
         for (var copy = 0; copy < 2; copy++)
         {
-            RandomAccess.Write(_handle, record, copy * CopyBytes);
+            RandomAccess.Write(_handle, record, copy * BytesPerCopy);
             CheckedFile.Fdatasync(_handle, _path);
         }
 
-        _hasFailed = false;
+        _hasWriteFailed = false;
     }
 
     private void Encode(Span<byte> record)
     {
-        BinaryPrimitives.WriteInt64LittleEndian(record[8..], _sequence);
+        BinaryPrimitives.WriteInt64LittleEndian(record[8..], _writeSequence);
         BinaryPrimitives.WriteInt64LittleEndian(record[16..], Term);
-        BinaryPrimitives.WriteInt64LittleEndian(record[24..], LogEnd);
-        BinaryPrimitives.WriteInt64LittleEndian(record[32..], FilesEnd);
-        if (Vote is { } member)
+        BinaryPrimitives.WriteInt64LittleEndian(record[24..], LogEndPosition);
+        BinaryPrimitives.WriteInt64LittleEndian(record[32..], AllocatedEndPosition);
+        if (VotedFor is { } member)
         {
-            record[VoteAt] = 1;
-            member.Format(record[(VoteAt + 1)..]);
+            record[VoteOffset] = 1;
+            member.Format(record[(VoteOffset + 1)..]);
         }
 
-        BinaryPrimitives.WriteUInt64LittleEndian(record, HashOf(record));
+        BinaryPrimitives.WriteUInt64LittleEndian(record, ComputeHash(record));
     }
 
-    private static ulong HashOf(ReadOnlySpan<byte> record) => XxHash3.HashToUInt64(record[sizeof(ulong)..RecordBytes]);
+    private static ulong ComputeHash(ReadOnlySpan<byte> record) => XxHash3.HashToUInt64(record[sizeof(ulong)..RecordBytes]);
 
-    private void Load()
+    private void LoadNewestCopy()
     {
         var isFound = false;
         for (var copy = 0; copy < 2; copy++)
         {
             var record = new byte[RecordBytes];
-            RandomAccess.Read(_handle, record, copy * CopyBytes);
+            RandomAccess.Read(_handle, record, copy * BytesPerCopy);
             var sequence = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(8));
-            var isValid = BinaryPrimitives.ReadUInt64LittleEndian(record) == HashOf(record);
-            if (!isValid || (isFound && sequence < _sequence))
+            var isValid = BinaryPrimitives.ReadUInt64LittleEndian(record) == ComputeHash(record);
+            if (!isValid || (isFound && sequence < _writeSequence))
             {
                 continue;
             }
 
             isFound = true;
-            _sequence = sequence;
+            _writeSequence = sequence;
             Term = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(16));
-            LogEnd = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(24));
-            FilesEnd = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(32));
-            Vote = record[VoteAt] == 0 ? null : new ClusterMemberId(record.AsSpan(VoteAt + 1));
+            LogEndPosition = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(24));
+            AllocatedEndPosition = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(32));
+            VotedFor = record[VoteOffset] == 0 ? null : new ClusterMemberId(record.AsSpan(VoteOffset + 1));
         }
 
         if (!isFound)

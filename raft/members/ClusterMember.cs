@@ -14,35 +14,35 @@ namespace Sched.Raft;
 public sealed class ClusterMember(string name, string nodeId, IPEndPoint raft, IPEndPoint peer)
     : DnsEndPoint(nodeId, port: 0)
 {
-    public const int NameCharsMax = 64;
+    public const int MaxNameLength = 64;
 
     public string Name => name;
 
     public string NodeId => Host;
 
-    public IPEndPoint Raft => raft;
+    public IPEndPoint RaftEndPoint => raft;
 
-    public IPEndPoint Peer => peer;
+    public IPEndPoint PeerEndPoint => peer;
 
     /// <summary>A name can contain letters, digits, '-', '_' and '.'.</summary>
-    public static bool IsName(string text) =>
-        text.Length <= NameCharsMax && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
+    public static bool IsValidName(string text) =>
+        text.Length <= MaxNameLength && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
 
     /// <summary>Decodes a member list received from another node.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a list of members.</exception>
-    public static IReadOnlyList<ClusterMember> ReadList(ReadOnlySpan<byte> list) =>
+    public static IReadOnlyList<ClusterMember> DecodeList(ReadOnlySpan<byte> list) =>
         list.IsEmpty ? [] : MemberSet.Decode(list).Members;
 
     /// <summary>Human-readable form, used in the library's log.</summary>
-    public override string ToString() => $"{Name} at {Raft}";
+    public override string ToString() => $"{Name} at {RaftEndPoint}";
 
     /// <summary>The synthetic address that identifies this node ID to the Raft library.</summary>
-    internal static EndPoint AddressOf(string nodeId) => new DnsEndPoint(nodeId, port: 0);
+    internal static EndPoint CreateSyntheticEndPoint(string nodeId) => new DnsEndPoint(nodeId, port: 0);
 
-    internal bool HasSameAddresses(ClusterMember other) => Raft.Equals(other.Raft) && Peer.Equals(other.Peer);
+    internal bool HasSameAddresses(ClusterMember other) => RaftEndPoint.Equals(other.RaftEndPoint) && PeerEndPoint.Equals(other.PeerEndPoint);
 
     /// <summary>Formats the member as one line of the member list.</summary>
-    internal string ToText() => $"{Raft} {Peer} {Name} {NodeId}";
+    internal string ToText() => $"{RaftEndPoint} {PeerEndPoint} {Name} {NodeId}";
 
     /// <summary>Parses one line of the member list.</summary>
     internal static ClusterMember FromText(string text) =>

@@ -17,13 +17,13 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
 
     // The maximum number of removed nodes to remember. Kept small because nodes exchange their member lists every two
     // seconds. A removed node that is no longer remembered still learns at startup that it is not a member.
-    private const int RemovedMax = 100;
+    private const int MaxRemovedNodes = 100;
     private const char RemovedPrefix = '-';
 
     private readonly ImmutableHashSet<EndPoint> _members;
 
     // The removed nodes, oldest first, each as "ID NAME".
-    private readonly ImmutableArray<string> _removed;
+    private readonly ImmutableArray<string> _removedNodes;
 
     public MemberSet(IEnumerable<ClusterMember> members)
         : this([.. members], [])
@@ -32,9 +32,9 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
 
     private MemberSet(ImmutableHashSet<EndPoint> members, ImmutableArray<string> removed)
     {
-        (_members, _removed) = (members, removed);
+        (_members, _removedNodes) = (members, removed);
         Members = [.. members.Cast<ClusterMember>().OrderBy(static member => member.Name, StringComparer.Ordinal)];
-        Bytes = Encode(Members.Select(static member => member.ToText()).Concat(
+        EncodedBytes = Encode(Members.Select(static member => member.ToText()).Concat(
             removed.Select(static node => RemovedPrefix + node)));
     }
 
@@ -43,11 +43,11 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
 
     IReadOnlySet<EndPoint> IClusterConfiguration<EndPoint>.Members => _members;
 
-    public byte[] Bytes { get; }
+    public byte[] EncodedBytes { get; }
 
     bool IDataTransferObject.IsReusable => true;
 
-    long? IDataTransferObject.Length => Bytes.Length;
+    long? IDataTransferObject.Length => EncodedBytes.Length;
 
     /// <summary>Decodes a member list. Trailing bytes are an error.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a list of members.</exception>
@@ -78,44 +78,44 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
         }
     }
 
-    public ClusterMember? Find(string nodeId) => Members.FirstOrDefault(member => member.NodeId == nodeId);
+    public ClusterMember? FindByNodeId(string nodeId) => Members.FirstOrDefault(member => member.NodeId == nodeId);
 
     /// <summary>
     /// True if the node with this ID was removed from the cluster. It must restart with an empty directory.
     /// </summary>
-    public bool IsRemoved(string nodeId) =>
-        _removed.Any(node => node.AsSpan(0, node.IndexOf(' ', StringComparison.Ordinal) is >= 0 and var end
+    public bool IsNodeRemoved(string nodeId) =>
+        _removedNodes.Any(node => node.AsSpan(0, node.IndexOf(' ', StringComparison.Ordinal) is >= 0 and var end
             ? end
             : node.Length).SequenceEqual(nodeId));
 
     /// <summary>True if a node of this name was removed, and no member has the name now.</summary>
     public bool IsRemovedName(string name) =>
-        _removed.Any(node => node.EndsWith($" {name}", StringComparison.Ordinal))
+        _removedNodes.Any(node => node.EndsWith($" {name}", StringComparison.Ordinal))
         && Members.All(member => member.Name != name);
 
     /// <summary>Returns the same members with their addresses updated from the given list.</summary>
     public MemberSet WithAddresses(IEnumerable<ClusterMember> addresses)
     {
         var updated = addresses.Where(_members.Contains).ToArray();
-        return new MemberSet(_members.Except(updated).Union(updated), _removed);
+        return new MemberSet(_members.Except(updated).Union(updated), _removedNodes);
     }
 
     public IClusterConfiguration<EndPoint> Add(EndPoint address)
-        => _members.Contains(address) ? this : new MemberSet(_members.Add(address), _removed);
+        => _members.Contains(address) ? this : new MemberSet(_members.Add(address), _removedNodes);
 
     public IClusterConfiguration<EndPoint> Remove(EndPoint address)
         => Members.FirstOrDefault(address.Equals) is not { } member ? this : new MemberSet(
             _members.Remove(address),
-            [.. _removed.Append($"{member.NodeId} {member.Name}").TakeLast(RemovedMax)]);
+            [.. _removedNodes.Append($"{member.NodeId} {member.Name}").TakeLast(MaxRemovedNodes)]);
 
     bool IDataTransferObject.TryGetMemory(out ReadOnlyMemory<byte> memory)
     {
-        memory = Bytes;
+        memory = EncodedBytes;
         return true;
     }
 
     ValueTask IDataTransferObject.WriteToAsync<TWriter>(TWriter writer, CancellationToken token)
-        => writer.WriteAsync(Bytes, token: token);
+        => writer.WriteAsync(EncodedBytes, token: token);
 
     private static byte[] Encode(IEnumerable<string> members)
     {

@@ -1,4 +1,4 @@
 namespace Sched.Raft;
 
 /// <summary>A connection on which both sides have identified themselves.</summary>
-internal sealed record AuthenticatedPeer(PeerHello Greeting, PeerCertificate? Certificate, FramedStream Frames);
+internal sealed record AuthenticatedPeer(PeerHello Hello, PeerCertificate? Certificate, FramedStream Frames);

@@ -7,11 +7,11 @@ namespace Sched.Raft;
 public static class ClientNetwork
 {
     // The length of an IPv6 /64 prefix. An ISP assigns a whole prefix to one customer, who can use any address in it.
-    private const int NetBytes = 8;
+    private const int Ipv6PrefixBytes = 8;
 
     /// <summary>Returns the address, or its /64 network for IPv6.</summary>
-    public static IPAddress? Of(IPAddress? address) =>
+    public static IPAddress? FromAddress(IPAddress? address) =>
         address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false }
-            ? new IPAddress([.. address.GetAddressBytes().AsSpan(0, NetBytes), .. new byte[NetBytes]])
+            ? new IPAddress([.. address.GetAddressBytes().AsSpan(0, Ipv6PrefixBytes), .. new byte[Ipv6PrefixBytes]])
             : address;
 }

@@ -14,10 +14,10 @@ public static class ClusterSecret
     /// Certificates derived from the secret are validated against this fixed time, so that a wrong clock cannot
     /// invalidate them. They only prove knowledge of the secret, so expiry is irrelevant.
     /// </summary>
-    public static readonly DateTime CheckedAt = new(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+    public static readonly DateTime FixedVerificationTime = new(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     /// <summary>Issues a node certificate, signed by the cluster CA.</summary>
-    internal static X509Certificate2 MakeCertificate(X509Certificate2 authority, string nodeId)
+    internal static X509Certificate2 IssueNodeCertificate(X509Certificate2 authority, string nodeId)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={nodeId}", key, HashAlgorithmName.SHA256);
@@ -29,7 +29,7 @@ public static class ClusterSecret
     }
 
     /// <summary>Derives the key that encrypts cluster settings.</summary>
-    public static SettingsKey MakeSettingsKey(byte[] secret)
+    public static SettingsKey DeriveSettingsKey(byte[] secret)
     {
         var hash = SHA256.HashData(Encoding.ASCII.GetBytes($"{Convert.ToHexStringLower(secret)}\n"));
         var key = HKDF.DeriveKey(

@@ -9,80 +9,80 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class FrameReader
 {
-    public const int HeadBytes = sizeof(int) + sizeof(ulong);
+    public const int HeaderBytes = sizeof(int) + sizeof(ulong);
 
     /// <summary>
     /// Zero padding after each message in memory, because the Raft library may read past the end of a message.
     /// </summary>
-    public const int TailBytes = 64;
+    public const int PaddingBytes = 64;
 
-    private const int InitialBytes = 4 << 10;
+    private const int InitialBufferBytes = 4 << 10;
 
-    private byte[] _bytes = new byte[InitialBytes];
-    private int _count;
+    private byte[] _buffer = new byte[InitialBufferBytes];
+    private int _bufferedBytes;
 
     /// <summary>The longest message that is accepted. This is checked before memory is allocated.</summary>
-    public required int BytesMax { get; set; }
+    public required int MaxMessageBytes { get; set; }
 
     /// <summary>The buffer for the next read from the connection.</summary>
-    public Memory<byte> Free => _bytes.AsMemory(_count);
+    public Memory<byte> FreeBuffer => _buffer.AsMemory(_bufferedBytes);
 
-    /// <summary>Processes the bytes that were written to <see cref="Free"/>.</summary>
+    /// <summary>Processes the bytes that were written to <see cref="FreeBuffer"/>.</summary>
     /// <param name="count">The number of bytes written.</param>
     /// <param name="message">The message, if it is complete. It stays valid until more bytes are written.</param>
     /// <exception cref="InvalidDataException">The bytes are not a frame, or the frame is corrupt.</exception>
-    public bool TryTake(int count, out Memory<byte> message)
+    public bool TryReadMessage(int count, out Memory<byte> message)
     {
         message = default;
-        _count += count;
-        if (_count < HeadBytes)
+        _bufferedBytes += count;
+        if (_bufferedBytes < HeaderBytes)
         {
             return false;
         }
 
-        var length = BinaryPrimitives.ReadInt32LittleEndian(_bytes);
-        if (length <= 0 || length > BytesMax)
+        var length = BinaryPrimitives.ReadInt32LittleEndian(_buffer);
+        if (length <= 0 || length > MaxMessageBytes)
         {
-            throw new InvalidDataException($"A message of {length} bytes was rejected: at most {BytesMax} bytes are "
+            throw new InvalidDataException($"A message of {length} bytes was rejected: at most {MaxMessageBytes} bytes are "
                 + "allowed.");
         }
 
-        var end = HeadBytes + length;
-        if (_count < end)
+        var end = HeaderBytes + length;
+        if (_bufferedBytes < end)
         {
             EnsureCapacity(end);
             return false;
         }
 
-        Check(length);
-        message = _bytes.AsMemory(HeadBytes, length);
-        _count = 0;
+        ValidateFrame(length);
+        message = _buffer.AsMemory(HeaderBytes, length);
+        _bufferedBytes = 0;
         return true;
     }
 
     private void EnsureCapacity(int end)
     {
-        if (_bytes.Length < end + TailBytes)
+        if (_buffer.Length < end + PaddingBytes)
         {
-            Array.Resize(ref _bytes, end + TailBytes);
+            Array.Resize(ref _buffer, end + PaddingBytes);
         }
     }
 
-    private void Check(int length)
+    private void ValidateFrame(int length)
     {
-        var end = HeadBytes + length;
-        if (_count > end)
+        var end = HeaderBytes + length;
+        if (_bufferedBytes > end)
         {
             throw new InvalidDataException("A message arrived before the response to the previous message was sent.");
         }
 
-        var message = _bytes.AsSpan(HeadBytes, length);
-        if (XxHash3.HashToUInt64(message) != BinaryPrimitives.ReadUInt64LittleEndian(_bytes.AsSpan(sizeof(int))))
+        var message = _buffer.AsSpan(HeaderBytes, length);
+        if (XxHash3.HashToUInt64(message) != BinaryPrimitives.ReadUInt64LittleEndian(_buffer.AsSpan(sizeof(int))))
         {
             throw new InvalidDataException("A message is corrupt: hash mismatch.");
         }
 
         EnsureCapacity(end);
-        _bytes.AsSpan(end, TailBytes).Clear();
+        _buffer.AsSpan(end, PaddingBytes).Clear();
     }
 }

@@ -7,25 +7,25 @@ internal sealed class FramedStream(Stream stream, TimeSpan readTimeout) : IDispo
 {
     private volatile Stream _stream = stream;
     private volatile bool _isClosed;
-    private readonly FrameReader _reader = new() { BytesMax = PeerHello.BytesMax };
+    private readonly FrameReader _reader = new() { MaxMessageBytes = PeerHello.MaxMessageBytes };
 
     /// <summary>The message that <see cref="SendAsync"/> will send.</summary>
-    public FrameWriter Outgoing { get; } = new();
+    public FrameWriter OutgoingFrame { get; } = new();
 
     /// <summary>The longest message that is accepted, in bytes.</summary>
-    public int BytesMax
+    public int MaxMessageBytes
     {
-        get => _reader.BytesMax;
-        set => _reader.BytesMax = value;
+        get => _reader.MaxMessageBytes;
+        set => _reader.MaxMessageBytes = value;
     }
 
     /// <summary>The first byte of the last message that was sent.</summary>
-    public byte SentType { get; private set; }
+    public byte LastSentMessageType { get; private set; }
 
     public ValueTask SendAsync(CancellationToken token)
     {
-        SentType = Outgoing.Type;
-        return _stream.WriteAsync(Outgoing.Finish(), token);
+        LastSentMessageType = OutgoingFrame.MessageType;
+        return _stream.WriteAsync(OutgoingFrame.CompleteFrame(), token);
     }
 
     /// <summary>
@@ -34,14 +34,14 @@ internal sealed class FramedStream(Stream stream, TimeSpan readTimeout) : IDispo
     /// <exception cref="InvalidDataException">The bytes are not a message, or the message is incomplete.</exception>
     public async ValueTask<Memory<byte>> ReceiveAsync(CancellationToken token)
     {
-        var count = await _stream.ReadAsync(_reader.Free, token).ConfigureAwait(false);
+        var count = await _stream.ReadAsync(_reader.FreeBuffer, token).ConfigureAwait(false);
         return count == 0 ? default
-            : _reader.TryTake(count, out var message) ? message
-            : await ReceiveRestAsync(token).ConfigureAwait(false);
+            : _reader.TryReadMessage(count, out var message) ? message
+            : await ReceiveRemainderAsync(token).ConfigureAwait(false);
     }
 
     /// <summary>Switches to another connection. Call this only between messages.</summary>
-    public void MoveTo(FramedStream next)
+    public void SwitchConnection(FramedStream next)
     {
         _stream.Dispose();
         _stream = next._stream;
@@ -59,7 +59,7 @@ internal sealed class FramedStream(Stream stream, TimeSpan readTimeout) : IDispo
 
     // Reads the rest of a partial message, with a timeout. Waiting longer is pointless, because the sender abandons its
     // request after the same timeout.
-    private async ValueTask<Memory<byte>> ReceiveRestAsync(CancellationToken token)
+    private async ValueTask<Memory<byte>> ReceiveRemainderAsync(CancellationToken token)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token);
         deadline.CancelAfter(readTimeout);
@@ -67,13 +67,13 @@ internal sealed class FramedStream(Stream stream, TimeSpan readTimeout) : IDispo
         int count;
         do
         {
-            count = await _stream.ReadAsync(_reader.Free, deadline.Token).ConfigureAwait(false);
+            count = await _stream.ReadAsync(_reader.FreeBuffer, deadline.Token).ConfigureAwait(false);
             if (count == 0)
             {
                 throw new InvalidDataException("The connection closed in the middle of a message.");
             }
         }
-        while (!_reader.TryTake(count, out message));
+        while (!_reader.TryReadMessage(count, out message));
 
         return message;
     }

@@ -9,36 +9,36 @@ namespace Sched.Raft;
 public sealed class HandshakeLimiter
 {
     /// <summary>The handshake timeout.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(2);
 
-    private const int SlotsMax = 64;
+    private const int MaxConcurrentHandshakes = 64;
 
     private readonly Lock _slotsLock = new();
     private readonly List<HandshakeSlot> _slots = [];
 
     /// <summary>Acquires a slot. Dispose the result to release it.</summary>
-    /// <param name="from">The connection's source address.</param>
+    /// <param name="source">The connection's source address.</param>
     /// <param name="close">Closes the connection if its slot is evicted.</param>
-    public IDisposable Take(EndPoint? from, Action close)
+    public IDisposable AcquireSlot(EndPoint? source, Action close)
     {
-        var slot = new HandshakeSlot(this, ClientNetwork.Of((from as IPEndPoint)?.Address), close);
+        var slot = new HandshakeSlot(this, ClientNetwork.FromAddress((source as IPEndPoint)?.Address), close);
         HandshakeSlot? oldest = null;
         lock (_slotsLock)
         {
-            if (_slots.Count == SlotsMax)
+            if (_slots.Count == MaxConcurrentHandshakes)
             {
-                oldest = _slots.GroupBy(static held => held.From).MaxBy(static group => group.Count())!.First();
+                oldest = _slots.GroupBy(static held => held.SourceAddress).MaxBy(static group => group.Count())!.First();
                 _slots.Remove(oldest);
             }
 
             _slots.Add(slot);
         }
 
-        oldest?.Close();
+        oldest?.CloseConnection();
         return slot;
     }
 
-    private void Release(HandshakeSlot handshakeSlot)
+    private void ReleaseSlot(HandshakeSlot handshakeSlot)
     {
         lock (_slotsLock)
         {
@@ -48,10 +48,10 @@ public sealed class HandshakeLimiter
 
     private sealed class HandshakeSlot(HandshakeLimiter limiter, IPAddress? from, Action close) : IDisposable
     {
-        public IPAddress? From => from;
+        public IPAddress? SourceAddress => from;
 
-        public void Close() => close();
+        public void CloseConnection() => close();
 
-        public void Dispose() => limiter.Release(this);
+        public void Dispose() => limiter.ReleaseSlot(this);
     }
 }

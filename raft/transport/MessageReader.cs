@@ -16,26 +16,26 @@ internal sealed class MessageReader(
     : PipeReader
 {
     // The part of the last message that the library has not read yet.
-    private ReadOnlyMemory<byte> _unread;
+    private ReadOnlyMemory<byte> _unreadBytes;
     private ReadOnlySequence<byte> _buffer;
     private bool _hasResponded = true;
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (frames.Outgoing.HasMessage)
+        if (frames.OutgoingFrame.HasMessage)
         {
-            (_unread, _hasResponded) = (default, true);
+            (_unreadBytes, _hasResponded) = (default, true);
             await beforeSend(cancellationToken).ConfigureAwait(false);
             await frames.SendAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        var isCompleted = _unread.IsEmpty && !await ReceiveAsync(cancellationToken).ConfigureAwait(false);
-        _buffer = new ReadOnlySequence<byte>(_unread);
+        var isCompleted = _unreadBytes.IsEmpty && !await ReceiveAsync(cancellationToken).ConfigureAwait(false);
+        _buffer = new ReadOnlySequence<byte>(_unreadBytes);
         return new ReadResult(_buffer, isCanceled: false, isCompleted);
     }
 
     public override void AdvanceTo(SequencePosition consumed) =>
-        _unread = _unread[(int)_buffer.Slice(_buffer.Start, consumed).Length..];
+        _unreadBytes = _unreadBytes[(int)_buffer.Slice(_buffer.Start, consumed).Length..];
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => AdvanceTo(consumed);
 
@@ -76,7 +76,7 @@ internal sealed class MessageReader(
         }
 
         MemoryMarshal.TryGetArray<byte>(message, out var bytes);
-        _unread = bytes.Array.AsMemory(bytes.Offset, bytes.Count + FrameReader.TailBytes);
+        _unreadBytes = bytes.Array.AsMemory(bytes.Offset, bytes.Count + FrameReader.PaddingBytes);
         _hasResponded = false;
         return true;
     }

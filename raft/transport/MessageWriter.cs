@@ -6,18 +6,18 @@ namespace Sched.Raft;
 internal sealed class MessageWriter(FramedStream frames) : PipeWriter
 {
     // A shared dummy buffer. The library only reads its length, to size its own buffer, and never writes to it.
-    private static readonly byte[] Block = new byte[1 << 16];
+    private static readonly byte[] DummyBuffer = new byte[1 << 16];
 
-    public override Memory<byte> GetMemory(int sizeHint = 0) => Block;
+    public override Memory<byte> GetMemory(int sizeHint = 0) => DummyBuffer;
 
-    public override Span<byte> GetSpan(int sizeHint = 0) => Block;
+    public override Span<byte> GetSpan(int sizeHint = 0) => DummyBuffer;
 
     public override void Advance(int bytes) => throw new NotSupportedException();
 
     public override ValueTask<FlushResult> WriteAsync(
         ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default)
     {
-        frames.Outgoing.Write(source.Span);
+        frames.OutgoingFrame.Write(source.Span);
         return ValueTask.FromResult(default(FlushResult));
     }
 

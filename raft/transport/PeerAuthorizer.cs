@@ -4,33 +4,33 @@ namespace Sched.Raft;
 /// Decides which nodes can exchange Raft messages with this node. A holder of the cluster secret need not be in the
 /// member list, so that a lagging node can follow a new member. A certificate of an external CA must name a member.
 /// </summary>
-internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
+internal sealed class PeerAuthorizer(RaftOptions options, MemberListStore members)
 {
-    public PeerHello Own => new(options.Peers.ClusterId ?? Guid.Empty, options.Self.NodeId, options.Self.Name);
+    public PeerHello OwnHello => new(options.Peers.ClusterId ?? Guid.Empty, options.Self.NodeId, options.Self.Name);
 
     /// <summary>Returns the rejection message, shown on both sides; null if the node is accepted.</summary>
     /// <param name="peer">The node's greeting.</param>
     /// <param name="certificate">The node's certificate; null without TLS.</param>
-    public string? Validate(PeerHello peer, PeerCertificate? certificate) =>
-        peer.ClusterId != Own.ClusterId
-            ? $"Node '{peer.Name}' belongs to cluster {peer.ClusterId}, and '{Own.Name}' to {Own.ClusterId}: one of "
+    public string? ValidateHello(PeerHello peer, PeerCertificate? certificate) =>
+        peer.ClusterId != OwnHello.ClusterId
+            ? $"Node '{peer.Name}' belongs to cluster {peer.ClusterId}, and '{OwnHello.Name}' to {OwnHello.ClusterId}: one of "
                 + "their data directories is left over from another cluster."
-            : certificate?.IsOf(peer.NodeId, peer.Name) == false
+            : certificate?.BelongsToNode(peer.NodeId, peer.Name) == false
             ? $"The certificate of node '{peer.Name}' is for {certificate}. It must name the node."
-            : IsRemoved(peer)
+            : IsNodeRemoved(peer)
             ? $"Node '{peer.Name}' was removed from its cluster. To use it again, empty its directory, start it, "
                 + "and add it: schedctl cluster add."
-            : members.Members.Find(peer.NodeId) is { } known && known.Name != peer.Name
+            : members.Members.FindByNodeId(peer.NodeId) is { } known && known.Name != peer.Name
             ? $"Node '{peer.Name}' has the node ID of '{known.Name}'."
             : null;
 
     /// <summary>Returns why a node that has connected may not send requests; null if it may.</summary>
     public string? ValidateCaller(PeerHello peer, PeerCertificate? certificate) =>
-        certificate is not { IsFromSecret: false }
-        || members.Members.Find(peer.NodeId)?.Name == peer.Name
-        || (members.Members.Find(options.Self.NodeId) is null && options.Peers.IsExpected(certificate))
+        certificate is not { IsFromClusterSecret: false }
+        || members.Members.FindByNodeId(peer.NodeId)?.Name == peer.Name
+        || (members.Members.FindByNodeId(options.Self.NodeId) is null && options.Peers.IsExpected(certificate))
             ? null
-            : $"Node '{peer.Name}' is not in the member list of '{Own.Name}'.";
+            : $"Node '{peer.Name}' is not in the member list of '{OwnHello.Name}'.";
 
     /// <summary>Returns an error if the responding node is not the expected member; otherwise null.</summary>
     public static string? ValidateCallee(PeerHello peer, ClusterMember callee) =>
@@ -41,5 +41,5 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
             : $"The node at that address is '{peer.Name}'.";
 
     /// <summary>True when the node was removed from the cluster.</summary>
-    public bool IsRemoved(PeerHello peer) => members.Members.IsRemoved(peer.NodeId);
+    public bool IsNodeRemoved(PeerHello peer) => members.Members.IsNodeRemoved(peer.NodeId);
 }

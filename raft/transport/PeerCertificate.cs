@@ -7,7 +7,7 @@ public sealed class PeerCertificate
 {
     private readonly PeerTls _tls;
     private readonly X509Certificate2 _certificate;
-    private volatile PeerTrust? _last;
+    private volatile PeerTrust? _cachedTrust;
 
     private sealed record PeerTrust(PeerKeys Keys, bool IsTrusted);
 
@@ -16,7 +16,7 @@ public sealed class PeerCertificate
     public PeerCertificate(PeerTls tls, X509Certificate2 certificate)
     {
         (_tls, _certificate) = (tls, certificate);
-        Names =
+        SubjectNames =
         [
             certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false),
             .. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
@@ -33,28 +33,28 @@ public sealed class PeerCertificate
         get
         {
             var keys = _tls.Keys;
-            if (_last is not { } last || last.Keys != keys)
+            if (_cachedTrust is not { } last || last.Keys != keys)
             {
-                _last = last = new PeerTrust(keys, keys.Trusts(_certificate));
+                _cachedTrust = last = new PeerTrust(keys, keys.IsCertificateTrusted(_certificate));
             }
 
             return last.IsTrusted || _tls.IsInGracePeriod;
         }
     }
 
-    public IReadOnlyList<string> Names { get; }
+    public IReadOnlyList<string> SubjectNames { get; }
 
     /// <summary>
     /// True if the certificate is derived from the cluster secret. Its holder can then issue any other node's
     /// certificate, whereas an external CA vouches only for the names.
     /// </summary>
-    public bool IsFromSecret => _tls.Keys.AreFromSecret;
+    public bool IsFromClusterSecret => _tls.Keys.IsFromClusterSecret;
 
     /// <summary>
     /// True if the certificate belongs to the given node. A secret-derived certificate must contain the node ID. An
     /// externally issued certificate must contain the node name, because the ID is unknown when it is issued.
     /// </summary>
-    public bool IsOf(string nodeId, string name) => Names.Contains(IsFromSecret ? nodeId : name);
+    public bool BelongsToNode(string nodeId, string name) => SubjectNames.Contains(IsFromClusterSecret ? nodeId : name);
 
-    public override string ToString() => string.Join(", ", Names.Distinct());
+    public override string ToString() => string.Join(", ", SubjectNames.Distinct());
 }

@@ -11,10 +11,10 @@ internal sealed class PeerConnection : ConnectionContext, IDuplexPipe
     /// <summary>
     /// The maximum message size. A leader sends at most 4 MB of entries per request, or a single larger entry.
     /// </summary>
-    public const int MessageBytesMax = 16 << 20;
+    public const int MaxMessageBytes = 16 << 20;
 
     [SuppressMessage("Usage", "CA2213", Justification = "It has no timer, and may still be cancelling.")]
-    private readonly CancellationTokenSource _closed = new();
+    private readonly CancellationTokenSource _closedSource = new();
 
     /// <param name="peer">The node at the other end.</param>
     /// <param name="validate">Returns why a message is rejected; null when it is accepted.</param>
@@ -24,10 +24,10 @@ internal sealed class PeerConnection : ConnectionContext, IDuplexPipe
         Func<CancellationToken, ValueTask>? beforeSend = null)
     {
         Peer = peer;
-        peer.Frames.BytesMax = MessageBytesMax;
+        peer.Frames.MaxMessageBytes = MaxMessageBytes;
         Input = new MessageReader(peer.Frames, validate, beforeSend ?? (static _ => ValueTask.CompletedTask));
         Output = new MessageWriter(peer.Frames);
-        (RemoteEndPoint, ConnectionClosed) = (ClusterMember.AddressOf(peer.Greeting.NodeId), _closed.Token);
+        (RemoteEndPoint, ConnectionClosed) = (ClusterMember.CreateSyntheticEndPoint(peer.Hello.NodeId), _closedSource.Token);
     }
 
     public AuthenticatedPeer Peer { get; }
@@ -56,7 +56,7 @@ internal sealed class PeerConnection : ConnectionContext, IDuplexPipe
         Peer.Frames.Dispose();
 
         // Cancel asynchronously, so that continuations do not run on this thread.
-        _ = _closed.CancelAsync();
+        _ = _closedSource.CancelAsync();
     }
 
     public override ValueTask DisposeAsync()

@@ -16,19 +16,19 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer authorizer, Tim
 {
     /// <summary>Performs the handshake on an outgoing connection.</summary>
     /// <exception cref="InvalidDataException">One of the two nodes rejects the other; the message says why.</exception>
-    public async Task<AuthenticatedPeer> DialAsync(Stream stream, ClusterMember callee, CancellationToken token)
+    public async Task<AuthenticatedPeer> RunAsClientAsync(Stream stream, ClusterMember callee, CancellationToken token)
     {
-        var (frames, certificate) = await SecureAsync(
-            stream, ssl => ssl.AuthenticateAsClientAsync(tls!.ForClient(), token)).ConfigureAwait(false);
-        frames.Outgoing.Write(authorizer.Own.ToBytes());
+        var (frames, certificate) = await NegotiateTlsAsync(
+            stream, ssl => ssl.AuthenticateAsClientAsync(tls!.CreateClientOptions(), token)).ConfigureAwait(false);
+        frames.OutgoingFrame.Write(authorizer.OwnHello.ToBytes());
         await frames.SendAsync(token).ConfigureAwait(false);
-        var greeting = await frames.ReceiveAsync(token).ConfigureAwait(false);
-        if (greeting.IsEmpty)
+        var hello = await frames.ReceiveAsync(token).ConfigureAwait(false);
+        if (hello.IsEmpty)
         {
             throw new InvalidDataException("It closed the connection without responding. See its log.");
         }
 
-        var peer = Read(greeting, certificate);
+        var peer = ParseAndValidateHello(hello, certificate);
         return PeerAuthorizer.ValidateCallee(peer, callee) is { } fault
             ? throw new InvalidDataException(fault)
             : new AuthenticatedPeer(peer, certificate, frames);
@@ -36,39 +36,39 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer authorizer, Tim
 
     /// <summary>Performs the handshake on an incoming connection.</summary>
     /// <exception cref="InvalidDataException">The other side is rejected; the message says why.</exception>
-    public async Task<AuthenticatedPeer> AcceptAsync(Stream stream, CancellationToken token)
+    public async Task<AuthenticatedPeer> RunAsServerAsync(Stream stream, CancellationToken token)
     {
-        var (frames, certificate) = await SecureAsync(
-            stream, ssl => ssl.AuthenticateAsServerAsync(tls!.ForServer(), token)).ConfigureAwait(false);
-        var greeting = await frames.ReceiveAsync(token).ConfigureAwait(false);
+        var (frames, certificate) = await NegotiateTlsAsync(
+            stream, ssl => ssl.AuthenticateAsServerAsync(tls!.CreateServerOptions(), token)).ConfigureAwait(false);
+        var hello = await frames.ReceiveAsync(token).ConfigureAwait(false);
         try
         {
-            var peer = Read(greeting, certificate);
+            var peer = ParseAndValidateHello(hello, certificate);
             if (authorizer.ValidateCaller(peer, certificate) is { } fault)
             {
                 throw new InvalidDataException(fault);
             }
 
-            frames.Outgoing.Write(authorizer.Own.ToBytes());
+            frames.OutgoingFrame.Write(authorizer.OwnHello.ToBytes());
             await frames.SendAsync(token).ConfigureAwait(false);
             return new AuthenticatedPeer(peer, certificate, frames);
         }
         catch (InvalidDataException e)
         {
-            frames.Outgoing.Write(PeerHello.Rejection(e.Message));
+            frames.OutgoingFrame.Write(PeerHello.EncodeRejection(e.Message));
             await frames.SendAsync(token).ConfigureAwait(false);
             throw;
         }
     }
 
-    private PeerHello Read(Memory<byte> greeting, PeerCertificate? certificate)
+    private PeerHello ParseAndValidateHello(Memory<byte> hello, PeerCertificate? certificate)
     {
-        var peer = PeerHello.Read(greeting.Span);
-        return authorizer.Validate(peer, certificate) is { } fault ? throw new InvalidDataException(fault) : peer;
+        var peer = PeerHello.Parse(hello.Span);
+        return authorizer.ValidateHello(peer, certificate) is { } fault ? throw new InvalidDataException(fault) : peer;
     }
 
     [SuppressMessage("Reliability", "CA2000", Justification = "The caller closes the stream below it.")]
-    private async Task<(FramedStream Frames, PeerCertificate? Certificate)> SecureAsync(
+    private async Task<(FramedStream Frames, PeerCertificate? Certificate)> NegotiateTlsAsync(
         Stream stream, Func<SslStream, Task> authenticate)
     {
         if (tls is null)

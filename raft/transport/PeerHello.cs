@@ -13,13 +13,13 @@ namespace Sched.Raft;
 /// <param name="Name">The node's display name.</param>
 internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
 {
-    public const int BytesMax = 1 << 10;
+    public const int MaxMessageBytes = 1 << 10;
 
     private const string HelloPrefix = "sched";
     private const string RejectionPrefix = "rejected";
 
     /// <summary>Encodes a rejection message with the given reason.</summary>
-    public static byte[] Rejection(string why) => Encoding.UTF8.GetBytes($"{RejectionPrefix} {why}");
+    public static byte[] EncodeRejection(string reason) => Encoding.UTF8.GetBytes($"{RejectionPrefix} {reason}");
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(string.Create(
         CultureInfo.InvariantCulture, $"{HelloPrefix} {FormatVersion.Current} {ClusterId} {NodeId} {Name}"));
@@ -28,7 +28,7 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
     /// <exception cref="InvalidDataException">
     /// The line is not a greeting, has another format, or is a rejection.
     /// </exception>
-    public static PeerHello Read(ReadOnlySpan<byte> bytes)
+    public static PeerHello Parse(ReadOnlySpan<byte> bytes)
     {
         var words = Encoding.UTF8.GetString(bytes).Split(' ');
         if (words[0] == RejectionPrefix)
@@ -45,7 +45,7 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
 
         if (!int.TryParse(format, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
         {
-            throw Corrupt();
+            throw CreateCorruptError();
         }
 
         if (number != FormatVersion.Current)
@@ -55,11 +55,11 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
         }
 
         return words is [_, _, var cluster, { Length: > 0 } nodeId, var name]
-            && ClusterMember.IsName(nodeId) && ClusterMember.IsName(name)
+            && ClusterMember.IsValidName(nodeId) && ClusterMember.IsValidName(name)
             && Guid.TryParse(cluster, out var clusterId)
             ? new PeerHello(clusterId, nodeId, name)
-            : throw Corrupt();
+            : throw CreateCorruptError();
     }
 
-    private static InvalidDataException Corrupt() => new("Its handshake message is corrupt.");
+    private static InvalidDataException CreateCorruptError() => new("Its handshake message is corrupt.");
 }

@@ -6,12 +6,12 @@ namespace Sched.Raft;
 /// <summary>This node's peer certificate, and the policy for verifying other nodes' certificates.</summary>
 public sealed class PeerKeys
 {
-    private PeerKeys(SslStreamCertificateContext own, X509ChainPolicy trust) => (Own, Trust) = (own, trust);
+    private PeerKeys(SslStreamCertificateContext own, X509ChainPolicy trust) => (OwnCertificate, TrustPolicy) = (own, trust);
 
     /// <summary>
     /// True if the certificates are derived from the cluster secret. Such certificates contain the node ID.
     /// </summary>
-    internal bool AreFromSecret { get; private init; }
+    internal bool IsFromClusterSecret { get; private init; }
 
     /// <summary>
     /// Keys for encrypting data that only this cluster's nodes may read. One is derived from each cluster secret, and
@@ -20,12 +20,12 @@ public sealed class PeerKeys
     public IReadOnlyList<SettingsKey> SettingsKeys { get; private init; } = [];
 
     /// <summary>When these keys expire. Null for secret-derived keys, which never do.</summary>
-    public CertificateExpiry? End { get; private init; }
+    public CertificateExpiry? Expiry { get; private init; }
 
-    internal SslStreamCertificateContext Own { get; }
+    internal SslStreamCertificateContext OwnCertificate { get; }
 
     /// <summary>How the certificates of other nodes are checked.</summary>
-    internal X509ChainPolicy Trust { get; }
+    internal X509ChainPolicy TrustPolicy { get; }
 
     /// <summary>
     /// Issues a certificate from the first secret and accepts certificates from all given secrets, so a cluster can
@@ -34,15 +34,15 @@ public sealed class PeerKeys
     public static PeerKeys FromSecrets(IReadOnlyList<byte[]> secrets, string nodeId)
     {
         X509Certificate2Collection authorities = [.. secrets.Select(SecretAuthority.ForPeers)];
-        var trust = NewTrust(authorities);
-        trust.VerificationTime = ClusterSecret.CheckedAt;
+        var trust = CreateTrustPolicy(authorities);
+        trust.VerificationTime = ClusterSecret.FixedVerificationTime;
         return new PeerKeys(
             SslStreamCertificateContext.Create(
-                ClusterSecret.MakeCertificate(authorities[0], nodeId), additionalCertificates: null, offline: true),
+                ClusterSecret.IssueNodeCertificate(authorities[0], nodeId), additionalCertificates: null, offline: true),
             trust)
         {
-            AreFromSecret = true,
-            SettingsKeys = [.. secrets.Select(ClusterSecret.MakeSettingsKey)],
+            IsFromClusterSecret = true,
+            SettingsKeys = [.. secrets.Select(ClusterSecret.DeriveSettingsKey)],
         };
     }
 
@@ -53,23 +53,23 @@ public sealed class PeerKeys
     public static PeerKeys FromCertificates(
         X509Certificate2 own, X509Certificate2Collection intermediates, X509Certificate2Collection authorities)
     {
-        var trust = NewTrust(authorities);
+        var trust = CreateTrustPolicy(authorities);
         trust.ExtraStore.AddRange(intermediates);
         return new PeerKeys(SslStreamCertificateContext.Create(own, intermediates, offline: true), trust)
         {
-            End = EarliestExpiry(own, trust),
+            Expiry = FindEarliestExpiry(own, trust),
         };
     }
 
-    internal bool Trusts(X509Certificate2 certificate)
+    internal bool IsCertificateTrusted(X509Certificate2 certificate)
     {
-        using var chain = new X509Chain { ChainPolicy = Trust.Clone() };
+        using var chain = new X509Chain { ChainPolicy = TrustPolicy.Clone() };
         return chain.Build(certificate);
     }
 
     // Finds the earliest expiry in the chain. A certificate is rejected as soon as any certificate in its chain
     // expires.
-    private static CertificateExpiry EarliestExpiry(X509Certificate2 own, X509ChainPolicy trust)
+    private static CertificateExpiry FindEarliestExpiry(X509Certificate2 own, X509ChainPolicy trust)
     {
         using var chain = new X509Chain { ChainPolicy = trust.Clone() };
         chain.Build(own);
@@ -77,7 +77,7 @@ public sealed class PeerKeys
         return new CertificateExpiry(first.NotBefore, first.NotAfter, trust.CustomTrustStore.Contains(first));
     }
 
-    private static X509ChainPolicy NewTrust(X509Certificate2Collection authorities)
+    private static X509ChainPolicy CreateTrustPolicy(X509Certificate2Collection authorities)
     {
         var trust = new X509ChainPolicy
         {

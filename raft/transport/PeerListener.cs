@@ -11,38 +11,38 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class PeerListener : IConnectionListener
 {
-    private const int ReadyMax = 64;
+    private const int MaxReadyConnections = 64;
 
     private readonly Func<NetworkStream, CancellationToken, Task<PeerConnection>> _handshake;
     private readonly Socket _socket;
-    private readonly Channel<PeerConnection> _ready = Channel.CreateBounded<PeerConnection>(ReadyMax);
-    private readonly HandshakeLimiter _limiter = new();
+    private readonly Channel<PeerConnection> _readyConnections = Channel.CreateBounded<PeerConnection>(MaxReadyConnections);
+    private readonly HandshakeLimiter _handshakeLimiter = new();
 
     [SuppressMessage("Usage", "CA2213", Justification = "It has no timer, and connections may still look at it.")]
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <param name="at">The address to listen on.</param>
+    /// <param name="endPoint">The address to listen on.</param>
     /// <param name="handshake">Identifies the node that has connected. Fails when the node is rejected.</param>
-    public PeerListener(IPEndPoint at, Func<NetworkStream, CancellationToken, Task<PeerConnection>> handshake)
+    public PeerListener(IPEndPoint endPoint, Func<NetworkStream, CancellationToken, Task<PeerConnection>> handshake)
     {
-        (EndPoint, _handshake) = (at, handshake);
-        _socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        _socket.Bind(at);
+        (EndPoint, _handshake) = (endPoint, handshake);
+        _socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        _socket.Bind(endPoint);
         _socket.Listen();
-        _ = ListenAsync();
+        _ = RunAcceptLoopAsync();
     }
 
     public EndPoint EndPoint { get; }
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
-        await _ready.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false)
-            && _ready.Reader.TryRead(out var connection) ? connection : null;
+        await _readyConnections.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false)
+            && _readyConnections.Reader.TryRead(out var connection) ? connection : null;
 
     public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         _socket.Dispose();
-        while (_ready.Reader.TryRead(out var connection))
+        while (_readyConnections.Reader.TryRead(out var connection))
         {
             connection.Abort();
         }
@@ -50,7 +50,7 @@ internal sealed class PeerListener : IConnectionListener
 
     public ValueTask DisposeAsync() => UnbindAsync();
 
-    private async Task ListenAsync()
+    private async Task RunAcceptLoopAsync()
     {
         while (!_stopping.IsCancellationRequested)
         {
@@ -70,7 +70,7 @@ internal sealed class PeerListener : IConnectionListener
             }
         }
 
-        _ready.Writer.TryComplete();
+        _readyConnections.Writer.TryComplete();
     }
 
     [SuppressMessage("Reliability", "CA2000", Justification = "The connection closes the stream, or else this method.")]
@@ -79,13 +79,13 @@ internal sealed class PeerListener : IConnectionListener
         var stream = new NetworkStream(socket, ownsSocket: true);
         var isReady = false;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        deadline.CancelAfter(HandshakeLimiter.Limit);
+        deadline.CancelAfter(HandshakeLimiter.HandshakeTimeout);
         try
         {
             socket.NoDelay = true;
-            using var slot = _limiter.Take(socket.RemoteEndPoint, stream.Dispose);
+            using var slot = _handshakeLimiter.AcquireSlot(socket.RemoteEndPoint, stream.Dispose);
             var connection = await _handshake(stream, deadline.Token).ConfigureAwait(false);
-            await _ready.Writer.WriteAsync(connection, deadline.Token).ConfigureAwait(false);
+            await _readyConnections.Writer.WriteAsync(connection, deadline.Token).ConfigureAwait(false);
             isReady = true;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException

@@ -11,13 +11,13 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     /// <summary>
     /// Peer port connections are recycled after this time, so that other nodes soon see a new certificate.
     /// </summary>
-    public static readonly TimeSpan ConnectionAgeMax = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxConnectionAge = TimeSpan.FromMinutes(1);
 
     // The grace period after a key change. Long enough for all connections that use the old keys to be recycled.
-    private static readonly TimeSpan GracePeriod = 2 * ConnectionAgeMax;
+    private static readonly TimeSpan KeyRotationGracePeriod = 2 * MaxConnectionAge;
 
     private volatile PeerKeys _keys = keys;
-    private long _changedAt = long.MinValue;
+    private long _keysChangedAt = long.MinValue;
 
     /// <summary>The keys for new connections.</summary>
     public PeerKeys Keys
@@ -25,7 +25,7 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
         get => _keys;
         set
         {
-            Volatile.Write(ref _changedAt, time.GetTimestamp());
+            Volatile.Write(ref _keysChangedAt, time.GetTimestamp());
             _keys = value;
         }
     }
@@ -34,18 +34,18 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     /// True for a grace period after a key change, during which connections accepted with the old keys can continue.
     /// </summary>
     internal bool IsInGracePeriod =>
-        Volatile.Read(ref _changedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < GracePeriod;
+        Volatile.Read(ref _keysChangedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < KeyRotationGracePeriod;
 
     /// <summary>Returns the TLS options for an incoming connection.</summary>
-    public SslServerAuthenticationOptions ForServer()
+    public SslServerAuthenticationOptions CreateServerOptions()
     {
         var keys = Keys;
         return new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = keys.Own,
+            ServerCertificateContext = keys.OwnCertificate,
             ClientCertificateRequired = true,
-            CertificateChainPolicy = keys.Trust,
-            RemoteCertificateValidationCallback = IsTrusted,
+            CertificateChainPolicy = keys.TrustPolicy,
+            RemoteCertificateValidationCallback = ValidateRemoteCertificate,
 
             // Disabled because a peer does not present its certificate again in a resumed session.
             AllowTlsResume = false,
@@ -53,21 +53,21 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     }
 
     /// <summary>Returns the TLS options for an outgoing connection.</summary>
-    public SslClientAuthenticationOptions ForClient()
+    public SslClientAuthenticationOptions CreateClientOptions()
     {
         var keys = Keys;
         return new SslClientAuthenticationOptions
         {
             TargetHost = "sched",
-            ClientCertificateContext = keys.Own,
-            CertificateChainPolicy = keys.Trust,
-            RemoteCertificateValidationCallback = IsTrusted,
+            ClientCertificateContext = keys.OwnCertificate,
+            CertificateChainPolicy = keys.TrustPolicy,
+            RemoteCertificateValidationCallback = ValidateRemoteCertificate,
             AllowTlsResume = false,
         };
     }
 
     // A certificate names a node, not a host, so ignore host name mismatches.
-    private bool IsTrusted(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private bool ValidateRemoteCertificate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is not null
             && (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None)

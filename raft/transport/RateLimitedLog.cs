@@ -9,24 +9,24 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed partial class RateLimitedLog(ILogger logger, TimeProvider time)
 {
-    private const int TextsMax = 30;
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private const int MaxMessagesPerWindow = 30;
+    private static readonly TimeSpan WindowDuration = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly HashSet<string> _logged = new(StringComparer.Ordinal);
-    private long _since = time.GetTimestamp();
+    private readonly HashSet<string> _messagesInWindow = new(StringComparer.Ordinal);
+    private long _windowStartedAt = time.GetTimestamp();
 
     public void Write(string text)
     {
         lock (_lock)
         {
-            if (time.GetElapsedTime(_since) >= Interval)
+            if (time.GetElapsedTime(_windowStartedAt) >= WindowDuration)
             {
-                _logged.Clear();
-                _since = time.GetTimestamp();
+                _messagesInWindow.Clear();
+                _windowStartedAt = time.GetTimestamp();
             }
 
-            if (_logged.Count == TextsMax || !_logged.Add(text))
+            if (_messagesInWindow.Count == MaxMessagesPerWindow || !_messagesInWindow.Add(text))
             {
                 return;
             }

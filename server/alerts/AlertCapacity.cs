@@ -3,7 +3,7 @@ using Sched.Engine;
 namespace Sched.Server.Alerts;
 
 /// <summary>
-/// Shares the <see cref="Limits.AlertsMax"/> firing alerts between namespaces. When the limit is reached, a new alert
+/// Shares the <see cref="Limits.MaxFiringAlerts"/> firing alerts between namespaces. When the limit is reached, a new alert
 /// evicts an alert of the namespace that has the most, so that no namespace can keep other alerts from firing.
 /// </summary>
 internal static class AlertCapacity
@@ -12,31 +12,31 @@ internal static class AlertCapacity
     /// <param name="firing">The alerts that are already firing.</param>
     /// <param name="changes">New alerts, and updates of firing alerts.</param>
     /// <returns>The firing alerts that must be removed before the changes are written.</returns>
-    public static AlertKey[] Fit(IEnumerable<Alert> firing, List<Alert> changes)
+    public static AlertKey[] TrimToLimit(IEnumerable<Alert> firing, List<Alert> changes)
     {
-        AlertKey[] before = [.. firing.OrderBy(static alert => alert.SinceMs).Select(static alert => alert.Key)];
+        AlertKey[] before = [.. firing.OrderBy(static alert => alert.FiringSinceMs).Select(static alert => alert.Key)];
         var (kept, bySpace) = (new HashSet<AlertKey>(), new Dictionary<string, List<AlertKey>>());
         foreach (var key in before.Union(changes.Select(static alert => alert.Key)))
         {
-            var own = bySpace[key.Namespace] = bySpace.GetValueOrDefault(key.Namespace) ?? [];
-            if (kept.Count >= Limits.AlertsMax)
+            var namespaceKeys = bySpace[key.Namespace] = bySpace.GetValueOrDefault(key.Namespace) ?? [];
+            if (kept.Count >= Limits.MaxFiringAlerts)
             {
                 // Node alerts have no namespace and always take precedence. Namespaces that differ by one alert do not
                 // evict each other's alerts, or they would take turns on every check.
-                var most = bySpace.Where(static each => each.Key.Length > 0).Select(static each => each.Value)
+                var largestGroup = bySpace.Where(static each => each.Key.Length > 0).Select(static each => each.Value)
                     .MaxBy(static keys => keys.Count) ?? [];
-                if (most.Count <= (key.Namespace.Length == 0 ? 0 : own.Count + 1))
+                if (largestGroup.Count <= (key.Namespace.Length == 0 ? 0 : namespaceKeys.Count + 1))
                 {
                     continue;
                 }
 
                 // Evict the newest alert, but keep "N more alerts" summaries for as long as possible.
-                var index = Math.Max(0, most.FindLastIndex(static each => each.Object.Length > 0));
-                kept.Remove(most[index]);
-                most.RemoveAt(index);
+                var index = Math.Max(0, largestGroup.FindLastIndex(static each => each.SubjectName.Length > 0));
+                kept.Remove(largestGroup[index]);
+                largestGroup.RemoveAt(index);
             }
 
-            own.Add(key);
+            namespaceKeys.Add(key);
             kept.Add(key);
         }
 

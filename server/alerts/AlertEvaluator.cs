@@ -17,132 +17,132 @@ namespace Sched.Server.Alerts;
 internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 {
     // The number of queues or schedules scanned each time the engine lock is taken.
-    private const int PlacesPerStep = 10_000;
+    private const int RowsScannedPerLock = 10_000;
 
     // The number of failed attempts after which a job counts as repeatedly failing.
-    private const int AttemptsMin = 3;
+    private const int MinFailedAttempts = 3;
 
     // The number of failing jobs needed to alert on their job type. With fewer, the fault probably lies with the
     // individual jobs.
-    private const int JobsOfTypeMin = 5;
+    private const int MinFailingJobsPerType = 5;
 
-    private const int FailedRunsMax = 2_048;
-    private const int RunsReadMax = 256;
+    private const int MaxFailingRunsScanned = 2_048;
+    private const int MaxJobRecordsRead = 256;
 
     // The maximum number of alerts listed per kind and namespace. The rest are reported as a single count.
-    private const int ListedMax = 100;
+    private const int MaxAlertsPerKind = 100;
 
     // How long the alert fires after a quota has skipped a run. The namespace itself may recover within seconds.
-    private const long SkippedRunsMs = TimeSpan.MillisecondsPerHour;
+    private const long SkippedRunsAlertMs = TimeSpan.MillisecondsPerHour;
 
     // A calendar raises an alert when its last date is fewer days away than this.
-    public const int CalendarDaysMin = 30;
+    public const int CalendarExpiryWarningDays = 30;
 
     // A queue counts as stuck only after this multiple of its mean job duration, so that long-running jobs do not
     // trigger the alert.
-    private const int MeanRunsOfStuck = 5;
-    private static readonly TimeSpan StuckMin = TimeSpan.FromMinutes(10);
+    private const int StuckRunTimeMultiplier = 5;
+    private static readonly TimeSpan MinStuckDuration = TimeSpan.FromMinutes(10);
 
     // A queue does not count as failing if one of its jobs has succeeded within this time.
-    private static readonly TimeSpan Lately = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RecentActivityWindow = TimeSpan.FromSeconds(20);
 
-    private static readonly string[] QueueKinds =
+    private static readonly string[] QueueAlertKinds =
         [QueueFailing, QueueWithoutWorkers, QueueStuck, KeyBlocked, ScheduleLate];
 
-    private readonly FailedJobSample _failed = new(node);
-    private readonly FloodDetector _floods = new(node);
-    private readonly TokenExpiryAlerts _tokens = new(node);
-    private readonly BatchAlerts _batches = new(node);
-    private readonly Dictionary<uint, (long Ended, long SinceMs)> _progress = [];
-    private List<DetectedAlert> _found = [];
-    private HashSet<uint> _explained = [];
-    private HashSet<(uint Queue, string Type)> _unsupportedTypes = [];
-    private Dictionary<AlertKey, int> _more = [];
-    private HashSet<string> _unchecked = [];
-    private int _examined;
+    private readonly FailedJobSampler _failedJobSampler = new(node);
+    private readonly FloodDetector _floodDetector = new(node);
+    private readonly TokenExpiryAlerts _tokenExpiryAlerts = new(node);
+    private readonly BatchAlerts _batchAlerts = new(node);
+    private readonly Dictionary<uint, (long Ended, long SinceMs)> _progressByQueue = [];
+    private List<DetectedAlert> _detectedAlerts = [];
+    private HashSet<uint> _queuesWithAlert = [];
+    private HashSet<(uint Queue, string Type)> _unsupportedJobTypes = [];
+    private Dictionary<AlertKey, int> _unlistedAlertCounts = [];
+    private HashSet<string> _kindsWithFailedCheck = [];
+    private int _sampledQueueCount;
 
     /// <summary>
     /// Clears the recorded progress of all queues. Called while this node is a follower, because a queue's number may
     /// be reused in the meantime, and the old progress would make the new queue look stuck.
     /// </summary>
-    public void Forget()
+    public void ResetQueueHistory()
     {
-        _progress.Clear();
-        _floods.Forget();
+        _progressByQueue.Clear();
+        _floodDetector.ResetSamples();
     }
 
     /// <summary>Returns the alerts whose conditions currently hold, regardless of earlier results.</summary>
-    public async Task<IReadOnlyList<DetectedAlert>> FindAsync()
+    public async Task<IReadOnlyList<DetectedAlert>> DetectAlertsAsync()
     {
-        (_found, _explained, _unsupportedTypes, _more, _unchecked) = ([], [], [], [], []);
-        await CheckAsync("queues", QueueKinds, LookAtQueuesAsync);
-        await CheckAsync("failing jobs", [JobsFailing, ScheduleLate], LookAtFailedJobsAsync);
-        await CheckAsync("unknown types", [NoHandler], LookAtTypesAsync);
-        await CheckAsync(
-            "lost workers", [PoisonJob], () => LookAtReturnedJobsAsync(PoisonJob, ListEndsOfWorkers()));
-        await CheckAsync("snoozed jobs", [JobsSnoozedTooLong],
-            () => LookAtReturnedJobsAsync(JobsSnoozedTooLong, node.Returned.Snoozed));
-        await CheckAsync(
-            "released jobs", [JobsReleased], () => LookAtReturnedJobsAsync(JobsReleased, node.Returned.Released));
-        await CheckAsync("late schedules", [ScheduleLate, QueuePaused], LookAtSchedulesAsync);
-        await CheckAsync("floods", [QueueFlooded], async () => _found.AddRange(await _floods.FindAsync()));
-        await CheckAsync(
+        (_detectedAlerts, _queuesWithAlert, _unsupportedJobTypes, _unlistedAlertCounts, _kindsWithFailedCheck) = ([], [], [], [], []);
+        await RunCheckAsync("queues", QueueAlertKinds, CheckQueuesAsync);
+        await RunCheckAsync("failing jobs", [JobsFailing, ScheduleLate], CheckFailingJobsAsync);
+        await RunCheckAsync("unknown types", [NoHandler], CheckUnhandledTypesAsync);
+        await RunCheckAsync(
+            "lost workers", [PoisonJob], () => CheckReturnedJobsAsync(PoisonJob, ListPoisonJobSeqs()));
+        await RunCheckAsync("snoozed jobs", [JobsSnoozedTooLong],
+            () => CheckReturnedJobsAsync(JobsSnoozedTooLong, node.ReleasedJobs.LongSnoozedJobSeqs));
+        await RunCheckAsync(
+            "released jobs", [JobsReleased], () => CheckReturnedJobsAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
+        await RunCheckAsync("late schedules", [ScheduleLate, QueuePaused], CheckLateSchedulesAsync);
+        await RunCheckAsync("floods", [QueueFlooded], async () => _detectedAlerts.AddRange(await _floodDetector.DetectFloodsAsync()));
+        await RunCheckAsync(
             "batches and follow-ups", [BatchOpen, BatchFailed, FollowUpRejected],
-            async () => _found.AddRange(await _batches.FindAsync()));
-        Check("open schedule alerts", ScheduleLate, AddHiddenSchedules);
-        Check("API tokens", NodeAlerts.TokenExpiring, () => _found.AddRange(_tokens.Find()));
-        Check("workers", WorkerQuarantined, LookAtWorkers);
-        Check("namespaces", NamespaceFull, LookAtNamespaces);
-        Check("skipped runs", RunsSkipped, LookAtSkippedRuns);
-        Check("calendars", CalendarExpiring, LookAtCalendars);
+            async () => _detectedAlerts.AddRange(await _batchAlerts.DetectAlertsAsync()));
+        RunCheck("open schedule alerts", ScheduleLate, KeepLateScheduleAlertsFiring);
+        RunCheck("API tokens", NodeAlerts.TokenExpiring, () => _detectedAlerts.AddRange(_tokenExpiryAlerts.DetectAlerts()));
+        RunCheck("workers", WorkerQuarantined, CheckQuarantinedWorkers);
+        RunCheck("namespaces", NamespaceFull, CheckFullNamespaces);
+        RunCheck("skipped runs", RunsSkipped, CheckSkippedRuns);
+        RunCheck("calendars", CalendarExpiring, CheckExpiringCalendars);
 
         // If a check threw an exception, keep its firing alerts from resolving, because their conditions were not
         // evaluated.
-        _found.AddRange(node.Host.Read(engine => engine.Cluster.Alerts.Where(open => _unchecked.Contains(open.Key.Name))
-            .Select(static open => new DetectedAlert(open.Key, 0) { IsHidden = true }).ToArray()));
-        return Cut();
+        _detectedAlerts.AddRange(node.Host.Read(engine => engine.Cluster.FiringAlerts.Where(open => _kindsWithFailedCheck.Contains(open.Key.Kind))
+            .Select(static open => new DetectedAlert(open.Key, 0) { OnlyKeepsFiring = true }).ToArray()));
+        return LimitAlertsPerKind();
     }
 
-    private async Task CheckAsync(string name, string[] kinds, Func<Task> check) =>
-        _unchecked.UnionWith(await checks.RunAsync(name, check) ? [] : kinds);
+    private async Task RunCheckAsync(string name, string[] kinds, Func<Task> check) =>
+        _kindsWithFailedCheck.UnionWith(await checks.TryRunCheckAsync(name, check) ? [] : kinds);
 
-    private void Check(string name, string kind, Action check) =>
-        _unchecked.UnionWith(checks.Run(name, check) ? [] : [kind]);
+    private void RunCheck(string name, string kind, Action check) =>
+        _kindsWithFailedCheck.UnionWith(checks.TryRunCheck(name, check) ? [] : [kind]);
 
     // Reports quarantined workers. The alert is suppressed if the worker's queue has its own alert.
-    private void LookAtWorkers()
+    private void CheckQuarantinedWorkers()
     {
-        foreach (var worker in node.Host.Read(static engine => engine.Sessions.Quarantines))
+        foreach (var worker in node.Host.Read(static engine => engine.Sessions.QuarantinedSessions))
         {
             var name = worker.WorkerName is { Length: > 0 } known ? known : "(no name)";
-            _found.Add(new DetectedAlert(new AlertKey(NameOf(worker.Namespace), WorkerQuarantined, name), 0)
+            _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(worker.NamespaceNumber), WorkerQuarantined, name), 0)
             {
-                IsHidden = worker.Queues.Any(_explained.Contains),
+                OnlyKeepsFiring = worker.QueueNumbers.Any(_queuesWithAlert.Contains),
             });
         }
     }
 
-    private void LookAtNamespaces()
+    private void CheckFullNamespaces()
     {
-        foreach (var space in node.Host.Read(static engine => engine.Namespaces.Full))
+        foreach (var space in node.Host.Read(static engine => engine.Namespaces.NamesAtQuota))
         {
-            _found.Add(new DetectedAlert(new AlertKey(space, NamespaceFull, ""), 0));
+            _detectedAlerts.Add(new DetectedAlert(new AlertKey(space, NamespaceFull, ""), 0));
         }
     }
 
     // The alert's object is the quota's name, as in the option --max-NAME.
-    private void LookAtSkippedRuns() => _found.AddRange(node.Host.Read(static engine => engine.Namespaces
-        .WithSkippedRuns(SkippedRunsMs)
+    private void CheckSkippedRuns() => _detectedAlerts.AddRange(node.Host.Read(static engine => engine.Namespaces
+        .ListWithQuotaSkippedRuns(SkippedRunsAlertMs)
         .Select(static space => new DetectedAlert(
             new AlertKey(space.Name, RunsSkipped, space.Quota == ResultCode.JobQuota ? "jobs" : "bytes"), 0))
         .ToArray()));
 
-    private void LookAtCalendars() => _found.AddRange(node.Host.Read(static engine =>
+    private void CheckExpiringCalendars() => _detectedAlerts.AddRange(node.Host.Read(static engine =>
     {
         var today = (engine.EpochUnixMs + engine.Clock.NowMs) / TimeSpan.MillisecondsPerDay;
         return engine.Calendars.List()
-            .Where(calendar => calendar.LastDay > 0 && calendar.LastDay - today < CalendarDaysMin
-                && engine.Calendars.UsersOf(calendar.Namespace, calendar.Name, 0).Count > 0)
+            .Where(calendar => calendar.LastListedUnixDay > 0 && calendar.LastListedUnixDay - today < CalendarExpiryWarningDays
+                && engine.Calendars.GetSchedulesUsing(calendar.Namespace, calendar.Name, 0).Count > 0)
             .Select(static each => new DetectedAlert(new AlertKey(each.Namespace, CalendarExpiring, each.Name), 0))
             .ToArray();
     }));
@@ -151,270 +151,270 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     /// Deduplicates the alerts and keeps up to 100 per kind and namespace, replacing the rest with a count. Keeps fewer
     /// if needed to stay within the cluster-wide alert limit.
     /// </summary>
-    private List<DetectedAlert> Cut()
+    private List<DetectedAlert> LimitAlertsPerKind()
     {
-        var hidden = _found.Where(static alert => alert.IsHidden).ToArray();
-        _found.RemoveAll(static alert => alert.IsHidden);
-        var listedMax = ListedMax;
-        var listed = Cut(listedMax).ToList();
-        while (listed.Count > Limits.AlertsMax && listedMax > 0)
+        var hidden = _detectedAlerts.Where(static alert => alert.OnlyKeepsFiring).ToArray();
+        _detectedAlerts.RemoveAll(static alert => alert.OnlyKeepsFiring);
+        var listedMax = MaxAlertsPerKind;
+        var listed = LimitAlertsPerKind(listedMax).ToList();
+        while (listed.Count > Limits.MaxFiringAlerts && listedMax > 0)
         {
             listedMax /= 2;
-            listed = Cut(listedMax).ToList();
+            listed = LimitAlertsPerKind(listedMax).ToList();
         }
 
         // An alert that is only counted keeps firing if it has fired before.
-        var counted = _found.ExceptBy(listed.Select(static alert => alert.Key), static alert => alert.Key);
-        return [.. listed, .. hidden, .. counted.Select(static alert => alert with { IsHidden = true })];
+        var counted = _detectedAlerts.ExceptBy(listed.Select(static alert => alert.Key), static alert => alert.Key);
+        return [.. listed, .. hidden, .. counted.Select(static alert => alert with { OnlyKeepsFiring = true })];
     }
 
-    private IEnumerable<DetectedAlert> Cut(int listedMax)
+    private IEnumerable<DetectedAlert> LimitAlertsPerKind(int listedMax)
     {
-        foreach (var kind in _found.GroupBy(static alert => alert.Key with { Object = "" }))
+        foreach (var kind in _detectedAlerts.GroupBy(static alert => alert.Key with { SubjectName = "" }))
         {
             // Two checks can report the same schedule. Keep the alert that has a start time.
             DetectedAlert[] all = [.. kind.GroupBy(static alert => alert.Key).Select(
                 static same => same.MaxBy(static alert => alert.SinceMs)!)];
-            var more = Math.Max(0, all.Length - listedMax) + _more.GetValueOrDefault(kind.Key);
+            var unlistedCount = Math.Max(0, all.Length - listedMax) + _unlistedAlertCounts.GetValueOrDefault(kind.Key);
             foreach (var alert in all.Take(listedMax))
             {
                 yield return alert;
             }
 
-            if (more > 0)
+            if (unlistedCount > 0)
             {
-                yield return new DetectedAlert(kind.Key, more);
+                yield return new DetectedAlert(kind.Key, unlistedCount);
             }
         }
     }
 
-    private async Task LookAtQueuesAsync()
+    private async Task CheckQueuesAsync()
     {
         var queues = new List<QueueView>();
         uint from = 0;
         do
         {
-            from = node.Host.Read(engine => engine.Queues.ListAlerting(from, PlacesPerStep, queues));
+            from = node.Host.Read(engine => engine.Queues.ListAlertCandidates(from, RowsScannedPerLock, queues));
             await Task.Yield();
         }
         while (from != 0);
 
-        _examined = 0;
+        _sampledQueueCount = 0;
         foreach (var queue in queues)
         {
-            await CheckAsync("queues", QueueKinds, () => LookAtQueueAsync(queue));
+            await RunCheckAsync("queues", QueueAlertKinds, () => CheckQueueAsync(queue));
         }
 
         var waiting = queues.Select(static queue => queue.Number).ToHashSet();
-        foreach (var queue in _progress.Keys.Where(queue => !waiting.Contains(queue)).ToArray())
+        foreach (var queue in _progressByQueue.Keys.Where(queue => !waiting.Contains(queue)).ToArray())
         {
-            _progress.Remove(queue);
+            _progressByQueue.Remove(queue);
         }
     }
 
-    private async Task LookAtQueueAsync(QueueView queue)
+    private async Task CheckQueueAsync(QueueView queue)
     {
-        if (queue.BlockedKeys > 0)
+        if (queue.BlockedKeyCount > 0)
         {
             // This alert suppresses no other alert, because the queue's other keys are unaffected.
-            var key = new AlertKey(NameOf(queue.Namespace), KeyBlocked, queue.Name);
-            _found.Add(new DetectedAlert(key, queue.BlockedKeys));
+            var key = new AlertKey(GetNamespaceName(queue.NamespaceNumber), KeyBlocked, queue.Name);
+            _detectedAlerts.Add(new DetectedAlert(key, queue.BlockedKeyCount));
         }
 
-        var isHeldByOrder = queue.Ordering != KeyOrdering.None && queue.Throttled == queue.Ready;
-        if (PingQueue.ScheduleOf(queue.Name) is { } reported)
+        var isHeldByOrder = queue.Ordering != KeyOrdering.None && queue.ThrottledCount == queue.ReadyCount;
+        if (PingQueue.ScheduleOf(queue.Name) is { } pingSchedule)
         {
             // This queue tracks an external job that reports by ping. It has no workers or retries, so alert on the
             // schedule as soon as a run fails.
-            if (node.Host.Read(engine => engine.Schedules.Find(queue.Namespace, Encoding.UTF8.GetBytes(reported)))
-                is { HasLastRunFailed: true } schedule && schedule.Queue == queue.Number)
+            if (node.Host.Read(engine => engine.Schedules.Find(queue.NamespaceNumber, Encoding.UTF8.GetBytes(pingSchedule)))
+                is { HasLastRunFailed: true } schedule && schedule.QueueNumber == queue.Number)
             {
-                AddSchedule(NameOf(queue.Namespace), reported, sinceMs: 0);
+                AddLateScheduleAlert(GetNamespaceName(queue.NamespaceNumber), pingSchedule, sinceMs: 0);
             }
         }
-        else if (queue is { Ready: > 0, Sessions: 0 } && !isHeldByOrder)
+        else if (queue is { ReadyCount: > 0, SessionCount: 0 } && !isHeldByOrder)
         {
             // Keep an existing QUEUE_FAILING alert firing, because without workers there is no evidence that the queue
             // has recovered.
-            _found.Add(new DetectedAlert(new AlertKey(NameOf(queue.Namespace), QueueFailing, queue.Name), 0)
+            _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(queue.NamespaceNumber), QueueFailing, queue.Name), 0)
             {
-                IsHidden = true,
+                OnlyKeepsFiring = true,
             });
-            Add(queue, QueueWithoutWorkers, queue.Ready, () => ExplainNoWorkerAsync(queue));
+            AddQueueAlert(queue, QueueWithoutWorkers, queue.ReadyCount, () => ExplainNoWorkerAsync(queue));
         }
-        else if (IsStuck(queue))
+        else if (IsQueueStuck(queue))
         {
             var cause = isHeldByOrder
                 ? new AlertCause($"Ordered queue '{queue.Name}' is held up by jobs that are not finishing.")
                 : default;
-            Add(queue, QueueStuck, queue.Ready, () => Task.FromResult(cause));
+            AddQueueAlert(queue, QueueStuck, queue.ReadyCount, () => Task.FromResult(cause));
         }
-        else if (queue.IsFailing && !HasSucceededLately(queue))
+        else if (queue.IsFailing && !HasRecentSuccess(queue))
         {
-            await AddFailingAsync(queue, isExamined: _examined++ < ListedMax);
+            await AddFailingQueueAlertAsync(queue, isExamined: _sampledQueueCount++ < MaxAlertsPerKind);
         }
     }
 
     // If all failed jobs are runs of one schedule, alerts on the schedule instead of the queue.
-    private async Task AddFailingAsync(QueueView queue, bool isExamined)
+    private async Task AddFailingQueueAlertAsync(QueueView queue, bool isExamined)
     {
-        var space = NameOf(queue.Namespace);
-        var sample = isExamined ? await _failed.OfQueueAsync(space, queue.Name) : [];
-        string[] schedules = [.. sample.Select(static job => ScheduleOf(job.Job)).Distinct()];
+        var space = GetNamespaceName(queue.NamespaceNumber);
+        var sample = isExamined ? await _failedJobSampler.SampleQueueAsync(space, queue.Name) : [];
+        string[] schedules = [.. sample.Select(static job => GetScheduleName(job.Job)).Distinct()];
         if (schedules is [{ Length: > 0 } schedule])
         {
-            AddSchedule(space, schedule, sinceMs: 0);
+            AddLateScheduleAlert(space, schedule, sinceMs: 0);
         }
         else
         {
-            Add(queue, QueueFailing, queue.Failed, () => _failed.ExplainAsync(
+            AddQueueAlert(queue, QueueFailing, queue.FailedCount, () => _failedJobSampler.FindFailureCauseAsync(
                 space, new JobFilter { Queue = queue.Name }));
         }
     }
 
     // Whether a job in the queue succeeded recently. This prevents false alerts, because a healthy queue can see five
     // consecutive failures if a few of its jobs always fail.
-    private bool HasSucceededLately(QueueView queue)
+    private bool HasRecentSuccess(QueueView queue)
     {
-        var lastMs = node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, queue.Number)).SucceededMs;
-        return lastMs > 0 && node.Runtime.NowMs - lastMs < (long)Lately.TotalMilliseconds;
+        var lastMs = node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, queue.Number)).LastSucceededMs;
+        return lastMs > 0 && node.Runtime.NowMs - lastMs < (long)RecentActivityWindow.TotalMilliseconds;
     }
 
     /// <summary>Whether the queue has leased jobs, but none has finished for a long time.</summary>
-    private bool IsStuck(QueueView queue)
+    private bool IsQueueStuck(QueueView queue)
     {
-        var ended = queue.Succeeded + queue.Dead + queue.Cancelled + queue.Expired + queue.Unknown
+        var ended = queue.SucceededCount + queue.DeadCount + queue.CancelledCount + queue.ExpiredCount + queue.UnknownCount
             + queue.ConsecutiveFailures;
         var nowMs = node.Runtime.NowMs;
-        if (queue is not { Ready: > 0, Leased: > 0 }
-            || !_progress.TryGetValue(queue.Number, out var last) || last.Ended != ended)
+        if (queue is not { ReadyCount: > 0, LeasedCount: > 0 }
+            || !_progressByQueue.TryGetValue(queue.Number, out var last) || last.Ended != ended)
         {
-            _progress[queue.Number] = (ended, nowMs);
+            _progressByQueue[queue.Number] = (ended, nowMs);
             return false;
         }
 
-        var usualMs =
-            node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, queue.Number).TypicalRunUs) / 1_000;
-        return nowMs - last.SinceMs > Math.Max((long)StuckMin.TotalMilliseconds, MeanRunsOfStuck * usualMs);
+        var typicalRunMs =
+            node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, queue.Number).MeanRunUs) / 1_000;
+        return nowMs - last.SinceMs > Math.Max((long)MinStuckDuration.TotalMilliseconds, StuckRunTimeMultiplier * typicalRunMs);
     }
 
     /// <summary>Finds jobs that fail repeatedly in queues where other jobs succeed.</summary>
-    private async Task LookAtFailedJobsAsync()
+    private async Task CheckFailingJobsAsync()
     {
         // Jobs in a queue that has its own alert cannot trigger JOBS_FAILING, but can keep a firing JOBS_FAILING alert
         // from resolving.
-        var isOpen = node.Host.Read(static engine => engine.Cluster.Alerts.Any(
-            static alert => alert.Key.Name == JobsFailing));
-        var runs = ListRepeatedlyFailing()
-            .Where(run => (isOpen || !_explained.Contains(run.Queue)) && IsEvidence(run.Queue, run.FailedMs))
-            .OrderBy(run => _explained.Contains(run.Queue)).Take(RunsReadMax)
-            .ToDictionary(static run => run.Seq, run => !_explained.Contains(run.Queue));
-        var jobs = runs.Count == 0 ? [] : await node.Readers.ReadJobsAsync([.. runs.Keys]);
+        var isOpen = node.Host.Read(static engine => engine.Cluster.FiringAlerts.Any(
+            static alert => alert.Key.Kind == JobsFailing));
+        var runs = ListRepeatedlyFailingJobs()
+            .Where(run => (isOpen || !_queuesWithAlert.Contains(run.Queue)) && IsFailureRelevant(run.Queue, run.FailedMs))
+            .OrderBy(run => _queuesWithAlert.Contains(run.Queue)).Take(MaxJobRecordsRead)
+            .ToDictionary(static run => run.Seq, run => !_queuesWithAlert.Contains(run.Queue));
+        var jobs = runs.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. runs.Keys]);
         foreach (var group in jobs.Where(static job => job.Seq > 0).GroupBy(static job => (
-            job.Namespace, Schedule: ScheduleOf(job), Type: JobBody.Read(job.Spec.Body).Type)))
+            job.NamespaceId, Schedule: GetScheduleName(job), Type: JobBody.Read(job.Spec.Body).Type)))
         {
-            var (space, type) = (NameOf(group.Key.Namespace), group.Key.Type);
-            var seen = group.Count(job => runs[job.Seq]);
-            if (group.Key.Schedule.Length == 0 && group.Count() >= JobsOfTypeMin)
+            var (space, type) = (GetNamespaceName(group.Key.NamespaceId), group.Key.Type);
+            var failingCount = group.Count(job => runs[job.Seq]);
+            if (group.Key.Schedule.Length == 0 && group.Count() >= MinFailingJobsPerType)
             {
-                _found.Add(new DetectedAlert(new AlertKey(space, JobsFailing, type), seen)
+                _detectedAlerts.Add(new DetectedAlert(new AlertKey(space, JobsFailing, type), failingCount)
                 {
-                    IsHidden = seen < JobsOfTypeMin,
-                    Explain = () => _failed.ExplainAsync(space, new JobFilter { Type = type }),
+                    OnlyKeepsFiring = failingCount < MinFailingJobsPerType,
+                    LookUpCause = () => _failedJobSampler.FindFailureCauseAsync(space, new JobFilter { Type = type }),
                 });
             }
-            else if (group.Key.Schedule.Length > 0 && seen > 0)
+            else if (group.Key.Schedule.Length > 0 && failingCount > 0)
             {
-                AddSchedule(space, group.Key.Schedule, sinceMs: 0);
+                AddLateScheduleAlert(space, group.Key.Schedule, sinceMs: 0);
             }
         }
     }
 
     // Whether a failure counts toward a job type alert: it must be recent, or later than the queue's last recovery.
-    private bool IsEvidence(uint queue, long failedMs)
+    private bool IsFailureRelevant(uint queue, long failedMs)
     {
-        var recoveredMs = node.Host.Read(engine => engine.Queues.Get(queue).RecoveredMs);
-        return failedMs > recoveredMs || node.Runtime.NowMs - failedMs < (long)Lately.TotalMilliseconds;
+        var recoveredMs = node.Host.Read(engine => engine.Queues.GetView(queue).RecoveredAtMs);
+        return failedMs > recoveredMs || node.Runtime.NowMs - failedMs < (long)RecentActivityWindow.TotalMilliseconds;
     }
 
-    private async Task LookAtTypesAsync()
+    private async Task CheckUnhandledTypesAsync()
     {
-        foreach (var queue in await new JobLookup(node).UnknownTypesAsync())
+        foreach (var queue in await new JobLookup(node).ListUnsupportedTypesAsync())
         {
             foreach (var type in queue)
             {
-                var view = node.Host.Read(engine => engine.Queues.Get(queue.Key));
-                _unsupportedTypes.Add((queue.Key, type));
-                _found.Add(new DetectedAlert(new AlertKey(NameOf(view.Namespace), NoHandler, type), 0)
+                var view = node.Host.Read(engine => engine.Queues.GetView(queue.Key));
+                _unsupportedJobTypes.Add((queue.Key, type));
+                _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(view.NamespaceNumber), NoHandler, type), 0)
                 {
-                    IsHidden = _explained.Contains(queue.Key),
-                    Explain = () => Task.FromResult(new AlertCause(view.Name)),
+                    OnlyKeepsFiring = _queuesWithAlert.Contains(queue.Key),
+                    LookUpCause = () => Task.FromResult(new AlertCause(view.Name)),
                 });
             }
         }
     }
 
     /// <summary>Returns the sequence numbers of unfinished jobs that are probably crashing their workers.</summary>
-    private long[] ListEndsOfWorkers()
+    private long[] ListPoisonJobSeqs()
     {
-        var stubborn = ListRepeatedlyFailing();
-        return node.Host.Read(engine => stubborn.Select(static run => run.Seq)
-            .Where(run => engine.Runs.FindStarted(run) is { LostWorkers: >= AlertFormatter.EndsMin }).Take(RunsReadMax)
+        var failingRuns = ListRepeatedlyFailingJobs();
+        return node.Host.Read(engine => failingRuns.Select(static run => run.Seq)
+            .Where(run => engine.Runs.FindStarted(run) is { LostWorkerCount: >= AlertFormatter.MinLostWorkersForPoison }).Take(MaxJobRecordsRead)
             .ToArray());
     }
 
-    private List<(long Seq, uint Queue, long FailedMs)> ListRepeatedlyFailing()
+    private List<(long Seq, uint Queue, long FailedMs)> ListRepeatedlyFailingJobs()
     {
-        var stubborn = new List<(long Seq, uint Queue, long FailedMs)>();
-        node.Host.Locked(engine => engine.Runs.ListRepeatedlyFailing(AttemptsMin, FailedRunsMax, stubborn));
+        var failingRuns = new List<(long Seq, uint Queue, long FailedMs)>();
+        node.Host.RunLocked(engine => engine.Runs.ListRepeatedlyFailing(MinFailedAttempts, MaxFailingRunsScanned, failingRuns));
 
         // Only the first runs are read, so namespaces take turns.
-        return node.Host.Read(engine => stubborn.GroupBy(run => engine.Queues.Get(run.Queue).Namespace)
+        return node.Host.Read(engine => failingRuns.GroupBy(run => engine.Queues.GetView(run.Queue).NamespaceNumber)
             .SelectMany(static runs => runs.Index()).OrderBy(static each => each.Index)
             .Select(static each => each.Item).ToList());
     }
 
     // Alerts on jobs that keep returning to the queue. Schedule runs that were released or snoozed are excluded,
     // because the late-schedule alert covers them.
-    private async Task LookAtReturnedJobsAsync(string name, long[] runs)
+    private async Task CheckReturnedJobsAsync(string name, long[] runs)
     {
-        var jobs = runs.Length == 0 ? [] : await node.Readers.ReadJobsAsync(runs);
-        foreach (var group in jobs.Where(job => job.Seq > 0 && (name == PoisonJob || ScheduleOf(job).Length == 0))
-            .GroupBy(static job => (job.Namespace, JobBody.Read(job.Spec.Body).Type)))
+        var jobs = runs.Length == 0 ? [] : await node.RecordReader.ReadJobsAsync(runs);
+        foreach (var group in jobs.Where(job => job.Seq > 0 && (name == PoisonJob || GetScheduleName(job).Length == 0))
+            .GroupBy(static job => (job.NamespaceId, JobBody.Read(job.Spec.Body).Type)))
         {
             var oldest = node.Host.Read(engine => engine.Runs.FindStarted(group.Min(static job => job.Seq)));
-            _found.Add(new DetectedAlert(
-                new AlertKey(NameOf(group.Key.Namespace), name, group.Key.Type), group.Count())
+            _detectedAlerts.Add(new DetectedAlert(
+                new AlertKey(GetNamespaceName(group.Key.NamespaceId), name, group.Key.Type), group.Count())
             {
                 SinceMs = oldest?.FirstDueMs ?? 0,
-                Explain = () => ExplainReturnAsync(oldest?.LastAttempt ?? default),
+                LookUpCause = () => ReadReturnReasonAsync(oldest?.LastAttemptToken ?? default),
             });
         }
     }
 
-    private async Task<AlertCause> ExplainReturnAsync(FencingToken attempt)
+    private async Task<AlertCause> ReadReturnReasonAsync(FencingToken attempt)
     {
-        var why = Encoding.UTF8.GetString((await node.Readers.ReadAttemptAsync(attempt)).Detail.Span);
-        return new AlertCause(why.Length == 0 ? "" : $" Reason: {ErrorFingerprinter.Quote(why)}");
+        var why = Encoding.UTF8.GetString((await node.RecordReader.ReadAttemptAsync(attempt)).ErrorMessage.Span);
+        return new AlertCause(why.Length == 0 ? "" : $" Reason: {ErrorFingerprinter.QuoteHeadline(why)}");
     }
 
-    private async Task LookAtSchedulesAsync()
+    private async Task CheckLateSchedulesAsync()
     {
         var listed = new Dictionary<uint, int>();
         for (int from = 0, next = -1; next != 0; from = next)
         {
             var late = new List<OverdueSchedule>();
-            next = node.Host.Read(engine => engine.Schedules.ListLate(from, PlacesPerStep, late));
-            AddPausedQueues(late);
+            next = node.Host.Read(engine => engine.Schedules.ListLate(from, RowsScannedPerLock, late));
+            AddPausedQueueAlerts(late);
             OverdueSchedule[] shown =
-                [.. late.Where(schedule => !_explained.Contains(schedule.Queue) && IsShown(schedule))];
-            var names = shown.Length == 0 ? [] : await node.Readers.ReadJobsAsync(
+                [.. late.Where(schedule => !_queuesWithAlert.Contains(schedule.QueueNumber) && IsShown(schedule))];
+            var names = shown.Length == 0 ? [] : await node.RecordReader.ReadJobsAsync(
                 Array.ConvertAll(shown, static schedule => schedule.Revision));
             foreach (var (schedule, revision) in shown.Zip(names).Where(pair => pair.Second.Seq > 0
-                && !HasUnknownType(pair.First.Queue, in pair.Second)))
+                && !HasUnsupportedJobType(pair.First.QueueNumber, in pair.Second)))
             {
-                AddSchedule(
-                    NameOf(schedule.Namespace), Encoding.UTF8.GetString(revision.Id.Span), schedule.ExpectedSinceMs);
+                AddLateScheduleAlert(
+                    GetNamespaceName(schedule.NamespaceNumber), Encoding.UTF8.GetString(revision.Id.Span), schedule.SuccessExpectedSinceMs);
             }
 
             await Task.Yield();
@@ -424,11 +424,11 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         // store read.
         bool IsShown(OverdueSchedule schedule)
         {
-            listed[schedule.Namespace] = listed.GetValueOrDefault(schedule.Namespace) + 1;
-            var others = listed[schedule.Namespace] - ListedMax;
+            listed[schedule.NamespaceNumber] = listed.GetValueOrDefault(schedule.NamespaceNumber) + 1;
+            var others = listed[schedule.NamespaceNumber] - MaxAlertsPerKind;
             if (others > 0)
             {
-                _more[new AlertKey(NameOf(schedule.Namespace), ScheduleLate, "")] = others;
+                _unlistedAlertCounts[new AlertKey(GetNamespaceName(schedule.NamespaceNumber), ScheduleLate, "")] = others;
             }
 
             return others <= 0;
@@ -437,55 +437,55 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     // Keeps each firing SCHEDULE_LATE alert from resolving while its schedule is still late, even if the scan did not
     // list that schedule.
-    private void AddHiddenSchedules() => _found.AddRange(node.Host.Read(engine => engine.Cluster.Alerts
-        .Where(alert => alert.Key.Name == ScheduleLate
-            && engine.Namespaces.TryGet(alert.Key.Namespace, out var space)
-            && engine.Schedules.Find(space, Encoding.UTF8.GetBytes(alert.Key.Object)) is { } schedule
+    private void KeepLateScheduleAlertsFiring() => _detectedAlerts.AddRange(node.Host.Read(engine => engine.Cluster.FiringAlerts
+        .Where(alert => alert.Key.Kind == ScheduleLate
+            && engine.Namespaces.TryGetNumber(alert.Key.Namespace, out var space)
+            && engine.Schedules.Find(space, Encoding.UTF8.GetBytes(alert.Key.SubjectName)) is { } schedule
             && (schedule.LateSinceMs is not null
-                || (schedule.HasLastRunFailed && _explained.Contains(schedule.Queue))))
-        .Select(static alert => new DetectedAlert(alert.Key, 0) { IsHidden = true }).ToArray()));
+                || (schedule.HasLastRunFailed && _queuesWithAlert.Contains(schedule.QueueNumber))))
+        .Select(static alert => new DetectedAlert(alert.Key, 0) { OnlyKeepsFiring = true }).ToArray()));
 
-    private bool HasUnknownType(uint queue, in JobRecord revision) =>
-        _unsupportedTypes.Count > 0 && _unsupportedTypes.Contains((queue, JobBody.Read(revision.Spec.Body).Type));
+    private bool HasUnsupportedJobType(uint queue, in JobRecord revision) =>
+        _unsupportedJobTypes.Count > 0 && _unsupportedJobTypes.Contains((queue, JobBody.Read(revision.Spec.Body).Type));
 
-    private void AddPausedQueues(IEnumerable<OverdueSchedule> late)
+    private void AddPausedQueueAlerts(IEnumerable<OverdueSchedule> late)
     {
-        foreach (var number in late.Select(static schedule => schedule.Queue).Distinct().Where(
-            number => !_explained.Contains(number)))
+        foreach (var number in late.Select(static schedule => schedule.QueueNumber).Distinct().Where(
+            number => !_queuesWithAlert.Contains(number)))
         {
-            var queue = node.Host.Read(engine => engine.Queues.Get(number));
+            var queue = node.Host.Read(engine => engine.Queues.GetView(number));
             if (queue.IsPaused)
             {
-                var note = queue.Note.Length == 0 ? "" : $" Note: {queue.Note}";
-                Add(queue, QueuePaused, queue.Ready, () => Task.FromResult(new AlertCause(note)));
+                var note = queue.PauseNote.Length == 0 ? "" : $" Note: {queue.PauseNote}";
+                AddQueueAlert(queue, QueuePaused, queue.ReadyCount, () => Task.FromResult(new AlertCause(note)));
             }
         }
     }
 
     private async Task<AlertCause> ExplainNoWorkerAsync(QueueView queue)
     {
-        var worker = await JobLookup.WorkerNameAsync(node, queue.LastSession);
+        var worker = await JobLookup.GetWorkerNameAsync(node, queue.LastSessionNumber);
         return new AlertCause((worker.Length == 0 ? "" : $" The last worker was '{worker}'.")
-            + _tokens.WhyNoWorker(NameOf(queue.Namespace), queue.Name));
+            + _tokenExpiryAlerts.DescribeExpiredWorkerToken(GetNamespaceName(queue.NamespaceNumber), queue.Name));
     }
 
-    private void AddSchedule(string space, string schedule, long sinceMs) =>
-        _found.Add(new DetectedAlert(new AlertKey(space, ScheduleLate, schedule), 0)
+    private void AddLateScheduleAlert(string space, string schedule, long sinceMs) =>
+        _detectedAlerts.Add(new DetectedAlert(new AlertKey(space, ScheduleLate, schedule), 0)
         {
             SinceMs = sinceMs,
-            Explain = () => _failed.ExplainScheduleAsync(space, schedule),
+            LookUpCause = () => _failedJobSampler.FindLateScheduleCauseAsync(space, schedule),
         });
 
-    private void Add(QueueView queue, string name, long count, Func<Task<AlertCause>> explain)
+    private void AddQueueAlert(QueueView queue, string name, long count, Func<Task<AlertCause>> explain)
     {
-        _explained.Add(queue.Number);
-        _found.Add(new DetectedAlert(new AlertKey(NameOf(queue.Namespace), name, queue.Name), count)
+        _queuesWithAlert.Add(queue.Number);
+        _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(queue.NamespaceNumber), name, queue.Name), count)
         {
-            Explain = explain,
+            LookUpCause = explain,
         });
     }
 
-    private string NameOf(uint space) => node.Host.Read(engine => engine.Namespaces.NameOf(space));
+    private string GetNamespaceName(uint space) => node.Host.Read(engine => engine.Namespaces.GetName(space));
 
-    private static string ScheduleOf(in JobRecord job) => JobMapper.ScheduleOf(in job);
+    private static string GetScheduleName(in JobRecord job) => JobMapper.GetScheduleName(in job);
 }

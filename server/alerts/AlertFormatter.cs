@@ -14,34 +14,34 @@ internal sealed class AlertFormatter(RelativeTimes times)
     /// <summary>
     /// The number of workers that must disappear while running a job before it counts as a poison job.
     /// </summary>
-    public const int EndsMin = 3;
+    public const int MinLostWorkersForPoison = 3;
 
-    public V1.Alert Of(Alert alert)
+    public V1.Alert Format(Alert alert)
     {
         if (alert.Key.Namespace.Length == 0)
         {
-            return NodeAlertCatalog.Help(new V1.Alert
+            return NodeAlertCatalog.AddGuidance(new V1.Alert
             {
-                Kind = alert.Key.Name,
-                Object = alert.Key.Object,
+                Kind = alert.Key.Kind,
+                Object = alert.Key.SubjectName,
                 Message = alert.Cause,
-                Since = Times.ToTimestamp(times.EpochUnixMs, alert.SinceMs),
+                Since = Times.ToTimestamp(times.EpochUnixMs, alert.FiringSinceMs),
             });
         }
 
-        var (text, unaffected, command) = alert.Key.Object.Length == 0 && alert.Key.Name != NamespaceFull
-            ? OfOthers(alert)
-            : Of(alert, alert.Key.Namespace, alert.Key.Object);
-        var kind = KindOf(alert.Key.Name);
+        var (text, unaffected, command) = alert.Key.SubjectName.Length == 0 && alert.Key.Kind != NamespaceFull
+            ? FormatOverflowSummary(alert)
+            : Format(alert, alert.Key.Namespace, alert.Key.SubjectName);
+        var kind = GetDefinition(alert.Key.Kind);
         return new V1.Alert
         {
             Kind = kind.Name,
             Severity = kind.Severity,
-            Subject = alert.Key.Object.Length == 0 ? V1.AlertSubject.Namespace : kind.Subject,
+            Subject = alert.Key.SubjectName.Length == 0 ? V1.AlertSubject.Namespace : kind.Subject,
             HasFailedJobs = kind.HasFailedJobs,
             Namespace = alert.Key.Namespace,
-            Object = alert.Key.Object,
-            Since = Times.ToTimestamp(times.EpochUnixMs, alert.SinceMs),
+            Object = alert.Key.SubjectName,
+            Since = Times.ToTimestamp(times.EpochUnixMs, alert.FiringSinceMs),
             Count = alert.Count,
             Message = text,
             Unaffected = unaffected,
@@ -50,118 +50,118 @@ internal sealed class AlertFormatter(RelativeTimes times)
         };
     }
 
-    private (string Text, string Unaffected, string Command) OfReturned(Alert alert, string space, string what)
+    private (string Text, string Unaffected, string Command) FormatReturnedJobs(Alert alert, string space, string subject)
     {
-        var (text, unaffected) = alert.Key.Name switch
+        var (text, unaffected) = alert.Key.Kind switch
         {
             PoisonJob => (
-                $"{Jobs(alert.Count)} of type '{what}' ran on at least {EndsMin} workers that disappeared.",
+                $"{FormatJobCount(alert.Count)} of type '{subject}' ran on at least {MinLostWorkersForPoison} workers that disappeared.",
                 "The job may be crashing them, for example by running out of memory. It now runs in isolation."),
             JobsReleased => (
-                $"Workers keep releasing jobs of type '{what}'.{alert.Cause}",
+                $"Workers keep releasing jobs of type '{subject}'.{alert.Cause}",
                 "These jobs are offered again every minute. This does not count as an attempt."),
             _ => (
-                $"The handler for type '{what}' has been snoozing jobs for {times.Since(alert.SinceMs)}.{alert.Cause}",
+                $"The handler for type '{subject}' has been snoozing jobs for {times.FormatElapsed(alert.FiringSinceMs)}.{alert.Cause}",
                 "Snoozing does not count as an attempt, so it can continue indefinitely."),
         };
-        return (text, unaffected, ShellCommand.Of(space, "job list --unfinished", ("--type", what)));
+        return (text, unaffected, ShellCommand.Of(space, "job list --unfinished", ("--type", subject)));
     }
 
-    private (string Text, string Unaffected, string Command) Of(Alert alert, string space, string what) =>
-        alert.Key.Name switch
+    private (string Text, string Unaffected, string Command) Format(Alert alert, string space, string subject) =>
+        alert.Key.Kind switch
         {
             QueueFailing => (
-                $"All jobs in queue '{what}' are failing. {Jobs(alert.Count)} failed: {alert.Cause}",
-                Retries(alert),
-                ShellCommand.Of(space, "job requeue --failed", ("--queue", what)) + Spread(alert)),
+                $"All jobs in queue '{subject}' are failing. {FormatJobCount(alert.Count)} failed: {alert.Cause}",
+                DescribeRetries(alert),
+                ShellCommand.Of(space, "job requeue --failed", ("--queue", subject)) + GetSpreadOverOption(alert)),
             QueueWithoutWorkers => (
-                $"{WaitReasons.NoWorker(what)} {Jobs(alert.Count)} waiting.{alert.Cause}",
+                $"{WaitReasons.NoWorker(subject)} {FormatJobCount(alert.Count)} waiting.{alert.Cause}",
                 "Jobs start as soon as a worker connects.",
-                ShellCommand.Of(space, "job list --state ready", ("--queue", what))),
-            QueueStuck => OfStuck(alert, space, what),
-            KeyBlocked => OfBlocked(alert, space, what),
+                ShellCommand.Of(space, "job list --state ready", ("--queue", subject))),
+            QueueStuck => FormatStuckQueue(alert, space, subject),
+            KeyBlocked => FormatBlockedKeys(alert, space, subject),
             QueueFlooded => (
-                $"Queue '{what}' received {Jobs(alert.Count)} within ten minutes, ten times as many as in any "
+                $"Queue '{subject}' received {FormatJobCount(alert.Count)} within ten minutes, ten times as many as in any "
                 + $"hour of the last week.{alert.Cause}",
                 "They run normally. If they were submitted by mistake, pause the queue first.",
-                ShellCommand.For(what, space, "queue pause")),
+                ShellCommand.For(subject, space, "queue pause")),
             JobsFailing => (
-                $"{Jobs(alert.Count)} of type '{what}' failed repeatedly: {alert.Cause}",
-                $"{Retries(alert)} Jobs of other types succeed.",
-                ShellCommand.Of(space, "job requeue --failed", ("--type", what)) + Spread(alert)),
+                $"{FormatJobCount(alert.Count)} of type '{subject}' failed repeatedly: {alert.Cause}",
+                $"{DescribeRetries(alert)} Jobs of other types succeed.",
+                ShellCommand.Of(space, "job requeue --failed", ("--type", subject)) + GetSpreadOverOption(alert)),
             NoHandler => (
-                WaitReasons.NoHandler(alert.Cause, what),
+                WaitReasons.NoHandler(alert.Cause, subject),
                 "These jobs are offered again every minute.",
                 ShellCommand.Of(space, "worker list", ("--queue", alert.Cause))),
-            PoisonJob or JobsReleased or JobsSnoozedTooLong => OfReturned(alert, space, what),
+            PoisonJob or JobsReleased or JobsSnoozedTooLong => FormatReturnedJobs(alert, space, subject),
             ScheduleLate => (
-                $"Schedule '{what}' was due {times.Since(alert.SinceMs)} ago, and has not succeeded. {alert.Cause}",
-                alert.UntilMs > times.NowMs ? $"Its run will be retried until {times.At(alert.UntilMs)}." : "",
-                ShellCommand.For(what, space, "schedule runs")),
+                $"Schedule '{subject}' was due {times.FormatElapsed(alert.FiringSinceMs)} ago, and has not succeeded. {alert.Cause}",
+                alert.RetriesEndAtMs > times.NowMs ? $"Its run will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}." : "",
+                ShellCommand.For(subject, space, "schedule runs")),
             CalendarExpiring => (
-                $"Calendar '{what}' has no date {AlertEvaluator.CalendarDaysMin} or more days ahead. Add holidays.",
+                $"Calendar '{subject}' has no date {AlertEvaluator.CalendarExpiryWarningDays} or more days ahead. Add holidays.",
                 "Its schedules keep running, but treat later holidays as business days.",
-                ShellCommand.For(what, space, "calendar get")),
+                ShellCommand.For(subject, space, "calendar get")),
             BatchOpen => (
-                $"Batch '{what}' has been open for {times.Since(alert.SinceMs)} since its last job.{alert.Cause}",
+                $"Batch '{subject}' has been open for {times.FormatElapsed(alert.FiringSinceMs)} since its last job.{alert.Cause}",
                 "Its jobs run normally, but its follow-up jobs do not start until it is closed.",
-                ShellCommand.For(what, space, "batch close")),
+                ShellCommand.For(subject, space, "batch close")),
             BatchFailed => (
-                $"Batch '{what}' has failed: {alert.Cause}",
+                $"Batch '{subject}' has failed: {alert.Cause}",
                 "Its on_success job is withheld until then.",
                 alert.Count > 0
-                    ? ShellCommand.Of(space, "job requeue --failed", ("--batch", what))
-                    : ShellCommand.For(what, space, "batch accept")),
+                    ? ShellCommand.Of(space, "job requeue --failed", ("--batch", subject))
+                    : ShellCommand.For(subject, space, "batch accept")),
             FollowUpRejected => (
-                $"The follow-up of job '{what}' was rejected: {alert.Cause}",
+                $"The follow-up of job '{subject}' was rejected: {alert.Cause}",
                 "It will not be retried.",
-                ShellCommand.For(what, space, "job get")),
+                ShellCommand.For(subject, space, "job get")),
             QueuePaused => (
-                $"Queue '{what}' is paused, which blocks the next runs of its schedules.{alert.Cause}",
+                $"Queue '{subject}' is paused, which blocks the next runs of its schedules.{alert.Cause}",
                 "Its jobs are retained.",
-                ShellCommand.For(what, space, "queue resume")),
+                ShellCommand.For(subject, space, "queue resume")),
             NamespaceFull => (
                 $"Namespace '{space}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
                 "Existing jobs run normally, and so do schedules up to twice the quota.",
                 ShellCommand.Of(space, "queue list")),
             RunsSkipped => (
-                $"Schedule runs were skipped because namespace '{space}' was above twice its quota of {what}. Start "
-                + $"workers, cancel jobs, or run: schedctl namespace put {space} --max-{what} NUMBER.",
+                $"Schedule runs were skipped because namespace '{space}' was above twice its quota of {subject}. Start "
+                + $"workers, cancel jobs, or run: schedctl namespace put {space} --max-{subject} NUMBER.",
                 "Existing jobs and their follow-ups run normally. Schedules continue when usage falls.",
                 ShellCommand.Of(space, "schedule list")),
             WorkerQuarantined => (
-                $"Worker '{what}' is failing jobs while other workers succeed.",
+                $"Worker '{subject}' is failing jobs while other workers succeed.",
                 "It is quarantined and receives one job at a time. Other workers handle the rest.",
-                ShellCommand.For(what, space, "worker drain")),
+                ShellCommand.For(subject, space, "worker drain")),
             _ => (alert.Cause, "", ""),
         };
 
     // The alert has a cause only if all waiting jobs are behind other jobs of their keys.
-    private static (string Text, string Unaffected, string Command) OfStuck(Alert alert, string space, string what) => (
+    private static (string Text, string Unaffected, string Command) FormatStuckQueue(Alert alert, string space, string subject) => (
         alert.Cause.Length > 0
-            ? $"{alert.Cause} {Jobs(alert.Count)} waiting for an earlier job with the same key."
-            : $"All workers on queue '{what}' are busy with jobs that are not finishing. {Jobs(alert.Count)} waiting.",
+            ? $"{alert.Cause} {FormatJobCount(alert.Count)} waiting for an earlier job with the same key."
+            : $"All workers on queue '{subject}' are busy with jobs that are not finishing. {FormatJobCount(alert.Count)} waiting.",
         "The waiting jobs are not lost.",
-        ShellCommand.Of(space, "worker list --running", ("--queue", what)));
+        ShellCommand.Of(space, "worker list --running", ("--queue", subject)));
 
-    private static (string Text, string Unaffected, string Command) OfBlocked(Alert alert, string space, string what) =>
+    private static (string Text, string Unaffected, string Command) FormatBlockedKeys(Alert alert, string space, string subject) =>
     (
-        $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{what}'.",
+        $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{subject}'.",
         "Other keys run normally. A blocking job is retained until it is requeued, cancelled or deleted.",
-        ShellCommand.Of(space, "job requeue --blocking", ("--queue", what)) + Spread(alert));
+        ShellCommand.Of(space, "job requeue --blocking", ("--queue", subject)) + GetSpreadOverOption(alert));
 
-    private static (string Text, string Unaffected, string Command) OfOthers(Alert alert) =>
-        ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Name == ScheduleLate
+    private static (string Text, string Unaffected, string Command) FormatOverflowSummary(Alert alert) =>
+        ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Kind == ScheduleLate
             ? ShellCommand.Of(alert.Key.Namespace, "schedule list") + " --late"
             : ShellCommand.Of(alert.Key.Namespace, "queue list"));
 
     // Suggests spreading out a large requeue, which could overload a service that has just recovered.
-    private static string Spread(Alert alert) => alert.Count > 100 ? " --spread-over 10m" : "";
+    private static string GetSpreadOverOption(Alert alert) => alert.Count > 100 ? " --spread-over 10m" : "";
 
-    private string Retries(Alert alert) => alert.UntilMs > times.NowMs
-        ? $"Jobs with attempts left will be retried until {times.At(alert.UntilMs)}. The rest are retained and can "
+    private string DescribeRetries(Alert alert) => alert.RetriesEndAtMs > times.NowMs
+        ? $"Jobs with attempts left will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}. The rest are retained and can "
             + "be requeued."
         : "They are retained and can be requeued.";
 
-    private static string Jobs(long count) => NumberText.Count(count, "job");
+    private static string FormatJobCount(long count) => NumberText.Count(count, "job");
 }

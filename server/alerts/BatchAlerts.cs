@@ -9,63 +9,63 @@ namespace Sched.Server.Alerts;
 /// <summary>Detects batches that need operator action, and rejected follow-up jobs.</summary>
 internal sealed class BatchAlerts(Replica node)
 {
-    private static readonly TimeSpan OpenMax = TimeSpan.FromHours(1);
-    private static readonly TimeSpan RejectionShown = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxBatchOpenDuration = TimeSpan.FromHours(1);
+    private static readonly TimeSpan RejectionAlertDuration = TimeSpan.FromDays(1);
 
-    public async Task<IEnumerable<DetectedAlert>> FindAsync()
+    public async Task<IEnumerable<DetectedAlert>> DetectAlertsAsync()
     {
         var (batches, rejected, steadyMs) = node.Host.Read(static engine => (
             engine.Batches.ListOpenOrFailed(), engine.History.RejectedFollowUps, engine.Clock.SteadyMs));
-        var found = batches.SelectMany(Of).ToList();
-        foreach (var each in rejected.Where(each => steadyMs - each.AtMs < RejectionShown.TotalMilliseconds))
+        var found = batches.SelectMany(DetectBatchAlerts).ToList();
+        foreach (var each in rejected.Where(each => steadyMs - each.RejectedAtMs < RejectionAlertDuration.TotalMilliseconds))
         {
-            found.AddRange(await OfAsync(each) is { } alert ? [alert] : []);
+            found.AddRange(await CreateFollowUpAlertAsync(each) is { } alert ? [alert] : []);
         }
 
         return found;
     }
 
-    private IEnumerable<DetectedAlert> Of(BatchView batch)
+    private IEnumerable<DetectedAlert> DetectBatchAlerts(BatchView batch)
     {
-        var (space, sinceMs) = (NameOf(batch.Namespace), Math.Max(batch.OpenedMs, batch.AddedMs));
-        if (batch.Stage == BatchStage.Open && node.Runtime.NowMs - sinceMs >= OpenMax.TotalMilliseconds)
+        var (space, sinceMs) = (GetNamespaceName(batch.NamespaceNumber), Math.Max(batch.OpenedAtMs, batch.LastJobAddedAtMs));
+        if (batch.Stage == BatchStage.Open && node.Runtime.NowMs - sinceMs >= MaxBatchOpenDuration.TotalMilliseconds)
         {
             yield return new DetectedAlert(new AlertKey(space, BatchOpen, batch.Name), 0)
             {
                 SinceMs = sinceMs,
-                Explain = () => Task.FromResult(new AlertCause($" {batch.OpenedBy} opened it.")),
+                LookUpCause = () => Task.FromResult(new AlertCause($" {batch.OpenedBy} opened it.")),
             };
         }
 
         if (batch.HasFailed)
         {
             // The alert counts the batch's dead jobs, which can be requeued.
-            yield return new DetectedAlert(new AlertKey(space, BatchFailed, batch.Name), batch.Dead)
+            yield return new DetectedAlert(new AlertKey(space, BatchFailed, batch.Name), batch.DeadJobCount)
             {
-                Explain = () => Task.FromResult(
-                    new AlertCause($"{BatchFailure.Describe(batch)}. {BatchFailure.Remedy(batch)}")),
+                LookUpCause = () => Task.FromResult(
+                    new AlertCause($"{BatchFailure.DescribeCauses(batch)}. {BatchFailure.DescribeRemedy(batch)}")),
             };
         }
     }
 
     // Returns null if the parent job's retention has expired.
-    private async Task<DetectedAlert?> OfAsync(RejectedFollowUp rejected)
+    private async Task<DetectedAlert?> CreateFollowUpAlertAsync(RejectedFollowUp rejected)
     {
-        var job = (await node.Readers.ReadJobsAsync([rejected.FollowUp.Seq]))[0];
+        var job = (await node.RecordReader.ReadJobsAsync([rejected.FollowUp.ParentSeq]))[0];
         if (job.Seq == 0)
         {
             return null;
         }
 
-        var (space, id) = (NameOf(job.Namespace), job.FormatId());
+        var (space, id) = (GetNamespaceName(job.NamespaceId), job.FormatId());
         var template = rejected.FollowUp.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead;
         var queue = template.IsEmpty ? "" : FollowUpTemplate.Read(template).Queue;
         return new DetectedAlert(new AlertKey(space, FollowUpRejected, id), 0)
         {
-            Explain = () => Task.FromResult(new AlertCause(
-                node.ErrorsOf(space).Of(rejected.Code, id, queue)?.Message ?? $"{rejected.Code}")),
+            LookUpCause = () => Task.FromResult(new AlertCause(
+                node.CreateNamespaceErrors(space).FromResultCode(rejected.Code, id, queue)?.Message ?? $"{rejected.Code}")),
         };
     }
 
-    private string NameOf(uint space) => node.Host.Read(engine => engine.Namespaces.NameOf(space));
+    private string GetNamespaceName(uint space) => node.Host.Read(engine => engine.Namespaces.GetName(space));
 }

@@ -16,20 +16,20 @@ namespace Sched.Server.Alerts;
 /// </summary>
 internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
-    public PeriodicTask NewLoop(ILoggerFactory loggers) =>
-        new(Interval, CheckAsync, loggers.CreateLogger<EncryptedSettingsMonitor>());
+    public PeriodicTask CreatePeriodicTask(ILoggerFactory loggers) =>
+        new(CheckInterval, ReencryptSettingsAsync, loggers.CreateLogger<EncryptedSettingsMonitor>());
 
-    private async Task CheckAsync(CancellationToken token)
+    private async Task ReencryptSettingsAsync(CancellationToken token)
     {
         var encryptor = node.Encryptor;
-        var canEncrypt = IsKnownToMajority(encryptor);
+        var canEncrypt = IsKeyKnownToMajority(encryptor);
         var unreadable = new List<KeyValuePair<string, ReadOnlyMemory<byte>>>();
         var puts = new List<PutSetting>();
-        foreach (var setting in node.IsLeading ? node.Host.Read(EncryptedSettings.AllIn) : [])
+        foreach (var setting in node.IsLeading ? node.Host.Read(EncryptedSettings.ListEncrypted) : [])
         {
-            if (encryptor.IsCurrent(setting.Value.Span))
+            if (encryptor.UsesCurrentKey(setting.Value.Span))
             {
                 continue;
             }
@@ -47,12 +47,12 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
         }
 
         // A setting that was stored without a secret can be too large to encrypt.
-        puts.RemoveAll(static put => put.Value.Length > Limits.SettingBytesMax);
+        puts.RemoveAll(static put => put.Value.Length > Limits.MaxSettingBytes);
         try
         {
             if (puts.Count > 0)
             {
-                await node.Scheduler.RunAsync(() => ProposeAsync(puts)).WaitAsync(token);
+                await node.Scheduler.RunAsync(() => ProposeSettingsAsync(puts)).WaitAsync(token);
             }
         }
         catch (Exception e) when (e is NotLeaderException or CommitUnknownException)
@@ -62,21 +62,21 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
         }
 
         // The alert resolves only now, when the earlier secret can be removed again.
-        node.Status.Alerts.Set(
+        node.Status.Alerts.RaiseOrResolve(
             NodeAlerts.SettingUnreadable,
             RequiredSecrets.Describe(unreadable) is { } text ? $"Some settings cannot be decrypted. {text}" : null);
     }
 
     // A wrong secret file on the leader must not make the settings unreadable for all other members.
-    private bool IsKnownToMajority(SecretEncryptor encryptor) => encryptor.Keys is not [var key, ..]
-        || peers.Others.Count(link => link.Report?.SecretFingerprints.Contains(key.Fingerprint) == true)
+    private bool IsKeyKnownToMajority(SecretEncryptor encryptor) => encryptor.Keys is not [var key, ..]
+        || peers.PeerLinks.Count(link => link.LastReport?.SecretFingerprints.Contains(key.Fingerprint) == true)
             >= peers.Members.Count / 2;
 
-    private async Task ProposeAsync(List<PutSetting> puts)
+    private async Task ProposeSettingsAsync(List<PutSetting> puts)
     {
         foreach (var put in puts)
         {
-            await node.Runtime.ProposeAsync(EntryHeader.LeaderName, put);
+            await node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, put);
         }
     }
 }

@@ -16,13 +16,13 @@ internal static class LabelledAlerts
 {
     /// <summary>Returns pairs of channel name and matching alert.</summary>
     /// <param name="node">The node. Its schedules are scanned only if there is a notification to send.</param>
-    /// <param name="targets">The channels. Channels without labels are skipped.</param>
+    /// <param name="channels">The channels. Channels without labels are skipped.</param>
     /// <param name="alerts">The alerts to send notifications for.</param>
-    public static async Task<HashSet<(string Target, AlertKey Alert)>> FindAsync(
-        Replica node, IEnumerable<NotificationChannel> targets, HashSet<AlertKey> alerts)
+    public static async Task<HashSet<(string Target, AlertKey Alert)>> MatchChannelsAsync(
+        Replica node, IEnumerable<NotificationChannel> channels, HashSet<AlertKey> alerts)
     {
         var found = new HashSet<(string, AlertKey)>();
-        NotificationChannel[] labelled = [.. targets.Where(static target => target.Labels.Count > 0)];
+        NotificationChannel[] labelled = [.. channels.Where(static channel => channel.Labels.Count > 0)];
         if (labelled.Length == 0 || alerts.Count == 0)
         {
             return found;
@@ -30,9 +30,9 @@ internal static class LabelledAlerts
 
         await foreach (var (revision, spec) in new ScheduleLookup(node).ReadAllAsync())
         {
-            foreach (var target in labelled.Where(target => ScheduleSetRules.MatchesLabels(spec, target.Labels)))
+            foreach (var channel in labelled.Where(channel => ScheduleSetRules.MatchesLabels(spec, channel.Labels)))
             {
-                found.UnionWith(AlertsOf(node, revision).Where(alerts.Contains).Select(key => (target.Name, key)));
+                found.UnionWith(GetScheduleAlertKeys(node, revision).Where(alerts.Contains).Select(key => (channel.Name, key)));
             }
         }
 
@@ -40,15 +40,15 @@ internal static class LabelledAlerts
     }
 
     // All alerts that can fire for a schedule, its queue and its job type.
-    private static IEnumerable<AlertKey> AlertsOf(Replica node, JobRecord schedule)
+    private static IEnumerable<AlertKey> GetScheduleAlertKeys(Replica node, JobRecord schedule)
     {
         var (space, queue) = node.Host.Read(
-            engine => (engine.Namespaces.NameOf(schedule.Namespace), engine.Queues.Get(schedule.Queue).Name));
+            engine => (engine.Namespaces.GetName(schedule.NamespaceId), engine.Queues.GetView(schedule.QueueId).Name));
         var type = JobBody.Read(schedule.Spec.Body).Type;
         return
         [
             new AlertKey(space, AlertKinds.ScheduleLate, Encoding.UTF8.GetString(schedule.Id.Span)),
-            .. AlertKinds.OfQueues.Select(name => new AlertKey(space, name, queue)),
+            .. AlertKinds.QueueKindNames.Select(name => new AlertKey(space, name, queue)),
             new AlertKey(space, AlertKinds.JobsFailing, type),
             new AlertKey(space, AlertKinds.NoHandler, type),
             new AlertKey(space, AlertKinds.PoisonJob, type),

@@ -13,32 +13,32 @@ namespace Sched.Server.Alerts;
 /// nodes use the same notification IDs, so that receivers can deduplicate.
 /// </summary>
 internal sealed class NoLeaderNotifier(
-    Replica node, NodeStatus status, LeaderRoute route, NotificationSender sender, NotificationChannels targets,
+    Replica node, NodeStatus status, LeaderRouter route, NotificationSender sender, NotificationChannels channels,
     ILoggerFactory loggers) : IMonitor
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan FullTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan NotifyDelay = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan DiskFullNotifyDelay = TimeSpan.FromSeconds(30);
 
     // How long to keep retrying the notification that the outage is over.
-    private static readonly TimeSpan Kept = TimeSpan.FromDays(1);
+    private static readonly TimeSpan RecoveryRetryPeriod = TimeSpan.FromDays(1);
 
-    private readonly DashboardSettingsStore _page = new(node);
+    private readonly DashboardSettingsStore _dashboardSettings = new(node);
 
     // The current outage is saved in a file, so that the recovery notification is still sent after a restart.
-    private readonly AuxiliaryFile _file =
-        new(node.Settings.DataDirectory, AuxiliaryFile.Outage, loggers.CreateLogger<AuxiliaryFile>());
+    private readonly AuxiliaryFile _outageFile =
+        new(node.Settings.DataDirectory, AuxiliaryFile.OutageFileName, loggers.CreateLogger<AuxiliaryFile>());
 
     private PeriodicTask? _loop;
     private LeaderlessPeriod? _leaderlessPeriod;
 
     // False while the file is out of date, which it is for as long as the disk is full.
-    private bool _isSaved = true;
+    private bool _isOutageSaved = true;
 
     public void Start()
     {
-        _leaderlessPeriod = _file.Read<LeaderlessPeriod>();
-        _loop = new PeriodicTask(Interval, LookAsync, loggers.CreateLogger<NoLeaderNotifier>());
+        _leaderlessPeriod = _outageFile.Read<LeaderlessPeriod>();
+        _loop = new PeriodicTask(CheckInterval, CheckLeaderAsync, loggers.CreateLogger<NoLeaderNotifier>());
         _loop.Start();
     }
 
@@ -47,76 +47,76 @@ internal sealed class NoLeaderNotifier(
         await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
 
         // A node restarts as soon as its full disk has space again, so this is the first chance to save that outage.
-        Save();
+        SaveOutage();
     }
 
-    private void Save() => _isSaved = _isSaved || _leaderlessPeriod is null || _file.Write(_leaderlessPeriod);
+    private void SaveOutage() => _isOutageSaved = _isOutageSaved || _leaderlessPeriod is null || _outageFile.TryWrite(_leaderlessPeriod);
 
-    private async Task LookAsync(CancellationToken token)
+    private async Task CheckLeaderAsync(CancellationToken token)
     {
-        var (now, silentFor) = (node.Time.GetUtcNow(), node.Runtime.TimeWithoutLeader);
+        var (now, leaderlessFor) = (node.Time.GetUtcNow(), node.Runtime.TimeWithoutLeader);
         if (status.IsWaitingToJoin || !node.Host.Read(static engine => engine.IsBootstrapped))
         {
             return;
         }
 
-        var error = route.NoLeader();
-        if (route.ServingLeader is null && silentFor >= (error.Reason == ErrorReason.DiskFull ? FullTimeout : Timeout))
+        var error = route.CreateNoLeaderError();
+        if (route.ServingLeaderName is null && leaderlessFor >= (error.Reason == ErrorReason.DiskFull ? DiskFullNotifyDelay : NotifyDelay))
         {
             // The ID uses the last leader's term, so it is the same on all nodes.
             _leaderlessPeriod = _leaderlessPeriod is { OverAt: null } ? _leaderlessPeriod : new LeaderlessPeriod(
-                $"{node.Host.Read(static engine => engine.ClusterId):N}-silent-{node.Runtime.Time?.Term}",
-                now - silentFor, []);
-            await NotifyAsync(_leaderlessPeriod, error, isOver: false, token);
+                $"{node.Host.Read(static engine => engine.ClusterId):N}-silent-{node.Runtime.CurrentClusterTime?.Term}",
+                now - leaderlessFor, []);
+            await NotifyChannelsAsync(_leaderlessPeriod, error, isResolved: false, token);
         }
-        else if (_leaderlessPeriod is { } last && route.ServingLeader is not null)
+        else if (_leaderlessPeriod is { } last && route.ServingLeaderName is not null)
         {
             last.OverAt ??= now;
-            last.Told.IntersectWith(targets.All.Select(static target => target.Name));
-            await NotifyAsync(last, error, isOver: true, token);
-            if (last.Told.Count == 0 || now - last.OverAt > Kept)
+            last.Told.IntersectWith(channels.All.Select(static channel => channel.Name));
+            await NotifyChannelsAsync(last, error, isResolved: true, token);
+            if (last.Told.Count == 0 || now - last.OverAt > RecoveryRetryPeriod)
             {
                 _leaderlessPeriod = null;
-                _file.Delete();
+                _outageFile.Delete();
             }
         }
 
-        Save();
+        SaveOutage();
     }
 
-    private async Task NotifyAsync(
-        LeaderlessPeriod leaderlessPeriod, ApiError why, bool isOver, CancellationToken token)
+    private async Task NotifyChannelsAsync(
+        LeaderlessPeriod leaderlessPeriod, ApiError why, bool isResolved, CancellationToken token)
     {
-        var alert = NodeAlertCatalog.Help(new Alert
+        var alert = NodeAlertCatalog.AddGuidance(new Alert
         {
             Kind = NodeAlerts.NoLeader,
             Object = node.Settings.Name,
-            Message = isOver
+            Message = isResolved
                 ? "The cluster had no leader."
                 : $"Node '{node.Settings.Name}' cannot reach a leader. If no node can, jobs are neither started nor "
                     + $"accepted. {why.Message}",
             Since = leaderlessPeriod.Since.ToTimestamp(),
         });
         var now = node.Time.GetUtcNow().ToTimestamp();
-        var notice = new AlertNotification { Alert = alert, IsResolved = isOver, At = now };
-        var message = NotificationMessage.Of(node.Settings.Cluster, _page.Address, notice);
-        var id = $"{leaderlessPeriod.Id}{(isOver ? "-over" : "")}";
-        NotificationChannel[] wanted = [.. targets.All.Where(target =>
-            NotificationChannels.Wants(target, alert, hasLabels: false)
-            && target.ToCase != NotificationChannel.ToOneofCase.Queue
-            && leaderlessPeriod.Told.Contains(target.Name) == isOver)];
-        if (wanted.Length == 0)
+        var notice = new AlertNotification { Alert = alert, IsResolved = isResolved, At = now };
+        var message = NotificationMessage.Create(node.Settings.ClusterName, _dashboardSettings.DashboardUrl, notice);
+        var id = $"{leaderlessPeriod.Id}{(isResolved ? "-over" : "")}";
+        NotificationChannel[] recipients = [.. channels.All.Where(channel =>
+            NotificationChannels.IsSubscribed(channel, alert, hasLabels: false)
+            && channel.ToCase != NotificationChannel.ToOneofCase.Queue
+            && leaderlessPeriod.Told.Contains(channel.Name) == isResolved)];
+        if (recipients.Length == 0)
         {
             return;
         }
 
-        var faults = await Task.WhenAll(wanted.Select(target => sender.SendAsync(target, id, message, token)));
-        foreach (var (target, error) in wanted.Zip(faults).Where(static sent => sent.Second is null))
+        var faults = await Task.WhenAll(recipients.Select(channel => sender.SendAsync(channel, id, message, token)));
+        foreach (var (channel, error) in recipients.Zip(faults).Where(static sent => sent.Second is null))
         {
-            _ = isOver ? leaderlessPeriod.Told.Remove(target.Name) : leaderlessPeriod.Told.Add(target.Name);
+            _ = isResolved ? leaderlessPeriod.Told.Remove(channel.Name) : leaderlessPeriod.Told.Add(channel.Name);
         }
 
-        _isSaved = false;
+        _isOutageSaved = false;
     }
 
     /// <summary>A period without a leader.</summary>

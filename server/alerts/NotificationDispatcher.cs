@@ -15,42 +15,42 @@ namespace Sched.Server.Alerts;
 internal sealed partial class NotificationDispatcher(
     Replica node, NotificationSender sender, NotificationChannels channels, ILoggerFactory loggers)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan HeartbeatPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(30);
 
     // Notifications older than this are dropped.
-    private const long KeptMs = 24 * 3_600_000L;
+    private const long MaxNotificationAgeMs = 24 * 3_600_000L;
 
-    private readonly DashboardSettingsStore _page = new(node);
+    private readonly DashboardSettingsStore _dashboardSettings = new(node);
     private readonly ILogger _logger = loggers.CreateLogger<NotificationDispatcher>();
-    private readonly Dictionary<string, ChannelState> _ways = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ChannelState> _stateByChannel = new(StringComparer.Ordinal);
 
-    public PeriodicTask NewLoop() => new(Interval, LookAsync, _logger);
+    public PeriodicTask CreatePeriodicTask() => new(PollInterval, DispatchPendingAsync, _logger);
 
-    private async Task LookAsync(CancellationToken token)
+    private async Task DispatchPendingAsync(CancellationToken token)
     {
-        if (!node.IsLeading || node.Runtime.IsPaused || !node.Host.Read(static engine => engine.IsBootstrapped))
+        if (!node.IsLeading || node.Runtime.IsClusterPaused || !node.Host.Read(static engine => engine.IsBootstrapped))
         {
             return;
         }
 
         try
         {
-            var (notices, nowMs) = node.Host.Read(static engine => (engine.Cluster.Notifications, engine.Clock.NowMs));
-            var targets = channels.All.ToDictionary(static target => target.Name);
-            await DropAsync([.. notices.Where(notification =>
-                !targets.ContainsKey(notification.Target) || nowMs - notification.AtMs > KeptMs)]);
-            foreach (var gone in _ways.Keys.Except(targets.Keys).ToArray())
+            var (notices, nowMs) = node.Host.Read(static engine => (engine.Cluster.PendingNotifications, engine.Clock.NowMs));
+            var targets = channels.All.ToDictionary(static channel => channel.Name);
+            await AckNotificationsAsync([.. notices.Where(notification =>
+                !targets.ContainsKey(notification.ChannelName) || nowMs - notification.CreatedAtMs > MaxNotificationAgeMs)]);
+            foreach (var removed in _stateByChannel.Keys.Except(targets.Keys).ToArray())
             {
-                _ways.Remove(gone);
+                _stateByChannel.Remove(removed);
             }
 
             // Wait at most one interval, so that a slow channel does not block the other channels.
-            var serving = Task.WhenAll(targets.Values.Select(target => ServeAsync(target, token)));
-            if (await Task.WhenAny(serving, Task.Delay(Interval, token)) == serving)
+            var serving = Task.WhenAll(targets.Values.Select(channel => DeliverToChannelAsync(channel, token)));
+            if (await Task.WhenAny(serving, Task.Delay(PollInterval, token)) == serving)
             {
                 await serving;
             }
@@ -61,79 +61,79 @@ internal sealed partial class NotificationDispatcher(
         }
     }
 
-    private async Task ServeAsync(NotificationChannel target, CancellationToken token)
+    private async Task DeliverToChannelAsync(NotificationChannel channel, CancellationToken token)
     {
-        var state = _ways.GetValueOrDefault(target.Name) ?? (_ways[target.Name] = new ChannelState(node.Time));
-        if (target.NeedsReconfiguration || state.IsBusy || node.Time.GetElapsedTime(state.TriedAt) < state.Pause)
+        var state = _stateByChannel.GetValueOrDefault(channel.Name) ?? (_stateByChannel[channel.Name] = new ChannelState(node.Time));
+        if (channel.NeedsReconfiguration || state.IsSending || node.Time.GetElapsedTime(state.LastAttemptTimestamp) < state.NextAttemptDelay)
         {
             return;
         }
 
-        state.IsBusy = true;
+        state.IsSending = true;
         try
         {
-            await ServeAsync(target, state, token);
+            await DeliverToChannelAsync(channel, state, token);
         }
         finally
         {
-            state.IsBusy = false;
+            state.IsSending = false;
         }
     }
 
-    private async Task ServeAsync(NotificationChannel target, ChannelState channelState, CancellationToken token)
+    private async Task DeliverToChannelAsync(NotificationChannel channel, ChannelState channelState, CancellationToken token)
     {
-        if (target.ToCase == NotificationChannel.ToOneofCase.Heartbeat)
+        if (channel.ToCase == NotificationChannel.ToOneofCase.Heartbeat)
         {
-            (channelState.TriedAt, channelState.Pause) = (node.Time.GetTimestamp(), HeartbeatPause);
-            await sender.SendAsync(target, "", new NotificationMessage("", "", ""), token);
+            (channelState.LastAttemptTimestamp, channelState.NextAttemptDelay) = (node.Time.GetTimestamp(), HeartbeatInterval);
+            await sender.SendAsync(channel, "", new NotificationMessage("", "", ""), token);
             return;
         }
 
-        var some = channelState.Limit.Next(
-            node.Host.Read(static engine => engine.Cluster.Notifications)
-                .Where(notification => notification.Target == target.Name));
-        if (some.Length == 0)
+        var batch = channelState.RateLimiter.SelectNextBatch(
+            node.Host.Read(static engine => engine.Cluster.PendingNotifications)
+                .Where(notification => notification.ChannelName == channel.Name));
+        if (batch.Length == 0)
         {
             return;
         }
 
-        var message = MessageOf(some);
-        channelState.TriedAt = node.Time.GetTimestamp();
-        if (await sender.SendAsync(target, IdOf(some), message, token) is { } error)
+        var message = CreateMessage(batch);
+        channelState.LastAttemptTimestamp = node.Time.GetTimestamp();
+        if (await sender.SendAsync(channel, CreateMessageId(batch), message, token) is { } error)
         {
-            channelState.Pause = channelState.Pause == TimeSpan.Zero
-                ? PauseMin
-                : channelState.Pause * 2 < PauseMax ? channelState.Pause * 2 : PauseMax;
-            Log.Rejected(_logger, target.Name, error);
+            channelState.NextAttemptDelay = channelState.NextAttemptDelay == TimeSpan.Zero
+                ? MinRetryDelay
+                : channelState.NextAttemptDelay * 2 < MaxRetryDelay ? channelState.NextAttemptDelay * 2 : MaxRetryDelay;
+            Log.Rejected(_logger, channel.Name, error);
             return;
         }
 
-        channelState.Pause = TimeSpan.Zero;
-        channelState.Limit.Count(some);
-        await DropAsync(some);
+        channelState.NextAttemptDelay = TimeSpan.Zero;
+        channelState.RateLimiter.RecordSend(batch);
+        await AckNotificationsAsync(batch);
     }
 
-    private NotificationMessage MessageOf(Notification[] some)
+    private NotificationMessage CreateMessage(Notification[] batch)
     {
         AlertNotification[] notices =
-            [.. some.Select(static notification => AlertNotification.Parser.ParseFrom(notification.Body.Span))];
+            [.. batch.Select(static notification => AlertNotification.Parser.ParseFrom(notification.Body.Span))];
         return notices is [var one]
-            ? NotificationMessage.Of(node.Settings.Cluster, _page.Address, one)
-            : NotificationMessage.OfMany(node.Settings.Cluster, _page.Address, notices);
+            ? NotificationMessage.Create(node.Settings.ClusterName, _dashboardSettings.DashboardUrl, one)
+            : NotificationMessage.CreateSummary(node.Settings.ClusterName, _dashboardSettings.DashboardUrl, notices);
     }
 
     // Returns the message ID, which receivers use for deduplication. A summary's ID differs from the IDs of the
     // notifications in it.
-    private string IdOf(Notification[] some) =>
-        $"{node.Host.Read(static engine => engine.ClusterId):N}-{some[^1].Number}"
-        + (some.Length > 1 ? $"-{some.Length}" : "");
+    private string CreateMessageId(Notification[] batch) =>
+        $"{node.Host.Read(static engine => engine.ClusterId):N}-{batch[^1].Number}"
+        + (batch.Length > 1 ? $"-{batch.Length}" : "");
 
-    private async Task DropAsync(Notification[] notices)
+    private async Task AckNotificationsAsync(Notification[] notices)
     {
         if (notices.Length > 0)
         {
-            var take = new AckNotifications([.. notices.Select(static notification => notification.Number)]);
-            await node.Scheduler.RunAsync(() => node.Runtime.ProposeAsync(EntryHeader.LeaderName, take))
+            var ack = new AckNotifications([.. notices.Select(static notification => notification.Number)]);
+            await node.Scheduler.RunAsync(() => node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, ack))
                 .WaitAsync(ProposalTimeout);
         }
     }
@@ -141,14 +141,14 @@ internal sealed partial class NotificationDispatcher(
     /// <summary>The delivery state of one channel.</summary>
     private sealed class ChannelState(TimeProvider time)
     {
-        public bool IsBusy { get; set; }
+        public bool IsSending { get; set; }
 
-        public long TriedAt { get; set; }
+        public long LastAttemptTimestamp { get; set; }
 
         /// <summary>How long to wait after the last delivery attempt before making the next one.</summary>
-        public TimeSpan Pause { get; set; }
+        public TimeSpan NextAttemptDelay { get; set; }
 
-        public NotificationRateLimiter Limit { get; } = new(time);
+        public NotificationRateLimiter RateLimiter { get; } = new(time);
     }
 
     private static partial class Log

@@ -11,16 +11,16 @@ namespace Sched.Server.Alerts;
 /// <param name="Json">The machine-readable form.</param>
 internal sealed record NotificationMessage(string Title, string Text, string Json)
 {
-    private const int TitleMax = 120;
+    private const int MaxTitleChars = 120;
 
     /// <param name="cluster">The cluster's name.</param>
-    /// <param name="page">The dashboard URL; empty if there is none.</param>
+    /// <param name="dashboardUrl">The dashboard URL; empty if there is none.</param>
     /// <param name="notice">The alert, and whether it is resolved.</param>
-    public static NotificationMessage Of(string cluster, string page, AlertNotification notice)
+    public static NotificationMessage Create(string cluster, string dashboardUrl, AlertNotification notice)
     {
         var alert = notice.Alert;
-        var title = alert.Message.Length > TitleMax
-            ? $"{ErrorFingerprinter.Cut(alert.Message, TitleMax)}..."
+        var title = alert.Message.Length > MaxTitleChars
+            ? $"{ErrorFingerprinter.Truncate(alert.Message, MaxTitleChars)}..."
             : alert.Message;
         var since = alert.Since.ToDateTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
         string[] lines = notice.IsResolved
@@ -32,12 +32,12 @@ internal sealed record NotificationMessage(string Title, string Text, string Jso
                     ? (string[])["Jobs with no attempts left are not retried automatically. To requeue them:",
                         alert.Command]
                     : [],
-                LinkTo(page, alert),
+                GetDashboardLink(dashboardUrl, alert),
             ]
             :
             [
                 $"{alert.Message} {alert.Unaffected}".TrimEnd(), $"Since {since} UTC. See {alert.Runbook()}", "",
-                alert.Command, LinkTo(page, alert),
+                alert.Command, GetDashboardLink(dashboardUrl, alert),
             ];
         return new NotificationMessage(
             $"[{cluster}] {(notice.IsResolved ? "Resolved: " : "")}{title.ReplaceLineEndings(" ")}",
@@ -46,18 +46,18 @@ internal sealed record NotificationMessage(string Title, string Text, string Jso
     }
 
     /// <summary>Builds one summary for the notifications that exceed the rate limit.</summary>
-    public static NotificationMessage OfMany(string cluster, string page, IReadOnlyList<AlertNotification> notices)
+    public static NotificationMessage CreateSummary(string cluster, string dashboardUrl, IReadOnlyList<AlertNotification> notices)
     {
-        var over = notices.Count(static notice => notice.IsResolved);
+        var resolvedCount = notices.Count(static notice => notice.IsResolved);
         var text =
-            $"{NumberText.Count(notices.Count - over, "more alert")} fired, and {NumberText.Count(over)} "
+            $"{NumberText.Count(notices.Count - resolvedCount, "more alert")} fired, and {NumberText.Count(resolvedCount)} "
             + "resolved.";
         return new NotificationMessage(
             $"[{cluster}] {text}",
-            $"{text} Notifications were rate limited. To list current alerts:\n\nschedctl status\n{page}".TrimEnd(),
-            $$"""{"firing":{{notices.Count - over}},"resolved":{{over}}}""");
+            $"{text} Notifications were rate limited. To list current alerts:\n\nschedctl status\n{dashboardUrl}".TrimEnd(),
+            $$"""{"firing":{{notices.Count - resolvedCount}},"resolved":{{resolvedCount}}}""");
     }
 
-    private static string LinkTo(string page, Alert alert) =>
-        page.Length == 0 ? "" : new Links(page, alert.Namespace, Links.DefaultSpace).Of(alert);
+    private static string GetDashboardLink(string dashboardUrl, Alert alert) =>
+        dashboardUrl.Length == 0 ? "" : new Links(dashboardUrl, alert.Namespace, Links.DefaultSpace).Of(alert);
 }

@@ -9,24 +9,24 @@ namespace Sched.Server.Alerts;
 /// </summary>
 internal sealed class NotificationRateLimiter(TimeProvider time)
 {
-    public const int PerHour = 20;
-    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+    public const int MaxMessagesPerHour = 20;
+    private static readonly TimeSpan Window = TimeSpan.FromHours(1);
 
-    private readonly List<(long At, AlertSeverity Severity)> _sent = [];
+    private readonly List<(long At, AlertSeverity Severity)> _recentSends = [];
 
     /// <summary>
     /// Returns the notifications for the next message, or none if the channel is rate limited. If only one more message
     /// is allowed this hour, it includes all waiting notifications of the same severity.
     /// </summary>
-    public Notification[] Next(IEnumerable<Notification> waiting)
+    public Notification[] SelectNextBatch(IEnumerable<Notification> waiting)
     {
-        _sent.RemoveAll(sent => time.GetElapsedTime(sent.At) >= Hour);
-        foreach (var same in waiting.GroupBy(SeverityOf).OrderByDescending(static same => same.Key))
+        _recentSends.RemoveAll(sent => time.GetElapsedTime(sent.At) >= Window);
+        foreach (var severityGroup in waiting.GroupBy(GetSeverity).OrderByDescending(static severityGroup => severityGroup.Key))
         {
-            var left = PerHour - _sent.Count(sent => sent.Severity >= same.Key);
+            var left = MaxMessagesPerHour - _recentSends.Count(sent => sent.Severity >= severityGroup.Key);
             if (left > 0)
             {
-                return [.. left == 1 ? same : same.Take(1)];
+                return [.. left == 1 ? severityGroup : severityGroup.Take(1)];
             }
         }
 
@@ -34,8 +34,8 @@ internal sealed class NotificationRateLimiter(TimeProvider time)
     }
 
     /// <summary>Counts a message against the limit. Call this after the channel has accepted the message.</summary>
-    public void Count(Notification[] message) => _sent.Add((time.GetTimestamp(), SeverityOf(message[0])));
+    public void RecordSend(Notification[] message) => _recentSends.Add((time.GetTimestamp(), GetSeverity(message[0])));
 
-    private static AlertSeverity SeverityOf(Notification notification) =>
+    private static AlertSeverity GetSeverity(Notification notification) =>
         AlertNotification.Parser.ParseFrom(notification.Body.Span).Alert.Severity;
 }

@@ -18,50 +18,50 @@ namespace Sched.Server.Alerts;
 /// Delivers alert notifications to their channels. A notification keeps its ID across retries, so receivers can
 /// deduplicate.
 /// </summary>
-/// <param name="targets">Provides the SMTP server.</param>
+/// <param name="channels">Provides the SMTP server.</param>
 /// <param name="client">Submits a notification as a job when the channel's destination is a queue.</param>
 /// <param name="time">The clock.</param>
-internal sealed class NotificationSender(NotificationChannels targets, SchedClient client, TimeProvider time)
+internal sealed class NotificationSender(NotificationChannels channels, SchedClient client, TimeProvider time)
     : IDisposable
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MailTimeout = TimeSpan.FromSeconds(30);
 
     // Redirects are disabled so that requests only go to the URL that an administrator configured.
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false })
     {
-        Timeout = WaitTimeout,
+        Timeout = RequestTimeout,
     };
 
     public void Dispose() => _http.Dispose();
 
     /// <summary>Returns the delivery error, or null on success.</summary>
     public async Task<string?> SendAsync(
-        NotificationChannel target, string id, NotificationMessage message, CancellationToken token)
+        NotificationChannel channel, string id, NotificationMessage message, CancellationToken token)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(token);
-        limit.CancelAfter(target.ToCase == To.Email ? MailTimeout : WaitTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
+        timeout.CancelAfter(channel.ToCase == To.Email ? MailTimeout : RequestTimeout);
         try
         {
-            await (target.ToCase switch
+            await (channel.ToCase switch
             {
-                To.Email => MailAsync(target.Email, id, message, limit.Token),
-                To.Slack => SendAsync(target.Slack, JsonSerializer.Serialize(
-                    new Dictionary<string, string> { ["text"] = SlackTextOf(message) }), [],
-                    limit.Token),
-                To.Webhook => SendAsync(target.Webhook, message.Json, WebhookSignature.HeadersOf(
-                    target.SigningKey, id, time.GetUtcNow(), Encoding.UTF8.GetBytes(message.Json)), limit.Token),
-                To.Heartbeat => BeatAsync(target.Heartbeat, limit.Token),
-                To.Queue => client.InNamespace(target.Namespaces[0]).SubmitAsync(
+                To.Email => SendEmailAsync(channel.Email, id, message, timeout.Token),
+                To.Slack => SendAsync(channel.Slack, JsonSerializer.Serialize(
+                    new Dictionary<string, string> { ["text"] = FormatSlackText(message) }), [],
+                    timeout.Token),
+                To.Webhook => SendAsync(channel.Webhook, message.Json, WebhookSignature.HeadersOf(
+                    channel.SigningKey, id, time.GetUtcNow(), Encoding.UTF8.GetBytes(message.Json)), timeout.Token),
+                To.Heartbeat => SendHeartbeatAsync(channel.Heartbeat, timeout.Token),
+                To.Queue => client.InNamespace(channel.Namespaces[0]).SubmitAsync(
                     new JobRequest
                     {
                         Id = id,
                         Type = "alert",
-                        Queue = target.Queue,
+                        Queue = channel.Queue,
                         Payload = Encoding.UTF8.GetBytes(message.Json),
                         ContentType = "application/json",
                     },
-                    limit.Token),
+                    timeout.Token),
                 _ => throw new InvalidOperationException(
                     "The channel's destination cannot be decrypted. For the remedy, run: schedctl status"),
             });
@@ -76,7 +76,7 @@ internal sealed class NotificationSender(NotificationChannels targets, SchedClie
     /// <summary>
     /// Escapes the text: in Slack, <c>&lt;!channel&gt;</c> notifies everyone, and an error message could contain it.
     /// </summary>
-    public static string SlackTextOf(NotificationMessage message) => $"{message.Title}\n{message.Text}"
+    public static string FormatSlackText(NotificationMessage message) => $"{message.Title}\n{message.Text}"
         .Replace("&", "&amp;", StringComparison.Ordinal)
         .Replace("<", "&lt;", StringComparison.Ordinal)
         .Replace(">", "&gt;", StringComparison.Ordinal);
@@ -92,28 +92,28 @@ internal sealed class NotificationSender(NotificationChannels targets, SchedClie
             request.Headers.Add(name, value);
         }
 
-        using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token);
-        ThrowIfRejected(answer);
+        using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token);
+        ThrowIfHttpError(response);
     }
 
-    private async Task BeatAsync(string address, CancellationToken token)
+    private async Task SendHeartbeatAsync(string address, CancellationToken token)
     {
-        using var answer = await _http.GetAsync(
+        using var response = await _http.GetAsync(
             new Uri(address), HttpCompletionOption.ResponseHeadersRead, token);
-        ThrowIfRejected(answer);
+        ThrowIfHttpError(response);
     }
 
-    private static void ThrowIfRejected(HttpResponseMessage answer)
+    private static void ThrowIfHttpError(HttpResponseMessage response)
     {
-        if (!answer.IsSuccessStatusCode)
+        if (!response.IsSuccessStatusCode)
         {
-            throw new HttpRequestException($"The server returned HTTP {(int)answer.StatusCode}.");
+            throw new HttpRequestException($"The server returned HTTP {(int)response.StatusCode}.");
         }
     }
 
-    private async Task MailAsync(string address, string id, NotificationMessage notification, CancellationToken token)
+    private async Task SendEmailAsync(string address, string id, NotificationMessage notification, CancellationToken token)
     {
-        var server = targets.SmtpServer
+        var server = channels.SmtpServer
             ?? throw new InvalidOperationException("No SMTP server is configured. Run: schedctl notify smtp-server.");
         using var message = new MimeMessage
         {
@@ -125,9 +125,9 @@ internal sealed class NotificationSender(NotificationChannels targets, SchedClie
         message.To.Add(MailboxAddress.Parse(address));
         using var smtp = new SmtpClient
         {
-            Timeout = (int)WaitTimeout.TotalMilliseconds,
+            Timeout = (int)RequestTimeout.TotalMilliseconds,
             CheckCertificateRevocation = false,
-            ServerCertificateValidationCallback = (_, shown, sent, errors) => IsTrusted(server, shown, sent, errors),
+            ServerCertificateValidationCallback = (_, presented, presentedChain, errors) => IsSmtpCertificateTrusted(server, presented, presentedChain, errors),
         };
         var at = new Uri($"smtp://{server.Address}");
         await smtp.ConnectAsync(at.Host, at.Port, SecureSocketOptions.Auto, token);
@@ -147,15 +147,15 @@ internal sealed class NotificationSender(NotificationChannels targets, SchedClie
 
     // Verifies the SMTP server's certificate only if a password will be sent. Without one, any certificate is accepted,
     // as is usual between mail servers.
-    private static bool IsTrusted(
-        SmtpServer server, X509Certificate? shown, X509Chain? sent, SslPolicyErrors errors)
+    private static bool IsSmtpCertificateTrusted(
+        SmtpServer server, X509Certificate? presented, X509Chain? presentedChain, SslPolicyErrors errors)
     {
         if (errors == SslPolicyErrors.None || server.User.Length == 0)
         {
             return true;
         }
 
-        if (errors != SslPolicyErrors.RemoteCertificateChainErrors || shown is not X509Certificate2 certificate)
+        if (errors != SslPolicyErrors.RemoteCertificateChainErrors || presented is not X509Certificate2 certificate)
         {
             return false;
         }
@@ -171,7 +171,7 @@ internal sealed class NotificationSender(NotificationChannels targets, SchedClie
         chain.ChainPolicy.CustomTrustStore.ImportFromPem(server.Ca);
 
         // The server may also send intermediate certificates.
-        chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
+        chain.ChainPolicy.ExtraStore.AddRange(presentedChain?.ChainPolicy.ExtraStore ?? []);
         return chain.Build(certificate);
     }
 }

@@ -9,7 +9,7 @@ namespace Sched.Server.Auth;
 /// </summary>
 internal static partial class AdminSocket
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerOnlyFileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Marks admin socket connections.</summary>
     internal sealed class ConnectionTag;
@@ -30,7 +30,7 @@ internal static partial class AdminSocket
             // Setting the mode after binding is safe, because the socket is not listening yet.
             if (!OperatingSystem.IsWindows())
             {
-                File.SetUnixFileMode(path, OwnerOnly);
+                File.SetUnixFileMode(path, OwnerOnlyFileMode);
             }
 
             return socket;
@@ -43,7 +43,7 @@ internal static partial class AdminSocket
         }
     }
 
-    public static void Guard(ListenOptions options)
+    public static void ConfigureListener(ListenOptions options)
     {
         options.Protocols = HttpProtocols.Http2;
         options.Use(next => connection =>

@@ -6,63 +6,63 @@ namespace Sched.Server.Auth;
 internal sealed partial class AuthFailureTracker(TimeProvider time, ILogger logger)
 {
     // The maximum number of addresses tracked, which bounds the memory that an attacker can consume.
-    private const int AddressesMax = 1_000;
+    private const int MaxTrackedAddresses = 1_000;
 
-    private const int AskedPerInterval = 60;
-    private const int ReportsPerInterval = 10;
+    private const int MaxLeaderLookupsPerInterval = 60;
+    private const int MaxReportsPerInterval = 10;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     // Guards the counts.
     private readonly Lock _countLock = new();
-    private readonly Dictionary<string, AuthFailures> _byAddress = new(StringComparer.Ordinal);
-    private readonly Queue<long> _reported = new();
+    private readonly Dictionary<string, AuthFailures> _failuresByAddress = new(StringComparer.Ordinal);
+    private readonly Queue<long> _recentReportTimestamps = new();
 
     /// <summary>
     /// Whether an unknown token from this address may be checked with the leader. False after too many recent failures.
     /// </summary>
-    public bool MayAsk(string address)
+    public bool IsBelowFailureLimit(string address)
     {
         lock (_countLock)
         {
-            return !_byAddress.TryGetValue(address, out var failures) || failures.Count < AskedPerInterval;
+            return !_failuresByAddress.TryGetValue(address, out var failures) || failures.Count < MaxLeaderLookupsPerInterval;
         }
     }
 
     /// <summary>Records a failure and returns whether to report it now.</summary>
-    public bool Count(string address)
+    public bool RecordFailure(string address)
     {
         lock (_countLock)
         {
-            if (!_byAddress.TryGetValue(address, out var failures))
+            if (!_failuresByAddress.TryGetValue(address, out var failures))
             {
-                if (_byAddress.Count == AddressesMax)
+                if (_failuresByAddress.Count == MaxTrackedAddresses)
                 {
-                    _byAddress.Clear();
+                    _failuresByAddress.Clear();
                 }
 
-                _byAddress.Add(address, failures = new AuthFailures());
+                _failuresByAddress.Add(address, failures = new AuthFailures());
             }
 
             failures.Count++;
-            if (failures.LoggedAt is { } at && time.GetElapsedTime(at) < Interval)
+            if (failures.LoggedAt is { } at && time.GetElapsedTime(at) < ReportInterval)
             {
                 return false;
             }
 
             var count = failures.Count;
             (failures.Count, failures.LoggedAt) = (0, time.GetTimestamp());
-            if (_reported.Count == ReportsPerInterval && time.GetElapsedTime(_reported.Peek()) < Interval)
+            if (_recentReportTimestamps.Count == MaxReportsPerInterval && time.GetElapsedTime(_recentReportTimestamps.Peek()) < ReportInterval)
             {
                 return false;
             }
 
-            if (_reported.Count == ReportsPerInterval)
+            if (_recentReportTimestamps.Count == MaxReportsPerInterval)
             {
-                _reported.Dequeue();
+                _recentReportTimestamps.Dequeue();
             }
 
-            _reported.Enqueue(time.GetTimestamp());
+            _recentReportTimestamps.Enqueue(time.GetTimestamp());
             Log.Rejected(logger, address, count);
             return true;
         }

@@ -19,6 +19,6 @@ internal static class BootstrapToken
     {
         Grants = { new RoleBinding { Role = Role.Admin } },
         CreatedAt = now.ToTimestamp(),
-        CreatedBy = EntryHeader.LeaderName,
+        CreatedBy = EntryHeader.LeaderCallerName,
     }.ToByteArray());
 }

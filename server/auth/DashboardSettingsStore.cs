@@ -9,23 +9,23 @@ namespace Sched.Server.Auth;
 /// <summary>The dashboard settings, stored in the cluster state.</summary>
 internal sealed class DashboardSettingsStore(Replica node)
 {
-    private const string Name = EncryptedSettings.Dashboard;
+    private const string SettingName = EncryptedSettings.DashboardSettingName;
 
-    private readonly EncryptedSettings _settings = new(node);
+    private readonly EncryptedSettings _encryptedSettings = new(node);
 
     /// <summary>The dashboard URL; empty if this node has no dashboard.</summary>
-    public string Address => Find() is { Url.Length: > 0 } settings
+    public string DashboardUrl => GetSettings() is { Url.Length: > 0 } settings
         ? settings.Url
         : node.DashboardUrl;
 
-    public static ApiError? ErrorOf(DashboardSettings settings) =>
-        settings.Url.Length > 0 && !IsAddress(settings.Url)
+    public static ApiError? Validate(DashboardSettings settings) =>
+        settings.Url.Length > 0 && !IsSecureUrl(settings.Url)
             ? ApiErrors.InvalidField("settings.url", $"'{settings.Url}' is not a valid URL. Use https://HOST.")
         : settings.Oidc is not { } issuer ? null
         : settings.Url.Length == 0
             ? ApiErrors.InvalidField(
                 "settings.url", "single sign-on requires the dashboard URL. Set it too.")
-        : !IsAddress(issuer.IssuerUrl)
+        : !IsSecureUrl(issuer.IssuerUrl)
             ? ApiErrors.InvalidField(
                 "settings.oidc.issuer_url", $"'{issuer.IssuerUrl}' is not a valid URL. Use https://HOST.")
         : issuer.ClientId.Length == 0
@@ -37,10 +37,10 @@ internal sealed class DashboardSettingsStore(Replica node)
         : null;
 
     /// <summary>See <see cref="CreateLoginRequest.ProviderHash"/>.</summary>
-    public static ByteString HashOf(OidcProvider? provider) =>
+    public static ByteString HashOidcProvider(OidcProvider? provider) =>
         ByteString.CopyFrom(SHA256.HashData(provider?.ToByteArray() ?? []));
 
-    public static DashboardSettings WithoutSecret(DashboardSettings settings)
+    public static DashboardSettings RedactClientSecret(DashboardSettings settings)
     {
         if (settings.Oidc is { } issuer)
         {
@@ -51,38 +51,38 @@ internal sealed class DashboardSettingsStore(Replica node)
     }
 
     /// <summary>The settings, including the client secret.</summary>
-    public DashboardSettings Find() =>
-        _settings.Find(Name) is { } data ? DashboardSettings.Parser.ParseFrom(data) : new DashboardSettings();
+    public DashboardSettings GetSettings() =>
+        _encryptedSettings.FindDecrypted(SettingName) is { } data ? DashboardSettings.Parser.ParseFrom(data) : new DashboardSettings();
 
     /// <summary>
     /// Returns a command that saves the settings, keeping the existing client secret if none is given for the same
     /// issuer. Call this on the leader, after a read barrier.
     /// </summary>
-    public PutSetting Put(DashboardSettings settings, Principal caller)
+    public PutSetting CreatePutCommand(DashboardSettings settings, Principal caller)
     {
-        var former = Find();
+        var former = GetSettings();
         settings.DerivedFrom.Clear();
         if (settings.Oidc is { } issuer)
         {
             // Clients edit the settings that they have read, so an edit keeps what earlier editors have added.
             var isSame = former.Oidc?.IssuerUrl == issuer.IssuerUrl;
-            settings.DerivedFrom.Add(caller.Lineage.Union(isSame ? former.DerivedFrom : []));
+            settings.DerivedFrom.Add(caller.DerivedFromNames.Union(isSame ? former.DerivedFrom : []));
             if (isSame && issuer.ClientSecret.Length == 0)
             {
                 issuer.ClientSecret = former.Oidc!.ClientSecret;
             }
         }
 
-        return _settings.Put(Name, settings.ToByteArray());
+        return _encryptedSettings.CreatePutCommand(SettingName, settings.ToByteArray());
     }
 
     /// <summary>
     /// Returns a command that removes the namespace's role bindings from the single sign-on rules; null if there are
     /// none.
     /// </summary>
-    public PutSetting? Without(string space)
+    public PutSetting? CreateRevokeNamespaceCommand(string space)
     {
-        var settings = Find();
+        var settings = GetSettings();
         if (settings.Oidc?.Rules.Any(rule => rule.Grants.Any(grant => grant.Namespace == space)) != true)
         {
             return null;
@@ -95,11 +95,11 @@ internal sealed class DashboardSettingsStore(Replica node)
             rule.Grants.Add(others);
         }
 
-        return _settings.Put(Name, settings.ToByteArray());
+        return _encryptedSettings.CreatePutCommand(SettingName, settings.ToByteArray());
     }
 
     // Credentials must be encrypted on the network. Plain HTTP is allowed on loopback for local testing.
-    private static bool IsAddress(string text) =>
+    private static bool IsSecureUrl(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Query.Length == 0
         && (address.Scheme == Uri.UriSchemeHttps || (address.Scheme == Uri.UriSchemeHttp && address.IsLoopback));
 }

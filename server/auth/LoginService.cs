@@ -13,45 +13,45 @@ namespace Sched.Server.Auth;
 internal sealed class LoginService(Replica node, TokenLookup lookup)
 {
     /// <summary>The name of a user who connects through the admin socket and therefore has no token.</summary>
-    public const string Administrator = "administrator";
+    public const string AdminSocketUserName = "administrator";
 
-    private static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
-    private static readonly TimeSpan LinkLifetime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LoginLifetime = TimeSpan.FromHours(12);
+    private static readonly TimeSpan LoginLinkLifetime = TimeSpan.FromMinutes(1);
 
     /// <summary>Creates a login, or a login link, with the caller's name and roles.</summary>
-    public async Task<V1.Token> CreateAsync(Caller caller, CreateLoginRequest request)
+    public async Task<V1.Token> CreateLoginAsync(Caller caller, CreateLoginRequest request)
     {
-        var own = caller.Principal.Token;
+        var callerToken = caller.Principal.Token;
 
         // A login token cannot create another login token, or a stolen one could be renewed indefinitely.
-        ApiErrors.ThrowIf(own.IsLogin && (!own.IsLink || request.IsLink) ? AuthErrors.OnlyTokens() : null);
-        var opener = own.IsLink ? Find(own.Id)?.OpenedBy ?? 0 : own.Id;
-        if (own.IsLink)
+        ApiErrors.ThrowIf(callerToken.IsLogin && (!callerToken.IsLink || request.IsLink) ? AuthErrors.LoginCannotCreateLogin() : null);
+        var parentTokenId = callerToken.IsLink ? FindToken(callerToken.Id)?.LoginParentTokenId ?? 0 : callerToken.Id;
+        if (callerToken.IsLink)
         {
             // Revoke the login link to make it single-use. If several requests use it concurrently, only one revocation
             // succeeds.
-            var revoked = await node.Runtime.ProposeAsync(caller.Text, new RevokeTokens(own.Name, own.Id));
-            ApiErrors.ThrowIf(revoked.Result.Code == ResultCode.Done ? null : AuthErrors.Rejected());
+            var revoked = await node.Runtime.ProposeAsync(caller.DisplayName, new RevokeTokens(callerToken.Name, callerToken.Id));
+            ApiErrors.ThrowIf(revoked.Result.Code == ResultCode.Done ? null : AuthErrors.UnknownToken());
         }
 
-        var end = Find(opener) is { } known ? TokenIndex.MessageOf(known).ExpiresAt : null;
-        var token = new V1.Token { Grants = { own.Grants }, IsLink = request.IsLink };
-        token.DerivedFrom.Add(own.DerivedFrom);
-        return await CreateAsync(
-            caller.Text, own.Name.Length == 0 ? Administrator : own.Name, token, request.Hash.Memory, opener, end);
+        var maxExpiry = FindToken(parentTokenId) is { } known ? TokenIndex.ToApiToken(known).ExpiresAt : null;
+        var token = new V1.Token { Grants = { callerToken.Grants }, IsLink = request.IsLink };
+        token.DerivedFrom.Add(callerToken.DerivedFrom);
+        return await CreateLoginAsync(
+            caller.DisplayName, callerToken.Name.Length == 0 ? AdminSocketUserName : callerToken.Name, token, request.Hash.Memory, parentTokenId, maxExpiry);
     }
 
     /// <summary>Creates a login for a user authenticated by the identity provider.</summary>
     /// <param name="derivedFrom">See <see cref="DashboardSettings.DerivedFrom"/>.</param>
-    public Task<V1.Token> CreateForAsync(Caller caller, CreateLoginRequest request, IEnumerable<string> derivedFrom)
+    public Task<V1.Token> CreateSsoLoginAsync(Caller caller, CreateLoginRequest request, IEnumerable<string> derivedFrom)
     {
         // Job ownership is tied to the token name, so a user must not log in under the name of an application's API
         // token.
-        var isTaken = request.Name == Administrator || node.Host.Read(static engine => engine.Cluster.Tokens)
-            .Any(token => token.Name == request.Name && token.OpenedBy is null);
-        ApiErrors.ThrowIf(isTaken ? AuthErrors.NameTaken(request.Name) : null);
+        var isTaken = request.Name == AdminSocketUserName || node.Host.Read(static engine => engine.Cluster.ApiTokens)
+            .Any(token => token.Name == request.Name && token.LoginParentTokenId is null);
+        ApiErrors.ThrowIf(isTaken ? AuthErrors.UserNameUsedByToken(request.Name) : null);
         var token = new V1.Token { Grants = { request.Grants }, DerivedFrom = { derivedFrom } };
-        return CreateAsync(caller.Text, request.Name, token, request.Hash.Memory, opener: 0, end: null);
+        return CreateLoginAsync(caller.DisplayName, request.Name, token, request.Hash.Memory, parentTokenId: 0, maxExpiry: null);
     }
 
     /// <summary>Creates a login.</summary>
@@ -59,32 +59,32 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
     /// <param name="name">The user name.</param>
     /// <param name="token">The login's roles.</param>
     /// <param name="hash">The SHA-256 of its secret.</param>
-    /// <param name="opener">The ID of the API token that was used to log in; 0 if none was used.</param>
-    /// <param name="end">An upper bound on the login's expiration time.</param>
-    private async Task<V1.Token> CreateAsync(
-        string caller, string name, V1.Token token, ReadOnlyMemory<byte> hash, long opener, Timestamp? end)
+    /// <param name="parentTokenId">The ID of the API token that was used to log in; 0 if none was used.</param>
+    /// <param name="maxExpiry">An upper bound on the login's expiration time.</param>
+    private async Task<V1.Token> CreateLoginAsync(
+        string caller, string name, V1.Token token, ReadOnlyMemory<byte> hash, long parentTokenId, Timestamp? maxExpiry)
     {
-        await RevokeExpiredAsync(static token => token.OpenedBy is not null);
+        await RevokeExpiredAsync(static token => token.LoginParentTokenId is not null);
         var now = node.Time.GetUtcNow();
-        var latest = (now + (token.IsLink ? LinkLifetime : Lifetime)).ToTimestamp();
+        var latest = (now + (token.IsLink ? LoginLinkLifetime : LoginLifetime)).ToTimestamp();
         (token.CreatedAt, token.CreatedBy) = (now.ToTimestamp(), caller);
-        token.ExpiresAt = end is not null && end < latest ? end : latest;
-        return await ProposeAsync(caller, new CreateToken(name, hash, token.ToByteArray()) { OpenedBy = opener });
+        token.ExpiresAt = maxExpiry is not null && maxExpiry < latest ? maxExpiry : latest;
+        return await ProposeTokenAsync(caller, new CreateToken(name, hash, token.ToByteArray()) { OpenedBy = parentTokenId });
     }
 
     /// <summary>Creates a token. A retried request returns the existing token.</summary>
-    public async Task<V1.Token> ProposeAsync(string caller, CreateToken create)
+    public async Task<V1.Token> ProposeTokenAsync(string caller, CreateToken create)
     {
         var applied = await node.Runtime.ProposeAsync(caller, create);
-        ApiErrors.ThrowIf(ApiErrors.Of(applied.Result.Code, create.Name));
+        ApiErrors.ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, create.Name));
 
         // The token may already have been evicted by newer logins with the same name.
-        var number = applied.Result.Number;
-        var token = Find(number)
-            ?? new Engine.Token(number, create.Name, create.Hash, create.Grants) { OpenedBy = create.OpenedBy };
-        return (token.Name, token.OpenedBy) == (create.Name, create.OpenedBy)
-            ? TokenIndex.MessageOf(token)
-            : throw AuthErrors.HashTaken().ToException();
+        var number = applied.Result.ReturnValue;
+        var token = FindToken(number)
+            ?? new Engine.Token(number, create.Name, create.Hash, create.Grants) { LoginParentTokenId = create.OpenedBy };
+        return (token.Name, token.LoginParentTokenId) == (create.Name, create.OpenedBy)
+            ? TokenIndex.ToApiToken(token)
+            : throw AuthErrors.SecretAlreadyInUse().ToException();
     }
 
     /// <summary>
@@ -93,26 +93,26 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
     /// <param name="filter">Selects the tokens.</param>
     public async Task RevokeExpiredAsync(Func<Engine.Token, bool> filter)
     {
-        foreach (var token in node.Host.Read(static engine => engine.Cluster.Tokens).Where(filter)
-            .Select(static token => new Principal(TokenIndex.MessageOf(token))).Where(lookup.IsExpired))
+        foreach (var token in node.Host.Read(static engine => engine.Cluster.ApiTokens).Where(filter)
+            .Select(static token => new Principal(TokenIndex.ToApiToken(token))).Where(lookup.IsExpired))
         {
             await node.Runtime.ProposeAsync(
-                EntryHeader.LeaderName, new RevokeTokens(token.Name, token.Token.Id));
+                EntryHeader.LeaderCallerName, new RevokeTokens(token.Name, token.Token.Id));
         }
     }
 
     /// <summary>
     /// Logs out the single sign-on user with this name, before the name is assigned to an application.
     /// </summary>
-    public async Task RevokeNamesakesAsync(string name)
+    public async Task RevokeSsoLoginsByNameAsync(string name)
     {
-        foreach (var token in node.Host.Read(static engine => engine.Cluster.Tokens)
-            .Where(token => token.Name == name && token.OpenedBy == 0))
+        foreach (var token in node.Host.Read(static engine => engine.Cluster.ApiTokens)
+            .Where(token => token.Name == name && token.LoginParentTokenId == 0))
         {
-            await node.Runtime.ProposeAsync(EntryHeader.LeaderName, new RevokeTokens(name, token.Number));
+            await node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, new RevokeTokens(name, token.Number));
         }
     }
 
-    private Engine.Token? Find(long number) =>
-        node.Host.Read(static engine => engine.Cluster.Tokens).FirstOrDefault(token => token.Number == number);
+    private Engine.Token? FindToken(long number) =>
+        node.Host.Read(static engine => engine.Cluster.ApiTokens).FirstOrDefault(token => token.Number == number);
 }

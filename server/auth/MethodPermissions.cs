@@ -7,13 +7,13 @@ namespace Sched.Server.Auth;
 /// <summary>The role that each RPC requires, as declared in the proto files.</summary>
 internal static class MethodPermissions
 {
-    private static readonly V1.Access Reflecting = new() { RequiredRole = Role.Read, ClusterScoped = true };
+    private static readonly V1.Access ReflectionAccess = new() { RequiredRole = Role.Read, ClusterScoped = true };
 
-    private static readonly string OfPeers = $"/{PeerService.Descriptor.FullName}/";
+    private static readonly string PeerServicePrefix = $"/{PeerService.Descriptor.FullName}/";
 
-    public static V1.Access Submitting { get; } = Of($"/{JobService.Descriptor.FullName}/SubmitJob")!;
+    public static V1.Access SubmitJobAccess { get; } = GetRequiredAccess($"/{JobService.Descriptor.FullName}/SubmitJob")!;
 
-    public static V1.Access Working { get; } = Of($"/{WorkerService.Descriptor.FullName}/Work")!;
+    public static V1.Access WorkerStreamAccess { get; } = GetRequiredAccess($"/{WorkerService.Descriptor.FullName}/Work")!;
 
     /// <summary>Whether the path is exactly that of a method that clients may call.</summary>
     public static bool IsPublic(string method) =>
@@ -34,15 +34,15 @@ internal static class MethodPermissions
     /// otherwise bypass authorization.
     /// </summary>
     /// <exception cref="RpcException">The method does not exist.</exception>
-    public static V1.Access? Of(string method) => RpcOptions.Find(method)?.Access
-        ?? (method.StartsWith(OfPeers, StringComparison.Ordinal) || IsHealthCheck(method) ? null
-            : IsReflection(method) ? Reflecting
+    public static V1.Access? GetRequiredAccess(string method) => RpcOptions.Find(method)?.Access
+        ?? (method.StartsWith(PeerServicePrefix, StringComparison.Ordinal) || IsHealthCheck(method) ? null
+            : IsReflection(method) ? ReflectionAccess
             : throw ApiErrors.NotSupported(method).ToException());
 
     /// <summary>
     /// Returns the request's namespace. If it is empty, sets it to the default namespace of the caller's token.
     /// </summary>
-    public static string NamespaceOf(IMessage request, Principal principal)
+    public static string ResolveNamespace(IMessage request, Principal principal)
     {
         var field = request.Descriptor.FindFieldByName("namespace").Accessor;
         if (field.GetValue(request) is string { Length: > 0 } named)
@@ -50,30 +50,30 @@ internal static class MethodPermissions
             return named;
         }
 
-        field.SetValue(request, principal.NamespaceDefault);
-        return principal.NamespaceDefault;
+        field.SetValue(request, principal.DefaultNamespace);
+        return principal.DefaultNamespace;
     }
 
     /// <summary>Authorizes a request.</summary>
     /// <param name="access">The method's requirements.</param>
     /// <param name="principal">The caller's token.</param>
     /// <param name="space">The request's namespace; null for a cluster-scoped request.</param>
-    public static ApiError? Check(V1.Access access, Principal principal, string? space)
+    public static ApiError? Authorize(V1.Access access, Principal principal, string? space)
     {
         if (space is null)
         {
-            return access.RequiredRole == Role.Unspecified || principal.MaySomewhere(access.RequiredRole)
+            return access.RequiredRole == Role.Unspecified || principal.HasRoleAnywhere(access.RequiredRole)
                 ? null
                 : AuthErrors.PermissionDenied(principal, access.RequiredRole, "");
         }
 
-        if (!principal.Knows(space))
+        if (!principal.CanSeeNamespace(space))
         {
             return AuthErrors.UnknownNamespace(principal, space);
         }
 
-        return principal.May(access.RequiredRole, space)
-            || (access.OwnerRole != Role.Unspecified && principal.May(access.OwnerRole, space))
+        return principal.HasRole(access.RequiredRole, space)
+            || (access.OwnerRole != Role.Unspecified && principal.HasRole(access.OwnerRole, space))
             ? null
             : AuthErrors.PermissionDenied(principal, access.RequiredRole, space);
     }

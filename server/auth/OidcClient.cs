@@ -18,45 +18,45 @@ namespace Sched.Server.Auth;
 /// 7636).
 /// </summary>
 /// <param name="settings">The cluster's settings for this provider.</param>
-/// <param name="back">The redirect URI.</param>
+/// <param name="redirectUri">The redirect URI.</param>
 /// <param name="http">The HTTP client for requests to the provider.</param>
-internal sealed class OidcClient(OidcProvider settings, string back, HttpClient http)
+internal sealed class OidcClient(OidcProvider settings, string redirectUri, HttpClient http)
 {
     /// <summary>The exception reason when the client secret is expired or invalid.</summary>
-    public const string SecretRejected = "CLIENT_SECRET";
+    public const string SecretRejectedReason = "CLIENT_SECRET";
 
-    private const string ClaimDefault = "groups";
+    private const string DefaultGroupsClaim = "groups";
 
     // The claims that can supply the user name, in order of preference; "sub" is always present. "email" is used only
     // if the provider has verified it, because a user could otherwise claim someone else's address.
-    private static readonly string[] NameClaims = ["preferred_username", "email", "sub"];
+    private static readonly string[] UserNameClaims = ["preferred_username", "email", "sub"];
 
     // Caches the provider's signing keys and refreshes them when they change.
-    private readonly ConfigurationManager<OpenIdConnectConfiguration> _configuration = new(
+    private readonly ConfigurationManager<OpenIdConnectConfiguration> _discoveryCache = new(
         $"{settings.IssuerUrl}/.well-known/openid-configuration",
         new OpenIdConnectConfigurationRetriever(),
         new HttpDocumentRetriever(http) { RequireHttps = !new Uri(settings.IssuerUrl).IsLoopback });
 
     public OidcProvider Settings => settings;
 
-    public string Back => back;
+    public string RedirectUri => redirectUri;
 
     /// <summary>The authorization URL to redirect the user to.</summary>
-    public async Task<string> AddressForAsync(OidcFlowState state, CancellationToken token)
+    public async Task<string> GetAuthorizationUrlAsync(OidcFlowState state, CancellationToken token)
     {
-        var known = await _configuration.GetConfigurationAsync(token);
+        var known = await _discoveryCache.GetConfigurationAsync(token);
         return new OpenIdConnectMessage
         {
             IssuerAddress = known.AuthorizationEndpoint,
             ClientId = settings.ClientId,
-            RedirectUri = back,
+            RedirectUri = redirectUri,
             ResponseType = OpenIdConnectResponseType.Code,
             Scope = string.Join(' ', ["openid", "profile", "email", .. settings.Scopes]),
             State = state.State,
             Nonce = state.Nonce,
             Parameters =
             {
-                ["code_challenge"] = Base64UrlEncoder.Encode(SHA256.HashData(Encoding.ASCII.GetBytes(state.Verifier))),
+                ["code_challenge"] = Base64UrlEncoder.Encode(SHA256.HashData(Encoding.ASCII.GetBytes(state.PkceVerifier))),
                 ["code_challenge_method"] = "S256",
             },
         }.CreateAuthenticationRequestUrl();
@@ -64,17 +64,17 @@ internal sealed class OidcClient(OidcProvider settings, string back, HttpClient 
 
     /// <summary>Exchanges an authorization code for the user's name and roles.</summary>
     /// <exception cref="SchedException">The provider did not confirm the login.</exception>
-    public async Task<(string Name, RoleBinding[] Grants)> FindAsync(
+    public async Task<(string Name, RoleBinding[] Grants)> RedeemCodeAsync(
         string code, OidcFlowState state, CancellationToken token)
     {
-        var known = await _configuration.GetConfigurationAsync(token);
+        var known = await _discoveryCache.GetConfigurationAsync(token);
         var request = new OpenIdConnectMessage
         {
             GrantType = OpenIdConnectGrantTypes.AuthorizationCode,
             Code = code,
-            RedirectUri = back,
+            RedirectUri = redirectUri,
             ClientId = settings.ClientId,
-            Parameters = { ["code_verifier"] = state.Verifier },
+            Parameters = { ["code_verifier"] = state.PkceVerifier },
         };
         if (settings.ClientSecret.Length > 0)
         {
@@ -82,88 +82,88 @@ internal sealed class OidcClient(OidcProvider settings, string back, HttpClient 
         }
 
         using var form = new FormUrlEncodedContent(request.Parameters!);
-        using var answer = await http.PostAsync(new Uri(known.TokenEndpoint), form, token);
-        var text = await answer.Content.ReadAsStringAsync(token);
-        var message = answer.Content.Headers.ContentType?.MediaType == "application/json"
+        using var response = await http.PostAsync(new Uri(known.TokenEndpoint), form, token);
+        var text = await response.Content.ReadAsStringAsync(token);
+        var message = response.Content.Headers.ContentType?.MediaType == "application/json"
             ? new OpenIdConnectMessage(text)
-            : new OpenIdConnectMessage { Error = $"{(int)answer.StatusCode}" };
+            : new OpenIdConnectMessage { Error = $"{(int)response.StatusCode}" };
         if (message.IdToken is null)
         {
             var why = $"It returned: {message.ErrorDescription ?? message.Error ?? "no identity"}.";
             throw message.Error == "invalid_client"
-                ? new SchedException(ErrorCode.Unauthenticated, SecretRejected, why)
-                : Rejected(why);
+                ? new SchedException(ErrorCode.Unauthenticated, SecretRejectedReason, why)
+                : CreateLoginException(why);
         }
 
-        var claims = await CheckAsync(message.IdToken, state);
-        claims.AddRange(await AskForMoreAsync(known.UserInfoEndpoint, message.AccessToken, claims, token));
-        return Read(claims);
+        var claims = await ValidateIdTokenAsync(message.IdToken, state);
+        claims.AddRange(await FetchUserInfoClaimsAsync(known.UserInfoEndpoint, message.AccessToken, claims, token));
+        return MapClaimsToUser(claims);
     }
 
-    public static SchedException Rejected(string why) => new(ErrorCode.Unauthenticated, "", why);
+    public static SchedException CreateLoginException(string why) => new(ErrorCode.Unauthenticated, "", why);
 
-    private async Task<List<Claim>> CheckAsync(string identity, OidcFlowState state)
+    private async Task<List<Claim>> ValidateIdTokenAsync(string idToken, OidcFlowState state)
     {
-        var found = await new JsonWebTokenHandler().ValidateTokenAsync(identity, new TokenValidationParameters
+        var found = await new JsonWebTokenHandler().ValidateTokenAsync(idToken, new TokenValidationParameters
         {
-            ConfigurationManager = _configuration,
+            ConfigurationManager = _discoveryCache,
             ValidAudience = settings.ClientId,
         });
         var claims = found.ClaimsIdentity?.Claims.ToList() ?? [];
 
         // In a token with several audiences, "azp" names the requesting client.
-        return found.IsValid && ValueOf(claims, "nonce") == state.Nonce
-            && (ValueOf(claims, "azp") ?? settings.ClientId) == settings.ClientId
+        return found.IsValid && GetClaimValue(claims, "nonce") == state.Nonce
+            && (GetClaimValue(claims, "azp") ?? settings.ClientId) == settings.ClientId
                 ? claims
-                : throw Rejected("Its ID token is not valid for this login.");
+                : throw CreateLoginException("Its ID token is not valid for this login.");
     }
 
     /// <summary>Many providers return a user's groups only from the userinfo endpoint.</summary>
-    private async Task<IEnumerable<Claim>> AskForMoreAsync(
+    private async Task<IEnumerable<Claim>> FetchUserInfoClaimsAsync(
         string? address, string? accessToken, List<Claim> known, CancellationToken token)
     {
-        if (string.IsNullOrEmpty(address) || accessToken is null || known.Any(claim => claim.Type == Groups))
+        if (string.IsNullOrEmpty(address) || accessToken is null || known.Any(claim => claim.Type == GroupsClaim))
         {
             return [];
         }
 
         using var request = new HttpRequestMessage(HttpMethod.Get, address);
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", accessToken);
-        using var answer = await http.SendAsync(request, token);
-        if (!answer.IsSuccessStatusCode)
+        using var response = await http.SendAsync(request, token);
+        if (!response.IsSuccessStatusCode)
         {
             return [];
         }
 
-        using var person = JsonDocument.Parse(await answer.Content.ReadAsStringAsync(token));
-        Claim[] told =
+        using var userInfo = JsonDocument.Parse(await response.Content.ReadAsStringAsync(token));
+        Claim[] userInfoClaims =
         [
-            .. from field in person.RootElement.EnumerateObject()
+            .. from field in userInfo.RootElement.EnumerateObject()
                from value in field.Value.ValueKind == JsonValueKind.Array ? [.. field.Value.EnumerateArray()]
                    : (JsonElement[])[field.Value]
                select new Claim(field.Name, value.ToString()),
         ];
-        return ValueOf(told, "sub") == ValueOf(known, "sub")
-            ? told
-            : throw Rejected("Its userinfo response is for a different user.");
+        return GetClaimValue(userInfoClaims, "sub") == GetClaimValue(known, "sub")
+            ? userInfoClaims
+            : throw CreateLoginException("Its userinfo response is for a different user.");
     }
 
-    private (string Name, RoleBinding[] Grants) Read(List<Claim> claims)
+    private (string Name, RoleBinding[] Grants) MapClaimsToUser(List<Claim> claims)
     {
-        var isChecked = ValueOf(claims, "email_verified") is "true" or "True";
-        var name = NameClaims.Where(claim => claim != "email" || isChecked).Select(claim => ValueOf(claims, claim))
+        var isEmailVerified = GetClaimValue(claims, "email_verified") is "true" or "True";
+        var name = UserNameClaims.Where(claim => claim != "email" || isEmailVerified).Select(claim => GetClaimValue(claims, claim))
             .First(static name => name is { Length: > 0 })!;
-        var values = claims.Where(claim => claim.Type == Groups).Select(static claim => claim.Value).ToHashSet();
+        var values = claims.Where(claim => claim.Type == GroupsClaim).Select(static claim => claim.Value).ToHashSet();
         RoleBinding[] grants = [.. settings.Rules.Where(rule => values.Contains(rule.Value))
             .SelectMany(static rule => rule.Grants)];
-        return grants.Length > 0 ? (name, grants) : throw Rejected(
+        return grants.Length > 0 ? (name, grants) : throw CreateLoginException(
             $"You are authenticated as {name}, but no login rule grants you access. Ask an administrator to run: "
             + "schedctl dashboard settings --allow.");
     }
 
-    private string Groups => settings.Claim.Length == 0 ? ClaimDefault : settings.Claim;
+    private string GroupsClaim => settings.Claim.Length == 0 ? DefaultGroupsClaim : settings.Claim;
 
-    private static string? ValueOf(IEnumerable<Claim> claims, string type) =>
+    private static string? GetClaimValue(IEnumerable<Claim> claims, string type) =>
         claims.FirstOrDefault(claim => claim.Type == type)?.Value;
 }
 
@@ -172,22 +172,22 @@ internal sealed class OidcClient(OidcProvider settings, string back, HttpClient 
 /// </summary>
 /// <param name="State">Echoed in the callback, so that only the initiating browser can log in.</param>
 /// <param name="Nonce">Included in the signed ID token.</param>
-/// <param name="Verifier">
+/// <param name="PkceVerifier">
 /// The PKCE verifier, which proves that the code is redeemed by the client that requested it.
 /// </param>
-/// <param name="To">The return URL.</param>
-internal sealed record OidcFlowState(string State, string Nonce, string Verifier, string To)
+/// <param name="ReturnUrl">The return URL.</param>
+internal sealed record OidcFlowState(string State, string Nonce, string PkceVerifier, string ReturnUrl)
 {
-    public static OidcFlowState New(string to) => new(NewSecret(), NewSecret(), NewSecret(), to);
+    public static OidcFlowState Create(string to) => new(GenerateSecret(), GenerateSecret(), GenerateSecret(), to);
 
-    public static OidcFlowState? Read(string? text) => text?.Split('.') is [var state, var nonce, var verifier, var to]
+    public static OidcFlowState? Parse(string? text) => text?.Split('.') is [var state, var nonce, var verifier, var to]
         ? new OidcFlowState(state, nonce, verifier, Uri.UnescapeDataString(to))
         : null;
 
     // Serializes the state as dot-separated fields. URL escaping leaves dots unchanged, so dots in the return URL are
     // escaped explicitly.
     public override string ToString() =>
-        $"{State}.{Nonce}.{Verifier}.{Uri.EscapeDataString(To).Replace(".", "%2E", StringComparison.Ordinal)}";
+        $"{State}.{Nonce}.{PkceVerifier}.{Uri.EscapeDataString(ReturnUrl).Replace(".", "%2E", StringComparison.Ordinal)}";
 
-    private static string NewSecret() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
+    private static string GenerateSecret() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
 }

@@ -10,7 +10,7 @@ internal static class Redactor
     // The header of a follow-up job that contains the start of its parent's result.
     private const string ParentResultHeader = "sched-parent-result";
 
-    public static void Hide(IMessage message)
+    public static void Redact(IMessage message)
     {
         var specBytes = (message as V1.Schedule)?.Spec?.CalculateSize();
         (message as V1.JobSpec)?.Headers.Remove(ParentResultHeader);
@@ -23,7 +23,7 @@ internal static class Redactor
             }
             else if (field.FieldType == FieldType.Message && !field.IsMap)
             {
-                HideIn(field.Accessor.GetValue(message));
+                RedactFieldValue(field.Accessor.GetValue(message));
             }
         }
 
@@ -33,17 +33,17 @@ internal static class Redactor
         }
     }
 
-    private static void HideIn(object? value)
+    private static void RedactFieldValue(object? value)
     {
         switch (value)
         {
             case IMessage message:
-                Hide(message);
+                Redact(message);
                 break;
             case IEnumerable messages:
                 foreach (var message in messages.OfType<IMessage>())
                 {
-                    Hide(message);
+                    Redact(message);
                 }
 
                 break;

@@ -6,7 +6,7 @@ namespace Sched.Server.Auth;
 internal static class RequiredSecrets
 {
     // Keeps the text within the size of an alert.
-    private const int NamesMax = 5;
+    private const int MaxListedSettings = 5;
 
     /// <summary>Names the settings, their secrets and the remedy; null if no setting needs a secret.</summary>
     public static string? Describe(IEnumerable<KeyValuePair<string, ReadOnlyMemory<byte>>> settings)
@@ -14,9 +14,9 @@ internal static class RequiredSecrets
         string[] needs =
         [
             .. from setting in settings
-               group NameOf(setting.Key) by SecretEncryptor.FingerprintOf(setting.Value.Span) into names
+               group GetSettingDisplayName(setting.Key) by SecretEncryptor.GetKeyFingerprint(setting.Value.Span) into names
                where names.Key is not null
-               select $"The cluster secret with fingerprint {names.Key} is required for {ListOf([.. names])}.",
+               select $"The cluster secret with fingerprint {names.Key} is required for {FormatNameList([.. names])}.",
         ];
         return needs.Length == 0 ? null : string.Join(' ', needs)
             + " If the nodes have another secret, add this one as the second line of their secret file until "
@@ -24,13 +24,13 @@ internal static class RequiredSecrets
             + "the start of: head -1 SECRET-FILE | sha256sum";
     }
 
-    private static string ListOf(string[] names) => string.Join(", ", names.Take(NamesMax))
-        + (names.Length > NamesMax ? $" and {names.Length - NamesMax} more" : "");
+    private static string FormatNameList(string[] names) => string.Join(", ", names.Take(MaxListedSettings))
+        + (names.Length > MaxListedSettings ? $" and {names.Length - MaxListedSettings} more" : "");
 
-    private static string NameOf(string setting) => setting switch
+    private static string GetSettingDisplayName(string setting) => setting switch
     {
-        EncryptedSettings.Dashboard => "the dashboard and single sign-on settings",
-        EncryptedSettings.SmtpServer => "the SMTP server",
-        _ => $"notification channel '{setting[EncryptedSettings.ChannelPrefix.Length..]}'",
+        EncryptedSettings.DashboardSettingName => "the dashboard and single sign-on settings",
+        EncryptedSettings.SmtpSettingName => "the SMTP server",
+        _ => $"notification channel '{setting[EncryptedSettings.ChannelSettingPrefix.Length..]}'",
     };
 }

@@ -10,23 +10,23 @@ namespace Sched.Server.Auth;
 /// </summary>
 internal sealed class TokenIndex
 {
-    private readonly Dictionary<string, Principal> _byHash = [];
-    private readonly Dictionary<long, Principal> _byId = [];
-    private readonly List<Token> _unreadable = [];
+    private readonly Dictionary<string, Principal> _principalsByHash = [];
+    private readonly Dictionary<long, Principal> _principalsById = [];
+    private readonly List<Token> _unreadableTokens = [];
 
     public TokenIndex(IReadOnlyList<Token> tokens)
     {
         Tokens = tokens;
         foreach (var token in tokens)
         {
-            var principal = new Principal(MessageOf(token));
-            if (principal.Token.Grants.Count > 0 && _byHash.TryAdd(KeyOf(token.Hash.Span), principal))
+            var principal = new Principal(ToApiToken(token));
+            if (principal.Token.Grants.Count > 0 && _principalsByHash.TryAdd(ToHashKey(token.SecretHash.Span), principal))
             {
-                _byId[token.Number] = principal;
+                _principalsById[token.Number] = principal;
             }
             else
             {
-                _unreadable.Add(token);
+                _unreadableTokens.Add(token);
             }
         }
     }
@@ -34,22 +34,22 @@ internal sealed class TokenIndex
     /// <summary>The table that was indexed.</summary>
     public IReadOnlyList<Token> Tokens { get; }
 
-    public IReadOnlyCollection<Principal> Principals => _byId.Values;
+    public IReadOnlyCollection<Principal> Principals => _principalsById.Values;
 
-    public IReadOnlyList<Token> Unreadable => _unreadable;
+    public IReadOnlyList<Token> UnreadableTokens => _unreadableTokens;
 
-    public Principal? Find(ReadOnlySpan<byte> hash) => _byHash.GetValueOrDefault(KeyOf(hash));
+    public Principal? Find(ReadOnlySpan<byte> hash) => _principalsByHash.GetValueOrDefault(ToHashKey(hash));
 
-    public Principal? Find(long id) => _byId.GetValueOrDefault(id);
+    public Principal? Find(long id) => _principalsById.GetValueOrDefault(id);
 
     /// <summary>
     /// Converts a token to its API form, including the fields that are opaque to the engine. If those cannot be read,
     /// the token has no roles, but can still be listed and revoked.
     /// </summary>
-    public static V1.Token MessageOf(Token token)
+    public static V1.Token ToApiToken(Token token)
     {
         var message = TryParse(token.Grants.Span) ?? new V1.Token { CreatedAt = new Timestamp() };
-        (message.Id, message.Name, message.IsLogin) = (token.Number, token.Name, token.OpenedBy is not null);
+        (message.Id, message.Name, message.IsLogin) = (token.Number, token.Name, token.LoginParentTokenId is not null);
         return message;
     }
 
@@ -70,5 +70,5 @@ internal sealed class TokenIndex
 
     // Callers choose the hashes of their logins, so only the whole hash is unique. The lookup need not be
     // constant-time, because an attacker cannot choose the hash of a guess.
-    private static string KeyOf(ReadOnlySpan<byte> hash) => Convert.ToBase64String(hash);
+    private static string ToHashKey(ReadOnlySpan<byte> hash) => Convert.ToBase64String(hash);
 }

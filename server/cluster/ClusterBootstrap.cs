@@ -10,9 +10,9 @@ namespace Sched.Server.Cluster;
 /// <summary>Describes a new cluster from this node's settings and its peers' reports.</summary>
 internal sealed class ClusterBootstrap(LocalNode node, PeerTable peers) : IClusterBootstrap
 {
-    public Guid ClusterId => peers.ClusterId()!.Value;
+    public Guid ClusterId => peers.GetClusterId()!.Value;
 
-    public int FeatureLevel => FeatureLevelMonitor.SupportedByAll(peers);
+    public int FeatureLevel => FeatureLevelMonitor.GetLevelSupportedByAll(peers);
 
     public CreateToken? CreateFirstToken() =>
         node.Settings.BootstrapTokenHash is { } hash ? BootstrapToken.Create(hash, node.Time.GetUtcNow()) : null;

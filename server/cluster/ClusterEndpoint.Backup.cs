@@ -18,23 +18,23 @@ namespace Sched.Server.Cluster;
 /// <summary>Backups. The node that receives the request takes a checkpoint and streams its files.</summary>
 internal sealed partial class ClusterEndpoint
 {
-    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LeaderBarrierTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BackupClientReadTimeout = TimeSpan.FromMinutes(1);
 
     public override async Task Backup(
         BackupRequest request, IServerStreamWriter<BackupChunk> responseStream, ServerCallContext context)
     {
         ThrowIf(status.IsWaitingToJoin ? WaitingToJoin(node.Settings.Name) : null);
         var log = raft ?? throw new NotSupportedException("A log in memory cannot be backed up.");
-        var index = await StepAsync(context.CancellationToken, Caller.Of(context).Text);
+        var index = await AppendBarrierAsync(context.CancellationToken, Caller.FromContext(context).DisplayName);
         await log.WaitForAppliedAsync(index, context.CancellationToken);
-        var head = NewHead();
-        using var checkpoint = await MakeCheckpointAsync(log, index, context.CancellationToken);
-        head.Manifest = UnsafeByteOperations.UnsafeWrap(checkpoint.Manifest);
-        head.FileBytes = checkpoint.Files.Sum(static file => file.Length);
+        var header = CreateBackupHeader();
+        using var checkpoint = await OpenBackupCheckpointAsync(log, index, context.CancellationToken);
+        header.Manifest = UnsafeByteOperations.UnsafeWrap(checkpoint.Manifest);
+        header.FileBytes = checkpoint.Files.Sum(static file => file.Length);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        await SendAsync(BackupReader.Begin(head));
-        var streamer = new FileStreamer(node.Settings.CopyBytesPerSecond);
+        await SendAsync(BackupReader.Begin(header));
+        var streamer = new FileStreamer(node.Settings.CheckpointCopyBytesPerSecond);
         foreach (var (file, length) in checkpoint.Files)
         {
             if (!await streamer.SendAsync(file, 0, length, SendAsync, context.CancellationToken))
@@ -44,25 +44,25 @@ internal sealed partial class ClusterEndpoint
         }
 
         await SendAsync(hash.GetCurrentHash());
-        MarkBackup();
+        WriteBackupMarker();
 
         async Task SendAsync(ReadOnlyMemory<byte> bytes)
         {
             hash.AppendData(bytes.Span);
 
             // Abort a client that stops reading, because the backup prevents the checkpoint's files from being deleted.
-            using var limit = new CancellationTokenSource(ReadTimeout, node.Time);
-            using var end = limit.Token.Register(() => Streams.Abort(context));
+            using var timeout = new CancellationTokenSource(BackupClientReadTimeout, node.Time);
+            using var end = timeout.Token.Register(() => Streams.Abort(context));
             await responseStream.WriteAsync(
                 new BackupChunk { Data = UnsafeByteOperations.UnsafeWrap(bytes) }, context.CancellationToken);
         }
     }
 
-    private void MarkBackup()
+    private void WriteBackupMarker()
     {
         try
         {
-            CheckedFile.Replace(Path.Combine(node.Settings.DataDirectory, DataDirectory.BackupMarkerName), []);
+            CheckedFile.WriteAtomically(Path.Combine(node.Settings.DataDirectory, DataDirectory.BackupMarkerFileName), []);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -72,7 +72,7 @@ internal sealed partial class ClusterEndpoint
 
     // Opens a checkpoint that includes the given log index, so that the backup contains every write acknowledged before
     // the request.
-    private async Task<OpenCheckpoint> MakeCheckpointAsync(RaftNode log, long index, CancellationToken token)
+    private async Task<OpenCheckpoint> OpenBackupCheckpointAsync(RaftNode log, long index, CancellationToken token)
     {
         try
         {
@@ -85,7 +85,7 @@ internal sealed partial class ClusterEndpoint
 
                 // Another checkpoint started in the meantime. Append a log entry so that a new checkpoint can be taken,
                 // then retry.
-                await log.WaitForAppliedAsync(await StepAsync(token), token);
+                await log.WaitForAppliedAsync(await AppendBarrierAsync(token), token);
             }
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
@@ -102,7 +102,7 @@ internal sealed partial class ClusterEndpoint
     /// The caller who requested the backup, for the audit log; empty if the audit event has already been written.
     /// </param>
     /// <param name="token">Cancels the operation.</param>
-    public static async Task<long> StepAsync(Replica node, string backupBy, CancellationToken token)
+    public static async Task<long> AppendBarrierAsync(Replica node, string backupBy, CancellationToken token)
     {
         if (backupBy.Length > 0)
         {
@@ -112,19 +112,19 @@ internal sealed partial class ClusterEndpoint
         return await node.Runtime.AdvanceForCheckpointAsync(token);
     }
 
-    private async Task<long> StepAsync(CancellationToken token, string backupBy = "")
+    private async Task<long> AppendBarrierAsync(CancellationToken token, string backupBy = "")
     {
         if (node.Runtime.Term >= 0)
         {
-            return await node.Scheduler.RunAsync(() => StepAsync(node, backupBy, token));
+            return await node.Scheduler.RunAsync(() => AppendBarrierAsync(node, backupBy, token));
         }
 
-        var leader = peers.Find(route.Leader) ?? throw NoLeader().ToException();
-        using var limit = new CallTimeout(LeaderTimeout, node.Time, token);
+        var leader = peers.FindLink(route.LeaderName) ?? throw NoLeader().ToException();
+        using var timeout = new CallTimeout(LeaderBarrierTimeout, node.Time, token);
         try
         {
             var response = await new PeerService.PeerServiceClient(leader.Invoker).BarrierAsync(
-                new BarrierRequest { BackupBy = backupBy }, cancellationToken: limit.Token);
+                new BarrierRequest { BackupBy = backupBy }, cancellationToken: timeout.Token);
             return response.Index;
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && !token.IsCancellationRequested)
@@ -133,18 +133,18 @@ internal sealed partial class ClusterEndpoint
         }
     }
 
-    private BackupHeader NewHead()
+    private BackupHeader CreateBackupHeader()
     {
-        var (epoch, clock, live, id, level) = node.Host.Read(static engine => (
-            engine.EpochUnixMs, engine.Clock.NowMs, engine.Runs.LiveCount, engine.ClusterId, engine.Level));
+        var (epoch, clock, unfinishedJobs, id, level) = node.Host.Read(static engine => (
+            engine.EpochUnixMs, engine.Clock.NowMs, engine.Runs.LiveCount, engine.ClusterId, engine.FeatureLevel));
         return new BackupHeader
         {
             Format = FormatVersion.Current,
             Version = BuildInfo.Version,
-            Cluster = node.Settings.Cluster,
+            Cluster = node.Settings.ClusterName,
             ClusterId = id.ToString(),
             Clock = Times.ToTimestamp(epoch, clock),
-            UnfinishedJobs = live,
+            UnfinishedJobs = unfinishedJobs,
             FeatureLevel = level,
         };
     }

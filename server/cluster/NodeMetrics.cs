@@ -20,30 +20,30 @@ internal sealed class NodeMetrics : IDisposable
     private readonly Meter _meter = new(MetricsPipeline.MeterName);
 
     public NodeMetrics(
-        Replica node, NodeStatus status, PeerTable peers, RaftNode raft, LeaderRoute route, WorkerEndpoint workers,
+        Replica node, NodeStatus status, PeerTable peers, RaftNode raft, LeaderRouter route, WorkerEndpoint workers,
         Guid? previousClusterId)
     {
-        ProcessMetrics.AddTo(_meter);
+        ProcessMetrics.RegisterInstruments(_meter);
         var build = new Measurement<long>(1, new("version", BuildInfo.Version), new("sched.node", node.Settings.Name));
         _meter.CreateObservableGauge("sched.build.info", () => build, "", "1, with the version and the node's name.");
         var origin = new Measurement<long>(1, new KeyValuePair<string, object?>("previous_id", $"{previousClusterId}"));
         _meter.CreateObservableGauge("sched.cluster.info", () => origin, "", "1, with the previous cluster's ID.");
-        Gauge("sched.is_leader", "", "1 if this node is the leader.", () => node.IsLeading ? 1 : 0);
-        Gauge(
+        AddGauge("sched.is_leader", "", "1 if this node is the leader.", () => node.IsLeading ? 1 : 0);
+        AddGauge(
             "sched.has_leader", "", "1 if this node knows a serving leader.",
-            () => route.ServingLeader is null ? 0 : 1);
-        AddRaft(peers, raft);
+            () => route.ServingLeaderName is null ? 0 : 1);
+        AddRaftMetrics(peers, raft);
         var disk = status.Disk;
-        Gauge("sched.raft.log.size", "By", "Size of the log's files.", () => disk.LogBytes);
-        Gauge("sched.disk.free", "By", "Free space on the disk of the data directory.", () => disk.FreeBytes);
-        Gauge("sched.checkpoint.age", "s", "Time since this node's last checkpoint.", () => Age(disk.CheckpointAt));
-        Gauge("sched.backup.age", "s", "Time since this node last sent a complete backup.", () => Age(disk.BackupAt));
-        Gauge("sched.memory.usage", "By", "Memory in use that cannot be reclaimed.", () => Known(status.Memory)?.Bytes);
-        Gauge("sched.memory.limit", "By", "The cgroup's or machine's limit.", () => Known(status.Memory)?.LimitBytes);
-        Gauge("sched.worker.connections", "{connection}", "Open worker streams.", () => workers.ConnectionCount);
-        Gauge("sched.waiters", "{request}", "Open waits and watches for jobs and batches.", () => status.Waiters);
+        AddGauge("sched.raft.log.size", "By", "Size of the log's files.", () => disk.LogBytes);
+        AddGauge("sched.disk.free", "By", "Free space on the disk of the data directory.", () => disk.FreeBytes);
+        AddGauge("sched.checkpoint.age", "s", "Time since this node's last checkpoint.", () => Age(disk.LastCheckpointAt));
+        AddGauge("sched.backup.age", "s", "Time since this node last sent a complete backup.", () => Age(disk.LastBackupAt));
+        AddGauge("sched.memory.usage", "By", "Memory in use that cannot be reclaimed.", () => Known(status.Memory)?.UsedBytes);
+        AddGauge("sched.memory.limit", "By", "The cgroup's or machine's limit.", () => Known(status.Memory)?.LimitBytes);
+        AddGauge("sched.worker.connections", "{connection}", "Open worker streams.", () => workers.ConnectionCount);
+        AddGauge("sched.waiters", "{request}", "Open waits and watches for jobs and batches.", () => status.OpenWaitRequestCount);
         _meter.CreateObservableCounter(
-            "sched.lost_leases", () => status.LostLeases, "{lease}", "Acks rejected because the lease was lost.");
+            "sched.lost_leases", () => status.LostLeaseCount, "{lease}", "Acks rejected because the lease was lost.");
 
         double? Age(DateTimeOffset? at) => (node.Time.GetUtcNow() - at)?.TotalSeconds;
         static MemoryUsage? Known(MemoryUsage usage) => usage.LimitBytes > 0 ? usage : null;
@@ -51,18 +51,18 @@ internal sealed class NodeMetrics : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
-    private void AddRaft(PeerTable peers, RaftNode raft)
+    private void AddRaftMetrics(PeerTable peers, RaftNode raft)
     {
-        Gauge("sched.raft.term", "", "The highest term that this node has seen.", () => raft.Term);
-        Gauge("sched.raft.commit_index", "", "The index of the last committed entry.", () => raft.CommitIndex);
-        Gauge("sched.raft.applied_index", "", "The index of the last applied entry.", () => raft.AppliedIndex);
-        Gauge("sched.raft.log.entries", "{entry}", "Entries in the log.", () => raft.RetainedEntries);
-        Gauge("sched.raft.members", "{member}", "Members of the cluster.", () => peers.Members.Count);
-        Gauge(
+        AddGauge("sched.raft.term", "", "The highest term that this node has seen.", () => raft.Term);
+        AddGauge("sched.raft.commit_index", "", "The index of the last committed entry.", () => raft.CommitIndex);
+        AddGauge("sched.raft.applied_index", "", "The index of the last applied entry.", () => raft.AppliedIndex);
+        AddGauge("sched.raft.log.entries", "{entry}", "Entries in the log.", () => raft.RetainedEntryCount);
+        AddGauge("sched.raft.members", "{member}", "Members of the cluster.", () => peers.Members.Count);
+        AddGauge(
             "sched.raft.members.reachable", "{member}", "Members that respond to this node, including itself.",
-            () => 1 + peers.Others.Count(static link => link.IsReachable));
+            () => 1 + peers.PeerLinks.Count(static link => link.IsReachable));
         _meter.CreateObservableCounter(
-            "sched.raft.leader_changes", () => raft.LeaderChanges, "{change}", "Elections of a leader seen.");
+            "sched.raft.leader_changes", () => raft.LeaderChangeCount, "{change}", "Elections of a leader seen.");
         _meter.CreateObservableGauge(
             "sched.raft.replication.lag.entries",
             () => raft.ReplicationLag.Select(static follower =>
@@ -71,7 +71,7 @@ internal sealed class NodeMetrics : IDisposable
     }
 
     // The gauge has no sample while the value is null.
-    private void Gauge(string name, string unit, string description, Func<double?> read) =>
+    private void AddGauge(string name, string unit, string description, Func<double?> read) =>
         _meter.CreateObservableGauge<double>(
             name, () => read() is { } value ? [new Measurement<double>(value)] : Array.Empty<Measurement<double>>(),
             unit, description);

@@ -14,21 +14,21 @@ namespace Sched.Server.Cluster;
 /// <param name="output">The job output on disk; null if the node has no data directory.</param>
 /// <param name="raft">The log on disk; null if the node has no data directory.</param>
 internal sealed class PeerEndpoint(
-    Replica node, NodeAlerts alerts, NodeReportBuilder reports, LocalMember member, ForwardedRequests forwarded,
+    Replica node, NodeAlerts alerts, NodeReportBuilder reports, LocalMember member, ForwardedRequestHandler forwarded,
     ClusterEndpoint cluster, OutputStore? output, RaftNode? raft) : PeerService.PeerServiceBase
 {
     public override async Task<NodeReport> Exchange(NodeReport request, ServerCallContext context)
     {
-        ThrowIfOther(request, context);
-        await member.AcceptAsync(
-            request, context.GetHttpContext().Connection.RemoteIpAddress, PeerConnectionTag.CertificateOf(context));
+        ThrowIfCertificateMismatch(request, context);
+        await member.AcceptPeerReportAsync(
+            request, context.GetHttpContext().Connection.RemoteIpAddress, PeerConnectionTag.GetPeerCertificate(context));
         return reports.Build();
     }
 
     public override Task<NodeReport> Announce(NodeReport request, ServerCallContext context)
     {
-        ThrowIfOther(request, context);
-        member.RecordWaiting(request, PeerConnectionTag.CertificateOf(context));
+        ThrowIfCertificateMismatch(request, context);
+        member.RecordWaitingNode(request, PeerConnectionTag.GetPeerCertificate(context));
         return Task.FromResult(reports.BuildForNonMember());
     }
 
@@ -48,9 +48,9 @@ internal sealed class PeerEndpoint(
 
     public override Task<MemberChange> Join(AddMemberRequest request, ServerCallContext context)
     {
-        ApiErrors.ThrowIf(member.JoinError(request.Name, PeerConnectionTag.CertificateOf(context)));
+        ApiErrors.ThrowIf(member.ValidateJoinRequest(request.Name, PeerConnectionTag.GetPeerCertificate(context)));
         request.Replaces = "";
-        var address = CallerHeaders.NameOf(context.GetHttpContext().Connection.RemoteIpAddress);
+        var address = CallerHeaders.FormatAddress(context.GetHttpContext().Connection.RemoteIpAddress);
         return cluster.AddMemberAsync(request, $"{request.Name} ({address})", context.CancellationToken);
     }
 
@@ -59,17 +59,17 @@ internal sealed class PeerEndpoint(
 
     public override Task<BarrierResponse> Barrier(BarrierRequest request, ServerCallContext context)
     {
-        var caller = request.BackupBy.Length == 0 ? "" : CallerHeaders.Via(context, request.BackupBy);
+        var caller = request.BackupBy.Length == 0 ? "" : CallerHeaders.AppendForwardingMember(context, request.BackupBy);
         return node.Scheduler.RunAsync(async () => new BarrierResponse
         {
-            Index = await ClusterEndpoint.StepAsync(node, caller, context.CancellationToken),
+            Index = await ClusterEndpoint.AppendBarrierAsync(node, caller, context.CancellationToken),
         });
     }
 
     public override async Task ReadFile(
         ReadFileRequest request, IServerStreamWriter<FileChunk> responseStream, ServerCallContext context)
     {
-        if (raft?.FindFile(request.Checkpoint, request.Path) is not var (path, length))
+        if (raft?.FindCheckpointFile(request.Checkpoint, request.Path) is not var (path, length))
         {
             throw new RpcException(new Status(
                 StatusCode.NotFound, $"Checkpoint {request.Checkpoint} was deleted; a newer one will be offered."));
@@ -77,7 +77,7 @@ internal sealed class PeerEndpoint(
 
         // If the file was truncated, the receiver detects the missing bytes and retries.
         using var file = CheckedFile.OpenRead(path);
-        await new FileStreamer(node.Settings.CopyBytesPerSecond).SendAsync(
+        await new FileStreamer(node.Settings.CheckpointCopyBytesPerSecond).SendAsync(
             file,
             request.Offset,
             length,
@@ -100,7 +100,7 @@ internal sealed class PeerEndpoint(
     }
 
     public override Task<FindMemberResponse> FindMember(FindMemberRequest request, ServerCallContext context) =>
-        Task.FromResult(member.Find(request.NodeId));
+        Task.FromResult(member.GetMembershipStatus(request.NodeId));
 
     public override async Task<SuspendCandidacyResponse> SuspendCandidacy(
         SuspendCandidacyRequest request, ServerCallContext context)
@@ -111,7 +111,7 @@ internal sealed class PeerEndpoint(
 
     public override Task<ClearAlertResponse> ClearAlert(ClearAlertRequest request, ServerCallContext context)
     {
-        alerts.End(request.Alert);
+        alerts.Resolve(request.Alert);
         return Task.FromResult(new ClearAlertResponse());
     }
 
@@ -134,7 +134,7 @@ internal sealed class PeerEndpoint(
         IAsyncStreamReader<ForwardedSubmits> requestStream,
         IServerStreamWriter<ForwardedResponses> responseStream,
         ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => forwarded.SubmitAsync(requestStream, responseStream, context));
+        node.Scheduler.RunAsync(() => forwarded.ServeSubmitsAsync(requestStream, responseStream, context));
 
     public override async Task<SendOutputResponse> CopyOutput(SendOutputRequest request, ServerCallContext context) =>
         new() { Lengths = { output is null ? [] : await output.AppendAsync(request.Pieces) } };
@@ -145,10 +145,10 @@ internal sealed class PeerEndpoint(
         return new GetOutputResponse { FencingToken = request.FencingToken, Offset = piece.Offset, Data = piece.Data };
     }
 
-    private static void ThrowIfOther(NodeReport report, ServerCallContext context)
+    private static void ThrowIfCertificateMismatch(NodeReport report, ServerCallContext context)
     {
-        if (PeerConnectionTag.CertificateOf(context) is { } certificate
-            && !certificate.IsOf(report.NodeId, report.Name))
+        if (PeerConnectionTag.GetPeerCertificate(context) is { } certificate
+            && !certificate.BelongsToNode(report.NodeId, report.Name))
         {
             throw new RpcException(new Status(
                 StatusCode.FailedPrecondition,

@@ -12,13 +12,13 @@ namespace Sched.Server.Commands;
 internal static partial class Arguments
 {
     // Stands for an omitted value. No real argument can contain this character.
-    private const string Missing = "\0";
+    private const string MissingValueMarker = "\0";
 
     /// <summary>Creates an option with a value. The option may be repeated.</summary>
-    public static Option NewOption(string name, string valueName, string description, bool isRequired = false) =>
+    public static Option CreateOption(string name, string valueName, string description, bool isRequired = false) =>
         new Option<string[]>($"--{name}") { HelpName = valueName, Description = description, Required = isRequired };
 
-    public static Option NewSwitch(string name, string description) =>
+    public static Option CreateSwitch(string name, string description) =>
         new Option<bool>($"--{name}") { Description = description };
 
     /// <param name="root">Not a <see cref="RootCommand"/>, which would enable directives such as [suggest].</param>
@@ -33,14 +33,14 @@ internal static partial class Arguments
         var completed = args.SelectMany<string, string>((argument, i) => argument switch
         {
             // Only the last occurrence of a switch counts. The library would read "--switch=" as true.
-            _ when switches.Contains(NameOf(argument)) && args[(i + 1)..].Select(NameOf).Contains(NameOf(argument))
+            _ when switches.Contains(GetOptionName(argument)) && args[(i + 1)..].Select(GetOptionName).Contains(GetOptionName(argument))
                 => [],
-            [.. var name, '=' or ':'] when switches.Contains(name) => [name, Missing],
+            [.. var name, '=' or ':'] when switches.Contains(name) => [name, MissingValueMarker],
 
             // After "--name" or "--name=", the library takes the next argument as the value, even if it is an option.
             [.. var name, '=' or ':'] when valueOptions.Contains(name) => [name, ""],
             _ when valueOptions.Contains(argument) && args.ElementAtOrDefault(i + 1) is null or ['-', '-', ..] =>
-                [argument, Missing],
+                [argument, MissingValueMarker],
             _ => [argument],
         });
 
@@ -56,17 +56,17 @@ internal static partial class Arguments
     }
 
     /// <summary>The values of the given options, by name without dashes. A plain switch has "true".</summary>
-    public static Dictionary<string, string[]> FlagsOf(ParseResult parsed) => parsed.CommandResult.Children
+    public static Dictionary<string, string[]> GetOptionValues(ParseResult parsed) => parsed.CommandResult.Children
         .OfType<OptionResult>()
         .Where(static result => !result.Implicit)
-        .Select(static result => (Name: result.Option.Name[2..], Values: ValuesOf(result)))
+        .Select(static result => (Name: result.Option.Name[2..], Values: GetValues(result)))
         .Where(static flag => flag.Values.Length > 0)
         .ToDictionary();
 
     /// <summary>The last value of an option, or null if the option was not given.</summary>
-    public static string? ValueOf(ParseResult parsed, string name) => FlagsOf(parsed).GetValueOrDefault(name)?[^1];
+    public static string? GetLastValue(ParseResult parsed, string name) => GetOptionValues(parsed).GetValueOrDefault(name)?[^1];
 
-    public static List<string> ErrorsOf(ParseResult parsed)
+    public static List<string> GetUsageErrors(ParseResult parsed)
     {
         var isSubcommand = parsed.CommandResult != parsed.RootCommandResult;
         var previous = parsed.CommandResult.Command.Name;
@@ -87,14 +87,14 @@ internal static partial class Arguments
             {
                 previous = token.Value;
             }
-            else if (token.Value == Missing || (isSubcommand && token.Value.Length == 0))
+            else if (token.Value == MissingValueMarker || (isSubcommand && token.Value.Length == 0))
             {
                 errors.Add($"{previous} needs a value.");
             }
             else if (!accepted.Contains(token))
             {
-                var name = NameOf(token.Value);
-                var isOption = name.Length > 0 && !PrivateFile.IsContent(name[2..]);
+                var name = GetOptionName(token.Value);
+                var isOption = name.Length > 0 && !PrivateFile.LooksLikeSecret(name[2..]);
                 previous = isOption ? name : previous;
                 errors.Add(isOption
                     ? $"'{name}' is not a known option."
@@ -105,12 +105,12 @@ internal static partial class Arguments
         return errors;
     }
 
-    private static string[] ValuesOf(OptionResult result) => result.Option is Option<bool>
+    private static string[] GetValues(OptionResult result) => result.Option is Option<bool>
         ? [result.Tokens.All(static token => bool.TryParse(token.Value, out var isOn) && isOn) ? "true" : "false"]
-        : [.. result.Tokens.Select(static token => token.Value).Where(static value => value != Missing)];
+        : [.. result.Tokens.Select(static token => token.Value).Where(static value => value != MissingValueMarker)];
 
-    private static string NameOf(string argument) => OptionName().Match(argument).Value;
+    private static string GetOptionName(string argument) => OptionNameRegex().Match(argument).Value;
 
     [GeneratedRegex(@"^--[a-z][a-z0-9-]*(?=[=:]|\z)")]
-    private static partial Regex OptionName();
+    private static partial Regex OptionNameRegex();
 }

@@ -7,28 +7,28 @@ namespace Sched.Server.Commands;
 /// Applies the log level when it changes in the configuration file, and warns about changes that need a restart. It
 /// polls like the monitors of the key files, because nothing can send a signal in a container without a shell.
 /// </summary>
-/// <param name="started">The settings with which the node was started.</param>
+/// <param name="startupSettings">The settings with which the node was started.</param>
 /// <param name="setLevel">Changes the level of the process's log.</param>
-internal sealed partial class ConfigFileMonitor(RawSettings started, Action<LogLevel> setLevel, ILogger logger)
+internal sealed partial class ConfigFileMonitor(RawSettings startupSettings, Action<LogLevel> setLevel, ILogger logger)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
-    private LogLevel _level = LogLevels.Read(started);
+    private LogLevel _currentLogLevel = LogLevels.FromSettings(startupSettings);
 
     // What has been logged, so that each warning appears once.
-    private string _errors = "";
-    private string _pending = "";
+    private string _lastLoggedErrors = "";
+    private string _lastLoggedRestartSettings = "";
 
     // Shutdown does not wait for a read from a hung disk.
-    public PeriodicTask NewLoop() => new(Interval, token => Task.Run(Check, token).WaitAsync(token), logger);
+    public PeriodicTask CreatePeriodicTask() => new(PollInterval, token => Task.Run(CheckForChanges, token).WaitAsync(token), logger);
 
-    public void Check()
+    public void CheckForChanges()
     {
-        var raw = started.Reread();
-        var level = LogLevels.Read(raw);
-        if (IsNew(ref _errors, string.Join(' ', raw.Errors)))
+        var raw = startupSettings.Reread();
+        var level = LogLevels.FromSettings(raw);
+        if (UpdateLastLogged(ref _lastLoggedErrors, string.Join(' ', raw.Errors)))
         {
-            Log.ConfigInvalid(logger, _errors);
+            Log.ConfigInvalid(logger, _lastLoggedErrors);
         }
 
         if (raw.Errors.Count > 0)
@@ -36,22 +36,22 @@ internal sealed partial class ConfigFileMonitor(RawSettings started, Action<LogL
             return;
         }
 
-        if (level != _level)
+        if (level != _currentLogLevel)
         {
-            setLevel(_level = level);
+            setLevel(_currentLogLevel = level);
             var text = level.ToString();
             Log.LevelChanged(logger, text);
         }
 
         var changed = SettingKeys.All.Select(static key => key.Name)
-            .Where(name => name != SettingKeys.LogLevel && !raw.GetAll(name).SequenceEqual(started.GetAll(name)));
-        if (IsNew(ref _pending, string.Join(", ", changed)))
+            .Where(name => name != SettingKeys.LogLevel && !raw.GetValues(name).SequenceEqual(startupSettings.GetValues(name)));
+        if (UpdateLastLogged(ref _lastLoggedRestartSettings, string.Join(", ", changed)))
         {
-            Log.RestartNeeded(logger, _pending);
+            Log.RestartNeeded(logger, _lastLoggedRestartSettings);
         }
     }
 
-    private static bool IsNew(ref string logged, string text)
+    private static bool UpdateLastLogged(ref string logged, string text)
     {
         var isNew = text.Length > 0 && text != logged;
         logged = text;

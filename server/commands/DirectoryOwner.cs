@@ -13,13 +13,13 @@ internal static class DirectoryOwner
     /// Runs a command that writes into a directory, then chowns all files to the directory's owner. If the command
     /// created the directory, the parent directory's owner is used.
     /// </summary>
-    public static async Task<int> KeepAsync(string directory, TextWriter error, Func<Task<int>> command)
+    public static async Task<int> RunPreservingOwnerAsync(string directory, TextWriter error, Func<Task<int>> command)
     {
         var path = Path.GetFullPath(directory);
-        var model = path;
-        while (!Directory.Exists(model) && Path.GetDirectoryName(model) is { } above)
+        var referencePath = path;
+        while (!Directory.Exists(referencePath) && Path.GetDirectoryName(referencePath) is { } parent)
         {
-            model = above;
+            referencePath = parent;
         }
 
         try
@@ -30,8 +30,8 @@ internal static class DirectoryOwner
         {
             // Fix ownership even if the command failed, but never touch an unrelated directory passed by mistake.
             var isOurs = Directory.Exists(path)
-                && (path != model || File.Exists(Path.Combine(path, DataDirectory.MarkName)));
-            if (Environment.IsPrivilegedProcess && isOurs && !await TryGiveAsync(path, model))
+                && (path != referencePath || File.Exists(Path.Combine(path, DataDirectory.MarkerFileName)));
+            if (Environment.IsPrivilegedProcess && isOurs && !await TryCopyOwnerAsync(path, referencePath))
             {
                 await error.WriteLineAsync($"schedd: the node's user must own the files: chown -R USER '{path}'.");
             }
@@ -39,13 +39,13 @@ internal static class DirectoryOwner
     }
 
     /// <summary>Gives a file or a directory tree the owner of another path. Returns false if that fails.</summary>
-    public static async Task<bool> TryGiveAsync(string path, string model)
+    public static async Task<bool> TryCopyOwnerAsync(string path, string referencePath)
     {
         try
         {
-            using var change = Process.Start("chown", ["-R", "-h", $"--reference={model}", path]);
-            await change.WaitForExitAsync();
-            return change.ExitCode == 0;
+            using var chown = Process.Start("chown", ["-R", "-h", $"--reference={referencePath}", path]);
+            await chown.WaitForExitAsync();
+            return chown.ExitCode == 0;
         }
         catch (Win32Exception)
         {

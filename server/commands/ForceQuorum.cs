@@ -15,35 +15,35 @@ namespace Sched.Server.Commands;
 /// </summary>
 internal static class ForceQuorum
 {
-    private const string Name = "force-quorum";
-    private const string AcceptLoss = "--accept-loss";
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+    private const string CommandName = "force-quorum";
+    private const string AcceptLossOption = "--accept-loss";
+    private static readonly TimeSpan LeadershipPollInterval = TimeSpan.FromSeconds(1);
 
-    public static Command New(Terminal terminal)
+    public static Command CreateCommand(Terminal terminal)
     {
-        var acceptLoss = new Option<bool>(AcceptLoss)
+        var acceptLoss = new Option<bool>(AcceptLossOption)
         {
             Description = "Confirms that jobs may be lost. Without it, the command only explains the risk.",
             Arity = ArgumentArity.Zero,
         };
-        var command = StoppedNodeCommand.New(
-            Name, "Recovers one node after permanent quorum loss.", terminal,
-            (directory, parsed) => directory.ClusterId is null ? throw NoData(directory)
-                : parsed.GetValue(acceptLoss) ? BeginAsync(directory, terminal.Output)
-                : AnnounceAsync(directory, terminal.Output));
+        var command = StoppedNodeCommand.CreateCommand(
+            CommandName, "Recovers one node after permanent quorum loss.", terminal,
+            (directory, parsed) => directory.ClusterId is null ? throw CreateNoDataException(directory)
+                : parsed.GetValue(acceptLoss) ? BootstrapNewClusterAsync(directory, terminal.Output)
+                : PrintRiskWarningAsync(directory, terminal.Output));
         command.Add(acceptLoss);
         return command;
     }
 
     // Success would tell the operator to empty the directories of all other nodes, including the real survivor's.
-    private static DataDirectoryException NoData(DataDirectory directory) => new(
-        $"The node in '{directory.Path}' has no data of a cluster. Run 'schedd {Name}' on a member that has kept its "
+    private static DataDirectoryException CreateNoDataException(DataDirectory directory) => new(
+        $"The node in '{directory.Path}' has no data of a cluster. Run 'schedd {CommandName}' on a member that has kept its "
         + "data directory. If there is none, restore a backup: schedd restore.");
 
-    private static async Task<int> AnnounceAsync(DataDirectory directory, TextWriter output)
+    private static async Task<int> PrintRiskWarningAsync(DataDirectory directory, TextWriter output)
     {
         using var host = new EngineHost(new UnopenedStore());
-        var (index, term) = OfflineLog.LastOf(StoppedNodeCommand.OptionsOf(directory, host, []));
+        var (index, term) = OfflineLog.ReadLastIndexAndTerm(StoppedNodeCommand.CreateRaftOptions(directory, host, []));
         await output.WriteLineAsync(
             $"""
             THIS MAY LOSE JOBS. Use it only if a majority of the nodes is permanently lost.
@@ -51,50 +51,50 @@ internal static class ForceQuorum
               If several nodes are left, use the one with the highest term, then with the highest entry.
               Jobs that ran after that entry run again, and jobs that are currently leased may run twice.
               First empty the directories of all other nodes. If most of them came back, there would be two clusters.
-            Nothing was changed. To continue with this node alone, add {AcceptLoss}.
+            Nothing was changed. To continue with this node alone, add {AcceptLossOption}.
             """);
         return ExitCode.Failed;
     }
 
-    private static async Task<int> BeginAsync(DataDirectory directory, TextWriter output)
+    private static async Task<int> BootstrapNewClusterAsync(DataDirectory directory, TextWriter output)
     {
         // When the command is repeated, the cluster from the first run has never started.
-        if (!directory.IsRestored)
+        if (!directory.IsBootstrapPending)
         {
             directory.RecordPreviousCluster(directory.ClusterId!.Value);
         }
 
         // Mark the directory as retired until this command completes, so that after an interruption the node cannot
         // start as a member of the old cluster.
-        directory.Retire($"'schedd {Name}' was interrupted here. Run it again.");
+        directory.Retire($"'schedd {CommandName}' was interrupted here. Run it again.");
         OfflineLog.CancelStateRemoval(directory.Path);
-        var (manifest, last) = await SaveAllAsync(directory);
+        var (manifest, last) = await ReplayLogAndCheckpointAsync(directory);
         var id = Guid.NewGuid();
         var now = TimeProvider.System.GetUtcNow();
         IReadOnlyList<Token> tokens = [];
-        ClusterSeeder.Begin(directory.Path, manifest, part => EngineCheckpointPart.Change(
+        ClusterSeeder.SeedFromCheckpoint(directory.Path, manifest, part => EngineCheckpointPart.ModifyOffline(
             directory.Path, part, engine =>
             {
                 engine.RestoreAsNewCluster(id, now.ToUnixTimeMilliseconds(), engine.IsPaused);
-                tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
+                tokens = engine.RequiresApiTokens ? engine.Cluster.ApiTokens : [];
             }));
-        directory.Restored(id);
+        directory.MarkReadyToBootstrap(id);
         await output.WriteLineAsync(
             $"This node has everything up to {last:yyyy-MM-dd HH:mm:ss}Z. Start it with its usual settings: "
             + "it then leads a new cluster, and jobs run immediately, unless the cluster is "
             + "waiting for 'schedctl cluster resume' after a restore. Add the other nodes with empty "
             + "directories: schedctl cluster add.");
-        await output.WriteAsync(RestoredTokens.Describe(tokens, now));
+        await output.WriteAsync(RestoredTokens.FormatValidTokensWarning(tokens, now));
         return 0;
     }
 
     // Starts the node standalone so that it applies its whole log, then takes a checkpoint.
-    private static async Task<(byte[] Manifest, DateTimeOffset Last)> SaveAllAsync(DataDirectory directory)
+    private static async Task<(byte[] Manifest, DateTimeOffset Last)> ReplayLogAndCheckpointAsync(DataDirectory directory)
     {
         using var host = new EngineHost(new UnopenedStore());
         using var store = new StoreCheckpointPart(directory.Path, new JobStoreOptions(), host, static _ => { });
         await using var raft = new RaftNode(
-            StoppedNodeCommand.OptionsOf(directory, host, [store, new EngineCheckpointPart(directory, host)]));
+            StoppedNodeCommand.CreateRaftOptions(directory, host, [store, new EngineCheckpointPart(directory, host)]));
         var leading = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         raft.Leading += leading.SetResult;
 
@@ -106,26 +106,26 @@ internal static class ForceQuorum
 
         raft.ForceSingleMember();
         await raft.StartAsync(CancellationToken.None);
-        while (await Task.WhenAny(leading.Task, Task.Delay(Look)) != leading.Task)
+        while (await Task.WhenAny(leading.Task, Task.Delay(LeadershipPollInterval)) != leading.Task)
         {
             if (raft.FailedEntry is { } failed)
             {
-                throw new InvalidDataException($"Entry {failed.Index} of the log cannot be applied: {failed.Error}");
+                throw new InvalidDataException($"Entry {failed.Index} of the log cannot be applied: {failed.ErrorText}");
             }
         }
 
         if (!host.Read(static engine => engine.IsBootstrapped))
         {
-            throw NoData(directory);
+            throw CreateNoDataException(directory);
         }
 
         // A checkpoint requires an entry from this node's term, so append one.
         var term = await leading.Task;
         var (clockMs, level, rewinds, epoch) = host.Read(static engine => (
-            engine.Clock.NowMs, engine.Level, engine.Clock.Rewinds, engine.EpochUnixMs));
+            engine.Clock.NowMs, engine.FeatureLevel, engine.Clock.RewindCount, engine.EpochUnixMs));
         var writer = new EntryWriter();
         writer.Begin(term, clockMs, level, rewinds);
-        writer.TryAdd(1, EntryHeader.LeaderName, new NewTerm());
+        writer.TryAdd(1, EntryHeader.LeaderCallerName, new NewTerm());
         await raft.ProposeAsync(writer.Finish().ToArray(), term, new object());
         using var checkpoint = await raft.OpenCheckpointAsync(raft.AppliedIndex, CancellationToken.None)
             ?? throw new IOException("The node's state could not be saved. Run the command again.");

@@ -11,7 +11,7 @@ internal static class NodeCommand
 {
     public const string Version = "version";
 
-    private const string Description = """
+    private const string HelpText = """
         Runs a node of Sched, a replicated job scheduler. To try it, run: schedd --dev
 
         Flags override environment variables, which override the file given with --config.
@@ -27,95 +27,95 @@ internal static class NodeCommand
         71 this directory must not be used again, 72 another version is required.
         """;
 
-    public static Command New(Terminal terminal)
+    public static Command CreateCommand(Terminal terminal)
     {
-        var command = new Command("schedd", Description)
+        var command = new Command("schedd", HelpText)
         {
-            Arguments.NewSwitch(SettingKeys.Dev, "Runs one node on loopback in a temporary directory. --api "
+            Arguments.CreateSwitch(SettingKeys.Dev, "Runs one node on loopback in a temporary directory. --api "
                 + "127.0.0.1:PORT sets its port, and --data-dir DIR keeps its data."),
-            Arguments.NewSwitch(SettingKeys.ExitOnStdinClose, "Stops the node when standard input closes."),
-            Arguments.NewOption(SettingKeys.Config, "FILE", "A JSON file with settings, named like these options."),
-            Arguments.NewSwitch(SettingKeys.CheckConfig, "Checks the settings and the files that they name, and exits "
+            Arguments.CreateSwitch(SettingKeys.ExitOnStdinClose, "Stops the node when standard input closes."),
+            Arguments.CreateOption(SettingKeys.ConfigFile, "FILE", "A JSON file with settings, named like these options."),
+            Arguments.CreateSwitch(SettingKeys.CheckConfig, "Checks the settings and the files that they name, and exits "
                 + "with 0 or 2. It changes nothing, so the node may be running."),
         };
         foreach (var key in SettingKeys.All)
         {
-            var advanced = SettingKeys.Seldom.Contains(key) ? "Advanced: " : "";
-            var standard = key.Default is null ? "" : $" Default {key.Default}.";
-            var text = $"{advanced}{key.Meaning}{standard} ({key.Variable})";
+            var advanced = SettingKeys.AdvancedSettings.Contains(key) ? "Advanced: " : "";
+            var defaultText = key.Default is null ? "" : $" Default {key.Default}.";
+            var text = $"{advanced}{key.Description}{defaultText} ({key.EnvironmentVariable})";
             command.Add(key.IsSwitch
-                ? Arguments.NewSwitch(key.Name, text)
-                : Arguments.NewOption(key.Name, key.Value, text));
+                ? Arguments.CreateSwitch(key.Name, text)
+                : Arguments.CreateOption(key.Name, key.ValuePlaceholder, text));
         }
 
-        command.Add(Arguments.NewSwitch(Version, "Prints the version and the commit."));
+        command.Add(Arguments.CreateSwitch(Version, "Prints the version and the commit."));
         command.SetAction((parsed, _) => RunAsync(parsed, terminal, backup: null));
         return command;
     }
 
     public static RawSettings ReadSettings(ParseResult parsed, IDictionary environment) =>
-        RawSettings.Read(Arguments.FlagsOf(parsed), Arguments.ErrorsOf(parsed), environment);
+        RawSettings.Read(Arguments.GetOptionValues(parsed), Arguments.GetUsageErrors(parsed), environment);
 
     /// <summary>Runs a node. If a backup is given, it is first restored without authentication.</summary>
     public static async Task<int> RunAsync(ParseResult parsed, Terminal terminal, string? backup)
     {
-        if (Arguments.ValueOf(parsed, Version) is "true")
+        if (Arguments.GetLastValue(parsed, Version) is "true")
         {
             await terminal.Output.WriteLineAsync(BuildInfo.Version);
             return 0;
         }
 
         var raw = ReadSettings(parsed, Environment.GetEnvironmentVariables());
-        if (Check(raw) is not { } settings)
+        if (ValidateSettings(raw) is not { } settings)
         {
-            await terminal.Error.WriteLineAsync(ServiceManager.MarkAsError(
+            await terminal.Error.WriteLineAsync(ServiceManager.AddJournalErrorPriority(
                 $"schedd: invalid settings:{string.Concat(raw.Errors.Select(static error => $"\n  - {error}"))}\n"
                 + "See schedd --help, or run schedd --dev to try Sched."));
             return ExitCode.Usage;
         }
 
-        if (raw.IsOn(SettingKeys.CheckConfig))
+        if (raw.IsSwitchOn(SettingKeys.CheckConfig))
         {
             await terminal.Output.WriteLineAsync($"The settings of node '{settings.Name}' are valid.");
             return 0;
         }
 
-        var parentEnded = raw.IsChild ? ParentProcessMonitor.Start() : CancellationToken.None;
+        var parentEnded = raw.ExitsWithParent ? ParentProcessMonitor.Start() : CancellationToken.None;
         try
         {
             var isReady = backup is null
-                || await RestoreCommand.TryRestoreAsync(backup, settings.DataDirectory, terminal, isOpen: true);
+                || await RestoreCommand.TryRestoreAsync(backup, settings.DataDirectory, terminal, disableAuth: true);
             return isReady ? await NodeRunner.RunAsync(settings, raw, parentEnded) : ExitCode.Failed;
         }
         finally
         {
-            if (settings.IsTemporary)
+            if (settings.IsDataTemporary)
             {
                 Directory.Delete(settings.DataDirectory, recursive: true);
             }
         }
     }
 
-    private static NodeSettings? Check(RawSettings raw)
+    private static NodeSettings? ValidateSettings(RawSettings raw)
     {
         if (!raw.IsDev)
         {
-            var settings = new SettingsValidator(raw).Check();
-            return settings is null || !raw.IsOn(SettingKeys.CheckConfig) || OwnsDirectory(settings, raw.Errors)
+            var settings = new SettingsValidator(raw).Validate();
+            return settings is null || !raw.IsSwitchOn(SettingKeys.CheckConfig) || OwnsDataDirectory(settings, raw.Errors)
                 ? settings
                 : null;
         }
 
-        var api = DevSettings.ReadApi(raw);
-        return raw.Errors.Count == 0 ? DevSettings.Make(LogLevel.Warning, api, raw.DevData) : null;
+        var api = DevSettings.ReadApiEndPoint(raw);
+        return raw.Errors.Count == 0 ? DevSettings.Make(LogLevel.Warning, api, raw.DevDataDirectory) : null;
     }
 
     // A node that starts checks this itself, when it opens the directory.
-    private static bool OwnsDirectory(NodeSettings settings, IList<string> errors)
+    private static bool OwnsDataDirectory(NodeSettings settings, IList<string> errors)
     {
         try
         {
-            DataDirectory.CheckOwner(settings.DataDirectory, settings.Cluster, settings.Name);
+            DataDirectory.EnsureOwnedByNode(settings.DataDirectory, settings.ClusterName, settings.Name);
             return true;
         }
         catch (Exception e) when (e is DataDirectoryException or IOException or UnauthorizedAccessException)

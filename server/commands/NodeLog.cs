@@ -15,19 +15,19 @@ internal sealed partial class NodeLog : IDisposable
 
     private readonly LogFormat _format;
     private readonly ILogger _logger;
-    private volatile LogLevel _level;
+    private volatile LogLevel _minLevel;
 
     public NodeLog(NodeSettings settings)
     {
         _format = settings.LogFormat;
-        _level = settings.LogLevel;
+        _minLevel = settings.LogLevel;
         Loggers = LoggerFactory.Create(logging =>
         {
             AddFilters(logging);
             AddConsole(logging, settings.LogFormat);
-            if (OtlpSettings.IsEnabled("LOGS"))
+            if (OtlpSettings.IsSignalEnabled("LOGS"))
             {
-                OtlpExport.AddLogs(logging, settings);
+                OtlpExport.AddLogExport(logging, settings);
             }
         });
         _logger = Loggers.CreateLogger<NodeLog>();
@@ -36,10 +36,10 @@ internal sealed partial class NodeLog : IDisposable
     public ILoggerFactory Loggers { get; }
 
     /// <summary>Changes the level of all loggers, including those that exist already.</summary>
-    public void SetLevel(LogLevel level) => _level = level;
+    public void SetLevel(LogLevel level) => _minLevel = level;
 
     /// <summary>Flushes the log, so that it ends with the reason why the process exits.</summary>
-    public void Close(string reason)
+    public void LogExitAndFlush(string reason)
     {
         Log.Exiting(_logger, reason);
         var flush = new Thread(Loggers.Dispose) { IsBackground = true };
@@ -47,14 +47,14 @@ internal sealed partial class NodeLog : IDisposable
         flush.Join(FlushTimeout);
         if (_format == LogFormat.Text)
         {
-            Console.Error.WriteLine(ServiceManager.MarkAsError($"schedd: {reason}"));
+            Console.Error.WriteLine(ServiceManager.AddJournalErrorPriority($"schedd: {reason}"));
         }
     }
 
     public void Dispose() => Loggers.Dispose();
 
     private void AddFilters(ILoggingBuilder logging) => logging
-        .AddFilter(level => level >= _level)
+        .AddFilter(level => level >= _minLevel)
 
         // A change of the level is confirmed at every level.
         .AddFilter(typeof(ConfigFileMonitor).FullName, LogLevel.Information)
@@ -73,18 +73,18 @@ internal sealed partial class NodeLog : IDisposable
         .AddFilter("Grpc", LogLevel.Critical)
 
         // The storage library logs thirty lines each time it opens a store.
-        .AddFilter(Node.StoreLibrary, UnlessDebugging(LogLevel.Warning))
+        .AddFilter(Node.StoreLogCategory, CreateLibraryFilter(LogLevel.Warning))
 
         // The Raft library logs a stack trace for each unreachable member several times a second. PeerExchange already
         // reports unreachable members.
-        .AddFilter("DotNext", UnlessDebugging(LogLevel.Error))
+        .AddFilter("DotNext", CreateLibraryFilter(LogLevel.Error))
 
         // While a checkpoint is being downloaded, the Raft transport logs a rejected request several times a second,
         // with a stack trace.
-        .AddFilter(Node.LogTransport, UnlessDebugging(LogLevel.Critical));
+        .AddFilter(Node.RaftTransportLogCategory, CreateLibraryFilter(LogLevel.Critical));
 
-    private Func<LogLevel, bool> UnlessDebugging(LogLevel minimum) =>
-        level => level >= (_level <= LogLevel.Debug ? LogLevel.Debug : minimum);
+    private Func<LogLevel, bool> CreateLibraryFilter(LogLevel minimum) =>
+        level => level >= (_minLevel <= LogLevel.Debug ? LogLevel.Debug : minimum);
 
     private static void AddConsole(ILoggingBuilder logging, LogFormat format)
     {
@@ -101,7 +101,7 @@ internal sealed partial class NodeLog : IDisposable
 
         // Close writes the last line of a text log to standard error instead.
         logging.AddFilter<ConsoleLoggerProvider>(typeof(NodeLog).FullName, LogLevel.None);
-        if (ServiceManager.IsOutputJournal)
+        if (ServiceManager.IsStdoutJournal)
         {
             // The journal adds the timestamp.
             logging.AddSystemdConsole();

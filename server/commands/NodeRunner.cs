@@ -11,38 +11,38 @@ namespace Sched.Server.Commands;
 /// <summary>Runs a node in this process until a signal stops it or it fails, and returns the exit code.</summary>
 internal static class NodeRunner
 {
-    private const int PortTriesMax = 5;
+    private const int MaxPortAttempts = 5;
 
     // The smallest block that the engine allocates: one timing wheel slab.
-    private const int BlockBytesMin = 1024 * 1024;
+    private const int MinReleasedBlockBytes = 1024 * 1024;
 
-    public static async Task<int> RunAsync(NodeSettings settings, RawSettings raw, CancellationToken parentEnded)
+    public static async Task<int> RunAsync(NodeSettings settings, RawSettings raw, CancellationToken parentExited)
     {
-        HostSystem.Current.ReleaseFreedBlocks(BlockBytesMin);
+        HostSystem.Current.ReleaseFreedBlocks(MinReleasedBlockBytes);
 
         // By default the thread pool grows by about two threads a second, too slow for a burst of requests.
         ThreadPool.SetMinThreads(32, 32);
         using var log = new NodeLog(settings);
-        using var traces = OtlpSettings.IsEnabled("TRACES") ? OtlpExport.StartTraces(settings) : null;
+        using var traces = OtlpSettings.IsSignalEnabled("TRACES") ? OtlpExport.StartTraceExport(settings) : null;
         await using var config =
-            new ConfigFileMonitor(raw, log.SetLevel, log.Loggers.CreateLogger<ConfigFileMonitor>()).NewLoop();
-        if (raw.Get(SettingKeys.Config) is not null)
+            new ConfigFileMonitor(raw, log.SetLevel, log.Loggers.CreateLogger<ConfigFileMonitor>()).CreatePeriodicTask();
+        if (raw.GetValue(SettingKeys.ConfigFile) is not null)
         {
             config.Start();
         }
 
         int? code = null;
-        for (var portTries = PortTriesMax; code is null;)
+        for (var portTries = MaxPortAttempts; code is null;)
         {
             try
             {
                 var isLastTry = !settings.IsDev || --portTries == 0;
-                code = await RunOnceAsync(settings, log, isLastTry, parentEnded);
+                code = await RunUntilRestartAsync(settings, log, isLastTry, parentExited);
             }
             catch (Exception e) when (IsPortInUse(e))
             {
                 // Another development node may have bound this port after it was chosen.
-                settings = DevSettings.OnOtherPorts(settings, DevSettings.ReadApi(raw));
+                settings = DevSettings.WithRandomPorts(settings, DevSettings.ReadApiEndPoint(raw));
             }
         }
 
@@ -50,30 +50,30 @@ internal static class NodeRunner
     }
 
     // Returns null if the node must be restarted.
-    private static async Task<int?> RunOnceAsync(
-        NodeSettings settings, NodeLog log, bool isLastTry, CancellationToken parentEnded)
+    private static async Task<int?> RunUntilRestartAsync(
+        NodeSettings settings, NodeLog log, bool isLastTry, CancellationToken parentExited)
     {
         try
         {
-            await using var node = new Node(settings, log.Loggers, (why, code) => Exit(log, why, code));
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(parentEnded);
+            await using var node = new Node(settings, log.Loggers, (why, code) => ExitImmediately(log, why, code));
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(parentExited);
             using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
             using var interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
             using var limited = HostSystem.Current.IgnoreFileSizeSignal();
             try
             {
                 await node.StartAsync(stop.Token);
-                if (settings.IsDev && !node.HasHttp)
+                if (settings.IsDev && !node.HasPlainHttpListener)
                 {
                     throw new SocketException((int)SocketError.AddressAlreadyInUse);
                 }
 
                 if (settings.IsDev)
                 {
-                    await Console.Out.WriteLineAsync(parentEnded.CanBeCanceled ? DevLine(settings) : DevText(settings));
+                    await Console.Out.WriteLineAsync(parentExited.CanBeCanceled ? FormatDevStartupLine(settings) : FormatDevBanner(settings));
                 }
 
-                await node.OutlastFullDiskAsync(stop.Token);
+                await node.WaitForRestartAsync(stop.Token);
                 await node.StopAsync();
                 return null;
             }
@@ -96,15 +96,15 @@ internal static class NodeRunner
             void Interrupt(PosixSignalContext signal)
             {
                 signal.Cancel = true;
-                if (!parentEnded.CanBeCanceled)
+                if (!parentExited.CanBeCanceled)
                 {
                     stop.Cancel();
                 }
             }
         }
-        catch (Exception e) when ((isLastTry || !IsPortInUse(e)) && ReasonOf(e) is { } reason)
+        catch (Exception e) when ((isLastTry || !IsPortInUse(e)) && GetOperatorMessage(e) is { } reason)
         {
-            log.Close(reason);
+            log.LogExitAndFlush(reason);
             return e switch
             {
                 DataDirectoryException { IsRetired: true } => NodeExit.RetiredCode,
@@ -123,7 +123,7 @@ internal static class NodeRunner
 
     // Returns a one-line message for an error that an operator can fix, or null for any other error, which is a bug and
     // keeps its stack trace.
-    private static string? ReasonOf(Exception error) => error switch
+    private static string? GetOperatorMessage(Exception error) => error switch
     {
         DataDirectoryException or UnsupportedFeatureLevelException or InvalidDataException => error.Message,
         SocketException socket => $"Cannot listen on a port: {socket.Message}.",
@@ -132,32 +132,32 @@ internal static class NodeRunner
     };
 
     // Exits without cleanup, because the disk can no longer be trusted.
-    private static void Exit(NodeLog log, string why, int code)
+    private static void ExitImmediately(NodeLog log, string why, int code)
     {
-        log.Close($"{why} Exiting with code {code}.");
+        log.LogExitAndFlush($"{why} Exiting with code {code}.");
         HostSystem.Current.ExitNow(code);
     }
 
     /// <summary>
     /// The first line that a development node prints. It is printed only once the node is accepting requests.
     /// </summary>
-    private static string DevLine(NodeSettings settings) =>
-        $"schedd --dev: one node on {settings.ApiAddress}, data in {settings.DataDirectory}"
-        + (settings.IsTemporary ? " (removed on exit)." : ".");
+    private static string FormatDevStartupLine(NodeSettings settings) =>
+        $"schedd --dev: one node on {settings.AdvertisedAddress}, data in {settings.DataDirectory}"
+        + (settings.IsDataTemporary ? " (removed on exit)." : ".");
 
     // A command that prints its standard input.
     private static string EchoCommand => OperatingSystem.IsWindows() ? "sort" : "cat";
 
-    private static string DevText(NodeSettings settings) =>
+    private static string FormatDevBanner(NodeSettings settings) =>
         $"""
-        {DevLine(settings)}
+        {FormatDevStartupLine(settings)}
 
-          schedctl --endpoint http://{settings.ApiAddress} job submit --type hello --payload world
-          schedctl --endpoint http://{settings.ApiAddress} worker run --queue default -- {EchoCommand}
-          schedctl --endpoint http://{settings.ApiAddress} cluster status
-          curl http://{settings.Http}/metrics
+          schedctl --endpoint http://{settings.AdvertisedAddress} job submit --type hello --payload world
+          schedctl --endpoint http://{settings.AdvertisedAddress} worker run --queue default -- {EchoCommand}
+          schedctl --endpoint http://{settings.AdvertisedAddress} cluster status
+          curl http://{settings.HttpEndPoint}/metrics
 
-        Press Ctrl-C to stop. To view the dashboard, open http://{settings.Http} in a browser.
+        Press Ctrl-C to stop. To view the dashboard, open http://{settings.HttpEndPoint} in a browser.
 
         """;
 }

@@ -8,26 +8,26 @@ namespace Sched.Server.Commands;
 /// <summary><c>schedd restore</c>: creates a new node's data directory from a backup.</summary>
 internal static class RestoreCommand
 {
-    public static Command New(Terminal terminal)
+    public static Command CreateCommand(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "The backup." };
         var command = new Command("restore", "Restores a backup into a new data directory, or opens it for inspection.")
         {
             file,
-            Arguments.NewOption(SettingKeys.Data, "DIR", "A new or empty directory. Required without --dev."),
-            Arguments.NewSwitch(SettingKeys.Dev, "Opens the backup in a development node on loopback."),
-            Arguments.NewOption(SettingKeys.Api, "127.0.0.1:PORT", "With --dev: the listener for clients."),
-            Arguments.NewSwitch(SettingKeys.ExitOnStdinClose, "With --dev: stops when standard input closes."),
+            Arguments.CreateOption(SettingKeys.DataDir, "DIR", "A new or empty directory. Required without --dev."),
+            Arguments.CreateSwitch(SettingKeys.Dev, "Opens the backup in a development node on loopback."),
+            Arguments.CreateOption(SettingKeys.ApiListener, "127.0.0.1:PORT", "With --dev: the listener for clients."),
+            Arguments.CreateSwitch(SettingKeys.ExitOnStdinClose, "With --dev: stops when standard input closes."),
         };
-        command.SetAction((parsed, _) => Arguments.ValueOf(parsed, SettingKeys.Dev) is "true"
+        command.SetAction((parsed, _) => Arguments.GetLastValue(parsed, SettingKeys.Dev) is "true"
             ? NodeCommand.RunAsync(parsed, terminal, parsed.GetRequiredValue(file))
-            : RunAsync(parsed.GetRequiredValue(file), Arguments.FlagsOf(parsed), terminal));
+            : RunAsync(parsed.GetRequiredValue(file), Arguments.GetOptionValues(parsed), terminal));
         return command;
     }
 
     private static async Task<int> RunAsync(string file, Dictionary<string, string[]> flags, Terminal terminal)
     {
-        if (flags.Count != 1 || flags.GetValueOrDefault(SettingKeys.Data) is not [.., var directory])
+        if (flags.Count != 1 || flags.GetValueOrDefault(SettingKeys.DataDir) is not [.., var directory])
         {
             await terminal.Error.WriteLineAsync(
                 "schedd: usage: schedd restore FILE --data-dir DIR, with a new or empty directory. To inspect the "
@@ -35,7 +35,7 @@ internal static class RestoreCommand
             return ExitCode.Usage;
         }
 
-        var code = await DirectoryOwner.KeepAsync(
+        var code = await DirectoryOwner.RunPreservingOwnerAsync(
             directory,
             terminal.Error,
             async () => await TryRestoreAsync(file, directory, terminal) ? 0 : ExitCode.Failed);
@@ -56,20 +56,20 @@ internal static class RestoreCommand
     /// <param name="file">The backup.</param>
     /// <param name="directory">The new directory.</param>
     /// <param name="terminal">Receives the summary or the error message.</param>
-    /// <param name="isOpen">Whether the new cluster runs without authentication.</param>
+    /// <param name="disableAuth">Whether the new cluster runs without authentication.</param>
     public static async Task<bool> TryRestoreAsync(
-        string file, string directory, Terminal terminal, bool isOpen = false)
+        string file, string directory, Terminal terminal, bool disableAuth = false)
     {
         try
         {
             var now = TimeProvider.System.GetUtcNow();
             string? secrets = null;
             var (summary, tokens) = BackupFile.Restore(
-                file, directory, now, engine => secrets = RequiredSecrets.Describe(EncryptedSettings.AllIn(engine)),
-                isOpen);
+                file, directory, now, engine => secrets = RequiredSecrets.Describe(EncryptedSettings.ListEncrypted(engine)),
+                disableAuth);
             await terminal.Output.WriteLineAsync(summary);
-            await terminal.Output.WriteAsync(secrets is null || isOpen ? "" : $"{secrets}\n");
-            await terminal.Output.WriteAsync(RestoredTokens.Describe(tokens, now));
+            await terminal.Output.WriteAsync(secrets is null || disableAuth ? "" : $"{secrets}\n");
+            await terminal.Output.WriteAsync(RestoredTokens.FormatValidTokensWarning(tokens, now));
             return true;
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException

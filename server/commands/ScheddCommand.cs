@@ -13,7 +13,7 @@ internal static class ScheddCommand
         var parsed = Parse(args, terminal);
 
         // The root command reports its usage errors itself, together with the errors in its settings.
-        var errors = SetupCommand.FindSecretError(parsed) is { } secret ? [secret] : Arguments.ErrorsOf(parsed);
+        var errors = SetupCommand.CheckNoSecretInArguments(parsed) is { } secret ? [secret] : Arguments.GetUsageErrors(parsed);
         var isSubcommand = parsed.CommandResult != parsed.RootCommandResult;
         if (parsed.Action is not HelpAction && errors.Count > 0 && (isSubcommand || parsed.Errors.Count > 0))
         {
@@ -22,7 +22,7 @@ internal static class ScheddCommand
             return ExitCode.Usage;
         }
 
-        if (!HostSystem.Current.SupportsProduction && !IsPortable(parsed))
+        if (!HostSystem.Current.SupportsProduction && !IsSupportedOnAllPlatforms(parsed))
         {
             await terminal.Error.WriteLineAsync(
                 $"schedd: {HostSystem.Current.Name} supports only development nodes. Run schedd --dev, or run this "
@@ -42,18 +42,18 @@ internal static class ScheddCommand
 
     public static ParseResult Parse(string[] args, Terminal terminal)
     {
-        var root = NodeCommand.New(terminal);
+        var root = NodeCommand.CreateCommand(terminal);
         root.Add(new HelpOption());
-        root.Add(SetupCommand.New(terminal));
-        root.Add(StoppedNodeCommand.NewVerify(terminal));
-        root.Add(RestoreCommand.New(terminal));
-        root.Add(ForceQuorum.New(terminal));
-        root.Add(StoppedNodeCommand.NewLowerTerm(terminal));
+        root.Add(SetupCommand.CreateCommand(terminal));
+        root.Add(StoppedNodeCommand.CreateVerifyCommand(terminal));
+        root.Add(RestoreCommand.CreateCommand(terminal));
+        root.Add(ForceQuorum.CreateCommand(terminal));
+        root.Add(StoppedNodeCommand.CreateLowerTermCommand(terminal));
         return Arguments.Parse(root, args);
     }
 
     /// <summary>Whether a command line is supported on macOS and Windows.</summary>
-    public static bool IsPortable(ParseResult parsed) => parsed.Action is HelpAction
-        || Arguments.ValueOf(parsed, SettingKeys.Dev) is "true"
-        || Arguments.ValueOf(parsed, NodeCommand.Version) is "true";
+    public static bool IsSupportedOnAllPlatforms(ParseResult parsed) => parsed.Action is HelpAction
+        || Arguments.GetLastValue(parsed, SettingKeys.Dev) is "true"
+        || Arguments.GetLastValue(parsed, NodeCommand.Version) is "true";
 }

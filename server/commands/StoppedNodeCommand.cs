@@ -18,36 +18,36 @@ namespace Sched.Server.Commands;
 /// </summary>
 internal static class StoppedNodeCommand
 {
-    private static readonly IPEndPoint AnyPort = new(IPAddress.Loopback, 0);
+    private static readonly IPEndPoint PlaceholderEndPoint = new(IPAddress.Loopback, 0);
 
-    public static Command NewVerify(Terminal terminal) => New(
+    public static Command CreateVerifyCommand(Terminal terminal) => CreateCommand(
         "verify", "Checks a stopped node's files for corruption.", terminal,
-        (directory, _) => VerifyAsync(directory, terminal.Output));
+        (directory, _) => VerifyFilesAsync(directory, terminal.Output));
 
-    public static Command NewLowerTerm(Terminal terminal) => New(
+    public static Command CreateLowerTermCommand(Terminal terminal) => CreateCommand(
         "lower-term", "Repairs a stopped node whose Raft term is invalid.", terminal,
         (directory, _) => LowerTermAsync(directory, terminal.Output));
 
     /// <summary>Creates a command that works on a stopped node's directory, or reports why it cannot be used.</summary>
-    public static Command New(
+    public static Command CreateCommand(
         string name, string description, Terminal terminal, Func<DataDirectory, ParseResult, Task<int>> work)
     {
         var command = new Command(name, description)
         {
-            Arguments.NewOption(SettingKeys.Data, "DIR", "The data directory of a stopped node.", isRequired: true),
+            Arguments.CreateOption(SettingKeys.DataDir, "DIR", "The data directory of a stopped node.", isRequired: true),
         };
-        command.SetAction((parsed, _) => OnDirectoryAsync(
-            Arguments.ValueOf(parsed, SettingKeys.Data)!, directory => work(directory, parsed), terminal.Error));
+        command.SetAction((parsed, _) => RunOnDataDirectoryAsync(
+            Arguments.GetLastValue(parsed, SettingKeys.DataDir)!, directory => work(directory, parsed), terminal.Error));
         return command;
     }
 
-    private static async Task<int> OnDirectoryAsync(string path, Func<DataDirectory, Task<int>> work, TextWriter error)
+    private static async Task<int> RunOnDataDirectoryAsync(string path, Func<DataDirectory, Task<int>> work, TextWriter error)
     {
         try
         {
-            return await DirectoryOwner.KeepAsync(path, error, async () =>
+            return await DirectoryOwner.RunPreservingOwnerAsync(path, error, async () =>
             {
-                using var directory = DataDirectory.OpenStopped(path);
+                using var directory = DataDirectory.OpenOffline(path);
                 return await work(directory);
             });
         }
@@ -60,16 +60,16 @@ internal static class StoppedNodeCommand
     }
 
     // Fails if the node would refuse to start, or would start with corrupt data.
-    private static async Task<int> VerifyAsync(DataDirectory directory, TextWriter output)
+    private static async Task<int> VerifyFilesAsync(DataDirectory directory, TextWriter output)
     {
         directory.ThrowIfRetired();
-        GeneratedSecret.Check(directory.Path);
+        GeneratedSecret.ValidateFile(directory.Path);
         using var host = new EngineHost(new UnopenedStore());
         using var store = new StoreCheckpointPart(directory.Path, new JobStoreOptions(), host, static _ => { });
         DataDirFault[] faults =
         [
             .. DataDirVerifier.FindFaults(
-                OptionsOf(directory, host, [store, new EngineCheckpointPart(directory, host)])),
+                CreateRaftOptions(directory, host, [store, new EngineCheckpointPart(directory, host)])),
             .. AuxiliaryFile.FindUnreadable(directory.Path)
                 .Select(static path => new DataDirFault($"'{path}' cannot be read.", IsFatal: false)),
         ];
@@ -89,7 +89,7 @@ internal static class StoppedNodeCommand
     private static async Task<int> LowerTermAsync(DataDirectory directory, TextWriter output)
     {
         using var host = new EngineHost(new UnopenedStore());
-        var (term, isNew) = OfflineLog.LowerTerm(OptionsOf(directory, host, []));
+        var (term, isNew) = OfflineLog.LowerImplausibleTerm(CreateRaftOptions(directory, host, []));
         await output.WriteLineAsync(isNew
             ? $"The node in '{directory.Path}' is now at term {term}. Do the same for all nodes, then start them."
             : $"The node in '{directory.Path}' has term {term}, which is valid. Nothing was changed.");
@@ -97,12 +97,12 @@ internal static class StoppedNodeCommand
     }
 
     /// <summary>The options for running a node standalone.</summary>
-    public static RaftOptions OptionsOf(DataDirectory directory, EngineHost host, ICheckpointPart[] parts) => new()
+    public static RaftOptions CreateRaftOptions(DataDirectory directory, EngineHost host, ICheckpointPart[] parts) => new()
     {
         DataDirectory = directory.Path,
-        Self = new ClusterMember("alone", directory.NodeId, AnyPort, AnyPort),
+        Self = new ClusterMember("alone", directory.NodeId, PlaceholderEndPoint, PlaceholderEndPoint),
         Applier = host,
         Parts = parts,
-        Files = new PeerFiles(tls: null),
+        Files = new PeerCheckpointSource(tls: null),
     };
 }

@@ -10,17 +10,17 @@ internal sealed record Terminal
     public TextReader Input { get; init; } = TextReader.Null;
 
     /// <summary>True if the terminal is interactive.</summary>
-    public bool HasPerson { get; init; }
+    public bool IsInteractive { get; init; }
 
     /// <summary>Reads a line without echoing it.</summary>
-    public Func<string> ReadHidden { get; init; } = static () => "";
+    public Func<string> ReadLineWithoutEcho { get; init; } = static () => "";
 
-    public static Terminal OfProcess() => new()
+    public static Terminal FromConsole() => new()
     {
         Output = Console.Out,
         Error = Console.Error,
         Input = Console.In,
-        HasPerson = !Console.IsInputRedirected,
-        ReadHidden = SecretPrompt.Read,
+        IsInteractive = !Console.IsInputRedirected,
+        ReadLineWithoutEcho = SecretPrompt.Read,
     };
 }

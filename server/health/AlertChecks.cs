@@ -9,13 +9,13 @@ namespace Sched.Server.Health;
 /// </summary>
 internal sealed partial class AlertChecks(NodeAlerts alerts, ILogger logger)
 {
-    private HashSet<string> _failed = [];
-    private HashSet<string> _failedBefore = [];
+    private HashSet<string> _failedThisRound = [];
+    private HashSet<string> _failedLastRound = [];
 
     /// <summary>Runs a check. Returns false if it has failed.</summary>
     /// <param name="name">The name by which the check is reported if it fails. Must be unique on this node.</param>
     /// <param name="check">The check.</param>
-    public async Task<bool> RunAsync(string name, Func<Task> check)
+    public async Task<bool> TryRunCheckAsync(string name, Func<Task> check)
     {
         try
         {
@@ -24,13 +24,13 @@ internal sealed partial class AlertChecks(NodeAlerts alerts, ILogger logger)
         }
         catch (Exception error)
         {
-            Report(name, error);
+            ReportFailure(name, error);
             return false;
         }
     }
 
-    /// <inheritdoc cref="RunAsync"/>
-    public bool Run(string name, Action check)
+    /// <inheritdoc cref="TryRunCheckAsync"/>
+    public bool TryRunCheck(string name, Action check)
     {
         try
         {
@@ -39,7 +39,7 @@ internal sealed partial class AlertChecks(NodeAlerts alerts, ILogger logger)
         }
         catch (Exception error)
         {
-            Report(name, error);
+            ReportFailure(name, error);
             return false;
         }
     }
@@ -49,24 +49,24 @@ internal sealed partial class AlertChecks(NodeAlerts alerts, ILogger logger)
     /// </summary>
     public void EndRound()
     {
-        foreach (var name in _failedBefore.Except(_failed))
+        foreach (var name in _failedLastRound.Except(_failedThisRound))
         {
             alerts.SetCheckError(name, null);
         }
 
-        (_failedBefore, _failed) = (_failed, []);
+        (_failedLastRound, _failedThisRound) = (_failedThisRound, []);
     }
 
     /// <summary>Records that a check has failed in this round.</summary>
-    public void Report(string name, Exception error)
+    public void ReportFailure(string name, Exception error)
     {
         // These are expected when the node loses leadership or shuts down.
-        if (error is NotLeaderException or CommitUnknownException or OperationCanceledException || !_failed.Add(name))
+        if (error is NotLeaderException or CommitUnknownException or OperationCanceledException || !_failedThisRound.Add(name))
         {
             return;
         }
 
-        if (!_failedBefore.Contains(name))
+        if (!_failedLastRound.Contains(name))
         {
             Log.Failed(logger, name, error);
         }

@@ -153,7 +153,7 @@ internal static class AlertKinds
     /// </remarks>
     public const string WorkerQuarantined = "WORKER_QUARANTINED";
 
-    private static readonly AlertDefinition[] Kinds =
+    private static readonly AlertDefinition[] Definitions =
     [
         new(QueueFailing, AlertSeverity.Critical, AlertSubject.Queue) { HasFailedJobs = true },
         new(QueueWithoutWorkers, AlertSeverity.Critical, AlertSubject.Queue),
@@ -176,10 +176,10 @@ internal static class AlertKinds
         new(WorkerQuarantined, AlertSeverity.Info, AlertSubject.Worker),
     ];
 
-    public static IReadOnlyList<string> OfQueues { get; } =
-        [.. Kinds.Where(static kind => kind.Subject == AlertSubject.Queue).Select(static kind => kind.Name)];
+    public static IReadOnlyList<string> QueueKindNames { get; } =
+        [.. Definitions.Where(static kind => kind.Subject == AlertSubject.Queue).Select(static kind => kind.Name)];
 
-    public static AlertDefinition KindOf(string name) => Array.Find(Kinds, kind => kind.Name == name)!;
+    public static AlertDefinition GetDefinition(string name) => Array.Find(Definitions, kind => kind.Name == name)!;
 }
 
 /// <summary>The definition of an alert kind.</summary>

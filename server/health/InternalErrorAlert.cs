@@ -5,53 +5,53 @@ namespace Sched.Server.Health;
 /// <summary>Raises and resolves <see cref="NodeAlerts.InternalError"/>.</summary>
 internal sealed class InternalErrorAlert(NodeAlerts alerts, TimeProvider time)
 {
-    private static readonly TimeSpan ResolvesAfter = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan ResolveDelay = TimeSpan.FromMinutes(15);
 
     // Guards the fields below.
-    private readonly Lock _failedLock = new();
-    private readonly SortedSet<string> _failed = new(StringComparer.Ordinal);
-    private long _failedAt;
+    private readonly Lock _lock = new();
+    private readonly SortedSet<string> _failedComponents = new(StringComparer.Ordinal);
+    private long _lastFailureTimestamp;
 
-    /// <param name="part">
+    /// <param name="component">
     /// What failed, such as an RPC's name. Every namespace sees node alerts, so it must contain no caller's data.
     /// </param>
-    public void Report(string part)
+    public void ReportFailure(string component)
     {
-        lock (_failedLock)
+        lock (_lock)
         {
             if (!alerts.IsRaised(NodeAlerts.InternalError))
             {
-                _failed.Clear();
+                _failedComponents.Clear();
             }
 
-            _failed.Add(part);
-            _failedAt = time.GetTimestamp();
-            alerts.Set(
+            _failedComponents.Add(component);
+            _lastFailureTimestamp = time.GetTimestamp();
+            alerts.RaiseOrResolve(
                 NodeAlerts.InternalError,
-                $"Failed with an internal error: {string.Join(", ", _failed)}. The node's log has the exception.");
+                $"Failed with an internal error: {string.Join(", ", _failedComponents)}. The node's log has the exception.");
         }
     }
 
     /// <summary>Reports the bugs of a loop that reads what callers have committed, and returns the loop.</summary>
-    public PeriodicTask Watch(string part, PeriodicTask loop)
+    public PeriodicTask Watch(string component, PeriodicTask loop)
     {
         loop.Failed += error =>
         {
             if (ErrorTranslator.IsBug(error))
             {
-                Report(part);
+                ReportFailure(component);
             }
         };
         return loop;
     }
 
-    public void ResolveIfQuiet()
+    public void ResolveIfNoRecentFailure()
     {
-        lock (_failedLock)
+        lock (_lock)
         {
-            if (time.GetElapsedTime(_failedAt) >= ResolvesAfter)
+            if (time.GetElapsedTime(_lastFailureTimestamp) >= ResolveDelay)
             {
-                alerts.End(NodeAlerts.InternalError);
+                alerts.Resolve(NodeAlerts.InternalError);
             }
         }
     }

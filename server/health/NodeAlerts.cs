@@ -289,23 +289,23 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
 
     // Guards _checkErrors, which several loops update.
     private readonly Lock _checkErrorsLock = new();
-    private readonly SortedDictionary<string, string> _checkErrors = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, RaisedAlert> _raised = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, string> _errorsByCheck = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, RaisedAlert> _firingByKind = new(StringComparer.Ordinal);
 
-    private sealed record RaisedAlert(string Text, DateTimeOffset Since, ApiError? Rejection, string Object);
+    private sealed record RaisedAlert(string Text, DateTimeOffset Since, ApiError? SubmitRejection, string NodeName);
 
-    public InternalErrorAlert InternalErrors => LazyInitializer.EnsureInitialized(ref field, () => new(this, time));
+    public InternalErrorAlert InternalErrorTracker => LazyInitializer.EnsureInitialized(ref field, () => new(this, time));
 
     /// <summary>Why submissions are currently rejected; null if they are accepted.</summary>
-    public ApiError? Rejection => _raised.Values.Select(static raised => raised.Rejection).FirstOrDefault(
+    public ApiError? SubmitRejection => _firingByKind.Values.Select(static raised => raised.SubmitRejection).FirstOrDefault(
         static rejection => rejection is not null);
 
     // The dictionary's own ToArray is atomic. The copy that OrderBy makes throws if an alert is raised meanwhile.
-    public IEnumerable<Alert> All => _raised.ToArray().OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(
-        pair => NodeAlertCatalog.Help(new Alert
+    public IEnumerable<Alert> FiringAlerts => _firingByKind.ToArray().OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(
+        pair => NodeAlertCatalog.AddGuidance(new Alert
         {
             Kind = pair.Key,
-            Object = pair.Value.Object,
+            Object = pair.Value.NodeName,
             Message = pair.Value.Text,
             Since = pair.Value.Since.ToTimestamp(),
         }));
@@ -315,33 +315,33 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// <param name="text">The problem, in a sentence.</param>
     /// <param name="rejection">The error for submissions while the alert fires; null to keep accepting them.</param>
     /// <param name="about">The node that the alert is about, if not this node.</param>
-    public void Set(string name, string? text, ApiError? rejection = null, string? about = null)
+    public void RaiseOrResolve(string name, string? text, ApiError? rejection = null, string? about = null)
     {
         if (text is null)
         {
-            End(name);
+            Resolve(name);
             return;
         }
 
-        var old = _raised.GetValueOrDefault(name);
-        _raised[name] = new RaisedAlert(text, old?.Since ?? time.GetUtcNow(), rejection, about ?? node);
+        var old = _firingByKind.GetValueOrDefault(name);
+        _firingByKind[name] = new RaisedAlert(text, old?.Since ?? time.GetUtcNow(), rejection, about ?? node);
         if (old is null)
         {
             Log.Began(logger, name, text);
         }
 
-        if (rejection is not null && old?.Rejection is null)
+        if (rejection is not null && old?.SubmitRejection is null)
         {
             Log.Rejecting(logger, rejection.Message);
         }
     }
 
-    public bool IsRaised(string name) => _raised.ContainsKey(name);
+    public bool IsRaised(string name) => _firingByKind.ContainsKey(name);
 
     /// <summary>
     /// Raises <see cref="RecordCorrupt"/>. The alert fires until the store is replaced or an operator clears the alert.
     /// </summary>
-    public void ReportCorruption(CorruptRecordException error) => Set(
+    public void ReportCorruption(CorruptRecordException error) => RaiseOrResolve(
         RecordCorrupt,
         $"The store on node {node} is corrupt. {error.Message} It will lead only if no healthy node can.");
 
@@ -352,24 +352,24 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     {
         lock (_checkErrorsLock)
         {
-            _checkErrors.Remove(check);
+            _errorsByCheck.Remove(check);
             if (error is not null)
             {
-                _checkErrors.Add(check, error);
+                _errorsByCheck.Add(check, error);
             }
 
-            Set(AlertCheckFailed, _checkErrors.Count == 0 ? null
+            RaiseOrResolve(AlertCheckFailed, _errorsByCheck.Count == 0 ? null
                 : "These alert checks are failing, so their alerts may be missing or stale: "
-                    + $"{string.Join(", ", _checkErrors.Keys)}. First error: {_checkErrors.Values.First()}");
+                    + $"{string.Join(", ", _errorsByCheck.Keys)}. First error: {_errorsByCheck.Values.First()}");
         }
     }
 
-    public void End(string name)
+    public void Resolve(string name)
     {
-        if (_raised.TryRemove(name, out var raised))
+        if (_firingByKind.TryRemove(name, out var raised))
         {
             Log.Ended(logger, name);
-            if (raised.Rejection is not null)
+            if (raised.SubmitRejection is not null)
             {
                 Log.Accepting(logger);
             }

@@ -20,34 +20,34 @@ internal sealed class CleartextProtocolSelector : ITlsApplicationProtocolFeature
     public X509Certificate2? ClientCertificate { get; set; }
 
     // The start of the preface (RFC 9113, section 3.4). No HTTP/1.1 method has this name.
-    private static ReadOnlySpan<byte> Preface => "PRI "u8;
+    private static ReadOnlySpan<byte> Http2PrefaceStart => "PRI "u8;
 
     public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) =>
         Task.FromResult(ClientCertificate);
 
     /// <param name="options">The listener.</param>
     /// <param name="timeout">How long a client may take to send its first bytes.</param>
-    public static void Use(ListenOptions options, TimeSpan timeout)
+    public static void ConfigureListener(ListenOptions options, TimeSpan timeout)
     {
         options.Protocols = HttpProtocols.Http1AndHttp2;
         options.Use(next => async connection =>
         {
-            if (await TrySelectAsync(connection, timeout))
+            if (await TrySelectProtocolAsync(connection, timeout))
             {
                 await next(connection);
             }
         });
     }
 
-    private static async Task<bool> TrySelectAsync(ConnectionContext connection, TimeSpan timeout)
+    private static async Task<bool> TrySelectProtocolAsync(ConnectionContext connection, TimeSpan timeout)
     {
         var shutdown = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(shutdown ?? default);
-        limit.CancelAfter(timeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(shutdown ?? default);
+        timeoutSource.CancelAfter(timeout);
         try
         {
-            var first = (await connection.Transport.Input.ReadAtLeastAsync(Preface.Length, limit.Token)).Buffer;
-            if (new SequenceReader<byte>(first).IsNext(Preface))
+            var first = (await connection.Transport.Input.ReadAtLeastAsync(Http2PrefaceStart.Length, timeoutSource.Token)).Buffer;
+            if (new SequenceReader<byte>(first).IsNext(Http2PrefaceStart))
             {
                 var negotiated = new CleartextProtocolSelector();
                 connection.Features.Set<ITlsApplicationProtocolFeature>(negotiated);

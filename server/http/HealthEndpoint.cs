@@ -15,14 +15,14 @@ internal sealed class HealthEndpoint(
     ReadinessCheck readiness, NodeStatus status, MemoryBudget budget, TimeProvider time)
     : Grpc.Health.V1.Health.HealthBase
 {
-    private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan WatchPollInterval = TimeSpan.FromMilliseconds(500);
 
     // Watching requires no token, so the streams' memory is limited. With ample memory, a client gets 1,024 streams.
-    private readonly PerClientQuota _watches = new(budget.Scale(4 * 1_024 * RequestMemoryGuard.SmallBytes));
+    private readonly PerClientQuota _watchMemoryQuota = new(budget.ScaleToLimit(4 * 1_024 * RequestMemoryGuard.SmallRequestBytes));
 
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
-        IsKnown(request.Service)
-            ? Task.FromResult(new HealthCheckResponse { Status = CurrentStatus() })
+        IsKnownService(request.Service)
+            ? Task.FromResult(new HealthCheckResponse { Status = GetServingStatus() })
             : throw new RpcException(new Status(
                 StatusCode.NotFound, "The service is unknown. Leave the service name empty to check the node."));
 
@@ -30,23 +30,23 @@ internal sealed class HealthEndpoint(
     public override async Task Watch(
         HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
     {
-        var (client, isKnown) = (CallerHeaders.ClientOf(context.GetHttpContext()), IsKnown(request.Service));
+        var (client, isKnown) = (CallerHeaders.GetQuotaKey(context.GetHttpContext()), IsKnownService(request.Service));
 
         // The stream keeps its request.
         var bytes = new HealthCheckRequest { Service = request.Service }.CalculateSize()
-            + RequestMemoryEstimate.OfUnknownFields(request);
-        using var held = new MemoryReservation();
-        ApiErrors.ThrowIf(held.TryHold(_watches, client, RequestMemoryGuard.SmallBytes + bytes)
+            + RequestMemoryEstimate.EstimateUnknownFieldBytes(request);
+        using var reservation = new MemoryReservation();
+        ApiErrors.ThrowIf(reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.SmallRequestBytes + bytes)
             ? null
-            : ApiErrors.TooMuchHeld(client, _watches.PerClient));
+            : ApiErrors.MemoryQuotaExceeded(client, _watchMemoryQuota.MaxPerClient));
 
-        using var timer = new PeriodicTimer(WatchInterval, time);
+        using var timer = new PeriodicTimer(WatchPollInterval, time);
         ServingStatus? sent = null;
         bool isLast;
         do
         {
             isLast = status.IsStopping;
-            var current = isKnown ? CurrentStatus() : ServingStatus.ServiceUnknown;
+            var current = isKnown ? GetServingStatus() : ServingStatus.ServiceUnknown;
             if (current != sent)
             {
                 sent = current;
@@ -57,9 +57,9 @@ internal sealed class HealthEndpoint(
         while (!isLast && await timer.WaitForNextTickAsync(context.CancellationToken));
     }
 
-    private static bool IsKnown(string service) =>
+    private static bool IsKnownService(string service) =>
         service.Length == 0 || PublicCalls.All.Any(method => method.Service.FullName == service);
 
-    private ServingStatus CurrentStatus() =>
-        readiness.WhyNotReady() is null ? ServingStatus.Serving : ServingStatus.NotServing;
+    private ServingStatus GetServingStatus() =>
+        readiness.GetNotReadyReason() is null ? ServingStatus.Serving : ServingStatus.NotServing;
 }

@@ -20,27 +20,27 @@ namespace Sched.Server.Http;
 /// </summary>
 internal sealed class InProcessInvoker : ServiceBinderBase
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AdminClientTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<string, Delegate> _methods = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Delegate> _typedUnaryHandlers = new(StringComparer.Ordinal);
 
     // The same methods, for requests whose type is known only at runtime.
-    private readonly Dictionary<string, Func<IMessage, ServerCallContext, Task<IMessage>>> _any =
+    private readonly Dictionary<string, Func<IMessage, ServerCallContext, Task<IMessage>>> _untypedUnaryHandlers =
         new(StringComparer.Ordinal);
 
-    private readonly Dictionary<string, Func<IMessage, Func<IMessage, Task>, ServerCallContext, Task>> _streams =
+    private readonly Dictionary<string, Func<IMessage, Func<IMessage, Task>, ServerCallContext, Task>> _streamingHandlers =
         new(StringComparer.Ordinal);
 
-    private readonly Interceptor[] _steps;
+    private readonly Interceptor[] _interceptors;
 
     public InProcessInvoker(IServiceProvider services)
     {
         // Innermost first, because each step wraps the previous one.
-        _steps = [.. AdmissionPipeline.Interceptors.Reverse().Select(services.GetRequiredService).Cast<Interceptor>()];
+        _interceptors = [.. AdmissionPipeline.InterceptorTypes.Reverse().Select(services.GetRequiredService).Cast<Interceptor>()];
         JobService.BindService(this, services.GetRequiredService<JobEndpoint>());
         ScheduleService.BindService(this, services.GetRequiredService<ScheduleEndpoint>());
         QueueService.BindService(this, services.GetRequiredService<QueueEndpoint>());
-        StreamingWorkerService.BindUnary(this, services.GetRequiredService<WorkerEndpoint>());
+        StreamingWorkerService.BindUnaryMethods(this, services.GetRequiredService<WorkerEndpoint>());
         AlertService.BindService(this, services.GetRequiredService<AlertEndpoint>());
         ClusterService.BindService(this, services.GetRequiredService<ClusterEndpoint>());
         AccessService.BindService(this, services.GetRequiredService<AccessEndpoint>());
@@ -49,28 +49,28 @@ internal sealed class InProcessInvoker : ServiceBinderBase
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler)
     {
-        foreach (var step in _steps)
+        foreach (var interceptor in _interceptors)
         {
             var next = handler!;
-            handler = (request, context) => step.UnaryServerHandler(request, context, next);
+            handler = (request, context) => interceptor.UnaryServerHandler(request, context, next);
         }
 
-        _methods.Add(method.FullName, handler!);
-        _any.Add(method.FullName, async (request, context) =>
+        _typedUnaryHandlers.Add(method.FullName, handler!);
+        _untypedUnaryHandlers.Add(method.FullName, async (request, context) =>
             (IMessage)(object)await handler!((TRequest)request, context));
     }
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
     {
-        foreach (var step in _steps)
+        foreach (var interceptor in _interceptors)
         {
             var next = handler!;
             handler = (request, stream, context) =>
-                step.ServerStreamingServerHandler(request, stream, context, next);
+                interceptor.ServerStreamingServerHandler(request, stream, context, next);
         }
 
-        _streams.Add(method.FullName, (request, write, context) =>
+        _streamingHandlers.Add(method.FullName, (request, write, context) =>
             handler!((TRequest)request, new MessageStream<TResponse>(write), context));
     }
 
@@ -79,27 +79,27 @@ internal sealed class InProcessInvoker : ServiceBinderBase
     /// <param name="request">The request message.</param>
     /// <param name="http">The client's HTTP request, which identifies the caller.</param>
     /// <exception cref="RpcException">The call is rejected.</exception>
-    public Task<IMessage> CallAsync(string method, IMessage request, HttpContext http) =>
-        _any[method](request, new InProcessCallContext(method, http, CallerHeaders.HeadersOf(http)));
+    public Task<IMessage> InvokeUnaryAsync(string method, IMessage request, HttpContext http) =>
+        _untypedUnaryHandlers[method](request, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
 
-    /// <summary>Like <see cref="CallAsync"/>, for a server-streaming RPC.</summary>
-    public Task StreamAsync(string method, IMessage request, HttpContext http, Func<IMessage, Task> write) =>
-        _streams[method](request, write, new InProcessCallContext(method, http, CallerHeaders.HeadersOf(http)));
+    /// <summary>Like <see cref="InvokeUnaryAsync"/>, for a server-streaming RPC.</summary>
+    public Task InvokeStreamingAsync(string method, IMessage request, HttpContext http, Func<IMessage, Task> write) =>
+        _streamingHandlers[method](request, write, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
 
     /// <summary>Returns an invoker whose calls appear to come from the given address.</summary>
     /// <param name="address">The client's address, for the audit log.</param>
     /// <param name="isAdministrator">Whether the node itself makes the calls, and so needs no token.</param>
-    public CallInvoker From(IPAddress? address, bool isAdministrator = false) =>
-        new Invoker(_methods, address, isAdministrator);
+    public CallInvoker CreateCallInvoker(IPAddress? address, bool isAdministrator = false) =>
+        new Invoker(_typedUnaryHandlers, address, isAdministrator);
 
     /// <summary>Creates a client for the node's own requests.</summary>
     /// <param name="name">The client name, for the audit log.</param>
     /// <param name="address">The user's address, if any.</param>
-    public SchedClient Administrator(string name, IPAddress? address = null) => new(new SchedClientOptions
+    public SchedClient CreateAdminClient(string name, IPAddress? address = null) => new(new SchedClientOptions
     {
-        Connect = _ => From(address, isAdministrator: true),
+        Connect = _ => CreateCallInvoker(address, isAdministrator: true),
         ClientName = name,
-        Timeout = Timeout,
+        Timeout = AdminClientTimeout,
     });
 
     private sealed class Invoker(Dictionary<string, Delegate> methods, IPAddress? address, bool isAdministrator)
@@ -119,7 +119,7 @@ internal sealed class InProcessInvoker : ServiceBinderBase
             // Use the thread pool, so that the service does not run on the caller's scheduler.
             var response = Task.Run(() => handler(request, context), options.CancellationToken);
             return new AsyncUnaryCall<TResponse>(
-                response, HeadersAfter(response, http), static () => Status.DefaultSuccess, static () => [],
+                response, GetResponseHeadersAsync(response, http), static () => Status.DefaultSuccess, static () => [],
                 static () => { });
         }
 
@@ -137,7 +137,7 @@ internal sealed class InProcessInvoker : ServiceBinderBase
         public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options) => throw new NotSupportedException();
 
-        private static async Task<Metadata> HeadersAfter(Task response, HttpContext http)
+        private static async Task<Metadata> GetResponseHeadersAsync(Task response, HttpContext http)
         {
             await response.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var headers = new Metadata();

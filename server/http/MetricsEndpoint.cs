@@ -14,18 +14,18 @@ internal sealed class MetricsEndpoint(
     LocalNode node, PeerTable peers, MetricsPipeline instruments, ClusterMetrics cluster)
 {
     // The time allowed for the client to read the response.
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(1);
 
-    public async Task WriteAsync(HttpContext context)
+    public async Task HandleScrapeAsync(HttpContext context)
     {
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        using var limit = new CancellationTokenSource(Timeout, node.Time);
+        using var timeout = new CancellationTokenSource(ResponseTimeout, node.Time);
         var writer = new PrometheusWriter(
             context.Response.BodyWriter,
-            [new("sched_cluster", node.Settings.Cluster), new("sched_cluster_id", peers.ClusterId())], limit.Token);
+            [new("sched_cluster", node.Settings.ClusterName), new("sched_cluster_id", peers.GetClusterId())], timeout.Token);
         instruments.WriteTo(writer);
 
         // ListenerFilter has already authenticated the caller.
-        await cluster.WriteAsync(writer, context.Features.Get<Principal>() ?? Principal.Nobody, context.RequestAborted);
+        await cluster.WriteMetricsAsync(writer, context.Features.Get<Principal>() ?? Principal.Nobody, context.RequestAborted);
     }
 }

@@ -17,37 +17,37 @@ namespace Sched.Server.Http;
 internal sealed class PingHandler(
     InProcessInvoker calls, TokenLookup tokens, Authenticator authenticator, TimeProvider time)
 {
-    private const string Service = "/sched.v1.WorkerService/";
-    private const int ExitCodeMax = 255;
+    private const string WorkerServicePrefix = "/sched.v1.WorkerService/";
+    private const int MaxExitCode = 255;
 
-    private const int OutputBytes = Engine.Limits.ResultBytesMax;
+    private const int MaxOutputBytes = Engine.Limits.MaxResultBytes;
 
     /// <param name="context">The request.</param>
     /// <param name="target">The path after <see cref="PingQueue.Path"/>: the secret and the job's status.</param>
     /// <exception cref="RpcException">The ping is rejected.</exception>
-    public async Task RespondAsync(HttpContext context, string target)
+    public async Task HandlePingAsync(HttpContext context, string target)
     {
         var parts = target.Split('/', StringSplitOptions.RemoveEmptyEntries);
-        var (secret, what) = parts is [var first, var second] ? (first, second) : (target.TrimEnd('/'), "0");
-        ThrowIfUnknown(what);
-        ApiErrors.ThrowIf(Secret.TryHash($"Bearer {secret}", out var hash));
-        var principal = tokens.AreNeeded ? await authenticator.FindAsync(context) : tokens.Find(hash);
+        var (secret, status) = parts is [var first, var second] ? (first, second) : (target.TrimEnd('/'), "0");
+        ThrowIfInvalidStatus(status);
+        ApiErrors.ThrowIf(ApiTokenSecret.ParseAndHash($"Bearer {secret}", out var hash));
+        var principal = tokens.IsAuthRequired ? await authenticator.AuthenticateAsync(context) : tokens.Find(hash);
         if (principal?.Token.Grants is not [{ Queues: [var queue] } grant] || PingQueue.ScheduleOf(queue) is null)
         {
-            throw AuthErrors.NoPing().ToException();
+            throw AuthErrors.NotPingUrl().ToException();
         }
 
-        var ack = AckOf(what, await EndOfOutputAsync(context));
+        var ack = CreateAck(status, await ReadOutputTailAsync(context));
         var address = context.Connection.RemoteIpAddress;
-        using var client = calls.Administrator("ping", address);
+        using var client = calls.CreateAdminClient("ping", address);
         var recorder = new PingRecorder(
-            async poll => (PollJobsResponse)await calls.CallAsync(Service + "PollJobs", poll, context),
-            request => calls.CallAsync(Service + "AckLease", request, context),
+            async poll => (PollJobsResponse)await calls.InvokeUnaryAsync(WorkerServicePrefix + "PollJobs", poll, context),
+            request => calls.InvokeUnaryAsync(WorkerServicePrefix + "AckLease", request, context),
             client,
             time);
         var runId = context.Request.Query["run"].ToString();
         await recorder.RecordAsync(
-            PingRecorder.PollOf(grant.Namespace, queue, hash, runId, CallerHeaders.NameOf(address)), ack,
+            PingRecorder.CreatePollRequest(grant.Namespace, queue, hash, runId, CallerHeaders.FormatAddress(address)), ack,
             context.RequestAborted);
 
         // Send no response body: cron would email it.
@@ -56,42 +56,42 @@ internal sealed class PingHandler(
     /// <summary>
     /// Reads the job's output from the request body. Keeps only the tail, which usually shows the result.
     /// </summary>
-    private static async Task<string> EndOfOutputAsync(HttpContext context)
+    private static async Task<string> ReadOutputTailAsync(HttpContext context)
     {
         var reader = context.Request.BodyReader;
-        ReadOnlyMemory<byte> end = default;
+        ReadOnlyMemory<byte> tail = default;
         while (true)
         {
             var read = await reader.ReadAsync(context.RequestAborted);
-            end = Utf8Text.End(
-                (byte[])[.. end.Span, .. read.Buffer.Slice(Math.Max(0, read.Buffer.Length - OutputBytes)).ToArray()],
-                OutputBytes);
+            tail = Utf8Text.End(
+                (byte[])[.. tail.Span, .. read.Buffer.Slice(Math.Max(0, read.Buffer.Length - MaxOutputBytes)).ToArray()],
+                MaxOutputBytes);
             reader.AdvanceTo(read.Buffer.End);
             if (read.IsCompleted)
             {
                 // Invalid UTF-8 becomes replacement characters.
-                return Encoding.UTF8.GetString(end.Span);
+                return Encoding.UTF8.GetString(tail.Span);
             }
         }
     }
 
-    private static void ThrowIfUnknown(string what) => ApiErrors.ThrowIf(
-        what is "start" or "fail" || (int.TryParse(what, NumberStyles.None, CultureInfo.InvariantCulture, out var code)
-            && code <= ExitCodeMax)
+    private static void ThrowIfInvalidStatus(string status) => ApiErrors.ThrowIf(
+        status is "start" or "fail" || (int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var code)
+            && code <= MaxExitCode)
             ? null
             : ApiErrors.InvalidField(
                 "path", "the secret must be followed by 'start', 'fail', an exit code or nothing."));
 
     /// <summary>Converts a ping to an ack; null for a start ping.</summary>
-    private static AckLeaseRequest? AckOf(string what, string output) => what switch
+    private static AckLeaseRequest? CreateAck(string status, string output) => status switch
     {
         "start" => null,
         "fail" => new AckLeaseRequest { Fail = output.Length > 0 ? output : "The job has reported a failure." },
-        _ when what.Trim('0').Length > 0 => new AckLeaseRequest { Fail = $"Exit code {what}. {output}".TrimEnd() },
+        _ when status.Trim('0').Length > 0 => new AckLeaseRequest { Fail = $"Exit code {status}. {output}".TrimEnd() },
         _ => new AckLeaseRequest
         {
             Success = UnsafeByteOperations.UnsafeWrap(
-                Utf8Text.End(Encoding.UTF8.GetBytes(output), OutputBytes)),
+                Utf8Text.End(Encoding.UTF8.GetBytes(output), MaxOutputBytes)),
         },
     };
 }

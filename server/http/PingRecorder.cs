@@ -17,13 +17,13 @@ internal sealed class PingRecorder(
     SchedClient administrator,
     TimeProvider time)
 {
-    private const long EarlyMs = 10_000;
+    private const long EarlyPingToleranceMs = 10_000;
 
     /// <summary>
     /// Returns the poll for a ping. The same secret and run ID always map to the same session, so the final ping finds
     /// the run that the start ping leased.
     /// </summary>
-    public static PollJobsRequest PollOf(string space, string queue, byte[] secretHash, string runId, string worker) =>
+    public static PollJobsRequest CreatePollRequest(string space, string queue, byte[] secretHash, string runId, string worker) =>
         new()
         {
             Namespace = space,
@@ -32,15 +32,15 @@ internal sealed class PingRecorder(
                 SHA256.HashData([.. secretHash, .. Encoding.UTF8.GetBytes(runId)]).AsSpan(0, 16)),
             Once = runId.Length > 0,
             Worker = worker,
-            SessionTtl = Times.ToDuration(Engine.Limits.PollTtlMsMax),
+            SessionTtl = Times.ToDuration(Engine.Limits.MaxPollSessionTtlMs),
         };
 
-    /// <param name="request">The result of <see cref="PollOf"/>.</param>
+    /// <param name="request">The result of <see cref="CreatePollRequest"/>.</param>
     /// <param name="outcome">The ack, without a lease; null for a start ping.</param>
     /// <exception cref="RpcException">The ping is rejected.</exception>
     public async Task RecordAsync(PollJobsRequest request, AckLeaseRequest? outcome, CancellationToken token)
     {
-        var run = await TakeAsync(request, waitMs: 0) ?? await ExpectAsync(request, token)
+        var run = await TryLeaseRunAsync(request, waitMs: 0) ?? await AwaitOrTriggerRunAsync(request, token)
             ?? throw new RpcException(new Status(
                 StatusCode.Unavailable, "The schedule cannot start a run for this ping. Is its queue paused?"));
         if (outcome is not null)
@@ -52,11 +52,11 @@ internal sealed class PingRecorder(
         {
             // A start ping arrived and the next run is due, so the previous run must have exited without a final ping.
             await ack(new AckLeaseRequest { Lease = run.Lease, Fail = "The job never reported that it finished." });
-            await TakeAsync(request, EarlyMs);
+            await TryLeaseRunAsync(request, EarlyPingToleranceMs);
         }
     }
 
-    private async Task<LeasedJob?> TakeAsync(PollJobsRequest request, long waitMs)
+    private async Task<LeasedJob?> TryLeaseRunAsync(PollJobsRequest request, long waitMs)
     {
         request.Wait = Times.ToDuration(waitMs);
         return (await poll(request)).Jobs.FirstOrDefault();
@@ -66,7 +66,7 @@ internal sealed class PingRecorder(
     /// Handles a ping when no run is waiting. If a run is due shortly, waits for it, because the external job's clock
     /// may be ahead. Otherwise treats the ping as a manual start and triggers a run.
     /// </summary>
-    private async Task<LeasedJob?> ExpectAsync(PollJobsRequest request, CancellationToken token)
+    private async Task<LeasedJob?> AwaitOrTriggerRunAsync(PollJobsRequest request, CancellationToken token)
     {
         var schedule = PingQueue.ScheduleOf(request.Queue)!;
         try
@@ -75,11 +75,11 @@ internal sealed class PingRecorder(
             var known = await schedules.GetAsync(schedule, token);
             if (known.Request.Job.Queue != request.Queue)
             {
-                throw AuthErrors.NoReports(schedule).ToException();
+                throw AuthErrors.PingsNotAccepted(schedule).ToException();
             }
 
             if (known.Next is not [var next, ..]
-                || next.Due - PingQueue.Early - time.GetUtcNow() > TimeSpan.FromMilliseconds(EarlyMs))
+                || next.Due - PingQueue.Early - time.GetUtcNow() > TimeSpan.FromMilliseconds(EarlyPingToleranceMs))
             {
                 await schedules.TriggerAsync(schedule, cancellationToken: token);
             }
@@ -91,6 +91,6 @@ internal sealed class PingRecorder(
                 error.Message));
         }
 
-        return await TakeAsync(request, 2 * EarlyMs);
+        return await TryLeaseRunAsync(request, 2 * EarlyPingToleranceMs);
     }
 }

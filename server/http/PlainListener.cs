@@ -17,7 +17,7 @@ internal static partial class PlainListener
     /// </summary>
     internal sealed class ConnectionTag;
 
-    public static void Guard(ListenOptions options)
+    public static void ConfigureListener(ListenOptions options)
     {
         options.Protocols = HttpProtocols.Http1;
         options.Use(next => connection =>
@@ -31,7 +31,7 @@ internal static partial class PlainListener
     /// <exception cref="SocketException">An explicitly configured port is in use.</exception>
     public static Socket? Bind(LocalNode node)
     {
-        var at = node.Settings.Http;
+        var at = node.Settings.HttpEndPoint;
         var socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {

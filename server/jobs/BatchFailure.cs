@@ -6,26 +6,26 @@ namespace Sched.Server.Jobs;
 internal static class BatchFailure
 {
     /// <summary>For example "2 dead, 1 expired".</summary>
-    public static string Describe(BatchView batch)
+    public static string DescribeCauses(BatchView batch)
     {
-        var expired = batch.Ended[(int)RunState.Expired];
+        var expired = batch.FinishedCountsByState[(int)RunState.Expired];
         (long Count, string What)[] causes =
         [
-            (batch.Dead, "dead or unknown"),
+            (batch.DeadJobCount, "dead or unknown"),
             (expired, "expired"),
-            (batch.Unsuccessful - batch.Dead - expired - batch.Rejected, "cancelled"),
-            (batch.Rejected, "rejected"),
+            (batch.UnsuccessfulJobCount - batch.DeadJobCount - expired - batch.RejectedFollowUpCount, "cancelled"),
+            (batch.RejectedFollowUpCount, "rejected"),
         ];
-        return batch.Unsuccessful == 0
+        return batch.UnsuccessfulJobCount == 0
             ? "no job has succeeded"
             : string.Join(", ", causes.Where(static cause => cause.Count > 0).Select(
                 static cause => $"{cause.Count:N0} {cause.What}"));
     }
 
-    public static string Remedy(BatchView batch) => batch switch
+    public static string DescribeRemedy(BatchView batch) => batch switch
     {
-        { HasRunFailed: true } => "The schedule run that owns it has not succeeded. If it is dead, requeue it.",
-        { Dead: > 0 } when batch.Unsuccessful == batch.Dead =>
+        { HasScheduleRunFailed: true } => "The schedule run that owns it has not succeeded. If it is dead, requeue it.",
+        { DeadJobCount: > 0 } when batch.UnsuccessfulJobCount == batch.DeadJobCount =>
             "Requeue or cancel the failed jobs while they are retained, or accept the batch.",
         _ => "It succeeds only if you accept it.",
     };

@@ -9,9 +9,9 @@ internal sealed class JobAuthorizer(Replica node)
 {
     // The maximum number of concurrent job lookups. It is enough to keep the store's readers busy, but small enough
     // that payload reads for dispatch do not queue up behind them.
-    private const int ConcurrentLookupsMax = 4 * StoreReaders.ReadersMax;
+    private const int MaxConcurrentLookups = 4 * StoreReaders.MaxReaders;
 
-    private readonly JobLookup _lookup = new(node);
+    private readonly JobLookup _jobLookup = new(node);
 
     /// <summary>
     /// Returns an error for each job that the caller cannot modify, and null for the rest. Also returns the
@@ -20,30 +20,30 @@ internal sealed class JobAuthorizer(Replica node)
     /// <param name="caller">The caller.</param>
     /// <param name="space">The jobs' namespace.</param>
     /// <param name="ids">The job IDs, which need not exist.</param>
-    /// <param name="runs">Whether the request can cause the jobs to run.</param>
+    /// <param name="canRunJobs">Whether the request can cause the jobs to run.</param>
     /// <param name="token">Cancels the wait for the read barrier.</param>
-    public async Task<(ApiError?[] Errors, Restrictions Restrictions)> AuthorizeAsync(
-        Caller caller, string space, IReadOnlyList<string> ids, bool runs, CancellationToken token)
+    public async Task<(ApiError?[] Errors, Restrictions Restrictions)> AuthorizeChangesAsync(
+        Caller caller, string space, IReadOnlyList<string> ids, bool canRunJobs, CancellationToken token)
     {
-        await node.Runtime.BarrierAsync(token);
-        var restrictions = caller.RestrictionsIn(space, node.LastSeq);
-        var faults = new List<ApiError?>(ids.Count);
-        foreach (var some in ids.Chunk(ConcurrentLookupsMax))
+        await node.Runtime.ReadBarrierAsync(token);
+        var restrictions = caller.GetRestrictions(space, node.LastJobSeq);
+        var errors = new List<ApiError?>(ids.Count);
+        foreach (var chunk in ids.Chunk(MaxConcurrentLookups))
         {
-            faults.AddRange(await Task.WhenAll(some.Select(id => ValidateAsync(caller, space, id, runs))));
+            errors.AddRange(await Task.WhenAll(chunk.Select(id => AuthorizeJobAsync(caller, space, id, canRunJobs))));
         }
 
-        return ([.. faults], restrictions);
+        return ([.. errors], restrictions);
     }
 
-    private async Task<ApiError?> ValidateAsync(Caller caller, string space, string id, bool runs)
+    private async Task<ApiError?> AuthorizeJobAsync(Caller caller, string space, string id, bool canRunJobs)
     {
         try
         {
-            var job = await _lookup.FindForChangeAsync(space, id);
+            var job = await _jobLookup.FindAndVerifyRecordAsync(space, id);
             return job.Seq == 0 ? null
-                : !caller.Sees(in job) ? ApiErrors.Of(ResultCode.JobNotFound, id)
-                : runs ? caller.RunError(ShellJobDetector.Has(job.Spec), space)
+                : !caller.CanSeeJob(in job) ? ApiErrors.FromResultCode(ResultCode.JobNotFound, id)
+                : canRunJobs ? caller.CheckCommandRole(ShellJobDetector.HasCommand(job.Spec), space)
                 : null;
         }
         catch (CorruptRecordException error)

@@ -8,16 +8,16 @@ namespace Sched.Server.Jobs;
 internal static class JobBlockBuilder
 {
     // The minimum number of jobs in a block. The engine would store the jobs of a smaller block individually anyway.
-    private const int CountMin = 64;
+    private const int MinJobsPerBlock = 64;
 
     // The size limit for one part of a block. Shared fields count once per job, so that a part fits in a log entry and
     // expands to no more data than an entry of individual jobs.
-    private const int BytesPerPart = 200 * 1024;
+    private const int MaxBytesPerPart = 200 * 1024;
 
     /// <summary>Returns the block if it meets the engine's size and alignment requirements, otherwise null.</summary>
-    public static JobBlock? Check(JobBlock jobs)
+    public static JobBlock? AcceptIfWithinLimits(JobBlock jobs)
     {
-        if (jobs.Count < CountMin || jobs.Position % JobBlock.PartJobs != 0 || !jobs.Holds())
+        if (jobs.Count < MinJobsPerBlock || jobs.FirstIdSeriesPosition % JobBlock.JobsPerPart != 0 || !jobs.IsWellFormed())
         {
             return null;
         }
@@ -25,8 +25,8 @@ internal static class JobBlockBuilder
         var bytes = 0;
         for (var i = 0; i < jobs.Count; i++)
         {
-            bytes = (i % JobBlock.PartJobs == 0 ? 0 : bytes) + jobs.BytesAt(i);
-            if (bytes > BytesPerPart)
+            bytes = (i % JobBlock.JobsPerPart == 0 ? 0 : bytes) + jobs.GetJobBytes(i);
+            if (bytes > MaxBytesPerPart)
             {
                 return null;
             }
@@ -39,9 +39,9 @@ internal static class JobBlockBuilder
     /// Packs the jobs into a block. Returns null if they are too few, lack consecutive IDs, or differ in more than due
     /// time and payload.
     /// </summary>
-    public static JobBlock? TryJoin(ReadOnlySpan<NewJob> jobs)
+    public static JobBlock? TryBuild(ReadOnlySpan<NewJob> jobs)
     {
-        if (jobs.Length < CountMin || !JobIds.IsInSeries(jobs[0].Id.Span, out var high, out var low))
+        if (jobs.Length < MinJobsPerBlock || !JobIds.IsInSeries(jobs[0].Id.Span, out var high, out var low))
         {
             return null;
         }
@@ -50,7 +50,7 @@ internal static class JobBlockBuilder
         for (var i = 0; i < jobs.Length; i++)
         {
             if (!JobIds.IsInSeries(jobs[i].Id.Span, out var idHigh, out var idLow)
-                || idHigh != high || idLow != low + (uint)i || !IsLike(in jobs[i], in jobs[0]))
+                || idHigh != high || idLow != low + (uint)i || !HasSameSharedFields(in jobs[i], in jobs[0]))
             {
                 return null;
             }
@@ -60,32 +60,32 @@ internal static class JobBlockBuilder
         }
 
         bytes -= common.Length * jobs.Length;
-        return Join(jobs, jobs[0].Spec with { Body = common }, bytes, (high, low));
+        return BuildBlock(jobs, jobs[0].Spec with { Body = common }, bytes, (high, low));
     }
 
-    private static JobBlock? Join(ReadOnlySpan<NewJob> jobs, JobSpec common, int bytes, (ulong High, ulong Low) id)
+    private static JobBlock? BuildBlock(ReadOnlySpan<NewJob> jobs, JobSpec common, int bytes, (ulong High, ulong Low) id)
     {
-        var (hashes, later) =
-            (new byte[jobs.Length * JobBlock.HashBytes], new byte[jobs.Length * JobBlock.DueOffsetBytes]);
-        var (lengths, bodies) = (new byte[jobs.Length * JobBlock.LengthBytes], new ArrayBufferWriter<byte>(bytes + 1));
-        var isLater = false;
+        var (hashes, dueOffsets) =
+            (new byte[jobs.Length * JobBlock.BytesPerHash], new byte[jobs.Length * JobBlock.BytesPerDueOffset]);
+        var (lengths, bodies) = (new byte[jobs.Length * JobBlock.BytesPerLength], new ArrayBufferWriter<byte>(bytes + 1));
+        var hasDueOffsets = false;
         for (var i = 0; i < jobs.Length; i++)
         {
-            var laterMs = jobs[i].DueMs - jobs[0].DueMs;
+            var dueOffsetMs = jobs[i].DueMs - jobs[0].DueMs;
             var body = jobs[i].Spec.Body.Span[common.Body.Length..];
-            if (laterMs is < 0 or > uint.MaxValue || body.Length > ushort.MaxValue)
+            if (dueOffsetMs is < 0 or > uint.MaxValue || body.Length > ushort.MaxValue)
             {
                 return null;
             }
 
-            isLater |= laterMs > 0;
-            BinaryPrimitives.WriteUInt64LittleEndian(hashes.AsSpan(i * JobBlock.HashBytes), jobs[i].ContentHash);
-            BinaryPrimitives.WriteUInt32LittleEndian(later.AsSpan(i * JobBlock.DueOffsetBytes), (uint)laterMs);
-            BinaryPrimitives.WriteUInt16LittleEndian(lengths.AsSpan(i * JobBlock.LengthBytes), (ushort)body.Length);
+            hasDueOffsets |= dueOffsetMs > 0;
+            BinaryPrimitives.WriteUInt64LittleEndian(hashes.AsSpan(i * JobBlock.BytesPerHash), jobs[i].ContentHash);
+            BinaryPrimitives.WriteUInt32LittleEndian(dueOffsets.AsSpan(i * JobBlock.BytesPerDueOffset), (uint)dueOffsetMs);
+            BinaryPrimitives.WriteUInt16LittleEndian(lengths.AsSpan(i * JobBlock.BytesPerLength), (ushort)body.Length);
             bodies.Write(body);
         }
 
-        return Check(new JobBlock
+        return AcceptIfWithinLimits(new JobBlock
         {
             IdHigh = id.High,
             IdLow = id.Low,
@@ -93,16 +93,16 @@ internal static class JobBlockBuilder
             DueIsDelay = jobs[0].DueIsDelay,
             Spec = common,
             Hashes = hashes,
-            DueOffsets = isLater ? later : default,
+            DueOffsets = hasDueOffsets ? dueOffsets : default,
             Lengths = lengths,
             Bodies = bodies.WrittenMemory,
         });
     }
 
-    private static bool IsLike(in NewJob job, in NewJob first) =>
-        job.Queue == first.Queue
+    private static bool HasSameSharedFields(in NewJob job, in NewJob first) =>
+        job.QueueIndex == first.QueueIndex
         && job.DueIsDelay == first.DueIsDelay
-        && job is { Spec.Unique: null, Follows: null, Schedule.IsEmpty: true, Batch.IsEmpty: true }
+        && job is { Spec.Unique: null, SourceFollowUp: null, TriggeredScheduleName.IsEmpty: true, BatchName.IsEmpty: true }
         && job.Spec.Priority == first.Spec.Priority
         && job.Spec.Policy == first.Spec.Policy
         && job.Spec.StartDeadlineMs == first.Spec.StartDeadlineMs

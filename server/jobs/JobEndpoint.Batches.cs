@@ -12,21 +12,21 @@ internal sealed partial class JobEndpoint
 {
     // The maximum length of a batch name. It is shorter than the job ID limit because the name is used as a prefix of
     // the batch's job IDs.
-    private const int BatchNameCharsMax = 100;
+    private const int MaxBatchNameChars = 100;
 
-    private readonly BatchRates _batchRates = new();
+    private readonly BatchRateTracker _batchRates = new();
 
     public override Task<Batch> OpenBatch(OpenBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var (space, caller) = (RequestDefaults.Namespace(request.Namespace), Caller.Of(context));
-            ThrowIf(FieldValidator.Name("name", request.Name) | (request.Name.Length > BatchNameCharsMax
-                ? InvalidField("name", $"it has {request.Name.Length} characters; the limit is {BatchNameCharsMax}.")
+            var (space, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
+            ThrowIf(FieldValidator.ValidateName("name", request.Name) | (request.Name.Length > MaxBatchNameChars
+                ? InvalidField("name", $"it has {request.Name.Length} characters; the limit is {MaxBatchNameChars}.")
                 : request.Name.Contains('/', StringComparison.Ordinal)
                 ? InvalidField("name", "it contains a slash, which is the separator in the batch's job IDs.")
                 : null)
-                | JobRequests.ValidateFollowUp("on_success", request.OnSuccess)
-                | JobRequests.ValidateFollowUp("on_finish", request.OnFinish));
+                | JobRequestConverter.ValidateFollowUp("on_success", request.OnSuccess)
+                | JobRequestConverter.ValidateFollowUp("on_finish", request.OnFinish));
             var job = new V1.JobSpec
             {
                 Id = request.Name,
@@ -36,40 +36,40 @@ internal sealed partial class JobEndpoint
             };
 
             // An operator may continue any batch. Other callers get one error for all batches that are not theirs.
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            var requests = new JobRequests(epoch, caller, space) { HashOwner = 0 };
-            ThrowIf(requests.Read(job, "batch", out var spec));
-            ThrowIf(await _lookup.RejectionOfBatchAsync(space, request.Name, context.CancellationToken));
-            var open = new OpenBatch(space, spec with { Queue = 0 })
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var requests = new JobRequestConverter(epoch, caller, space) { ContentHashOwnerId = 0 };
+            ThrowIf(requests.ValidateAndConvert(job, "batch", out var spec));
+            ThrowIf(await _jobLookup.GetOpenBatchRejectionAsync(space, request.Name, context.CancellationToken));
+            var open = new OpenBatch(space, spec with { QueueIndex = 0 })
             {
-                HasCommand = ShellJobDetector.HasFollowUp(spec.Spec),
+                HasCommand = ShellJobDetector.HasCommandFollowUp(spec.Spec),
             };
-            var opened = await ChangeBatchAsync(open, space, request.Name, context);
-            ThrowIf(Look(space, request.Name) is { } batch && !await MayUseAsync(batch, space, caller)
+            var opened = await ProposeBatchChangeAsync(open, space, request.Name, context);
+            ThrowIf(FindBatchOrNull(space, request.Name) is { } batch && !await CanUseBatchAsync(batch, space, caller)
                 ? BatchExists(request.Name)
                 : null);
             return opened;
         });
 
     public override Task<Batch> CloseBatch(CloseBatchRequest request, ServerCallContext context) =>
-        ReleaseFollowUpsAsync(request.Namespace, request.Name, space => new CloseBatch(space, request.Name), context);
+        CloseOrAcceptBatchAsync(request.Namespace, request.Name, space => new CloseBatch(space, request.Name), context);
 
     public override Task<Batch> CancelBatch(CancelBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var batch = await FindBatchAsync(space, request.Name, Caller.Of(context));
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var batch = await GetAuthorizedBatchAsync(space, request.Name, Caller.FromContext(context));
             var close = new CloseBatch(space, request.Name)
             {
                 Cancel = Engine.StartBulkOperation.ForBatchCancellation(space, batch),
-                Restrictions = new() { CheckedSeq = batch.Number },
+                Restrictions = new() { MaxAuthorizedSeq = batch.Number },
             };
-            return await ChangeBatchAsync(close, space, request.Name, context);
+            return await ProposeBatchChangeAsync(close, space, request.Name, context);
         });
 
     public override Task<Batch> AcceptBatch(AcceptBatchRequest request, ServerCallContext context) =>
-        ReleaseFollowUpsAsync(request.Namespace, request.Name, space => new AcceptBatch(space, request.Name), context);
+        CloseOrAcceptBatchAsync(request.Namespace, request.Name, space => new AcceptBatch(space, request.Name), context);
 
     public override Task<Batch> GetBatch(GetBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
@@ -79,34 +79,34 @@ internal sealed partial class JobEndpoint
                 return await WaitForBatchAsync(request, context);
             }
 
-            var space = RequestDefaults.Namespace(request.Namespace);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            return WithRate(await FindBatchAsync(space, request.Name, Caller.Of(context), isRead: true), space, epoch);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            return ToMessageWithRate(await GetAuthorizedBatchAsync(space, request.Name, Caller.FromContext(context), isRead: true), space, epoch);
         });
 
     public override Task<ListBatchesResponse> ListBatches(ListBatchesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var (space, place) =
-                (RequestDefaults.Namespace(request.Namespace), RequestDefaults.Place(request.PageToken));
-            var size = RequestDefaults.PageSize(request.PageSize);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
+            var (space, cursor) =
+                (RequestDefaults.NamespaceOrDefault(request.Namespace), RequestDefaults.ParsePageToken(request.PageToken));
+            var size = RequestDefaults.PageSizeOrDefault(request.PageSize);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var found = node.Host.Read(engine => engine.Batches.List(
-                RequestDefaults.NumberOf(engine, space), place.First == 0 ? long.MaxValue : place.First, size));
-            var caller = Caller.Of(context);
-            var isSeen = caller.IsOwnOnly
-                ? await node.Readers.SelectJobsAsync(
-                    found.Select(static batch => batch.Number), record => record.Seq > 0 && caller.Sees(in record))
+                RequestDefaults.GetNamespaceId(engine, space), cursor.PrimaryPosition == 0 ? long.MaxValue : cursor.PrimaryPosition, size));
+            var caller = Caller.FromContext(context);
+            var isVisible = caller.IsLimitedToOwnJobs
+                ? await node.RecordReader.SelectJobsAsync(
+                    found.Select(static batch => batch.Number), record => record.Seq > 0 && caller.CanSeeJob(in record))
                 : null;
             return new ListBatchesResponse
             {
                 Batches =
                 {
-                    found.Where(batch => isSeen?[batch.Number] ?? true).Select(batch => WithRate(batch, space, epoch)),
+                    found.Where(batch => isVisible?[batch.Number] ?? true).Select(batch => ToMessageWithRate(batch, space, epoch)),
                 },
-                NextPageToken = found.Count < size ? "" : new SearchCursor(0, found[^1].Number).ToToken(),
+                NextPageToken = found.Count < size ? "" : new SearchCursor(0, found[^1].Number).ToPageToken(),
             };
         });
 
@@ -114,38 +114,38 @@ internal sealed partial class JobEndpoint
     /// Proposes a command that can trigger the batch's follow-up jobs, after checking that the caller is allowed to run
     /// those jobs.
     /// </summary>
-    private Task<Batch> ReleaseFollowUpsAsync(
+    private Task<Batch> CloseOrAcceptBatchAsync(
         string requestedNamespace, string name, Func<string, Command> command, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(requestedNamespace);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var batch = await FindBatchAsync(space, name, Caller.Of(context));
-            ThrowIf(Caller.Of(context).RunError(batch.HasCommand, space));
-            var change = command(space) with { Restrictions = new() { CheckedSeq = batch.Number } };
-            return await ChangeBatchAsync(change, space, name, context);
+            var space = RequestDefaults.NamespaceOrDefault(requestedNamespace);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var batch = await GetAuthorizedBatchAsync(space, name, Caller.FromContext(context));
+            ThrowIf(Caller.FromContext(context).CheckCommandRole(batch.HasCommandFollowUp, space));
+            var change = command(space) with { Restrictions = new() { MaxAuthorizedSeq = batch.Number } };
+            return await ProposeBatchChangeAsync(change, space, name, context);
         });
 
-    private async Task<Batch> ChangeBatchAsync(Command change, string space, string name, ServerCallContext context)
+    private async Task<Batch> ProposeBatchChangeAsync(Command change, string space, string name, ServerCallContext context)
     {
-        var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, change);
+        var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, change);
         ThrowIf(applied.Result.Code switch
         {
             ResultCode.Duplicate => null,
-            ResultCode.AlreadyFinished => NothingToCancel(name),
-            ResultCode.InvalidState => CannotAccept(name, Look(space, name) switch
+            ResultCode.AlreadyFinished => BatchAlreadySucceeded(name),
+            ResultCode.InvalidState => CannotAcceptBatch(name, FindBatchOrNull(space, name) switch
             {
                 { Stage: BatchStage.Cancelled } => "it was cancelled",
-                { Stage: BatchStage.Open, BelongsToRun: false } => "it is open. Close it first",
-                { Live: > 0 and var live } => $"{live:N0} of its jobs have not finished. Wait for them, or cancel them",
+                { Stage: BatchStage.Open, BelongsToScheduleRun: false } => "it is open. Close it first",
+                { LiveJobCount: > 0 and var live } => $"{live:N0} of its jobs have not finished. Wait for them, or cancel them",
                 _ => "the schedule run that owns it has not succeeded. Requeue that job, or trigger the schedule",
             }),
-            var code => node.ErrorsOf(space).Of(code, name, ""),
+            var code => node.CreateNamespaceErrors(space).FromResultCode(code, name, ""),
         });
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        return node.Host.Read(engine => engine.Batches.Find(applied.Result.Number)) is { } batch
-            ? MessageOf(batch, space, epoch)
-            : throw ApiErrors.Of(ResultCode.BatchNotFound, name)!.ToException();
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        return node.Host.Read(engine => engine.Batches.Find(applied.Result.ReturnValue)) is { } batch
+            ? ToMessage(batch, space, epoch)
+            : throw ApiErrors.FromResultCode(ResultCode.BatchNotFound, name)!.ToException();
     }
 
     /// <summary>
@@ -156,25 +156,25 @@ internal sealed partial class JobEndpoint
         string space, IEnumerable<string> batches, Caller caller, CancellationToken token)
     {
         string[] names = [.. batches.Where(static name => name.Length > 0).Distinct()];
-        if (names.Any(name => Look(space, name) is null))
+        if (names.Any(name => FindBatchOrNull(space, name) is null))
         {
-            await node.Runtime.BarrierAsync(token);
+            await node.Runtime.ReadBarrierAsync(token);
         }
 
-        var restrictions = caller.RestrictionsIn(space, names.Length == 0 ? null : node.LastSeq);
+        var restrictions = caller.GetRestrictions(space, names.Length == 0 ? null : node.LastJobSeq);
         foreach (var name in names)
         {
-            if ((Look(space, name) ?? await OpenOfRunAsync(space, name, caller, token)) is not { } batch)
+            if ((FindBatchOrNull(space, name) ?? await OpenScheduleRunBatchAsync(space, name, caller, token)) is not { } batch)
             {
                 continue;
             }
 
-            var mayAdd = WorksOn(batch, space, caller) || await MayUseAsync(batch, space, caller);
+            var mayAdd = IsWorkerForBatch(batch, space, caller) || await CanUseBatchAsync(batch, space, caller);
             ThrowIf(mayAdd ? null : BatchNotFound(name));
 
             // The first job sets the default queue for the batch's follow-up jobs, so its submitter must be authorized
             // to run those follow-ups.
-            ThrowIf(caller.RunError(batch is { FirstJob: 0, HasCommand: true }, space));
+            ThrowIf(caller.CheckCommandRole(batch is { FirstJobSeq: 0, HasCommandFollowUp: true }, space));
         }
 
         return restrictions;
@@ -184,86 +184,86 @@ internal sealed partial class JobEndpoint
     /// Opens a schedule run's batch, which is named after the run's job ID. If there is no such run, only looks up the
     /// batch and returns null if it does not exist.
     /// </summary>
-    private async Task<BatchView?> OpenOfRunAsync(string space, string name, Caller caller, CancellationToken token)
+    private async Task<BatchView?> OpenScheduleRunBatchAsync(string space, string name, Caller caller, CancellationToken token)
     {
-        var run = await _lookup.FindRecordAsync(space, name);
+        var run = await _jobLookup.FindRecordAsync(space, name);
         if (run.Occurrence is not null)
         {
             // The batch will have the run's sequence number, so the engine could not tell that it is new.
-            var mayOpen = MayUse(in run, space, caller)
-                || caller.Principal.MayTakeFrom(space, node.Host.Read(engine => engine.Queues.Get(run.Queue).Name));
-            ThrowIf(mayOpen ? await _lookup.RejectionOfBatchAsync(space, name, token) : BatchNotFound(name));
+            var mayOpen = IsOwnerOrOperator(in run, space, caller)
+                || caller.Principal.CanLeaseFromQueue(space, node.Host.Read(engine => engine.Queues.GetView(run.QueueId).Name));
+            ThrowIf(mayOpen ? await _jobLookup.GetOpenBatchRejectionAsync(space, name, token) : BatchNotFound(name));
             var open = new OpenBatch(space, new NewJob { Id = Encoding.UTF8.GetBytes(name) })
             {
                 Run = run.Seq,
-                HasCommand = ShellJobDetector.HasFollowUp(run.Spec),
+                HasCommand = ShellJobDetector.HasCommandFollowUp(run.Spec),
             };
-            var code = (await node.Runtime.ProposeAsync(caller.Text, open)).Result.Code;
-            ThrowIf(code is ResultCode.BatchDone or ResultCode.TooManyBatches ? ApiErrors.Of(code, name) : null);
+            var code = (await node.Runtime.ProposeAsync(caller.DisplayName, open)).Result.Code;
+            ThrowIf(code is ResultCode.BatchDone or ResultCode.TooManyBatches ? ApiErrors.FromResultCode(code, name) : null);
         }
 
-        return Look(space, name);
+        return FindBatchOrNull(space, name);
     }
 
-    private BatchView? Look(string space, string name) => node.Host.Read(engine =>
-        engine.Namespaces.TryGet(space, out var number) ? engine.Batches.Find(number, name) : null);
+    private BatchView? FindBatchOrNull(string space, string name) => node.Host.Read(engine =>
+        engine.Namespaces.TryGetNumber(space, out var number) ? engine.Batches.Find(number, name) : null);
 
     // Whether the caller is a worker for the batch, meaning that it may lease from the first job's queue. Such a worker
     // may read the batch and add jobs, but not otherwise change it.
-    private static bool WorksOn(BatchView batch, string space, Caller caller) =>
-        batch.FirstJob != 0 && caller.Principal.MayTakeFrom(space, batch.FirstQueue);
+    private static bool IsWorkerForBatch(BatchView batch, string space, Caller caller) =>
+        batch.FirstJobSeq != 0 && caller.Principal.CanLeaseFromQueue(space, batch.FirstJobQueueName);
 
-    private static bool MayUse(in JobRecord record, string space, Caller caller) =>
-        caller.MayOperate(space) || caller.Owns(JobBody.Read(record.Spec.Body).Owner);
+    private static bool IsOwnerOrOperator(in JobRecord record, string space, Caller caller) =>
+        caller.HasOperateRole(space) || caller.IsOwner(JobBody.Read(record.Spec.Body).Owner);
 
-    private async Task<bool> MayUseAsync(BatchView batch, string space, Caller caller) =>
-        caller.MayOperate(space) || MayUse(await node.Readers.ReadJobAsync(batch.Number), space, caller);
+    private async Task<bool> CanUseBatchAsync(BatchView batch, string space, Caller caller) =>
+        caller.HasOperateRole(space) || IsOwnerOrOperator(await node.RecordReader.ReadJobAsync(batch.Number), space, caller);
 
-    private async Task<BatchView> FindBatchAsync(string space, string name, Caller caller, bool isRead = false)
+    private async Task<BatchView> GetAuthorizedBatchAsync(string space, string name, Caller caller, bool isRead = false)
     {
-        var found = node.Host.Read(engine => engine.Batches.Find(RequestDefaults.NumberOf(engine, space), name));
+        var found = node.Host.Read(engine => engine.Batches.Find(RequestDefaults.GetNamespaceId(engine, space), name));
 
         // Callers that may only access their own jobs get "not found" for another caller's batch.
-        return found is not null && (!caller.IsOwnOnly || (isRead && WorksOn(found, space, caller))
-            || await MayUseAsync(found, space, caller))
+        return found is not null && (!caller.IsLimitedToOwnJobs || (isRead && IsWorkerForBatch(found, space, caller))
+            || await CanUseBatchAsync(found, space, caller))
             ? found
-            : throw ApiErrors.Of(ResultCode.BatchNotFound, name)!.ToException();
+            : throw ApiErrors.FromResultCode(ResultCode.BatchNotFound, name)!.ToException();
     }
 
-    private Batch WithRate(BatchView batch, string space, long epochUnixMs)
+    private Batch ToMessageWithRate(BatchView batch, string space, long epochUnixMs)
     {
-        var message = MessageOf(batch, space, epochUnixMs);
-        message.Rate = _batchRates.Of(batch, node.Runtime.NowMs, epochUnixMs);
+        var message = ToMessage(batch, space, epochUnixMs);
+        message.Rate = _batchRates.MeasureRate(batch, node.Runtime.NowMs, epochUnixMs);
         return message;
     }
 
-    private static Batch MessageOf(BatchView batch, string space, long epochUnixMs) => new()
+    private static Batch ToMessage(BatchView batch, string space, long epochUnixMs) => new()
     {
         Namespace = space,
         Name = batch.Name,
         State = (BatchState)batch.Stage,
-        Queue = batch.FirstQueue,
-        Jobs = batch.Members,
-        Unfinished = batch.Live,
+        Queue = batch.FirstJobQueueName,
+        Jobs = batch.JobCount,
+        Unfinished = batch.LiveJobCount,
         Finished =
         {
-            batch.Ended.Index().Where(static ended => ended.Item > 0)
+            batch.FinishedCountsByState.Index().Where(static ended => ended.Item > 0)
                 .Select(static ended => new StateCount { State = (JobState)ended.Index, Count = ended.Item }),
         },
-        Rejected = batch.Rejected,
+        Rejected = batch.RejectedFollowUpCount,
         Failed = batch.HasFailed,
-        Accepted = batch.IsAccepted,
+        Accepted = batch.IsFailureAccepted,
         OpenedBy = batch.OpenedBy,
-        OpenedAt = Times.ToTimestamp(epochUnixMs, batch.OpenedMs),
-        LastAddedAt = batch.AddedMs == 0 ? null : Times.ToTimestamp(epochUnixMs, batch.AddedMs),
-        FinishedAt = batch.DoneMs == 0 ? null : Times.ToTimestamp(epochUnixMs, batch.DoneMs),
+        OpenedAt = Times.ToTimestamp(epochUnixMs, batch.OpenedAtMs),
+        LastAddedAt = batch.LastJobAddedAtMs == 0 ? null : Times.ToTimestamp(epochUnixMs, batch.LastJobAddedAtMs),
+        FinishedAt = batch.CompletedAtMs == 0 ? null : Times.ToTimestamp(epochUnixMs, batch.CompletedAtMs),
         WaitReason = batch switch
         {
-            { Stage: BatchStage.Open, BelongsToRun: true } => "Its first job has not finished and can still add jobs.",
-            { Stage: BatchStage.Open, Live: 0, Members: > 0 } =>
+            { Stage: BatchStage.Open, BelongsToScheduleRun: true } => "Its first job has not finished and can still add jobs.",
+            { Stage: BatchStage.Open, LiveJobCount: 0, JobCount: > 0 } =>
                 "All its jobs have finished. Follow-up jobs do not start until it is closed.",
             { Stage: BatchStage.Open } => "It is open: more jobs can be added.",
-            { HasFailed: true } => $"It has failed: {BatchFailure.Describe(batch)}. {BatchFailure.Remedy(batch)}",
+            { HasFailed: true } => $"It has failed: {BatchFailure.DescribeCauses(batch)}. {BatchFailure.DescribeRemedy(batch)}",
             _ => "",
         },
     };

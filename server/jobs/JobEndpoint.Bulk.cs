@@ -9,62 +9,62 @@ namespace Sched.Server.Jobs;
 /// <summary>Bulk operations on all jobs that match a filter.</summary>
 internal sealed partial class JobEndpoint
 {
-    private const long OverMsMax = 30 * 24 * 3_600_000L;
-    private const int ListBytesMax = 1 << 20;
+    private const long MaxRequeueSpreadMs = 30 * 24 * 3_600_000L;
+    private const int MaxBulkListBytes = 1 << 20;
 
     public override Task<BulkOperation> StartBulkOperation(
         StartBulkOperationRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
             const string Reserved = Engine.StartBulkOperation.BatchCancellationPrefix;
-            ThrowIf(FieldValidator.Id("id", request.Id) | (request.Id.StartsWith(Reserved, StringComparison.Ordinal)
+            ThrowIf(FieldValidator.ValidateId("id", request.Id) | (request.Id.StartsWith(Reserved, StringComparison.Ordinal)
                 ? InvalidField("id", $"the prefix '{Reserved}' is reserved for batch cancellations. Choose another ID.")
                 : null));
-            var action = ActionOf(request);
-            var filter = BulkFilter.Of(action.Kind, request.Filter);
-            filter.WithoutCommands |= !Caller.Of(context).Principal.May(Role.Command, space);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
+            var action = ParseBulkAction(request);
+            var filter = BulkFilter.ToJobFilter(action.Kind, request.Filter);
+            filter.WithoutCommands |= !Caller.FromContext(context).Principal.HasRole(Role.Command, space);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var condition = node.Host.Read(
-                engine => JobCondition.Of(BulkFilter.OnlyChangeable(action.Kind, filter), space, engine));
+                engine => JobCondition.FromFilter(BulkFilter.RestrictToChangeableStates(action.Kind, filter), space, engine));
             if (action.Kind == BulkKind.Move && !node.Host.Read(
-                engine => engine.Queues.Admits(condition.Namespace, action.Queue)))
+                engine => engine.Queues.CanSubmitTo(condition.NamespaceId, action.Queue)))
             {
-                throw ApiErrors.Of(ResultCode.QueueNotFound, action.Queue)!.ToException();
+                throw ApiErrors.FromResultCode(ResultCode.QueueNotFound, action.Queue)!.ToException();
             }
 
             // If the filter selects failed jobs, the operation covers only jobs that had already failed when it
             // started.
-            var isOfFailed = filter.Failed || (action.Kind == BulkKind.Cancel && condition.NeedsFailure);
-            var scope = new BulkScope(filter.Queue, (ushort)condition.States, isOfFailed);
-            var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, new StartBulkOperation(
+            var isOfFailed = filter.Failed || (action.Kind == BulkKind.Cancel && condition.RequiresFailedAttempt);
+            var scope = new BulkScope(filter.Queue, (ushort)condition.StateMask, isOfFailed);
+            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, new StartBulkOperation(
                 space, request.Id, action, scope, filter.ToByteArray())
             {
-                Total = await _pages.CountQuicklyAsync(condition, context),
+                Total = await _searchRunner.CountQuicklyAsync(condition, context),
             });
-            ThrowIf(ApiErrors.Of(applied.Result.Code, request.Id));
-            return await FindChangeAsync(space, request.Id, context);
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
+            return await ReadBulkOperationAsync(space, request.Id, context);
         });
 
     public override Task<BulkOperation> GetBulkOperation(GetBulkOperationRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            ThrowIf(FieldValidator.Id("id", request.Id));
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            return await FindChangeAsync(RequestDefaults.Namespace(request.Namespace), request.Id, context);
+            ThrowIf(FieldValidator.ValidateId("id", request.Id));
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            return await ReadBulkOperationAsync(RequestDefaults.NamespaceOrDefault(request.Namespace), request.Id, context);
         });
 
     public override Task<ListBulkOperationsResponse> ListBulkOperations(
         ListBulkOperationsRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
         {
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var space = RequestDefaults.Namespace(request.Namespace);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var response = new ListBulkOperationsResponse();
             var bytes = 0;
-            response.Operations.Add(node.Host.Read(engine => engine.BulkOperations.List(space)).Reverse()
-                .Select(change => MessageOf(change, epoch))
-                .TakeWhile(change => (bytes += change.CalculateSize()) < ListBytesMax));
+            response.Operations.Add(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space)).Reverse()
+                .Select(change => ToMessage(change, epoch))
+                .TakeWhile(change => (bytes += change.CalculateSize()) < MaxBulkListBytes));
             return response;
         });
 
@@ -72,63 +72,63 @@ internal sealed partial class JobEndpoint
         StopBulkOperationRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Id("id", request.Id));
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateId("id", request.Id));
             var applied = await node.Runtime.ProposeAsync(
-                Caller.Of(context).Text, new StopBulkOperation(space, request.Id));
-            ThrowIf(ApiErrors.Of(applied.Result.Code, request.Id));
-            return await FindChangeAsync(space, request.Id, context);
+                Caller.FromContext(context).DisplayName, new StopBulkOperation(space, request.Id));
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
+            return await ReadBulkOperationAsync(space, request.Id, context);
         });
 
-    private static BulkAction ActionOf(StartBulkOperationRequest request)
+    private static BulkAction ParseBulkAction(StartBulkOperationRequest request)
     {
         switch (request.ChangeCase)
         {
             case StartBulkOperationRequest.ChangeOneofCase.Requeue:
-                var overMs = request.Requeue.SpreadOver is { } over ? Times.BoundedMs(over) : 0;
-                ThrowIf(overMs is < 0 or > OverMsMax
+                var spreadMs = request.Requeue.SpreadOver is { } over ? Times.ToMsOrMinusOne(over) : 0;
+                ThrowIf(spreadMs is < 0 or > MaxRequeueSpreadMs
                     ? InvalidField("requeue.spread_over", "it must be between 0 and 30 days.")
                     : null);
                 return new BulkAction(
-                    BulkKind.Requeue, SpreadMs: overMs, IsForced: request.Requeue.AllowDuplicateRun);
+                    BulkKind.Requeue, SpreadMs: spreadMs, IsForced: request.Requeue.AllowDuplicateRun);
             case StartBulkOperationRequest.ChangeOneofCase.Cancel:
                 return new BulkAction(BulkKind.Cancel, IsForced: request.Cancel.Force);
             case StartBulkOperationRequest.ChangeOneofCase.Delete:
                 return new BulkAction(BulkKind.Delete);
             case StartBulkOperationRequest.ChangeOneofCase.Move:
-                ThrowIf(FieldValidator.Name("move.queue", request.Move.Queue));
+                ThrowIf(FieldValidator.ValidateName("move.queue", request.Move.Queue));
                 return new BulkAction(BulkKind.Move, request.Move.Queue);
             default:
                 throw InvalidField("change", "it is missing: choose requeue, cancel, delete or move.").ToException();
         }
     }
 
-    private async Task<BulkOperation> FindChangeAsync(string space, string id, ServerCallContext context)
+    private async Task<BulkOperation> ReadBulkOperationAsync(string space, string id, ServerCallContext context)
     {
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var found = node.Host.Read(engine => engine.BulkOperations.List(space))
-            .LastOrDefault(change => change.Command.Id == id);
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var found = node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space))
+            .LastOrDefault(change => change.StartCommand.Id == id);
         return found is null
             ? throw BulkOperationNotFound(id).ToException()
-            : MessageOf(found, epoch);
+            : ToMessage(found, epoch);
     }
 
-    private BulkOperation MessageOf(BulkView change, long epochUnixMs)
+    private BulkOperation ToMessage(BulkView change, long epochUnixMs)
     {
-        var action = change.Command.Change;
+        var action = change.StartCommand.Change;
         var message = new BulkOperation
         {
-            Id = change.Command.Id,
-            Namespace = change.Command.Namespace,
-            Filter = BulkFilter.Of(change.Command, node.Host),
+            Id = change.StartCommand.Id,
+            Namespace = change.StartCommand.Namespace,
+            Filter = BulkFilter.ToJobFilter(change.StartCommand, node.Host),
             State = (V1.BulkState)change.State,
-            Changed = change.Changed,
+            Changed = change.ChangedJobCount,
             Rejected = change.Rejections.Sum(static rejection => rejection.Count),
-            Rejections = { change.Rejections.OrderByDescending(static rejection => rejection.Count).Select(MessageOf) },
-            Total = change.Command.Total,
+            Rejections = { change.Rejections.OrderByDescending(static rejection => rejection.Count).Select(ToMessage) },
+            Total = change.StartCommand.Total,
             StartedBy = change.StartedBy,
-            StartedAt = Times.ToTimestamp(epochUnixMs, change.StartedMs),
-            FinishedAt = change.EndedMs > 0 ? Times.ToTimestamp(epochUnixMs, change.EndedMs) : null,
+            StartedAt = Times.ToTimestamp(epochUnixMs, change.StartedAtMs),
+            FinishedAt = change.FinishedAtMs > 0 ? Times.ToTimestamp(epochUnixMs, change.FinishedAtMs) : null,
         };
         switch (action.Kind)
         {
@@ -153,7 +153,7 @@ internal sealed partial class JobEndpoint
         return message;
     }
 
-    private static V1.BulkRejection MessageOf(Engine.BulkRejection rejection)
+    private static V1.BulkRejection ToMessage(Engine.BulkRejection rejection)
     {
         var (reason, why) = rejection.Code switch
         {
@@ -170,6 +170,6 @@ internal sealed partial class JobEndpoint
                 "The namespace has reached one of its limits. To see them, run: schedctl namespace list."),
             _ => (ErrorReason.LimitReached, $"The cluster has reached a limit ({rejection.Code})."),
         };
-        return new V1.BulkRejection { Reason = NameOf(reason), Count = rejection.Count, Message = why };
+        return new V1.BulkRejection { Reason = GetReasonName(reason), Count = rejection.Count, Message = why };
     }
 }

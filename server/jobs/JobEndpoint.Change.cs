@@ -11,95 +11,95 @@ namespace Sched.Server.Jobs;
 internal sealed partial class JobEndpoint
 {
     public override Task<ChangeJobsResponse> RequeueJobs(RequeueJobsRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => ChangeAsync(
+        node.Scheduler.RunAsync(() => ChangeJobsAsync(
             request.Namespace, request.Ids, context,
             (space, jobs) => new RequeueJobs(space, jobs, request.AllowDuplicateRun)));
 
     public override Task<ChangeJobsResponse> RescheduleJobs(RescheduleJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            var (dueMs, isDelay) = DueOf(request, epoch);
-            return await ChangeAsync(
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var (dueMs, isDelay) = ParseDueTime(request, epoch);
+            return await ChangeJobsAsync(
                 request.Namespace, request.Ids, context,
                 (space, jobs) => new RescheduleJobs(space, jobs, dueMs, isDelay, request.AllowDuplicateRun)
                 {
-                    IsByOwner = Caller.Of(context).IsOwnOnly,
+                    IsByOwner = Caller.FromContext(context).IsLimitedToOwnJobs,
                 });
         });
 
     public override Task<ChangeJobsResponse> MoveJobs(MoveJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() =>
         {
-            ThrowIf(FieldValidator.Name("queue", request.Queue));
-            return ChangeAsync(
+            ThrowIf(FieldValidator.ValidateName("queue", request.Queue));
+            return ChangeJobsAsync(
                 request.Namespace, request.Ids, context, (space, jobs) => new MoveJobs(space, jobs, request.Queue));
         });
 
     public override Task<ChangeJobsResponse> DeleteJobs(DeleteJobsRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => ChangeAsync(
-            request.Namespace, request.Ids, context, static (space, jobs) => new DeleteJobs(space, jobs), runs: false));
+        node.Scheduler.RunAsync(() => ChangeJobsAsync(
+            request.Namespace, request.Ids, context, static (space, jobs) => new DeleteJobs(space, jobs), canRunJobs: false));
 
     // Returns the requested due time or delay. A time in the past is treated as now, as it is when submitting a job.
-    private static (long DueMs, bool IsDelay) DueOf(RescheduleJobsRequest request, long epochUnixMs)
+    private static (long DueMs, bool IsDelay) ParseDueTime(RescheduleJobsRequest request, long epochUnixMs)
     {
         switch (request.WhenCase)
         {
             case RescheduleJobsRequest.WhenOneofCase.Due:
-                ThrowIf(FieldValidator.Time("due", request.Due));
-                return (Math.Max(0, Times.CeilingMs(request.Due) - epochUnixMs), false);
+                ThrowIf(FieldValidator.ValidateTime("due", request.Due));
+                return (Math.Max(0, Times.ToMsRoundedUp(request.Due) - epochUnixMs), false);
             case RescheduleJobsRequest.WhenOneofCase.Delay:
                 ThrowIf(Times.IsValid(request.Delay) ? null : ApiErrors.InvalidField("delay", "invalid duration."));
-                return (Math.Max(0, Times.CeilingMs(request.Delay)), true);
+                return (Math.Max(0, Times.ToMsRoundedUp(request.Delay)), true);
             default:
                 return (0, true);
         }
     }
 
-    private async Task<ChangeJobsResponse> ChangeAsync(
-        string requested, RepeatedField<string> ids, ServerCallContext context, Func<string, JobRef[], Command> command,
-        bool runs = true)
+    private async Task<ChangeJobsResponse> ChangeJobsAsync(
+        string requestedNamespace, RepeatedField<string> ids, ServerCallContext context, Func<string, JobRef[], Command> command,
+        bool canRunJobs = true)
     {
-        var space = RequestDefaults.Namespace(requested);
-        RequestDefaults.CheckBlock("ids", ids.Count);
-        var (guarded, restrictions) =
-            await _guard.AuthorizeAsync(Caller.Of(context), space, ids, runs, context.CancellationToken);
-        var faults = ids.Select((id, i) => FieldValidator.Id($"ids[{i}]", id) ?? guarded[i]).ToArray();
-        string[] sound = [.. ids.Where((_, i) => faults[i] is null)];
-        var (answers, queue) = (new Queue<ItemResult>(), "");
-        if (sound.Length > 0)
+        var space = RequestDefaults.NamespaceOrDefault(requestedNamespace);
+        RequestDefaults.ValidateItemCount("ids", ids.Count);
+        var (authErrors, restrictions) =
+            await _authorizer.AuthorizeChangesAsync(Caller.FromContext(context), space, ids, canRunJobs, context.CancellationToken);
+        var errors = ids.Select((id, i) => FieldValidator.ValidateId($"ids[{i}]", id) ?? authErrors[i]).ToArray();
+        string[] validIds = [.. ids.Where((_, i) => errors[i] is null)];
+        var (itemResults, queue) = (new Queue<ItemResult>(), "");
+        if (validIds.Length > 0)
         {
-            var proposed = command(space, [.. sound.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
+            var proposed = command(space, [.. validIds.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
             var applied = await node.Runtime.ProposeAsync(
-                Caller.Of(context).Text, proposed with { Restrictions = restrictions });
-            ThrowIf(ApiErrors.Of(applied.Result.Code, space));
+                Caller.FromContext(context).DisplayName, proposed with { Restrictions = restrictions });
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
             queue = (proposed as MoveJobs)?.Queue ?? "";
-            answers = new Queue<ItemResult>(applied.Result.Items);
+            itemResults = new Queue<ItemResult>(applied.Result.Items);
         }
 
         var response = new ChangeJobsResponse();
-        var rejections = node.ErrorsOf(space);
-        for (var i = 0; i < faults.Length; i++)
+        var namespaceErrors = node.CreateNamespaceErrors(space);
+        for (var i = 0; i < errors.Length; i++)
         {
-            response.Results.Add(ResultOf(ids[i], faults[i], answers, rejections, queue));
+            response.Results.Add(ToJobResult(ids[i], errors[i], itemResults, namespaceErrors, queue));
         }
 
         return response;
     }
 
-    private static ChangeResult ResultOf(
-        string id, ApiError? error, Queue<ItemResult> answers, NamespaceErrors rejections, string queue)
+    private static ChangeResult ToJobResult(
+        string id, ApiError? error, Queue<ItemResult> itemResults, NamespaceErrors rejections, string queue)
     {
-        var result = error is null ? answers.Dequeue() : default;
+        var result = error is null ? itemResults.Dequeue() : default;
         error ??= result.Code switch
         {
-            ResultCode.InvalidState => ApiErrors.InvalidState(id, result.State),
-            ResultCode.AlreadyFinished => ApiErrors.AlreadyFinished(id, result.State),
+            ResultCode.InvalidState => ApiErrors.InvalidJobState(id, result.State),
+            ResultCode.AlreadyFinished => ApiErrors.JobAlreadyFinished(id, result.State),
             ResultCode.UniqueConflict => ApiErrors.UniqueKeyTaken(id),
-            _ => rejections.Of(result.Code, id, queue),
+            _ => rejections.FromResultCode(result.Code, id, queue),
         };
         return error is null
             ? new ChangeResult { Changed = new ChangedJob { Id = id, State = (JobState)result.State } }
-            : new ChangeResult { Error = error.ToItem() };
+            : new ChangeResult { Error = error.ToItemError() };
     }
 }

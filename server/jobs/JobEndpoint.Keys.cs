@@ -12,8 +12,8 @@ internal sealed partial class JobEndpoint
     public override Task<SubmitJobResponse> SetJob(SetJobRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() =>
         {
-            ThrowIf(FieldValidator.Name("key", request.Key)
-                | PolicyValidator.Version("version", request.Version)
+            ThrowIf(FieldValidator.ValidateName("key", request.Key)
+                | PolicyValidator.ValidateVersion("version", request.Version)
                 | (request.Job is null ? InvalidField("job", "it is missing.") : null)
                 | (request.Job?.Unique is null ? null : InvalidField("job.unique", "the request sets it. Omit it.")));
             var job = request.Job!.Clone();
@@ -24,31 +24,31 @@ internal sealed partial class JobEndpoint
                 Version = request.Version,
             };
             var submit = new SubmitJobRequest { Namespace = request.Namespace, Job = job };
-            return SubmitOneAsync(submit, Caller.Of(context), context.CancellationToken);
+            return SubmitOneAsync(submit, Caller.FromContext(context), context.CancellationToken);
         });
 
     public override Task<CancelByKeyResponse> CancelByKey(CancelByKeyRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => CancelByKeyAsync(request, Caller.Of(context), context.CancellationToken));
+        node.Scheduler.RunAsync(() => CancelByKeyAsync(request, Caller.FromContext(context), context.CancellationToken));
 
     private async Task<CancelByKeyResponse> CancelByKeyAsync(
         CancelByKeyRequest request, Caller caller, CancellationToken token)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        ThrowIf(FieldValidator.Name("key", request.Key) | PolicyValidator.Version("version", request.Version));
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        ThrowIf(FieldValidator.ValidateName("key", request.Key) | PolicyValidator.ValidateVersion("version", request.Version));
         var cancel = new CancelByKey(space, Encoding.UTF8.GetBytes(request.Key))
         {
             Version = request.Version,
-            Owner = caller.KeyOwnerIn(space),
-            Restrictions = caller.RestrictionsIn(space),
+            Owner = caller.GetUniqueKeyOwner(space),
+            Restrictions = caller.GetRestrictions(space),
         };
-        ThrowIf(await _lookup.RejectionOfAsync(cancel, token));
-        var result = (await node.Runtime.ProposeAsync(caller.Text, cancel)).Result;
-        ThrowIf(node.ErrorsOf(space).Of(result.Code, request.Key, queue: ""));
+        ThrowIf(await _jobLookup.GetCancelRejectionAsync(cancel, token));
+        var result = (await node.Runtime.ProposeAsync(caller.DisplayName, cancel)).Result;
+        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(result.Code, request.Key, queue: ""));
         var response = new CancelByKeyResponse { Superseded = result.Code == ResultCode.Superseded };
         foreach (var item in result.Items)
         {
-            var job = await node.Readers.ReadJobAsync(item.Seq);
-            response.Jobs.Add(ResultOf(job.FormatId(), in item).Cancelled);
+            var job = await node.RecordReader.ReadJobAsync(item.RunSeq);
+            response.Jobs.Add(ToJobResult(job.FormatId(), in item).Cancelled);
         }
 
         return response;

@@ -11,13 +11,13 @@ internal sealed partial class JobEndpoint
     public override Task<GetOutputResponse> GetOutput(GetOutputRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Id("id", request.Id)
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateId("id", request.Id)
                 ?? (request.Offset < 0 ? InvalidField("offset", "it must not be negative.") : null));
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var lease = await _lookup.FindLeaseAsync(
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var lease = await _jobLookup.FindLeaseAsync(
                 space, request.Id, new FencingToken(request.FencingToken), context)
-                ?? throw ApiErrors.Of(ResultCode.JobNotFound, request.Id)!.ToException();
+                ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
             return lease.Token.IsNone
                 ? new GetOutputResponse { Offset = request.Offset }
                 : await outputs.ReadAsync(lease.Token.Value, request.Offset, context.CancellationToken);

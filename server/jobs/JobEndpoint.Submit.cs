@@ -10,56 +10,56 @@ namespace Sched.Server.Jobs;
 internal sealed partial class JobEndpoint
 {
     // Validating this many follow-ups takes a few milliseconds, during which the leader does nothing else.
-    private const int FollowUpsPerTurn = 500;
+    private const int FollowUpsPerYield = 500;
 
-    private static readonly Dictionary<long, KnownJob?> NoJobs = [];
+    private static readonly Dictionary<long, KnownJob?> NoExistingJobs = [];
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
-    public Task<SubmitJobResponse> SubmitAsync(SubmitJobRequest request, Caller caller, CancellationToken token) =>
+    public Task<SubmitJobResponse> SubmitAsCallerAsync(SubmitJobRequest request, Caller caller, CancellationToken token) =>
         node.Scheduler.RunAsync(() => SubmitOneAsync(request, caller, token));
 
     private async Task<SubmitJobResponse> SubmitOneAsync(
         SubmitJobRequest request, Caller caller, CancellationToken token)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        var epoch = await node.EpochUnixMsAsync(token);
-        var requests = new JobRequests(epoch, caller, space);
-        ThrowIf(requests.Read(request.Job, "job", out var spec));
-        ThrowIf((await _lookup.RejectionsAsync(space, [spec], token))[0]);
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var epoch = await node.GetEpochUnixMsAsync(token);
+        var requests = new JobRequestConverter(epoch, caller, space);
+        ThrowIf(requests.ValidateAndConvert(request.Job, "job", out var spec));
+        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(space, [spec], token))[0]);
         var restrictions = await AuthorizeBatchesAsync(space, [request.Job.Batch], caller, token);
-        var applied = await ProposeAsync(space, requests.Queues, [spec], caller.Text, restrictions);
-        var known = await KnownJobsAsync(applied);
-        var result = ResultOf(request.Job, applied, 0, known, epoch, node.ErrorsOf(space), out var error);
+        var applied = await ProposeSubmitAsync(space, requests.QueueNames, [spec], caller.DisplayName, restrictions);
+        var existing = await ReadExistingJobsAsync(applied);
+        var result = ToJobResult(request.Job, applied, 0, existing, epoch, node.CreateNamespaceErrors(space), out var error);
         ThrowIf(error);
         return result!;
     }
 
     private async Task<SubmitJobsResponse> SubmitManyAsync(SubmitJobsRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        RequestDefaults.CheckBytes(request.CalculateSize());
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        RequestDefaults.ValidateSubmitSize(request.CalculateSize());
         if (request.Block is { } block)
         {
-            BlockRequest.Check(block);
+            BlockRequestConverter.ThrowIfInvalid(block);
             ThrowIf(request.Jobs.Count > 0 ? InvalidField("jobs", "set either jobs or block, not both.") : null);
-            if (await TrySubmitTogetherAsync(space, block, context) is { } response)
+            if (await TrySubmitBlockAsync(space, block, context) is { } response)
             {
                 return response;
             }
 
-            request.Jobs.Add(BlockRequest.Split(block));
+            request.Jobs.Add(BlockRequestConverter.SplitIntoJobs(block));
         }
 
-        RequestDefaults.CheckBlock("jobs", request.Jobs.Count);
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var requests = new JobRequests(epoch, Caller.Of(context), space);
+        RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var requests = new JobRequestConverter(epoch, Caller.FromContext(context), space);
         var results = new SubmitResult[request.Jobs.Count];
-        var (specs, positions) = await (request.Jobs.Sum(JobRequests.FollowUpsOf) > FollowUpsPerTurn
-            ? _expensive.TakeAsync(context, () => ValidateAsync(request, requests, results))
-            : ValidateAsync(request, requests, results));
+        var (specs, positions) = await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsPerYield
+            ? _expensiveCallLimiter.RunLimitedAsync(context, () => ValidateJobsAsync(request, requests, results))
+            : ValidateJobsAsync(request, requests, results));
         var restrictions = await AuthorizeBatchesAsync(
-            space, request.Jobs.Select(static job => job.Batch), Caller.Of(context), context.CancellationToken);
-        var rejections = await _lookup.RejectionsAsync(space, specs, context.CancellationToken);
+            space, request.Jobs.Select(static job => job.Batch), Caller.FromContext(context), context.CancellationToken);
+        var rejections = await _jobLookup.GetSubmitRejectionsAsync(space, specs, context.CancellationToken);
         ThrowIf(rejections.Length > 0 && Array.TrueForAll(rejections, static rejection => rejection is not null)
             ? rejections[0]
             : null);
@@ -68,7 +68,7 @@ internal sealed partial class JobEndpoint
             var kept = Enumerable.Range(0, specs.Length).ToLookup(i => rejections[i] is null);
             foreach (var i in kept[false])
             {
-                results[positions[i]] = new SubmitResult { Error = rejections[i]!.ToItem() };
+                results[positions[i]] = new SubmitResult { Error = rejections[i]!.ToItemError() };
             }
 
             specs = [.. kept[true].Select(i => specs[i])];
@@ -77,12 +77,12 @@ internal sealed partial class JobEndpoint
 
         if (specs.Length > 0)
         {
-            var applied = await ProposeAsync(space, requests.Queues, specs, Caller.Of(context).Text, restrictions);
-            var known = await KnownJobsAsync(applied);
-            var faults = node.ErrorsOf(space);
+            var applied = await ProposeSubmitAsync(space, requests.QueueNames, specs, Caller.FromContext(context).DisplayName, restrictions);
+            var existing = await ReadExistingJobsAsync(applied);
+            var errors = node.CreateNamespaceErrors(space);
             for (var i = 0; i < specs.Length; i++)
             {
-                results[positions[i]] = ResultOf(request.Jobs[positions[i]], applied, i, known, epoch, faults);
+                results[positions[i]] = ToJobResult(request.Jobs[positions[i]], applied, i, existing, epoch, errors);
             }
         }
 
@@ -90,21 +90,21 @@ internal sealed partial class JobEndpoint
     }
 
     // Returns the valid jobs and their positions in the request, and sets the results of the others.
-    private static async Task<(NewJob[] Specs, List<int> Positions)> ValidateAsync(
-        SubmitJobsRequest request, JobRequests requests, SubmitResult[] results)
+    private static async Task<(NewJob[] Specs, List<int> Positions)> ValidateJobsAsync(
+        SubmitJobsRequest request, JobRequestConverter requests, SubmitResult[] results)
     {
         var (specs, positions, followUps) = (new NewJob[results.Length], new List<int>(results.Length), 0);
         for (var i = 0; i < results.Length; i++)
         {
-            if ((followUps += JobRequests.FollowUpsOf(request.Jobs[i])) > FollowUpsPerTurn)
+            if ((followUps += JobRequestConverter.CountFollowUps(request.Jobs[i])) > FollowUpsPerYield)
             {
                 followUps = 0;
                 await Task.Yield();
             }
 
-            if (requests.Read(request.Jobs[i], $"jobs[{i}]", out var spec) is { } error)
+            if (requests.ValidateAndConvert(request.Jobs[i], $"jobs[{i}]", out var spec) is { } error)
             {
-                results[i] = new SubmitResult { Error = error.ToItem() };
+                results[i] = new SubmitResult { Error = error.ToItemError() };
                 continue;
             }
 
@@ -119,109 +119,109 @@ internal sealed partial class JobEndpoint
 
     // Submits a block of jobs as a single command. Returns null if the jobs must instead be validated and submitted
     // individually.
-    private async Task<SubmitJobsResponse?> TrySubmitTogetherAsync(
+    private async Task<SubmitJobsResponse?> TrySubmitBlockAsync(
         string space, V1.JobBlock block, ServerCallContext context)
     {
-        var (caller, epoch) = (Caller.Of(context), await node.EpochUnixMsAsync(context.CancellationToken));
-        var requests = new JobRequests(epoch, caller, space);
+        var (caller, epoch) = (Caller.FromContext(context), await node.GetEpochUnixMsAsync(context.CancellationToken));
+        var requests = new JobRequestConverter(epoch, caller, space);
 
         // Check for rejections with the job ID cleared. A job whose ID already exists skips those checks, so a
         // duplicate first job would let the whole block through.
-        if (requests.Read(block.Common, "job", out var common) is not null
-            || node.Runtime.FailedRequests().Count > 0 || node.IsStoreCorrupt
-            || BlockRequest.Read(block, in common, requests) is not { } jobs
-            || (await _lookup.RejectionsAsync(space, [common with { Id = default }], context.CancellationToken))[0]
+        if (requests.ValidateAndConvert(block.Common, "job", out var common) is not null
+            || node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt
+            || BlockRequestConverter.TryConvertToEngineBlock(block, in common, requests) is not { } jobs
+            || (await _jobLookup.GetSubmitRejectionsAsync(space, [common with { Id = default }], context.CancellationToken))[0]
                 is not null)
         {
             return null;
         }
 
-        var submit = new SubmitBlock(space, requests.Queues[common.Queue], jobs)
+        var submit = new SubmitBlock(space, requests.QueueNames[common.QueueIndex], jobs)
         {
             Restrictions = await AuthorizeBatchesAsync(space, [block.Common.Batch], caller, context.CancellationToken),
         };
-        var applied = await ProposeAsync(submit, space, jobs.Count, caller.Text);
-        var (answers, faults) = (applied.Result.Items, node.ErrorsOf(space));
+        var applied = await ProposeSubmitAsync(submit, space, jobs.Count, caller.DisplayName);
+        var (itemResults, errors) = (applied.Result.Items, node.CreateNamespaceErrors(space));
 
         // Return one result for the whole block only if all jobs were created in the same state and kept their relative
         // due times. These can shift if the block was split across log entries.
-        if (answers.Index().All(each => each.Item.Code == ResultCode.Done && each.Item.State == answers[0].State
-            && each.Item.DueMs == answers[0].DueMs + jobs.DueOffsetAt(each.Index)))
+        if (itemResults.Index().All(each => each.Item.Code == ResultCode.Done && each.Item.State == itemResults[0].State
+            && each.Item.DueMs == itemResults[0].DueMs + jobs.GetDueOffsetMs(each.Index)))
         {
-            var first = ResultOf(block.Common, applied, 0, NoJobs, epoch, faults, out _);
+            var first = ToJobResult(block.Common, applied, 0, NoExistingJobs, epoch, errors, out _);
             return new SubmitJobsResponse { BlockResult = first };
         }
 
-        var known = await KnownJobsAsync(applied);
+        var existing = await ReadExistingJobsAsync(applied);
         return new SubmitJobsResponse
         {
             Results =
             {
-                BlockRequest.Split(block).Select((job, i) => ResultOf(job, applied, i, known, epoch, faults)),
+                BlockRequestConverter.SplitIntoJobs(block).Select((job, i) => ToJobResult(job, applied, i, existing, epoch, errors)),
             },
         };
     }
 
     // Proposes the jobs as a block if possible. Once a log entry has failed to apply, uses a plain list instead, so
     // that only the offending job is rejected.
-    private Task<AppliedCommand> ProposeAsync(
-        string space, string[] queues, NewJob[] specs, string caller, Restrictions restrictions) => ProposeAsync(
-        node.Runtime.FailedRequests().Count == 0 && JobBlockBuilder.TryJoin(specs) is { } block
-            ? new SubmitBlock(space, queues[specs[0].Queue], block) { Restrictions = restrictions }
+    private Task<AppliedCommand> ProposeSubmitAsync(
+        string space, string[] queues, NewJob[] specs, string caller, Restrictions restrictions) => ProposeSubmitAsync(
+        node.Runtime.FailedRequestHashes().Count == 0 && JobBlockBuilder.TryBuild(specs) is { } block
+            ? new SubmitBlock(space, queues[specs[0].QueueIndex], block) { Restrictions = restrictions }
             : new SubmitJobs(space, queues, specs) { Restrictions = restrictions },
         space, specs.Length, caller);
 
-    private async Task<AppliedCommand> ProposeAsync(Command submit, string space, int jobs, string caller)
+    private async Task<AppliedCommand> ProposeSubmitAsync(Command submit, string space, int jobs, string caller)
     {
-        using var span = NodeTracing.StartStep("commit")?.SetTag("messaging.batch.message_count", jobs);
+        using var span = NodeTracing.StartChildSpan("commit")?.SetTag("messaging.batch.message_count", jobs);
         var applied = await node.Runtime.ProposeAsync(caller, submit);
-        span?.SetTag("sched.log.index", applied.Index);
+        span?.SetTag("sched.log.index", applied.LogIndex);
         if (applied.Result.Items.Length != jobs)
         {
-            ThrowIf(ApiErrors.Of(applied.Result.Code, space));
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
         }
 
         return applied;
     }
 
     // For each duplicate or conflicting submission, reads the existing job for the response. Keyed by sequence number.
-    private async ValueTask<Dictionary<long, KnownJob?>> KnownJobsAsync(AppliedCommand applied)
+    private async ValueTask<Dictionary<long, KnownJob?>> ReadExistingJobsAsync(AppliedCommand applied)
     {
-        var answers = applied.Result.Items;
-        return !Array.Exists(answers, static result => IsKnown(result.Code))
-            ? NoJobs
-            : await node.Readers.SelectJobsAsync(
-                answers.Where(static result => IsKnown(result.Code)).Select(static result => result.Seq),
+        var itemResults = applied.Result.Items;
+        return !Array.Exists(itemResults, static result => RefersToExistingJob(result.Code))
+            ? NoExistingJobs
+            : await node.RecordReader.SelectJobsAsync(
+                itemResults.Where(static result => RefersToExistingJob(result.Code)).Select(static result => result.RunSeq),
                 static job => job.Seq > 0 ? new KnownJob(job.FormatId(), job.DueMs) : null);
     }
 
-    private static bool IsKnown(ResultCode code) =>
+    private static bool RefersToExistingJob(ResultCode code) =>
         code is ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.UniqueConflict;
 
-    private static SubmitResult ResultOf(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> knownJobs, long epochUnixMs,
-        NamespaceErrors faults)
+    private static SubmitResult ToJobResult(
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs, long epochUnixMs,
+        NamespaceErrors errors)
     {
-        var submitted = ResultOf(job, applied, position, knownJobs, epochUnixMs, faults, out var error);
+        var submitted = ToJobResult(job, applied, position, existingJobs, epochUnixMs, errors, out var error);
         return error is null
             ? new SubmitResult { Submitted = submitted }
-            : new SubmitResult { Error = error.ToItem() };
+            : new SubmitResult { Error = error.ToItemError() };
     }
 
-    private static SubmitJobResponse? ResultOf(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> knownJobs, long epochUnixMs,
-        NamespaceErrors faults, out ApiError? error)
+    private static SubmitJobResponse? ToJobResult(
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs, long epochUnixMs,
+        NamespaceErrors errors, out ApiError? error)
     {
         var result = applied.Result.Items[position];
-        var known = IsKnown(result.Code) ? knownJobs[result.Seq] : null;
-        var id = known?.Id ?? JobRequests.IdOf(job);
+        var existing = RefersToExistingJob(result.Code) ? existingJobs[result.RunSeq] : null;
+        var id = existing?.Id ?? JobRequestConverter.GetFullJobId(job);
         error = result.Code switch
         {
             ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
-                ApiErrors.Of(result.Code, job.Batch),
+                ApiErrors.FromResultCode(result.Code, job.Batch),
             ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
-            ResultCode.NotYourKey or ResultCode.CommandRoleRequired => ApiErrors.Of(result.Code, job.Unique.Key),
-            _ => faults.Of(result.Code, id, RequestDefaults.Queue(job.Queue)),
+            ResultCode.NotYourKey or ResultCode.CommandRoleRequired => ApiErrors.FromResultCode(result.Code, job.Unique.Key),
+            _ => errors.FromResultCode(result.Code, id, RequestDefaults.QueueOrDefault(job.Queue)),
         };
         if (error is not null)
         {
@@ -230,18 +230,18 @@ internal sealed partial class JobEndpoint
 
         if (result.Code == ResultCode.Superseded)
         {
-            return new SubmitJobResponse { Id = id, Superseded = true, RetrySafe = true, Revision = applied.Index };
+            return new SubmitJobResponse { Id = id, Superseded = true, RetrySafe = true, Revision = applied.LogIndex };
         }
 
         return new SubmitJobResponse
         {
-            Id = id.Length > 0 ? id : JobIds.FromSeq(result.Seq).ToString(),
+            Id = id.Length > 0 ? id : JobIds.FromSeq(result.RunSeq).ToString(),
             Duplicate = result.Code == ResultCode.Duplicate,
             Existing = result.Code == ResultCode.ReturnedExisting,
             State = (JobState)result.State,
             RetrySafe = job.Id.Length > 0,
-            DueAt = Times.FromUnixMs(epochUnixMs + (known?.DueMs ?? result.DueMs)),
-            Revision = applied.Index,
+            DueAt = Times.FromUnixMs(epochUnixMs + (existing?.DueMs ?? result.DueMs)),
+            Revision = applied.LogIndex,
         };
     }
 

@@ -11,15 +11,15 @@ namespace Sched.Server.Jobs;
 /// <summary>Implements the job RPCs. They run on the leader's scheduler.</summary>
 internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs) : JobService.JobServiceBase
 {
-    private readonly JobLookup _lookup = new(node);
-    private readonly JobPages _pages = new(node);
-    private readonly JobAuthorizer _guard = new(node);
+    private readonly JobLookup _jobLookup = new(node);
+    private readonly JobSearchRunner _searchRunner = new(node);
+    private readonly JobAuthorizer _authorizer = new(node);
 
     // Runs the steps that can take far more time or memory than the size of their request suggests.
-    private readonly FairLimiter _expensive = new(callsMax: 2);
+    private readonly FairLimiter _expensiveCallLimiter = new(maxCalls: 2);
 
     public override Task<SubmitJobResponse> SubmitJob(SubmitJobRequest request, ServerCallContext context) =>
-        SubmitAsync(request, Caller.Of(context), context.CancellationToken);
+        SubmitAsCallerAsync(request, Caller.FromContext(context), context.CancellationToken);
 
     public override Task<SubmitJobsResponse> SubmitJobs(SubmitJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => SubmitManyAsync(request, context));
@@ -27,34 +27,34 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     public override Task<Job> GetJob(GetJobRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var job = await (request.Wait is null ? GetAsync(request, context) : WaitForJobAsync(request, context));
+            var job = await (request.Wait is null ? GetJobNowAsync(request, context) : WaitForJobAsync(request, context));
             if (request.WithChain)
             {
-                var messages = new JobMapper(await node.EpochUnixMsAsync(context.CancellationToken), job.Namespace);
-                job.Chain = await _expensive.TakeAsync(
-                    context, () => new ChainReader(node, _lookup, messages).ReadAsync(request.Id));
+                var mapper = new JobMapper(await node.GetEpochUnixMsAsync(context.CancellationToken), job.Namespace);
+                job.Chain = await _expensiveCallLimiter.RunLimitedAsync(
+                    context, () => new ChainReader(node, _jobLookup, mapper).ReadChainAsync(request.Id));
             }
 
             return job;
         });
 
     public override Task<ListJobsResponse> ListJobs(ListJobsRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => ListAsync(request, context));
+        node.Scheduler.RunAsync(() => ListMatchingJobsAsync(request, context));
 
     public override Task<CountJobsResponse> CountJobs(CountJobsRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => CountAsync(request, context));
+        node.Scheduler.RunAsync(() => CountMatchingJobsAsync(request, context));
 
     public override Task<CancelJobsResponse> CancelJobs(CancelJobsRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => CancelAsync(request, context));
+        node.Scheduler.RunAsync(() => CancelJobsByIdAsync(request, context));
 
-    private async Task<Job> GetAsync(GetJobRequest request, ServerCallContext context)
+    private async Task<Job> GetJobNowAsync(GetJobRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        ThrowIf(FieldValidator.Id("id", request.Id));
-        var index = await node.Runtime.BarrierAsync(context.CancellationToken);
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var job = await _lookup.FindAsync(space, request.Id, epoch, context)
-            ?? throw ApiErrors.Of(ResultCode.JobNotFound, request.Id)!.ToException();
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        ThrowIf(FieldValidator.ValidateId("id", request.Id));
+        var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var job = await _jobLookup.FindJobAsync(space, request.Id, epoch, context)
+            ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
         job.Revision = index;
         return job;
     }
@@ -62,65 +62,65 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     public override Task<ListAttemptsResponse> ListAttempts(ListAttemptsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var (space, place) =
-                (RequestDefaults.Namespace(request.Namespace), RequestDefaults.Place(request.PageToken));
-            ThrowIf(FieldValidator.Id("id", request.Id));
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            return await _lookup.ListAttemptsAsync(
-                space, request.Id, new FencingToken(place.First), epoch, Caller.Of(context))
-                ?? throw ApiErrors.Of(ResultCode.JobNotFound, request.Id)!.ToException();
+            var (space, cursor) =
+                (RequestDefaults.NamespaceOrDefault(request.Namespace), RequestDefaults.ParsePageToken(request.PageToken));
+            ThrowIf(FieldValidator.ValidateId("id", request.Id));
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            return await _jobLookup.ListAttemptsAsync(
+                space, request.Id, new FencingToken(cursor.PrimaryPosition), epoch, Caller.FromContext(context))
+                ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
         });
 
-    private async Task<ListJobsResponse> ListAsync(ListJobsRequest request, ServerCallContext context)
+    private async Task<ListJobsResponse> ListMatchingJobsAsync(ListJobsRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        var (pageSize, place) = (RequestDefaults.PageSize(request.PageSize), RequestDefaults.Place(request.PageToken));
-        var index = await node.Runtime.BarrierAsync(context.CancellationToken);
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var condition = ConditionOf(request.Filter, space, Caller.Of(context));
-        await IdPrefixSearch.NarrowAsync(node, condition, epoch);
-        var messages = new JobMapper(epoch, space);
-        var page = await _pages.ListAsync(condition, place, pageSize, messages, context);
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var (pageSize, cursor) = (RequestDefaults.PageSizeOrDefault(request.PageSize), RequestDefaults.ParsePageToken(request.PageToken));
+        var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var condition = CreateCondition(request.Filter, space, Caller.FromContext(context));
+        await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
+        var mapper = new JobMapper(epoch, space);
+        var page = await _searchRunner.ListJobsAsync(condition, cursor, pageSize, mapper, context);
         page.Revision = index;
         return page;
     }
 
-    private async Task<CountJobsResponse> CountAsync(CountJobsRequest request, ServerCallContext context)
+    private async Task<CountJobsResponse> CountMatchingJobsAsync(CountJobsRequest request, ServerCallContext context)
     {
-        var (space, place) = (RequestDefaults.Namespace(request.Namespace), RequestDefaults.Place(request.PageToken));
-        await node.Runtime.BarrierAsync(context.CancellationToken);
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var condition = ConditionOf(request.Filter, space, Caller.Of(context));
-        await IdPrefixSearch.NarrowAsync(node, condition, epoch);
-        return await _pages.CountAsync(condition, place, request.WithErrors, epoch, context);
+        var (space, cursor) = (RequestDefaults.NamespaceOrDefault(request.Namespace), RequestDefaults.ParsePageToken(request.PageToken));
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var condition = CreateCondition(request.Filter, space, Caller.FromContext(context));
+        await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
+        return await _searchRunner.CountJobsAsync(condition, cursor, request.WithErrors, epoch, context);
     }
 
     // Only callers who may read payloads may search them, because a substring search leaks their contents.
-    private JobCondition ConditionOf(JobFilter? filter, string space, Caller caller)
+    private JobCondition CreateCondition(JobFilter? filter, string space, Caller caller)
     {
-        var seesContents = caller.MayOperate(space) && !StaleRead.IsAllowed;
+        var seesContents = caller.HasOperateRole(space) && !StaleRead.IsAllowed;
         ThrowIf(seesContents || filter is null or { Payload.Length: 0 }
             ? null
             : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space));
-        return node.Host.Read(engine => JobCondition.Of(filter, space, engine, seesContents));
+        return node.Host.Read(engine => JobCondition.FromFilter(filter, space, engine, seesContents));
     }
 
-    private async Task<CancelJobsResponse> CancelAsync(CancelJobsRequest request, ServerCallContext context)
+    private async Task<CancelJobsResponse> CancelJobsByIdAsync(CancelJobsRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        RequestDefaults.CheckBlock("ids", request.Ids.Count);
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        RequestDefaults.ValidateItemCount("ids", request.Ids.Count);
         var results = new CancelResult[request.Ids.Count];
         var positions = new List<int>();
         var jobs = new List<JobRef>();
-        var caller = Caller.Of(context);
-        var (rejections, restrictions) = await _guard.AuthorizeAsync(
-            caller, space, request.Ids, runs: false, context.CancellationToken);
+        var caller = Caller.FromContext(context);
+        var (rejections, restrictions) = await _authorizer.AuthorizeChangesAsync(
+            caller, space, request.Ids, canRunJobs: false, context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {
-            if ((FieldValidator.Id($"ids[{i}]", request.Ids[i]) ?? rejections[i]) is { } error)
+            if ((FieldValidator.ValidateId($"ids[{i}]", request.Ids[i]) ?? rejections[i]) is { } error)
             {
-                results[i] = new CancelResult { Error = error.ToItem() };
+                results[i] = new CancelResult { Error = error.ToItemError() };
                 continue;
             }
 
@@ -130,24 +130,24 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
         if (jobs.Count > 0)
         {
-            var applied = await node.Runtime.ProposeAsync(caller.Text, new CancelJobs(space, [.. jobs], request.Force)
+            var applied = await node.Runtime.ProposeAsync(caller.DisplayName, new CancelJobs(space, [.. jobs], request.Force)
             {
-                IsByOwner = caller.IsOwnOnly,
+                IsByOwner = caller.IsLimitedToOwnJobs,
                 Restrictions = restrictions,
             });
-            ThrowIf(ApiErrors.Of(applied.Result.Code, space));
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
             for (var i = 0; i < jobs.Count; i++)
             {
-                results[positions[i]] = ResultOf(request.Ids[positions[i]], applied.Result.Items[i]);
+                results[positions[i]] = ToJobResult(request.Ids[positions[i]], applied.Result.Items[i]);
             }
         }
 
         return new CancelJobsResponse { Results = { results } };
     }
 
-    private static CancelResult ResultOf(string id, in ItemResult result) =>
-        ApiErrors.Of(result.Code, id) is { } error
-            ? new CancelResult { Error = error.ToItem() }
+    private static CancelResult ToJobResult(string id, in ItemResult result) =>
+        ApiErrors.FromResultCode(result.Code, id) is { } error
+            ? new CancelResult { Error = error.ToItemError() }
             : new CancelResult
             {
                 Cancelled = new CancelledJob

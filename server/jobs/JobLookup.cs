@@ -14,30 +14,30 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed class JobLookup(Replica node)
 {
-    private const int HistoryMax = 16;
+    private const int MaxAttemptsInHistory = 16;
 
     private const int AttemptsPerPage = 100;
 
-    private readonly JobWaitReason _reason = new(node);
-    private readonly JobOriginReader _origin = new(node);
+    private readonly JobWaitReason _waitReason = new(node);
+    private readonly JobOriginReader _originReader = new(node);
 
     // The error to return for new submissions; null if they are accepted. A development node that is inspecting a
     // backup rejects submissions, because its data directory is temporary.
-    private ApiError? Rejection =>
+    private ApiError? SubmitRejection =>
         node.Settings.IsDev && node.Host.Read(static engine => engine.IsPaused)
-            ? ApiErrors.PermanentlyPaused()
-            : node.Rejection;
+            ? ApiErrors.CannotResumeDevRestore()
+            : node.NewWorkRejection;
 
-    public async Task<Job?> FindAsync(string space, string id, long epochUnixMs, ServerCallContext context)
+    public async Task<Job?> FindJobAsync(string space, string id, long epochUnixMs, ServerCallContext context)
     {
         var job = await FindRecordAsync(space, id);
-        if (job.Seq == 0 || !Caller.Of(context).Sees(in job))
+        if (job.Seq == 0 || !Caller.FromContext(context).CanSeeJob(in job))
         {
             return null;
         }
 
         ResponseRedaction.DisableForOwner(context, in job);
-        return await DescribeAsync(job, new JobMapper(epochUnixMs, space));
+        return await BuildJobMessageAsync(job, new JobMapper(epochUnixMs, space));
     }
 
     /// <summary>Returns a page of the job's earlier attempts, newest first; null if there is no such job.</summary>
@@ -49,28 +49,28 @@ internal sealed class JobLookup(Replica node)
     public async Task<ListAttemptsResponse?> ListAttemptsAsync(
         string space, string id, FencingToken after, long epochUnixMs, Caller caller)
     {
-        if (await FindRunAsync(space, id, caller) is not var (job, run, end))
+        if (await FindJobWithStateAsync(space, id, caller) is not var (job, run, outcome))
         {
             return null;
         }
 
-        if (end.IsDeleted)
+        if (outcome.IsDeleted)
         {
             return new ListAttemptsResponse();
         }
 
         // Check that the cursor belongs to this job; otherwise it would leak another job's attempts.
-        var last = after.IsNone ? default : await node.Readers.ReadAttemptAsync(after);
-        var next = after.IsNone ? (run.State == RunState.None ? end.LastAttempt : run.LastAttempt)
-            : last.Seq == job.Seq ? last.Previous
+        var last = after.IsNone ? default : await node.RecordReader.ReadAttemptAsync(after);
+        var next = after.IsNone ? (run.State == RunState.None ? outcome.LastAttemptToken : run.LastAttemptToken)
+            : last.RunSeq == job.Seq ? last.PreviousToken
             : default;
-        var (page, messages) = (new ListAttemptsResponse(), new JobMapper(epochUnixMs, space));
-        await foreach (var attempt in node.Readers.ReadAttemptsAsync(next, AttemptsPerPage))
+        var (page, mapper) = (new ListAttemptsResponse(), new JobMapper(epochUnixMs, space));
+        await foreach (var attempt in node.RecordReader.ReadAttemptsAsync(next, AttemptsPerPage))
         {
-            page.Attempts.Add(messages.Of(attempt, await WorkerNameAsync(node, attempt.Session)));
-            page.NextPageToken = attempt.Previous.IsNone || page.Attempts.Count < AttemptsPerPage
+            page.Attempts.Add(mapper.ToMessage(attempt, await GetWorkerNameAsync(node, attempt.Session)));
+            page.NextPageToken = attempt.PreviousToken.IsNone || page.Attempts.Count < AttemptsPerPage
                 ? ""
-                : new SearchCursor(0, attempt.Token.Value).ToToken();
+                : new SearchCursor(0, attempt.Token.Value).ToPageToken();
         }
 
         return page;
@@ -87,25 +87,25 @@ internal sealed class JobLookup(Replica node)
     public async Task<(FencingToken Token, bool IsRunning)?> FindLeaseAsync(
         string space, string id, FencingToken token, ServerCallContext context)
     {
-        if (await FindRunAsync(space, id, Caller.Of(context)) is not var (job, run, end))
+        if (await FindJobWithStateAsync(space, id, Caller.FromContext(context)) is not var (job, run, outcome))
         {
             return null;
         }
 
         ResponseRedaction.DisableForOwner(context, in job);
-        if (end.IsDeleted)
+        if (outcome.IsDeleted)
         {
             return (FencingToken.None, false);
         }
 
         var (present, before) = run.State == RunState.None
-            ? (end.Token, end.LastAttempt)
-            : (run.Token, run.LastAttempt);
+            ? (outcome.FencingToken, outcome.LastAttemptToken)
+            : (run.LeaseToken, run.LastAttemptToken);
         var last = present.Value > before.Value ? present : before;
 
         // Check that the fencing token belongs to this job; otherwise it would leak another job's output.
         return token.IsNone || token == last ? (last, run.State == RunState.Leased)
-            : (await node.Readers.ReadAttemptAsync(token)).Seq == job.Seq ? (token, false)
+            : (await node.RecordReader.ReadAttemptAsync(token)).RunSeq == job.Seq ? (token, false)
             : null;
     }
 
@@ -121,13 +121,13 @@ internal sealed class JobLookup(Replica node)
     /// Corruption must be caught before proposing the change, because hitting it during apply would stop the node.
     /// </summary>
     /// <exception cref="CorruptRecordException">One of the records is corrupt.</exception>
-    public async Task<JobRecord> FindForChangeAsync(string space, string id)
+    public async Task<JobRecord> FindAndVerifyRecordAsync(string space, string id)
     {
         var (number, hashKey) = FindNamespace(space);
         var job = await FindRecordAsync(number, hashKey, Encoding.UTF8.GetBytes(id));
         if (job.Seq > 0)
         {
-            await node.Readers.ReadOutcomeAsync(job.Seq);
+            await node.RecordReader.ReadOutcomeAsync(job.Seq);
             await VerifyUniqueKeyAsync(number, hashKey, job.Spec.Unique);
         }
 
@@ -138,14 +138,14 @@ internal sealed class JobLookup(Replica node)
     /// Returns an error for each job that must be rejected, and null for the others. A job that already exists is not
     /// rejected for lack of capacity, because a retried submission must get the original response.
     /// </summary>
-    public async Task<ApiError?[]> RejectionsAsync(string space, IReadOnlyList<NewJob> jobs, CancellationToken token)
+    public async Task<ApiError?[]> GetSubmitRejectionsAsync(string space, IReadOnlyList<NewJob> jobs, CancellationToken token)
     {
         var rejections = new ApiError?[jobs.Count];
-        if (node.Runtime.FailedRequests() is { Count: > 0 } failed)
+        if (node.Runtime.FailedRequestHashes() is { Count: > 0 } failed)
         {
             for (var i = 0; i < rejections.Length; i++)
             {
-                rejections[i] = failed.Contains(RequestFingerprint.Of(space, jobs[i]))
+                rejections[i] = failed.Contains(RequestFingerprint.Compute(space, jobs[i]))
                     ? ApiErrors.RequestSkipped(Encoding.UTF8.GetString(jobs[i].Id.Span))
                     : null;
             }
@@ -153,19 +153,19 @@ internal sealed class JobLookup(Replica node)
 
         for (var i = 0; i < rejections.Length && node.IsStoreCorrupt; i++)
         {
-            rejections[i] ??= await CorruptionOfAsync(space, jobs[i]);
+            rejections[i] ??= await CheckForCorruptionAsync(space, jobs[i]);
         }
 
-        if (Rejection is not { } rejection)
+        if (SubmitRejection is not { } rejection)
         {
             return rejections;
         }
 
-        await node.Runtime.BarrierAsync(token);
+        await node.Runtime.ReadBarrierAsync(token);
         var (number, hashKey) = FindNamespace(space);
         for (var i = 0; i < rejections.Length; i++)
         {
-            rejections[i] ??= await IsTakenAsync(number, hashKey, jobs[i]) ? null : rejection;
+            rejections[i] ??= await IsDuplicateSubmitAsync(number, hashKey, jobs[i]) ? null : rejection;
         }
 
         return rejections;
@@ -175,16 +175,16 @@ internal sealed class JobLookup(Replica node)
     /// Returns an error if a cancel by key must be rejected; otherwise null. While the cluster rejects new work, that
     /// is a cancel that would only add a version.
     /// </summary>
-    public async Task<ApiError?> RejectionOfAsync(CancelByKey cancel, CancellationToken token)
+    public async Task<ApiError?> GetCancelRejectionAsync(CancelByKey cancel, CancellationToken token)
     {
-        await node.Runtime.BarrierAsync(token);
+        await node.Runtime.ReadBarrierAsync(token);
         var (number, hashKey) = FindNamespace(cancel.Namespace);
         try
         {
-            var holder = await VerifyNameAsync(JobIds.UniqueKeyOf(hashKey, number, cancel.Key.Span));
+            var holder = await VerifyIndexedRecordsAsync(JobIds.HashUniqueKey(hashKey, number, cancel.Key.Span));
             var isAllowed = cancel.Version == 0 || node.Host.Read(engine => engine.Runs.IsLive(holder)
                 || engine.Namespaces.HasKeyVersion(cancel.Namespace, cancel.Key.Span, cancel.Owner));
-            return isAllowed ? null : node.Rejection;
+            return isAllowed ? null : node.NewWorkRejection;
         }
         catch (CorruptRecordException error)
         {
@@ -195,44 +195,44 @@ internal sealed class JobLookup(Replica node)
     /// <summary>
     /// Returns an error if the batch cannot be opened now; otherwise null. Opening an existing batch is always allowed.
     /// </summary>
-    public async Task<ApiError?> RejectionOfBatchAsync(string space, string name, CancellationToken token)
+    public async Task<ApiError?> GetOpenBatchRejectionAsync(string space, string name, CancellationToken token)
     {
-        if (Rejection is not { } rejection)
+        if (SubmitRejection is not { } rejection)
         {
             return null;
         }
 
-        await node.Runtime.BarrierAsync(token);
+        await node.Runtime.ReadBarrierAsync(token);
         var (number, _) = FindNamespace(space);
         return node.Host.Read(engine => engine.Batches.Find(number, name)) is null ? rejection : null;
     }
 
     /// <summary>The types of waiting jobs that workers recently rejected as unsupported, grouped by queue.</summary>
-    public async Task<ILookup<uint, string>> UnknownTypesAsync()
+    public async Task<ILookup<uint, string>> ListUnsupportedTypesAsync()
     {
-        var runs = node.Returned.UnsupportedType;
-        var jobs = runs.Length == 0 ? [] : await node.Readers.ReadJobsAsync(runs);
-        return jobs.Select(job => (Run: node.Host.Read(engine => engine.Runs.ViewOf(job)), job.Spec.Body))
+        var runs = node.ReleasedJobs.UnsupportedTypeJobSeqs;
+        var jobs = runs.Length == 0 ? [] : await node.RecordReader.ReadJobsAsync(runs);
+        return jobs.Select(job => (Run: node.Host.Read(engine => engine.Runs.GetView(job)), job.Spec.Body))
             .Where(static job => job.Run.State is RunState.Scheduled or RunState.Ready)
-            .Select(static job => (job.Run.Queue, JobBody.Read(job.Body).Type))
+            .Select(static job => (job.Run.QueueNumber, JobBody.Read(job.Body).Type))
             .Distinct()
-            .ToLookup(static known => known.Queue, static known => known.Type);
+            .ToLookup(static known => known.QueueNumber, static known => known.Type);
     }
 
     /// <summary>
     /// A finished job as clients see it. Hides a payload that the engine has dropped, even if this node's store still
     /// has it.
     /// </summary>
-    public static JobRecord Shown(Replica node, in JobRecord job)
+    public static JobRecord HideDroppedPayload(Replica node, in JobRecord job)
     {
         var seq = job.Seq;
-        return node.Host.Read(engine => engine.History.NeedsJob(seq))
+        return node.Host.Read(engine => engine.History.MustKeepJobRecord(seq))
             ? job
             : job with { Spec = job.Spec with { Body = JobBody.Kept(job.Spec.Body) } };
     }
 
     /// <summary>The name of a session's worker; empty if it is no longer known.</summary>
-    public static async Task<string> WorkerNameAsync(Replica node, uint session) =>
+    public static async Task<string> GetWorkerNameAsync(Replica node, uint session) =>
         (await FindWorkerAsync(node, session)).Name;
 
     /// <summary>The name and the version of a session's worker; empty if they are no longer known.</summary>
@@ -248,19 +248,19 @@ internal sealed class JobLookup(Replica node)
             return (live.WorkerName, live.WorkerVersion);
         }
 
-        var ended = await node.Readers.ReadSessionAsync(session);
+        var ended = await node.RecordReader.ReadSessionAsync(session);
         return (ended.WorkerName ?? "", ended.WorkerVersion ?? "");
     }
 
     // Returns an error if the submission would read a corrupt record. The check doubles the cost of a submission, so it
     // runs only when the store is known to be corrupt.
-    private async Task<ApiError?> CorruptionOfAsync(string space, NewJob job)
+    private async Task<ApiError?> CheckForCorruptionAsync(string space, NewJob job)
     {
         var (number, hashKey) = node.Host.Read(
-            engine => (engine.Namespaces.TryGet(space, out var found) ? found : 0, engine.HashKey));
+            engine => (engine.Namespaces.TryGetNumber(space, out var found) ? found : 0, engine.HashKey));
         try
         {
-            await VerifyNameAsync(JobIds.KeyOf(hashKey, number, job.Id.Span));
+            await VerifyIndexedRecordsAsync(JobIds.ComputeIdKey(hashKey, number, job.Id.Span));
             await VerifyUniqueKeyAsync(number, hashKey, job.Spec.Unique);
             return null;
         }
@@ -271,45 +271,45 @@ internal sealed class JobLookup(Replica node)
     }
 
     private Task VerifyUniqueKeyAsync(uint space, HashKey hashKey, UniqueRule? unique) =>
-        unique is { } rule ? VerifyNameAsync(JobIds.UniqueKeyOf(hashKey, space, rule.Key.Span)) : Task.CompletedTask;
+        unique is { } rule ? VerifyIndexedRecordsAsync(JobIds.HashUniqueKey(hashKey, space, rule.Key.Span)) : Task.CompletedTask;
 
     // Returns the sequence number of the job that the name refers to; 0 for none.
-    private async Task<long> VerifyNameAsync(NameKey key)
+    private async Task<long> VerifyIndexedRecordsAsync(NameKey key)
     {
-        var seq = (await node.Readers.ReadNameAsync(key)).Seq;
+        var seq = (await node.RecordReader.ReadNameAsync(key)).JobSeq;
         if (seq > 0)
         {
-            await node.Readers.ReadJobAsync(seq);
-            await node.Readers.ReadOutcomeAsync(seq);
+            await node.RecordReader.ReadJobAsync(seq);
+            await node.RecordReader.ReadOutcomeAsync(seq);
         }
 
         return seq;
     }
 
-    private async Task<bool> IsTakenAsync(uint space, HashKey hashKey, NewJob job)
+    private async Task<bool> IsDuplicateSubmitAsync(uint space, HashKey hashKey, NewJob job)
     {
-        var name = job.Id.IsEmpty ? default : await FindNameAsync(space, hashKey, job.Id);
-        if (name.Seq == 0 || name.ContentHash != job.ContentHash)
+        var name = job.Id.IsEmpty ? default : await FindIdIndexRecordAsync(space, hashKey, job.Id);
+        if (name.JobSeq == 0 || name.ContentHash != job.ContentHash)
         {
             return false;
         }
 
-        if (node.Host.Read(engine => engine.Runs.IsLive(name.Seq)))
+        if (node.Host.Read(engine => engine.Runs.IsLive(name.JobSeq)))
         {
             return true;
         }
 
-        var outcome = await node.Readers.ReadOutcomeAsync(name.Seq);
-        return node.Host.Read(engine => engine.History.Retains(outcome));
+        var outcome = await node.RecordReader.ReadOutcomeAsync(name.JobSeq);
+        return node.Host.Read(engine => engine.History.MustKeepFinishedJob(outcome));
     }
 
     private (uint Number, HashKey HashKey) FindNamespace(string space) =>
-        node.Host.Read(engine => (RequestDefaults.NumberOf(engine, space), engine.HashKey));
+        node.Host.Read(engine => (RequestDefaults.GetNamespaceId(engine, space), engine.HashKey));
 
-    private async Task<string> IdAsync(long seq) =>
-        await node.Readers.ReadJobsAsync([seq]) is [{ Seq: > 0 } job] ? job.FormatId() : "";
+    private async Task<string> ReadJobIdAsync(long seq) =>
+        await node.RecordReader.ReadJobsAsync([seq]) is [{ Seq: > 0 } job] ? job.FormatId() : "";
 
-    private static string NameOf(string id) => id.Length == 0 ? "another job" : $"job '{id}'";
+    private static string FormatJobReference(string id) => id.Length == 0 ? "another job" : $"job '{id}'";
 
     private async Task<JobRecord> FindRecordAsync(uint space, HashKey hashKey, byte[] id)
     {
@@ -317,136 +317,136 @@ internal sealed class JobLookup(Replica node)
         {
             // The ID has the form of a server-generated ID, which encodes a sequence number. Check that the job with
             // that number has no explicit ID and is in this namespace.
-            var made = await node.Readers.ReadJobAsync(seq);
-            return made.HasGeneratedIdIn(space) ? made : default;
+            var generated = await node.RecordReader.ReadJobAsync(seq);
+            return generated.HasGeneratedIdIn(space) ? generated : default;
         }
 
-        var name = await FindNameAsync(space, hashKey, id);
-        return name.Seq == 0 ? default : await node.Readers.ReadJobAsync(name.Seq);
+        var name = await FindIdIndexRecordAsync(space, hashKey, id);
+        return name.JobSeq == 0 ? default : await node.RecordReader.ReadJobAsync(name.JobSeq);
     }
 
     // Finds a job with its run or, once finished, its outcome. Returns null if it is missing or not visible to the
     // caller.
-    private async Task<(JobRecord Job, RunView Run, OutcomeRecord End)?> FindRunAsync(
+    private async Task<(JobRecord Job, RunView Run, OutcomeRecord End)?> FindJobWithStateAsync(
         string space, string id, Caller caller)
     {
         var job = await FindRecordAsync(space, id);
-        if (job.Seq == 0 || !caller.Sees(in job))
+        if (job.Seq == 0 || !caller.CanSeeJob(in job))
         {
             return null;
         }
 
-        var run = node.Host.Read(engine => engine.Runs.ViewOf(job));
+        var run = node.Host.Read(engine => engine.Runs.GetView(job));
         if (run.State != RunState.None)
         {
             return (job, run, default);
         }
 
-        var end = await node.Readers.ReadOutcomeAsync(job.Seq);
-        return end.IsDeleted || node.Host.Read(engine => engine.History.Exists(end)) ? (job, run, end) : null;
+        var outcome = await node.RecordReader.ReadOutcomeAsync(job.Seq);
+        return outcome.IsDeleted || node.Host.Read(engine => engine.History.IsRetained(outcome)) ? (job, run, outcome) : null;
     }
 
     // Finds an ID's index record. Its sequence number is 0 if there is no such ID.
-    private async Task<NameRecord> FindNameAsync(uint space, HashKey hashKey, ReadOnlyMemory<byte> id)
+    private async Task<NameRecord> FindIdIndexRecordAsync(uint space, HashKey hashKey, ReadOnlyMemory<byte> id)
     {
-        var name = await node.Readers.ReadNameAsync(JobIds.KeyOf(hashKey, space, id.Span));
-        return name.Id.IsEmpty || name.Id.Span.SequenceEqual(id.Span) ? name : default;
+        var name = await node.RecordReader.ReadNameAsync(JobIds.ComputeIdKey(hashKey, space, id.Span));
+        return name.FullJobId.IsEmpty || name.FullJobId.Span.SequenceEqual(id.Span) ? name : default;
     }
 
-    private async Task<Job?> DescribeAsync(JobRecord job, JobMapper messages)
+    private async Task<Job?> BuildJobMessageAsync(JobRecord job, JobMapper mapper)
     {
         // Read the engine first, then the store. This cannot miss a job that finishes in between, because its outcome
         // is stored before it is removed from the engine.
-        var run = node.Host.Read(engine => engine.Runs.ViewOf(job));
+        var run = node.Host.Read(engine => engine.Runs.GetView(job));
         if (run.State != RunState.None)
         {
-            var live = await DescribeLiveAsync(job, run, messages);
-            _origin.AddTo(live, in job, run.Queue);
+            var live = await BuildUnfinishedMessageAsync(job, run, mapper);
+            _originReader.AddOriginDetails(live, in job, run.QueueNumber);
             return live;
         }
 
-        var outcome = await node.Readers.ReadOutcomeAsync(job.Seq);
+        var outcome = await node.RecordReader.ReadOutcomeAsync(job.Seq);
         var (exists, batch) =
-            node.Host.Read(engine => (engine.History.Exists(outcome), engine.Batches.NameOf(outcome.Seq)));
+            node.Host.Read(engine => (engine.History.IsRetained(outcome), engine.Batches.GetBatchNameOfRun(outcome.Seq)));
         if (!exists)
         {
-            return batch.Length == 0 ? null : messages.OfExpiredMember(in job, in outcome, batch);
+            return batch.Length == 0 ? null : mapper.MapExpiredBatchJob(in job, in outcome, batch);
         }
 
-        var message = messages.OfFinished(Shown(node, in job), QueueName(outcome.Queue), outcome);
+        var message = mapper.MapFinishedJob(HideDroppedPayload(node, in job), GetQueueName(outcome.QueueId), outcome);
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(node, outcome.Session);
-        _origin.AddTo(message, in job, outcome.Queue);
-        message.FollowedBy = _origin.FollowUpOf(in job, in outcome);
-        if (outcome.ReplacedBy > 0)
+        _originReader.AddOriginDetails(message, in job, outcome.QueueId);
+        message.FollowedBy = _originReader.GetFollowUpId(in job, in outcome);
+        if (outcome.ReplacedBySeq > 0)
         {
-            message.ReplacedBy = await IdAsync(outcome.ReplacedBy);
-            message.Error = $"Replaced by {NameOf(message.ReplacedBy)}, which has the same unique key.";
+            message.ReplacedBy = await ReadJobIdAsync(outcome.ReplacedBySeq);
+            message.Error = $"Replaced by {FormatJobReference(message.ReplacedBy)}, which has the same unique key.";
         }
 
         if (!outcome.IsDeleted)
         {
-            await AddHistoryAsync(message, outcome.LastAttempt, messages);
+            await AddAttemptHistoryAsync(message, outcome.LastAttemptToken, mapper);
         }
 
         return message;
     }
 
-    private async Task<Job> DescribeLiveAsync(JobRecord job, RunView run, JobMapper messages)
+    private async Task<Job> BuildUnfinishedMessageAsync(JobRecord job, RunView run, JobMapper mapper)
     {
-        var message = messages.OfLive(job, QueueName(run.Queue), run);
-        message.Prefetched = PrefetchedJobs.Contains(node, in run);
-        await AddHistoryAsync(message, run.LastAttempt, messages);
+        var message = mapper.MapUnfinishedJob(job, GetQueueName(run.QueueNumber), run);
+        message.Prefetched = PrefetchedJobs.IsPrefetched(node, in run);
+        await AddAttemptHistoryAsync(message, run.LastAttemptToken, mapper);
         message.Error = message.History.FirstOrDefault(static it => it.Outcome != V1.AttemptOutcome.Released)?.Error
             ?? "";
-        var (rules, triedUntilMs) = node.Host.Read(engine =>
+        var (rules, finalAttemptMs) = node.Host.Read(engine =>
         {
-            var policy = engine.Queues.RulesOf(job, run.Queue);
-            return (policy, TriedUntilMs(engine, job.Seq, run, policy));
+            var policy = engine.Queues.GetEffectivePolicy(job, run.QueueNumber);
+            return (policy, EstimateFinalAttemptMs(engine, job.Seq, run, policy));
         });
-        message.RunTimeout = PolicyMapper.ToRunTimeout(rules.RunTimeoutMs);
-        message.LastAttemptAt = Times.ToTimestamp(messages.EpochUnixMs, triedUntilMs);
+        message.RunTimeout = PolicyMapper.ToRunTimeoutDuration(rules.RunTimeoutMs);
+        message.LastAttemptAt = Times.ToTimestamp(mapper.EpochUnixMs, finalAttemptMs);
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(
-            node, run.State == RunState.Leased ? run.Session : 0);
-        var hold = run.State == RunState.Ready
-            ? node.Host.Read(engine => engine.Queues.BlockerOf(job.Seq, run.Queue))
+            node, run.State == RunState.Leased ? run.SessionNumber : 0);
+        var blocker = run.State == RunState.Ready
+            ? node.Host.Read(engine => engine.Queues.GetRunBlocker(job.Seq, run.QueueNumber))
             : default;
-        message.Behind = hold.Head > 0 ? await IdAsync(hold.Head) : "";
-        message.WaitReason = run.WaitReason > 0
-            ? $"It is waiting for {NameOf(await IdAsync(run.WaitReason))}, which has the same unique key, to finish."
-            : hold.Kind == BlockReason.KeyBlocked
-                ? $"Its key is blocked by {NameOf(message.Behind)}, which is dead or unknown. Requeue or cancel it."
-            : hold.Kind == BlockReason.KeyOrder ? $"It is behind {NameOf(message.Behind)}, which has the same key."
-            : _reason.Of(message, job.Seq, in run, rules, messages.EpochUnixMs);
-        message.Progress = JobMapper.Of(node.Runtime.ProgressOf(run.Session, run.Token), messages.EpochUnixMs);
+        message.Behind = blocker.BlockingRunSeq > 0 ? await ReadJobIdAsync(blocker.BlockingRunSeq) : "";
+        message.WaitReason = run.BlockedByRunSeq > 0
+            ? $"It is waiting for {FormatJobReference(await ReadJobIdAsync(run.BlockedByRunSeq))}, which has the same unique key, to finish."
+            : blocker.Reason == BlockReason.KeyBlocked
+                ? $"Its key is blocked by {FormatJobReference(message.Behind)}, which is dead or unknown. Requeue or cancel it."
+            : blocker.Reason == BlockReason.KeyOrder ? $"It is behind {FormatJobReference(message.Behind)}, which has the same key."
+            : _waitReason.Explain(message, job.Seq, in run, rules, mapper.EpochUnixMs);
+        message.Progress = JobMapper.ToMessage(node.Runtime.GetLeaseProgress(run.SessionNumber, run.LeaseToken), mapper.EpochUnixMs);
         return message;
     }
 
     /// <summary>When the job's last attempt would start if every attempt failed immediately.</summary>
-    public static long TriedUntilMs(JobEngine engine, long seq, in RunView run, RunPolicy rules)
+    public static long EstimateFinalAttemptMs(JobEngine engine, long seq, in RunView run, RunPolicy policy)
     {
         var untilMs = Math.Max(run.DueMs, engine.Clock.NowMs);
         var next = run.State == RunState.Leased ? run.Attempts : run.Attempts + 1;
-        for (var attempt = next; attempt < rules.AttemptsMax; attempt++)
+        for (var attempt = next; attempt < policy.EffectiveMaxAttempts; attempt++)
         {
-            var pauseMs = RunBackoff.Ms(engine.HashKey, seq, attempt, rules);
-            if (engine.Schedules.IsRetryTooLate(seq, rules, untilMs, pauseMs))
+            var delayMs = RunBackoff.ComputeDelayMs(engine.HashKey, seq, attempt, policy);
+            if (engine.Schedules.IsRetryTooLate(seq, policy, untilMs, delayMs))
             {
                 break;
             }
 
-            untilMs += pauseMs;
+            untilMs += delayMs;
         }
 
-        return rules.MaxAgeMs == 0 ? untilMs : Math.Min(untilMs, run.FirstDueMs + rules.MaxAgeMs);
+        return policy.MaxAgeMs == 0 ? untilMs : Math.Min(untilMs, run.FirstDueMs + policy.MaxAgeMs);
     }
 
-    private async Task AddHistoryAsync(Job message, FencingToken token, JobMapper messages)
+    private async Task AddAttemptHistoryAsync(Job message, FencingToken token, JobMapper mapper)
     {
-        await foreach (var attempt in node.Readers.ReadAttemptsAsync(token, HistoryMax))
+        await foreach (var attempt in node.RecordReader.ReadAttemptsAsync(token, MaxAttemptsInHistory))
         {
-            message.History.Add(messages.Of(attempt, await WorkerNameAsync(node, attempt.Session)));
+            message.History.Add(mapper.ToMessage(attempt, await GetWorkerNameAsync(node, attempt.Session)));
         }
     }
 
-    private string QueueName(uint queue) => node.Host.Read(engine => engine.Queues.Get(queue).Name);
+    private string GetQueueName(uint queue) => node.Host.Read(engine => engine.Queues.GetView(queue).Name);
 }

@@ -13,11 +13,11 @@ namespace Sched.Server.Jobs;
 internal sealed record JobMapper(long EpochUnixMs, string Namespace)
 {
     /// <summary>The name of the schedule that started a job; empty for a job that was submitted directly.</summary>
-    public static string ScheduleOf(in JobRecord job) =>
-        job.Occurrence is { } occurrence ? Encoding.UTF8.GetString(occurrence.Name.Span) : "";
+    public static string GetScheduleName(in JobRecord job) =>
+        job.Occurrence is { } occurrence ? Encoding.UTF8.GetString(occurrence.ScheduleName.Span) : "";
 
     /// <summary>The execution ID, which is the same for all attempts.</summary>
-    public static string ExecutionIdOf(string space, in JobRecord job, long epochUnixMs)
+    public static string GetExecutionId(string space, in JobRecord job, long epochUnixMs)
     {
         // Identify a manually triggered run by its job ID, because its fire time may not be unique.
         if (job.Occurrence is not { } occurrence || !job.Id.IsEmpty)
@@ -30,34 +30,34 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         var fireTime = DateTimeOffset.FromUnixTimeMilliseconds(epochUnixMs + occurrence.FireTimeMs);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{space}/{ScheduleOf(in job)}/{occurrence.Schedule}/{fireTime:yyyy-MM-dd'T'HH:mm:ss.FFF'Z'}");
+            $"{space}/{GetScheduleName(in job)}/{occurrence.ScheduleId}/{fireTime:yyyy-MM-dd'T'HH:mm:ss.FFF'Z'}");
     }
 
-    public Job OfLive(in JobRecord job, string queue, in RunView run)
+    public Job MapUnfinishedJob(in JobRecord job, string queue, in RunView run)
     {
-        var message = Of(job, queue);
+        var message = ToMessage(job, queue);
         message.State = (JobState)run.State;
         message.Cancelling = run.IsCancelling;
         message.Attempts = run.Attempts;
         message.DueAt = Times.ToTimestamp(EpochUnixMs, run.DueMs);
-        message.FencingToken = run.Token.Value;
+        message.FencingToken = run.LeaseToken.Value;
         message.MayHaveRunTwice = run.MayHaveRunTwice;
-        message.FailedAt = run.FailedMs > 0 ? Times.ToTimestamp(EpochUnixMs, run.FailedMs) : null;
+        message.FailedAt = run.FailedAtMs > 0 ? Times.ToTimestamp(EpochUnixMs, run.FailedAtMs) : null;
         if (run.State == RunState.Leased)
         {
-            message.LeasedAt = Times.ToTimestamp(EpochUnixMs, run.LeasedMs);
+            message.LeasedAt = Times.ToTimestamp(EpochUnixMs, run.LeasedAtMs);
         }
 
         return message;
     }
 
-    public Job OfFinished(in JobRecord job, string queue, in OutcomeRecord outcome)
+    public Job MapFinishedJob(in JobRecord job, string queue, in OutcomeRecord outcome)
     {
-        var message = Of(job, queue);
+        var message = ToMessage(job, queue);
         message.State = (JobState)outcome.State;
-        message.Attempts = outcome.Attempts;
+        message.Attempts = outcome.AttemptCount;
         message.DueAt = Times.ToTimestamp(EpochUnixMs, job.DueMs);
-        message.FencingToken = outcome.Token.Value;
+        message.FencingToken = outcome.FencingToken.Value;
         message.MayHaveRunTwice = outcome.MayHaveRunTwice;
         message.FinishedAt = Times.ToTimestamp(EpochUnixMs, outcome.FinishedMs);
         if (outcome.LeasedMs > 0)
@@ -67,11 +67,11 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
 
         if (outcome.State == RunState.Succeeded)
         {
-            (message.Result, message.ResultTruncated) = StoredResult.Read(outcome.Detail);
+            (message.Result, message.ResultTruncated) = StoredResult.Decode(outcome.ResultOrError);
         }
         else
         {
-            message.Error = TextOf(in outcome);
+            message.Error = GetOutcomeText(in outcome);
         }
 
         if (outcome.State.IsFinalFailure())
@@ -93,53 +93,53 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
     /// Maps a job whose retention has expired but that is still listed in its batch. Includes only its ID, type and
     /// outcome.
     /// </summary>
-    public Job OfExpiredMember(in JobRecord job, in OutcomeRecord outcome, string batch)
+    public Job MapExpiredBatchJob(in JobRecord job, in OutcomeRecord outcome, string batch)
     {
-        var message = OfFinished(in job, queue: "", outcome with { Detail = default });
+        var message = MapFinishedJob(in job, queue: "", outcome with { ResultOrError = default });
         message.Spec = new WireSpec { Id = message.Spec.Id, Type = message.Spec.Type };
         message.BatchName = batch;
         return message;
     }
 
     /// <summary>Whether a job is dead because its handler declared the failure permanent.</summary>
-    public static bool HasFailedPermanently(in OutcomeRecord end) =>
-        end is { State: RunState.Dead, AckType: Engine.AckType.Fail };
+    public static bool HasFailedPermanently(in OutcomeRecord outcome) =>
+        outcome is { State: RunState.Dead, AckType: Engine.AckType.Fail };
 
     /// <summary>The worker's message for the last attempt, or else a description of the outcome.</summary>
-    public static string TextOf(in OutcomeRecord end) =>
-        end is not { State: RunState.Expired, Detail.IsEmpty: true } ? TextOf(end.Detail, end.End)
-        : end.Attempts == 0 ? "Never started: no worker picked it up before its start deadline."
+    public static string GetOutcomeText(in OutcomeRecord outcome) =>
+        outcome is not { State: RunState.Expired, ResultOrError.IsEmpty: true } ? GetOutcomeText(outcome.ResultOrError, outcome.AttemptOutcome)
+        : outcome.AttemptCount == 0 ? "Never started: no worker picked it up before its start deadline."
         : "Not started again: no worker picked it up before its start deadline.";
 
     /// <summary>The worker's message for an attempt, or else a description of how the lease ended.</summary>
-    public static string TextOf(ReadOnlyMemory<byte> detail, Engine.AttemptOutcome end) =>
-        detail.IsEmpty ? WhyOf(end) : Encoding.UTF8.GetString(detail.Span);
+    public static string GetOutcomeText(ReadOnlyMemory<byte> detail, Engine.AttemptOutcome outcome) =>
+        detail.IsEmpty ? DescribeLeaseEnd(outcome) : Encoding.UTF8.GetString(detail.Span);
 
-    public V1.Attempt Of(in AttemptRecord attempt, string worker) => new()
+    public V1.Attempt ToMessage(in AttemptRecord attempt, string worker) => new()
     {
         FencingToken = attempt.Token.Value,
         LeasedAt = Times.ToTimestamp(EpochUnixMs, attempt.LeasedMs),
         FinishedAt = Times.ToTimestamp(EpochUnixMs, attempt.EndedMs),
-        Outcome = HasTimedOut(in attempt) ? V1.AttemptOutcome.TimedOut : (V1.AttemptOutcome)attempt.End,
-        Error = TextOf(attempt.Detail, attempt.End),
+        Outcome = HasTimedOut(in attempt) ? V1.AttemptOutcome.TimedOut : (V1.AttemptOutcome)attempt.Outcome,
+        Error = GetOutcomeText(attempt.ErrorMessage, attempt.Outcome),
         Worker = worker,
     };
 
-    public static JobProgress? Of(RunProgress? progress, long epochUnixMs) => progress is { } known
+    public static JobProgress? ToMessage(RunProgress? progress, long epochUnixMs) => progress is { } known
         ? new JobProgress
         {
             Percent = known.Percent,
             Note = known.Note,
-            At = Times.ToTimestamp(epochUnixMs, known.AtMs),
+            At = Times.ToTimestamp(epochUnixMs, known.ReportedAtMs),
         }
         : null;
 
     // Whether the worker reported a run timeout, which is a failure whose error starts with RUN_TIMEOUT.
     private static bool HasTimedOut(in AttemptRecord attempt) =>
-        attempt.End == Engine.AttemptOutcome.Failed && attempt.Detail.Span.StartsWith("RUN_TIMEOUT"u8);
+        attempt.Outcome == Engine.AttemptOutcome.Failed && attempt.ErrorMessage.Span.StartsWith("RUN_TIMEOUT"u8);
 
     // Describes a lease that ended without an ack.
-    private static string WhyOf(Engine.AttemptOutcome end) => end switch
+    private static string DescribeLeaseEnd(Engine.AttemptOutcome outcome) => outcome switch
     {
         Engine.AttemptOutcome.WorkerLostBeforeStart => "The worker was lost, probably before the handler started.",
         Engine.AttemptOutcome.WorkerLost => "The worker was lost. The handler may have started.",
@@ -148,9 +148,9 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         _ => "",
     };
 
-    private Job Of(in JobRecord job, string queue)
+    private Job ToMessage(in JobRecord job, string queue)
     {
-        var spec = SpecOf(job.Spec, queue);
+        var spec = ToSpecMessage(job.Spec, queue);
         spec.Id = job.FormatId();
         spec.Due = Times.ToTimestamp(EpochUnixMs, job.DueMs);
         return new Job
@@ -158,8 +158,8 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
             Namespace = Namespace,
             Spec = spec,
             SubmittedAt = Times.ToTimestamp(EpochUnixMs, job.SubmittedMs),
-            ExecutionId = ExecutionIdOf(Namespace, in job, EpochUnixMs),
-            Schedule = ScheduleOf(in job),
+            ExecutionId = GetExecutionId(Namespace, in job, EpochUnixMs),
+            Schedule = GetScheduleName(in job),
             ScheduledFireTime = job.Occurrence is { } occurrence
                 ? Times.ToTimestamp(EpochUnixMs, occurrence.FireTimeMs)
                 : null,
@@ -167,7 +167,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
     }
 
     /// <summary>The job's spec, without its ID and due time.</summary>
-    public static WireSpec SpecOf(in Engine.JobSpec job, string queue)
+    public static WireSpec ToSpecMessage(in Engine.JobSpec job, string queue)
     {
         var body = JobBody.Read(job.Body);
         var spec = new WireSpec
@@ -180,15 +180,15 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
             ContentType = body.ContentType,
             Runbook = body.Runbook,
             StartDeadline = job.StartDeadlineMs == 0 ? null : Times.ToDuration(job.StartDeadlineMs),
-            OnSuccess = NextOf(job.OnSuccess),
-            OnDead = NextOf(job.OnDead),
+            OnSuccess = ToFollowUpSpec(job.OnSuccess),
+            OnDead = ToFollowUpSpec(job.OnDead),
             Unique = PolicyMapper.ToMessage(job.Unique),
             Delivery = V1.Delivery.AtLeastOnce,
         };
         if (job.Policy is { } policy)
         {
-            spec.Retry = PolicyMapper.ToRetry(policy);
-            spec.RunTimeout = PolicyMapper.ToRunTimeout(policy.RunTimeoutMs);
+            spec.Retry = PolicyMapper.ToRetryMessage(policy);
+            spec.RunTimeout = PolicyMapper.ToRunTimeoutDuration(policy.RunTimeoutMs);
             spec.Delivery = policy.IsAtMostOnce ? V1.Delivery.AtMostOnce : V1.Delivery.AtLeastOnce;
         }
 
@@ -205,7 +205,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         return spec;
     }
 
-    private static WireSpec? NextOf(ReadOnlyMemory<byte> template)
+    private static WireSpec? ToFollowUpSpec(ReadOnlyMemory<byte> template)
     {
         if (template.IsEmpty)
         {
@@ -213,7 +213,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         }
 
         var next = FollowUpTemplate.Read(template);
-        var spec = SpecOf(next.Job, next.Queue);
+        var spec = ToSpecMessage(next.Job, next.Queue);
         if (!next.DueIsDelay)
         {
             spec.Due = Times.FromUnixMs(next.DueMs);

@@ -13,28 +13,28 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed class JobOriginReader(Replica node)
 {
-    private readonly TokenLookup _tokens = new(node);
+    private readonly TokenLookup _tokenLookup = new(node);
 
-    public void AddTo(Job message, in JobRecord job, uint queue)
+    public void AddOriginDetails(Job message, in JobRecord job, uint queue)
     {
-        message.TypicalDuration = UsualRunTimeOf(in job, queue);
-        message.SubmittedBy = SubmitterOf(in job);
+        message.TypicalDuration = GetTypicalDuration(in job, queue);
+        message.SubmittedBy = GetSubmitterName(in job);
         var seq = job.Seq;
-        message.BatchName = node.Host.Read(engine => engine.Batches.NameOf(seq));
+        message.BatchName = node.Host.Read(engine => engine.Batches.GetBatchNameOfRun(seq));
     }
 
     /// <summary>The name of the token that submitted a job; empty if it is unknown.</summary>
-    public string SubmitterOf(in JobRecord job)
+    public string GetSubmitterName(in JobRecord job)
     {
         // To save memory, a job stores a numeric owner ID instead of the token's name, so look the name up.
         var owner = JobBody.Read(job.Spec.Body).Owner;
-        return owner == 0 ? "" : _tokens.NameOf(owner);
+        return owner == 0 ? "" : _tokenLookup.GetOwnerName(owner);
     }
 
     /// <summary>The ID of the follow-up job submitted when this job finished; empty if there is none.</summary>
-    public string FollowUpOf(in JobRecord job, in OutcomeRecord end)
+    public string GetFollowUpId(in JobRecord job, in OutcomeRecord outcome)
     {
-        FollowUpKind? kind = end.State switch
+        FollowUpKind? kind = outcome.State switch
         {
             RunState.Succeeded when !job.Spec.OnSuccess.IsEmpty => FollowUpKind.OnSuccess,
             RunState.Dead or RunState.Unknown when !job.Spec.OnDead.IsEmpty => FollowUpKind.OnDead,
@@ -46,19 +46,19 @@ internal sealed class JobOriginReader(Replica node)
         }
 
         var key = node.Host.Read(static engine => engine.HashKey);
-        var number = end.OnDeadNumber > 0 ? end.OnDeadNumber : end.NumberInCluster;
-        return Encoding.UTF8.GetString(JobIds.FollowUpIdOf(key, new Engine.FollowUp(end.Seq, number, known)));
+        var number = outcome.OnDeadOutcomeSeq > 0 ? outcome.OnDeadOutcomeSeq : outcome.ClusterOutcomeSeq;
+        return Encoding.UTF8.GetString(JobIds.CreateFollowUpId(key, new Engine.FollowUp(outcome.Seq, number, known)));
     }
 
     // Returns the job's typical duration, based on its schedule's earlier runs if there are any and otherwise on its
     // queue's mean.
-    private Duration? UsualRunTimeOf(in JobRecord job, uint queue)
+    private Duration? GetTypicalDuration(in JobRecord job, uint queue)
     {
-        var schedule = job.Occurrence?.Schedule ?? 0;
-        var usualMs = schedule == 0 ? 0 : node.Host.Read(engine => engine.Schedules.Find(schedule))?.TypicalRunMs ?? 0;
-        return usualMs > 0
-            ? Times.ToDuration(usualMs)
-            : DrainRateEstimate.ToDuration(
-                node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, queue).TypicalRunUs));
+        var schedule = job.Occurrence?.ScheduleId ?? 0;
+        var typicalMs = schedule == 0 ? 0 : node.Host.Read(engine => engine.Schedules.Find(schedule))?.TypicalRunMs ?? 0;
+        return typicalMs > 0
+            ? Times.ToDuration(typicalMs)
+            : DrainTimeEstimator.ToTypicalDuration(
+                node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, queue).MeanRunUs));
     }
 }

@@ -13,10 +13,10 @@ namespace Sched.Server.Jobs;
 /// <summary>Maps job and queue policies between the API and the engine. The input is already validated.</summary>
 internal static class PolicyMapper
 {
-    private const long RatePeriodMsDefault = 1_000;
+    private const long DefaultRatePeriodMs = 1_000;
 
     /// <summary>Null if the job uses its queue's policy.</summary>
-    public static RunPolicy? PolicyOf(WireSpec job)
+    public static RunPolicy? ToRunPolicy(WireSpec job)
     {
         var isAtMostOnce = job.Delivery == V1.Delivery.AtMostOnce;
         if (job.Retry is null && job.RunTimeout is null && !isAtMostOnce)
@@ -24,48 +24,48 @@ internal static class PolicyMapper
             return null;
         }
 
-        return (job.Retry is null ? RunPolicy.Unset : PolicyOf(job.Retry)) with
+        return (job.Retry is null ? RunPolicy.Unset : ToRunPolicy(job.Retry)) with
         {
-            RunTimeoutMs = RunTimeoutOf(job.RunTimeout),
+            RunTimeoutMs = ToRunTimeoutMs(job.RunTimeout),
             Delivery = isAtMostOnce ? Engine.Delivery.AtMostOnce : Engine.Delivery.AtLeastOnce,
         };
     }
 
     /// <summary>Converts a run timeout to milliseconds. 0 means the queue's default.</summary>
-    public static long RunTimeoutOf(Duration? runTimeout) =>
+    public static long ToRunTimeoutMs(Duration? runTimeout) =>
         runTimeout is null ? 0
-        : runTimeout.Seconds < 0 || runTimeout.Nanos < 0 ? RunPolicy.NoLimitMs
-        : Times.CeilingMs(runTimeout);
+        : runTimeout.Seconds < 0 || runTimeout.Nanos < 0 ? RunPolicy.NoTimeoutMs
+        : Times.ToMsRoundedUp(runTimeout);
 
     /// <summary>Converts a run timeout to its API form: null for the queue's default, and -1 ms for no limit.</summary>
-    public static Duration? ToRunTimeout(long ms) =>
-        ms == 0 ? null : Times.ToDuration(ms == RunPolicy.NoLimitMs ? -1 : ms);
+    public static Duration? ToRunTimeoutDuration(long ms) =>
+        ms == 0 ? null : Times.ToDuration(ms == RunPolicy.NoTimeoutMs ? -1 : ms);
 
-    public static RunPolicy PolicyOf(RetryPolicy retry)
+    public static RunPolicy ToRunPolicy(RetryPolicy retry)
     {
         var hasBackoff = retry.Backoff is not null || retry.BackoffMax is not null;
         return new RunPolicy(
-            retry.MaxAttempts == 0 ? Limits.MaxAttemptsDefault : retry.MaxAttempts,
-            retry.Backoff is not null ? Times.BoundedMs(retry.Backoff) : hasBackoff ? Limits.BackoffMsDefault : 0,
-            retry.BackoffMax is not null ? Times.BoundedMs(retry.BackoffMax)
-                : hasBackoff ? Limits.BackoffMsMaxDefault : 0)
+            retry.MaxAttempts == 0 ? Limits.DefaultMaxAttempts : retry.MaxAttempts,
+            retry.Backoff is not null ? Times.ToMsOrMinusOne(retry.Backoff) : hasBackoff ? Limits.DefaultInitialBackoffMs : 0,
+            retry.BackoffMax is not null ? Times.ToMsOrMinusOne(retry.BackoffMax)
+                : hasBackoff ? Limits.DefaultMaxBackoffMs : 0)
         {
-            Delays = retry.Delays.Count == 0 ? default : new RetryDelays([.. retry.Delays.Select(Times.BoundedMs)]),
-            MaxAgeMs = retry.MaxAge is null ? 0 : Times.BoundedMs(retry.MaxAge),
+            Delays = retry.Delays.Count == 0 ? default : new RetryDelays([.. retry.Delays.Select(Times.ToMsOrMinusOne)]),
+            MaxAgeMs = retry.MaxAge is null ? 0 : Times.ToMsOrMinusOne(retry.MaxAge),
         };
     }
 
     /// <summary>
     /// The average time from a job's due time to its last attempt, if every attempt fails immediately.
     /// </summary>
-    public static long TriedMs(RunPolicy policy)
+    public static long ComputeRetryWindowMs(RunPolicy policy)
     {
-        var delaysMs = Enumerable.Range(1, policy.AttemptsMax - 1).Sum(attempt => RunBackoff.MeanMs(attempt, policy));
+        var delaysMs = Enumerable.Range(1, policy.EffectiveMaxAttempts - 1).Sum(attempt => RunBackoff.ComputeMeanDelayMs(attempt, policy));
         return policy.MaxAgeMs == 0 ? delaysMs : Math.Min(delaysMs, policy.MaxAgeMs);
     }
 
     /// <summary>Null if the job uses its queue's retry policy.</summary>
-    public static RetryPolicy? ToRetry(RunPolicy policy)
+    public static RetryPolicy? ToRetryMessage(RunPolicy policy)
     {
         if (policy.MaxAttempts == 0)
         {
@@ -83,7 +83,7 @@ internal static class PolicyMapper
             retry.BackoffMax = Times.ToDuration(policy.BackoffMaxMs);
         }
 
-        foreach (var ms in policy.Delays.Ms)
+        foreach (var ms in policy.Delays.DelaysMs)
         {
             retry.Delays.Add(Times.ToDuration(ms));
         }
@@ -91,7 +91,7 @@ internal static class PolicyMapper
         return retry;
     }
 
-    public static UniqueRule UniqueOf(UniqueKey unique, long owner) => new(
+    public static UniqueRule ToUniqueRule(UniqueKey unique, long owner) => new(
         Encoding.UTF8.GetBytes(unique.Key),
         unique.Scope == V1.UniqueScope.WhilePending ? Engine.UniqueScope.WhilePending : Engine.UniqueScope.WhileActive,
         unique.OnConflict switch
@@ -116,54 +116,54 @@ internal static class PolicyMapper
         Version = rule.Version,
     };
 
-    public static QueueLimits LimitsOf(V1.QueueLimits? limits) => limits is null
+    public static QueueLimits ToQueueLimits(V1.QueueLimits? limits) => limits is null
         ? default
         : new QueueLimits(
-            new RunLimit(limits.MaxConcurrency, RateOf(limits.Rate)),
-            new RunLimit(limits.MaxConcurrencyPerKey, RateOf(limits.KeyRate)));
+            new RunLimit(limits.MaxConcurrency, ToEngineRate(limits.Rate)),
+            new RunLimit(limits.MaxConcurrencyPerKey, ToEngineRate(limits.KeyRate)));
 
-    public static NamespaceLimits NamespaceLimitsOf(V1.NamespaceLimits? limits) => limits is null
+    public static NamespaceLimits ToNamespaceLimits(V1.NamespaceLimits? limits) => limits is null
         ? default
         : new NamespaceLimits(
-            Math.Min(limits.Queues, Limits.QueuesMax),
-            Math.Min(limits.Schedules, Limits.SchedulesMax),
-            Math.Min(limits.Jobs, Limits.JobsMax),
-            Math.Min(limits.Bytes, Limits.PayloadBytesPerNamespaceMax),
-            Math.Min(limits.Submits, Limits.RateMax));
+            Math.Min(limits.Queues, Limits.MaxQueues),
+            Math.Min(limits.Schedules, Limits.MaxSchedules),
+            Math.Min(limits.Jobs, Limits.MaxLiveJobs),
+            Math.Min(limits.Bytes, Limits.MaxPayloadBytesPerNamespace),
+            Math.Min(limits.Submits, Limits.MaxJobsPerRatePeriod));
 
     /// <summary>Unset limits are returned as 0.</summary>
     public static V1.NamespaceLimits ToMessage(in NamespaceLimits limits) => new()
     {
-        Queues = limits.Queues == Limits.QueuesMax ? 0 : limits.Queues,
-        Schedules = limits.Schedules == Limits.SchedulesMax ? 0 : limits.Schedules,
-        Jobs = limits.Jobs == Limits.JobsMax ? 0 : limits.Jobs,
-        Bytes = limits.PayloadBytes == Limits.PayloadBytesPerNamespaceMax ? 0 : limits.PayloadBytes,
-        Submits = limits.SubmitsPerSecond == Limits.RateMax ? 0 : limits.SubmitsPerSecond,
+        Queues = limits.Queues == Limits.MaxQueues ? 0 : limits.Queues,
+        Schedules = limits.Schedules == Limits.MaxSchedules ? 0 : limits.Schedules,
+        Jobs = limits.Jobs == Limits.MaxLiveJobs ? 0 : limits.Jobs,
+        Bytes = limits.PayloadBytes == Limits.MaxPayloadBytesPerNamespace ? 0 : limits.PayloadBytes,
+        Submits = limits.SubmitsPerSecond == Limits.MaxJobsPerRatePeriod ? 0 : limits.SubmitsPerSecond,
     };
 
     public static V1.QueueLimits? ToMessage(in QueueLimits limits) => limits == default ? null : new V1.QueueLimits
     {
-        MaxConcurrency = limits.All.MaxConcurrency,
-        Rate = ToMessage(limits.All.Rate),
+        MaxConcurrency = limits.WholeQueue.MaxConcurrency,
+        Rate = ToMessage(limits.WholeQueue.Rate),
         MaxConcurrencyPerKey = limits.PerKey.MaxConcurrency,
         KeyRate = ToMessage(limits.PerKey.Rate),
     };
 
-    public static RetentionPolicy HistoryOf(V1.RetentionPolicy? history) =>
-        new(HoursOf(history?.Succeeded), HoursOf(history?.Failed));
+    public static RetentionPolicy ToRetentionPolicy(V1.RetentionPolicy? retention) =>
+        new(ToWholeHours(retention?.Succeeded), ToWholeHours(retention?.Failed));
 
-    public static V1.RetentionPolicy ToMessage(in RetentionPolicy history) => new()
+    public static V1.RetentionPolicy ToMessage(in RetentionPolicy retention) => new()
     {
-        Succeeded = Times.ToDuration(history.HoursOf(RunState.Succeeded) * RetentionPolicy.HourMs),
-        Failed = Times.ToDuration(history.HoursOf(RunState.Dead) * RetentionPolicy.HourMs),
+        Succeeded = Times.ToDuration(retention.GetRetentionHours(RunState.Succeeded) * RetentionPolicy.HourMs),
+        Failed = Times.ToDuration(retention.GetRetentionHours(RunState.Dead) * RetentionPolicy.HourMs),
     };
 
-    private static int HoursOf(Duration? span) =>
-        span is null ? 0 : (int)(Times.BoundedMs(span) / RetentionPolicy.HourMs);
+    private static int ToWholeHours(Duration? span) =>
+        span is null ? 0 : (int)(Times.ToMsOrMinusOne(span) / RetentionPolicy.HourMs);
 
-    public static Rate RateOf(V1.Rate? rate) => rate is null ? default : new Rate(
+    public static Rate ToEngineRate(V1.Rate? rate) => rate is null ? default : new Rate(
         rate.Count,
-        rate.Period is null ? RatePeriodMsDefault : Times.BoundedMs(rate.Period),
+        rate.Period is null ? DefaultRatePeriodMs : Times.ToMsOrMinusOne(rate.Period),
         rate.Burst == 0 ? 1 : rate.Burst);
 
     private static V1.Rate? ToMessage(in Rate rate) => !rate.IsSet ? null : new V1.Rate

@@ -6,23 +6,23 @@ namespace Sched.Server.Jobs;
 /// <summary>Finds leased jobs that are waiting in a worker for a free slot. Only the leader tracks this.</summary>
 internal static class PrefetchedJobs
 {
-    public static bool Contains(Replica node, in RunView run) =>
-        run.State == RunState.Leased && node.Runtime.FindWorker(run.Session)?.IsPrefetched(run.Token) == true;
+    public static bool IsPrefetched(Replica node, in RunView run) =>
+        run.State == RunState.Leased && node.Runtime.FindWorker(run.SessionNumber)?.IsPrefetched(run.LeaseToken) == true;
 
-    public static Dictionary<uint, IdleLeases> CountByQueue(Replica node) =>
-        CountBy(node, static (_, lease) => lease.Queue);
+    public static Dictionary<uint, IdleLeases> CountIdleLeasesByQueue(Replica node) =>
+        CountIdleLeasesBy(node, static (_, lease) => lease.QueueNumber);
 
     /// <summary>Counts the leases without a running handler. Reads leases only for workers that have any.</summary>
-    public static Dictionary<TGroup, IdleLeases> CountBy<TGroup>(
+    public static Dictionary<TGroup, IdleLeases> CountIdleLeasesBy<TGroup>(
         Replica node, Func<JobEngine, LeaseView, TGroup> groupOf)
         where TGroup : notnull
     {
         var counts = new Dictionary<TGroup, IdleLeases>();
         var leases = new List<LeaseView>();
-        foreach (var session in node.Host.Read(static engine => engine.Sessions.List(0, Limits.SessionsMax)))
+        foreach (var session in node.Host.Read(static engine => engine.Sessions.List(0, Limits.MaxSessions)))
         {
             if (node.Runtime.FindWorker(session.Number) is not { } worker
-                || worker.RunningOf(session.Leased) == session.Leased)
+                || worker.CountRunning(session.LeasedCount) == session.LeasedCount)
             {
                 continue;
             }
@@ -35,10 +35,10 @@ internal static class PrefetchedJobs
             });
 
             // If more handlers have started than the worker has slots, the oldest are taken to have finished.
-            var running = worker.RunningOf(leases.Count);
+            var running = worker.CountRunning(leases.Count);
             for (var i = leases.Count - 1; i >= 0; i--)
             {
-                if (running > 0 && worker.Started.Contains(leases[i].Token.Value))
+                if (running > 0 && worker.StartedTokens.Contains(leases[i].Token.Value))
                 {
                     running--;
                     continue;
@@ -55,6 +55,6 @@ internal static class PrefetchedJobs
 }
 
 /// <summary>Leases whose handlers are not known to be running.</summary>
-/// <param name="Total">All such leases, including those whose results are being committed.</param>
-/// <param name="Prefetched">The leases that wait for a free slot.</param>
-internal readonly record struct IdleLeases(int Total, int Prefetched);
+/// <param name="TotalCount">All such leases, including those whose results are being committed.</param>
+/// <param name="PrefetchedCount">The leases that wait for a free slot.</param>
+internal readonly record struct IdleLeases(int TotalCount, int PrefetchedCount);

@@ -16,45 +16,45 @@ internal sealed class SubmitForwarder
     /// The largest submission sent over the shared stream. Larger ones use a separate RPC, because an oversized message
     /// would break the stream for all callers.
     /// </summary>
-    public const int SubmitBytesMax = 1 << 20;
+    public const int MaxSubmitBytes = 1 << 20;
 
-    private readonly AsyncDuplexStreamingCall<ForwardedSubmits, ForwardedResponses> _call;
-    private readonly GroupedWriter<ForwardedSubmit> _writer;
-    private readonly Dictionary<long, PendingSubmit> _open = [];
-    private long _lastNumber;
+    private readonly AsyncDuplexStreamingCall<ForwardedSubmits, ForwardedResponses> _streamCall;
+    private readonly BatchingWriter<ForwardedSubmit> _submitWriter;
+    private readonly Dictionary<long, PendingSubmit> _pendingByNumber = [];
+    private long _lastSubmitNumber;
 
     /// <param name="leader">The connection to the leader.</param>
-    /// <param name="left">
+    /// <param name="leadershipLost">
     /// Cancelled when the target node loses leadership, so that submissions do not wait forever on a hung node.
     /// </param>
-    public SubmitForwarder(CallInvoker leader, CancellationToken left)
+    public SubmitForwarder(CallInvoker leader, CancellationToken leadershipLost)
     {
-        Left = left;
-        _call = new PeerService.PeerServiceClient(leader).ForwardSubmits(cancellationToken: left);
-        _writer = new GroupedWriter<ForwardedSubmit>(WriteAsync);
-        _ = ReadAsync();
+        LeadershipLostToken = leadershipLost;
+        _streamCall = new PeerService.PeerServiceClient(leader).ForwardSubmits(cancellationToken: leadershipLost);
+        _submitWriter = new BatchingWriter<ForwardedSubmit>(WriteSubmitsAsync);
+        _ = ReadResponsesAsync();
     }
 
-    public CancellationToken Left { get; }
+    public CancellationToken LeadershipLostToken { get; }
 
     /// <summary>True once the stream is broken. Create a new instance to reconnect.</summary>
-    public bool HasEnded { get; private set; }
+    public bool IsStreamBroken { get; private set; }
 
-    public async Task<SubmitJobResponse> SubmitAsync(SubmitJobRequest request, Caller caller, CancellationToken token)
+    public async Task<SubmitJobResponse> ForwardSubmitAsync(SubmitJobRequest request, Caller caller, CancellationToken token)
     {
         // The stream may already have ended if the connection was refused.
-        if (HasEnded)
+        if (IsStreamBroken)
         {
             throw ApiErrors.NoLeader().ToException();
         }
 
-        var number = ++_lastNumber;
+        var number = ++_lastSubmitNumber;
         var submit = new PendingSubmit();
-        _open.Add(number, submit);
-        _writer.Add(new ForwardedSubmit
+        _pendingByNumber.Add(number, submit);
+        _submitWriter.Add(new ForwardedSubmit
         {
             Number = number,
-            Caller = caller.Text,
+            Caller = caller.DisplayName,
             Token = caller.Principal.Token.Id,
             Request = request,
             TraceParent = NodeTracing.CurrentTraceParent ?? "",
@@ -65,35 +65,35 @@ internal sealed class SubmitForwarder
         }
         finally
         {
-            _open.Remove(number);
+            _pendingByNumber.Remove(number);
         }
     }
 
-    private Task WriteAsync(IReadOnlyList<ForwardedSubmit> submits)
+    private Task WriteSubmitsAsync(IReadOnlyList<ForwardedSubmit> submits)
     {
         var message = new ForwardedSubmits();
         foreach (var each in submits)
         {
             // Skip cancelled submissions, which have already been removed from _open.
-            if (_open.TryGetValue(each.Number, out var submit))
+            if (_pendingByNumber.TryGetValue(each.Number, out var submit))
             {
                 submit.IsSent = true;
                 message.Submits.Add(each);
             }
         }
 
-        return _call.RequestStream.WriteAsync(message);
+        return _streamCall.RequestStream.WriteAsync(message);
     }
 
-    private async Task ReadAsync()
+    private async Task ReadResponsesAsync()
     {
         try
         {
-            while (await _call.ResponseStream.MoveNext(CancellationToken.None))
+            while (await _streamCall.ResponseStream.MoveNext(CancellationToken.None))
             {
-                foreach (var answer in _call.ResponseStream.Current.Responses)
+                foreach (var forwarded in _streamCall.ResponseStream.Current.Responses)
                 {
-                    Take(answer);
+                    CompletePendingSubmit(forwarded);
                 }
             }
         }
@@ -104,32 +104,32 @@ internal sealed class SubmitForwarder
 
         // Fail all pending submissions. Those already sent may have been committed, so their outcome is unknown; the
         // others are safe to retry.
-        HasEnded = true;
-        foreach (var submit in _open.Values)
+        IsStreamBroken = true;
+        foreach (var submit in _pendingByNumber.Values)
         {
             submit.Completion.TrySetException(
                 (submit.IsSent ? ApiErrors.CommitUnknown() : ApiErrors.NoLeader()).ToException());
         }
 
-        _call.Dispose();
+        _streamCall.Dispose();
     }
 
-    private void Take(ForwardedResponse answer)
+    private void CompletePendingSubmit(ForwardedResponse forwarded)
     {
-        if (!_open.TryGetValue(answer.Number, out var submit))
+        if (!_pendingByNumber.TryGetValue(forwarded.Number, out var submit))
         {
             return;
         }
 
-        if (answer.Response is { } response)
+        if (forwarded.Response is { } response)
         {
             submit.Completion.TrySetResult(response);
         }
         else
         {
             submit.Completion.TrySetException(new RpcException(
-                new Status((StatusCode)answer.Code, answer.Message),
-                new Metadata { { ErrorTrailer.Name, answer.Details.ToByteArray() } }));
+                new Status((StatusCode)forwarded.Code, forwarded.Message),
+                new Metadata { { ErrorTrailer.Name, forwarded.Details.ToByteArray() } }));
         }
     }
 

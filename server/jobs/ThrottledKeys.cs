@@ -5,50 +5,50 @@ namespace Sched.Server.Jobs;
 /// <summary>Sums up the fairness keys of one queue whose ready jobs wait for a per-key limit or their turn.</summary>
 internal sealed class ThrottledKeys
 {
-    private const int NamesMax = 3;
+    private const int MaxLargestKeys = 3;
 
-    private readonly List<KeyView> _largest = [];
+    private readonly List<KeyView> _largestKeys = [];
 
     /// <summary>The number of keys.</summary>
-    public long Count { get; private set; }
+    public long KeyCount { get; private set; }
 
     /// <summary>The number of ready jobs that have these keys.</summary>
-    public long Jobs { get; private set; }
+    public long ReadyJobCount { get; private set; }
 
     /// <summary>Whether any of the keys is at the concurrency limit.</summary>
-    public bool HasConcurrencyLimit { get; private set; }
+    public bool IsAnyAtConcurrencyLimit { get; private set; }
 
     /// <summary>Whether any of the keys is at the rate limit.</summary>
-    public bool HasRateLimit { get; private set; }
+    public bool IsAnyAtRateLimit { get; private set; }
 
     /// <summary>Whether the queue has strict order per key.</summary>
-    public bool IsOrdered { get; private set; }
+    public bool HasStrictKeyOrder { get; private set; }
 
-    /// <summary>True if not all keys were examined, so that <see cref="Count"/> is a lower bound.</summary>
-    public bool IsSample { get; set; }
+    /// <summary>True if not all keys were examined, so that <see cref="KeyCount"/> is a lower bound.</summary>
+    public bool IsPartialScan { get; set; }
 
     /// <summary>The few keys with the largest backlog, largest first.</summary>
-    public IReadOnlyList<KeyView> Largest => _largest;
+    public IReadOnlyList<KeyView> LargestKeys => _largestKeys;
 
-    /// <summary>The names of the <see cref="Largest"/> keys; empty if the caller may not see them.</summary>
-    public IReadOnlyList<string> Names { get; set; } = [];
+    /// <summary>The names of the <see cref="LargestKeys"/> keys; empty if the caller may not see them.</summary>
+    public IReadOnlyList<string> LargestKeyNames { get; set; } = [];
 
-    public void Add(KeyView key)
+    public void AddKey(KeyView key)
     {
-        Count++;
-        Jobs += key.Ready;
-        HasConcurrencyLimit |= key.Limit == BlockReason.MaxConcurrencyPerKey;
-        HasRateLimit |= key.Limit == BlockReason.KeyRate;
-        var place = _largest.Count;
-        while (place > 0 && _largest[place - 1].Ready < key.Ready)
+        KeyCount++;
+        ReadyJobCount += key.ReadyCount;
+        IsAnyAtConcurrencyLimit |= key.ReachedLimit == BlockReason.MaxConcurrencyPerKey;
+        IsAnyAtRateLimit |= key.ReachedLimit == BlockReason.KeyRate;
+        var index = _largestKeys.Count;
+        while (index > 0 && _largestKeys[index - 1].ReadyCount < key.ReadyCount)
         {
-            place--;
+            index--;
         }
 
-        _largest.Insert(place, key);
-        if (_largest.Count > NamesMax)
+        _largestKeys.Insert(index, key);
+        if (_largestKeys.Count > MaxLargestKeys)
         {
-            _largest.RemoveAt(NamesMax);
+            _largestKeys.RemoveAt(MaxLargestKeys);
         }
     }
 
@@ -56,14 +56,14 @@ internal sealed class ThrottledKeys
     /// Makes the totals consistent with the queue's counters. The counters were read at a slightly different time, and
     /// also cover the keys that a sample has missed.
     /// </summary>
-    public void Reconcile(in QueueView queue)
+    public void ReconcileWithQueueCounters(in QueueView queue)
     {
         var limit = queue.Limits.PerKey;
-        Jobs = Math.Min(queue.Ready, Math.Max(Jobs, queue.Throttled));
-        IsOrdered = queue.Ordering != KeyOrdering.None;
-        if (Count == 0 && !IsOrdered)
+        ReadyJobCount = Math.Min(queue.ReadyCount, Math.Max(ReadyJobCount, queue.ThrottledCount));
+        HasStrictKeyOrder = queue.Ordering != KeyOrdering.None;
+        if (KeyCount == 0 && !HasStrictKeyOrder)
         {
-            (HasConcurrencyLimit, HasRateLimit) = (limit.MaxConcurrency > 0, limit.Rate.IsSet);
+            (IsAnyAtConcurrencyLimit, IsAnyAtRateLimit) = (limit.MaxConcurrency > 0, limit.Rate.IsSet);
         }
     }
 }

@@ -22,59 +22,59 @@ internal sealed partial class Bootstrapper(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan FormationPollInterval = TimeSpan.FromMilliseconds(200);
 
     // How long to wait for a member's report. It is generous so that a slow member is not mistaken for an unreachable
     // one. Unreachable members fail sooner, at the one-second connect timeout.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<Bootstrapper>();
-    private readonly SemaphoreSlim _joining = new(1, 1);
-    private string _waitReason = "";
+    private readonly SemaphoreSlim _joinLock = new(1, 1);
+    private string _lastMissingMembers = "";
 
     // True if a leader has asked this node to join while it was offering to form a cluster.
-    private volatile bool _isInvited;
+    private volatile bool _isInvitedToJoin;
 
     /// <summary>Tells the other nodes about this node until it is a member.</summary>
     public required NodeAnnouncer Announcer { get; init; }
 
-    public required OldClusterDetector OldCluster { get; init; }
+    public required OldClusterDetector OldClusterDetector { get; init; }
 
     // Only this node may initialize a cluster, so that two simultaneous requests cannot create two clusters.
-    private string FirstMember => MembersOf(node.Settings).First();
+    private string FirstMemberName => GetConfiguredMemberNames(node.Settings).First();
 
-    public void Dispose() => _joining.Dispose();
+    public void Dispose() => _joinLock.Dispose();
 
     /// <summary>The members from the settings, in the same order on all nodes.</summary>
-    public static IEnumerable<string> MembersOf(NodeSettings settings) =>
+    public static IEnumerable<string> GetConfiguredMemberNames(NodeSettings settings) =>
         settings.Members.Select(member => member.Name).Order(StringComparer.Ordinal);
 
     /// <summary>
     /// Returns true if this node should start Raft, or false if it must wait to be added to a cluster.
     /// </summary>
     /// <exception cref="DataDirectoryException">This node must not start.</exception>
-    public async Task<bool> AdmitAsync(CancellationToken stopping)
+    public async Task<bool> TryEnterClusterAtStartupAsync(CancellationToken stopping)
     {
         if (directory.ClusterId is { } clusterId)
         {
-            await ResumeAsync(clusterId, stopping);
+            await ResumeMembershipAsync(clusterId, stopping);
             return true;
         }
 
-        if (node.Settings.Bootstrap && !directory.HasFoundCluster && await TryFormAsync(stopping))
+        if (node.Settings.Bootstrap && !directory.HasFoundCluster && await TryFormClusterAsync(stopping))
         {
             return true;
         }
 
-        if (node.Settings.Join is null)
+        if (node.Settings.JoinAddress is null)
         {
             var next = directory.HasFoundCluster
                 ? "It has found an existing cluster. To create a new one, stop all nodes and empty their directories"
-                : $"To create a new cluster instead, run 'schedctl cluster init' on node '{FirstMember}'";
+                : $"To create a new cluster instead, run 'schedctl cluster init' on node '{FirstMemberName}'";
 
             // A node whose settings name no other member cannot announce itself, so the commands need its address.
-            var own = node.Settings.Own;
-            var target = node.Settings.Members.Count == 1 ? $"{own.Name}={own.Raft}:{own.Peer.Port}" : own.Name;
+            var own = node.Settings.LocalAddress;
+            var target = node.Settings.Members.Count == 1 ? $"{own.Name}={own.RaftEndPoint}:{own.PeerEndPoint.Port}" : own.Name;
             Log.WaitingToJoin(_logger, directory.Path, target, $"{own.Name} {target}", next);
         }
 
@@ -88,14 +88,14 @@ internal sealed partial class Bootstrapper(
     public async Task JoinAsync(AdmitRequest request, Func<Task> start)
     {
         var clusterId = Guid.Parse(request.ClusterId);
-        if (WhyNotJoin(request, clusterId) is null)
+        if (GetJoinRejectionReason(request, clusterId) is null)
         {
-            _isInvited = true;
+            _isInvitedToJoin = true;
         }
 
-        await EnterAsync(
-            () => WhyNotJoin(request, clusterId) is { } why ? ApiErrors.CannotJoin(request.Name, why) : null,
-            () => Join(clusterId),
+        await EnterClusterAsync(
+            () => GetJoinRejectionReason(request, clusterId) is { } reason ? ApiErrors.CannotJoin(request.Name, reason) : null,
+            () => JoinCluster(clusterId),
             start);
     }
 
@@ -104,12 +104,12 @@ internal sealed partial class Bootstrapper(
     /// false if this node already belongs to a cluster.
     /// </summary>
     /// <param name="start">Starts the log.</param>
-    public async Task<bool> InitializeAsync(Func<Task> start)
+    public async Task<bool> InitializeClusterAsync(Func<Task> start)
     {
-        var unconfirmed = await discovery.FindNotWaitingAsync();
-        return await EnterAsync(
-            () => WhyNotInitialize(unconfirmed) is { } why ? ApiErrors.CannotInitialize(node.Settings.Name, why) : null,
-            () => Form([node.Settings.Own.ToMember(directory.NodeId)]),
+        var unconfirmed = await discovery.FindNonWaitingMembersAsync();
+        return await EnterClusterAsync(
+            () => GetInitRejectionReason(unconfirmed) is { } reason ? ApiErrors.CannotInitializeCluster(node.Settings.Name, reason) : null,
+            () => FormCluster([node.Settings.LocalAddress.ToMember(directory.NodeId)]),
             start);
     }
 
@@ -117,9 +117,9 @@ internal sealed partial class Bootstrapper(
     /// Warns about configured members that are not in the cluster. The member list in the Raft log is authoritative, so
     /// editing the configuration does not change the membership. The settings may list only some members.
     /// </summary>
-    public void CompareMembers()
+    public void WarnIfMembersDiffer()
     {
-        var configured = MembersOf(node.Settings).ToArray();
+        var configured = GetConfiguredMemberNames(node.Settings).ToArray();
         var known = raft.Members.Select(static member => member.Name).ToArray();
         if (configured.Except(known).Any())
         {
@@ -129,9 +129,9 @@ internal sealed partial class Bootstrapper(
 
     // Takes a waiting node into a cluster, unless it is in one already. The check runs under the lock, so that two
     // clusters cannot both admit this node.
-    private async Task<bool> EnterAsync(Func<ApiError?> check, Action enter, Func<Task> start)
+    private async Task<bool> EnterClusterAsync(Func<ApiError?> check, Action enter, Func<Task> start)
     {
-        await _joining.WaitAsync();
+        await _joinLock.WaitAsync();
         try
         {
             ApiErrors.ThrowIf(check());
@@ -153,23 +153,23 @@ internal sealed partial class Bootstrapper(
         }
         finally
         {
-            _joining.Release();
+            _joinLock.Release();
         }
     }
 
-    private async Task ResumeAsync(Guid clusterId, CancellationToken stopping)
+    private async Task ResumeMembershipAsync(Guid clusterId, CancellationToken stopping)
     {
         if (node.Settings is { Bootstrap: true, IsDev: false, Members.Count: 1 })
         {
             Log.AlreadyBootstrapped(_logger, clusterId);
         }
 
-        if (directory.IsRestored)
+        if (directory.IsBootstrapPending)
         {
             ThrowIfClockIsUnset(node.Time.GetUtcNow());
-            await WaitForOldClusterAsync(stopping);
-            raft.Form([node.Settings.Own.ToMember(directory.NodeId)]);
-            directory.Begun();
+            await WaitForOldClusterToStopAsync(stopping);
+            raft.FormCluster([node.Settings.LocalAddress.ToMember(directory.NodeId)]);
+            directory.MarkBootstrapped();
         }
 
         // Skip the peer check for a node that is still joining: it is not in the member list yet, so the peers would
@@ -181,14 +181,14 @@ internal sealed partial class Bootstrapper(
         }
     }
 
-    private async Task WaitForOldClusterAsync(CancellationToken stopping)
+    private async Task WaitForOldClusterToStopAsync(CancellationToken stopping)
     {
-        while (await OldCluster.FindAsync(stopping) is { } old)
+        while (await OldClusterDetector.FindRunningNodeAsync(stopping) is { } old)
         {
-            if (status.OldClusterMember != old.Name)
+            if (status.RunningOldMemberName != old.Name)
             {
-                status.OldClusterMember = old.Name;
-                Log.OldClusterRunning(_logger, old.Name, $"{old.Peer}");
+                status.RunningOldMemberName = old.Name;
+                Log.OldClusterRunning(_logger, old.Name, $"{old.PeerEndPoint}");
 
                 // Otherwise 'systemctl start' would hang without a word. Requests now return the reason.
                 ServiceManager.NotifyReady();
@@ -197,30 +197,30 @@ internal sealed partial class Bootstrapper(
             await Task.Delay(RetryDelay, node.Time, stopping);
         }
 
-        status.OldClusterMember = null;
+        status.RunningOldMemberName = null;
     }
 
-    private string? WhyNotInitialize(string[] unconfirmed) =>
+    private string? GetInitRejectionReason(string[] unconfirmed) =>
         directory.ClusterId is not null ? null
-        : node.Settings.Join is not null ? $"it is configured to join one. Remove --{SettingKeys.Join}"
+        : node.Settings.JoinAddress is not null ? $"it is configured to join one. Remove --{SettingKeys.Join}"
         : directory.HasFoundCluster || Announcer.HasFoundCluster
             ? "it has found an existing cluster. Add it to that cluster, or stop that cluster and empty this node's "
                 + "directory"
-        : node.Settings.Name != FirstMember ? $"only the first member by name can. Run the command on '{FirstMember}'"
+        : node.Settings.Name != FirstMemberName ? $"only the first member by name can. Run the command on '{FirstMemberName}'"
         : unconfirmed.Length > 0
             ? $"these members are unreachable or not empty: {string.Join(", ", unconfirmed)}. They may have a "
                 + "cluster's data. Start them, and try again"
         : IsClockUnset(node.Time.GetUtcNow()) ? "its clock is not set. Set it, for example with NTP"
         : null;
 
-    private string? WhyNotJoin(AdmitRequest request, Guid clusterId)
+    private string? GetJoinRejectionReason(AdmitRequest request, Guid clusterId)
     {
         var settings = node.Settings;
-        if (request.Cluster != settings.Cluster || request.Name != settings.Name
-            || request.RaftAddress != settings.Raft.ToString())
+        if (request.Cluster != settings.ClusterName || request.Name != settings.Name
+            || request.RaftAddress != settings.RaftEndPoint.ToString())
         {
-            return $"the node at its address is '{settings.Name}' of cluster '{settings.Cluster}', whose raft address "
-                + $"is {settings.Raft}. Check name and addresses";
+            return $"the node at its address is '{settings.Name}' of cluster '{settings.ClusterName}', whose raft address "
+                + $"is {settings.RaftEndPoint}. Check name and addresses";
         }
 
         return directory.ClusterId is { } own && own != clusterId
@@ -246,12 +246,12 @@ internal sealed partial class Bootstrapper(
     // it.
     private void ThrowIfAddressesMissing(ClusterMember own)
     {
-        if (node.Settings.IsSingle && raft.Members.Count > 1 && !own.Raft.Equals(node.Settings.Raft))
+        if (node.Settings.IsSingleNode && raft.Members.Count > 1 && !own.RaftEndPoint.Equals(node.Settings.RaftEndPoint))
         {
             throw new DataDirectoryException(
                 $"This node belongs to a cluster of {raft.Members.Count} nodes, but its peer addresses "
-                + $"are not configured. Set --{SettingKeys.Raft} and --{SettingKeys.Peer}; they "
-                + $"were {own.Raft} and {own.Peer}.");
+                + $"are not configured. Set --{SettingKeys.RaftListener} and --{SettingKeys.PeerListener}; they "
+                + $"were {own.RaftEndPoint} and {own.PeerEndPoint}.");
         }
     }
 
@@ -259,26 +259,26 @@ internal sealed partial class Bootstrapper(
     // records this node's current address.
     private async Task RejoinAsync(ClusterMember own, CancellationToken stopping)
     {
-        while (await FindDuplicateAsync(own, stopping) is { } copy)
+        while (await FindDuplicateAsync(own, stopping) is { } duplicate)
         {
-            if (!status.IsWaitingForCopy)
+            if (!status.IsBlockedByDuplicateNode)
             {
-                status.IsWaitingForCopy = true;
-                Log.DuplicateFound(_logger, copy);
+                status.IsBlockedByDuplicateNode = true;
+                Log.DuplicateFound(_logger, duplicate);
             }
 
             await Task.Delay(RetryDelay, node.Time, stopping);
         }
 
-        status.IsWaitingForCopy = false;
-        await raft.UpdateAddressAsync(node.Settings.Own.ToMember(directory.NodeId));
+        status.IsBlockedByDuplicateNode = false;
+        await raft.UpdateMemberAddressAsync(node.Settings.LocalAddress.ToMember(directory.NodeId));
     }
 
     private async Task<string?> FindDuplicateAsync(ClusterMember own, CancellationToken stopping)
     {
-        var errors = await Task.WhenAll(peers.Others.Select(link => FindDuplicateAsync(link, stopping)));
+        var errors = await Task.WhenAll(peers.PeerLinks.Select(link => FindDuplicateAsync(link, stopping)));
         return errors.FirstOrDefault(static error => error is not null)
-            ?? await duplicates.CheckSelfAsync(own, stopping);
+            ?? await duplicates.FindDuplicateOfSelfAsync(own, stopping);
     }
 
     private async Task<string?> FindDuplicateAsync(PeerLink link, CancellationToken stopping)
@@ -286,11 +286,11 @@ internal sealed partial class Bootstrapper(
         try
         {
             // If the member has moved, retry at its new address.
-            if (!await RespondsAsync(link, stopping)
-                && await discovery.FindAsync(link, stopping)
-                && peers.Find(link.Member.Name) is { } found)
+            if (!await IsMemberRespondingAsync(link, stopping)
+                && await discovery.TryRelocateMemberAsync(link, stopping)
+                && peers.FindLink(link.Member.Name) is { } found)
             {
-                await ExchangeAsync(found, stopping);
+                await ExchangeReportsAsync(found, stopping);
             }
 
             return null;
@@ -301,17 +301,17 @@ internal sealed partial class Bootstrapper(
         }
     }
 
-    private async Task<bool> RespondsAsync(PeerLink link, CancellationToken stopping)
+    private async Task<bool> IsMemberRespondingAsync(PeerLink link, CancellationToken stopping)
     {
         try
         {
-            return await ExchangeAsync(link, stopping) is not null;
+            return await ExchangeReportsAsync(link, stopping) is not null;
         }
         catch (DataDirectoryException)
         {
             // Another node may now have the member's old address, so rethrow only if the rejection came from the member
             // itself.
-            if ((await discovery.ProbeAsync(link.Member, stopping)).Node?.NodeId == link.Member.NodeId)
+            if ((await discovery.ProbeAddressAsync(link.Member, stopping)).Node?.NodeId == link.Member.NodeId)
             {
                 throw;
             }
@@ -321,11 +321,11 @@ internal sealed partial class Bootstrapper(
     }
 
     // Returns false if a cluster exists without this node.
-    private async Task<bool> TryFormAsync(CancellationToken stopping)
+    private async Task<bool> TryFormClusterAsync(CancellationToken stopping)
     {
         ThrowIfClockIsUnset(node.Time.GetUtcNow());
-        using var timer = new PeriodicTimer(Interval);
-        status.IsForming = true;
+        using var timer = new PeriodicTimer(FormationPollInterval);
+        status.IsFormingCluster = true;
         while (true)
         {
             // Use only the responses of one round, because a node may have lost its disk since an earlier one. A
@@ -334,25 +334,25 @@ internal sealed partial class Bootstrapper(
                 await Announcer.AnnounceOnceAsync(stopping),
                 static it => it.Report?.Name == it.Address.Name ? it : it with { Report = null });
             var formed = responses.Select(static it => it.Report)
-                .Where(static report => NodeAnnouncer.MembersIn(report).Count > 0).ToArray();
+                .Where(static report => NodeAnnouncer.GetReportedMembers(report).Count > 0).ToArray();
             if (Array.Find(formed, ListsThisNode) is { } existing)
             {
                 CompleteBootstrap(existing);
                 return true;
             }
 
-            if (formed.Length > 0 || _isInvited)
+            if (formed.Length > 0 || _isInvitedToJoin)
             {
-                status.IsForming = false;
+                status.IsFormingCluster = false;
                 directory.RecordFoundCluster();
                 return false;
             }
 
-            if (AreAllForming(responses))
+            if (AreAllMembersForming(responses))
             {
-                Form(
+                FormCluster(
                 [
-                    node.Settings.Own.ToMember(directory.NodeId),
+                    node.Settings.LocalAddress.ToMember(directory.NodeId),
                     .. responses.Select(static it => it.Address.ToMember(it.Report!.NodeId)),
                 ]);
                 return true;
@@ -363,44 +363,44 @@ internal sealed partial class Bootstrapper(
     }
 
     private bool ListsThisNode(NodeReport? report) =>
-        NodeAnnouncer.MembersIn(report).Any(member => member.NodeId == directory.NodeId);
+        NodeAnnouncer.GetReportedMembers(report).Any(member => member.NodeId == directory.NodeId);
 
     // Completes a bootstrap that other members have finished first. They list this node's ID, so this is the directory
     // that they formed the cluster with, and it has not voted yet.
     private void CompleteBootstrap(NodeReport report)
     {
-        var (members, clusterId) = (NodeAnnouncer.MembersIn(report), Guid.Parse(report.ClusterId));
-        var own = node.Settings.Own.ToMember(directory.NodeId);
+        var (members, clusterId) = (NodeAnnouncer.GetReportedMembers(report), Guid.Parse(report.ClusterId));
+        var own = node.Settings.LocalAddress.ToMember(directory.NodeId);
         if (DeriveClusterId(members) == clusterId)
         {
-            Form([.. members.Select(member => member.NodeId == own.NodeId ? own : member)]);
+            FormCluster([.. members.Select(member => member.NodeId == own.NodeId ? own : member)]);
         }
         else
         {
             // The members have changed since, so their list is in the log.
-            Join(clusterId);
+            JoinCluster(clusterId);
         }
     }
 
     // Writes the cluster ID last, so that a node that is killed between the two steps bootstraps again. That is safe
     // because it has not voted yet.
-    private void Form(ClusterMember[] members)
+    private void FormCluster(ClusterMember[] members)
     {
         var clusterId = DeriveClusterId(members);
-        raft.Form(members);
-        directory.Form(clusterId);
+        raft.FormCluster(members);
+        directory.RecordClusterId(clusterId);
         Log.Formed(_logger, clusterId, string.Join(", ", raft.Members.Select(static member => member.Name)));
     }
 
     // Writes the cluster ID last, so that a node that is killed between the two steps restarts as a non-member.
-    private void Join(Guid clusterId)
+    private void JoinCluster(Guid clusterId)
     {
-        raft.Join();
-        directory.Form(clusterId);
+        raft.PrepareToJoin();
+        directory.RecordClusterId(clusterId);
         Log.Joining(_logger, clusterId);
     }
 
-    private bool AreAllForming(NodeAnnouncer.Response[] responses)
+    private bool AreAllMembersForming(NodeAnnouncer.Response[] responses)
     {
         if (Array.Find(responses, static it => it.Rejection is not null) is { } rejected)
         {
@@ -409,12 +409,12 @@ internal sealed partial class Bootstrapper(
 
         var others = responses.Where(static it => it.Report is not { Forming: true });
         var missing = string.Join(", ", others.Select(static it => it.Address.Name));
-        if (missing.Length > 0 && missing != _waitReason)
+        if (missing.Length > 0 && missing != _lastMissingMembers)
         {
             Log.Waiting(_logger, missing);
         }
 
-        _waitReason = missing;
+        _lastMissingMembers = missing;
         if (missing.Length > 0)
         {
             return false;
@@ -428,35 +428,35 @@ internal sealed partial class Bootstrapper(
 
     private void ThrowIfSettingsDiffer(NodeReport report)
     {
-        if (!report.Members.SequenceEqual(MembersOf(node.Settings)))
+        if (!report.Members.SequenceEqual(GetConfiguredMemberNames(node.Settings)))
         {
             throw new DataDirectoryException($"Node '{report.Name}' has a different member list: "
                 + $"{string.Join(", ", report.Members)}. Use the same --member values on all nodes.");
         }
 
-        if (report.NeedsTokens != node.Settings.NeedsTokens)
+        if (report.NeedsTokens != node.Settings.RequiresApiTokens)
         {
             throw new DataDirectoryException($"Only one of the nodes '{report.Name}' and '{node.Settings.Name}' was "
-                + $"started with --{SettingKeys.NoTokens}. Use it on all nodes or on none.");
+                + $"started with --{SettingKeys.NoAuth}. Use it on all nodes or on none.");
         }
     }
 
     // Returns null if the member is unreachable or has a different name. The caller retries.
-    private async Task<NodeReport?> ExchangeAsync(PeerLink link, CancellationToken stopping)
+    private async Task<NodeReport?> ExchangeReportsAsync(PeerLink link, CancellationToken stopping)
     {
-        using var limited = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limited.CancelAfter(Timeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        deadline.CancelAfter(ReportTimeout);
         try
         {
             var report = await new PeerService.PeerServiceClient(link.Invoker).ExchangeAsync(
-                reports.Build(), cancellationToken: limited.Token);
-            if (peers.Rejection(report) is { } why)
+                reports.Build(), cancellationToken: deadline.Token);
+            if (peers.GetRejectionReason(report) is { } reason)
             {
-                throw new DataDirectoryException($"{why} Node '{node.Settings.Name}' cannot start.");
+                throw new DataDirectoryException($"{reason} Node '{node.Settings.Name}' cannot start.");
             }
 
-            link.Receive(report);
-            return link.IsFrom(report) ? report : null;
+            link.RecordReport(report);
+            return link.IsReportFromMember(report) ? report : null;
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
         {

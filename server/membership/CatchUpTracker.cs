@@ -8,13 +8,13 @@ namespace Sched.Server.Membership;
 internal sealed class CatchUpTracker(TimeProvider time)
 {
     // Both limits are well above the two seconds between the leader's reports.
-    private static readonly TimeSpan CatchUpLagMax = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxLagToCatchUp = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxLagToStayCaughtUp = TimeSpan.FromSeconds(15);
 
     // Guards all fields, because probes arrive concurrently.
     private readonly Lock _lock = new();
-    private (long Index, long SeenAt)? _target;
-    private long _sampledAt;
+    private (long Index, long SeenAt)? _targetCommit;
+    private long _lastSampleAt;
     private bool _isCaughtUp;
 
     /// <summary>Takes a sample and returns the result. It expires if the node has no leader to sample.</summary>
@@ -25,29 +25,29 @@ internal sealed class CatchUpTracker(TimeProvider time)
     {
         lock (_lock)
         {
-            if (isFetching || time.GetElapsedTime(_sampledAt) > LagMax)
+            if (isFetching || time.GetElapsedTime(_lastSampleAt) > MaxLagToStayCaughtUp)
             {
-                (_isCaughtUp, _target) = (false, null);
+                (_isCaughtUp, _targetCommit) = (false, null);
             }
 
             if (!isFetching && commitIndex is { } commit)
             {
-                _sampledAt = time.GetTimestamp();
-                Sample(appliedIndex, commit);
+                _lastSampleAt = time.GetTimestamp();
+                RecordLagSample(appliedIndex, commit);
             }
 
             return _isCaughtUp;
         }
     }
 
-    private void Sample(long applied, long commit)
+    private void RecordLagSample(long applied, long commit)
     {
-        var (index, seenAt) = applied >= commit ? (commit, _sampledAt) : _target ??= (commit, _sampledAt);
-        var lag = time.GetElapsedTime(seenAt, _sampledAt);
-        if (applied >= index || lag > LagMax)
+        var (index, seenAt) = applied >= commit ? (commit, _lastSampleAt) : _targetCommit ??= (commit, _lastSampleAt);
+        var lag = time.GetElapsedTime(seenAt, _lastSampleAt);
+        if (applied >= index || lag > MaxLagToStayCaughtUp)
         {
-            _isCaughtUp = lag <= (_isCaughtUp ? LagMax : CatchUpLagMax);
-            _target = applied >= commit ? null : (commit, _sampledAt);
+            _isCaughtUp = lag <= (_isCaughtUp ? MaxLagToStayCaughtUp : MaxLagToCatchUp);
+            _targetCommit = applied >= commit ? null : (commit, _lastSampleAt);
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class DuplicateNodeDetector(
 
     // One lock per node ID. Two processes may report concurrently, and only the first must be accepted.
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _nodeLocks = [];
-    private long _seenAt;
+    private long _duplicateSeenAt;
 
     /// <summary>This node's previous address if the startup duplicate check timed out there; otherwise null.</summary>
     public MemberAddress? UnverifiedAddress { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class DuplicateNodeDetector(
     /// Whether the known process has priority for the node ID, in which case the given process must wait. If both are
     /// waiting, the smaller process ID wins.
     /// </summary>
-    public static bool HasPriority(NodeIdentity? known, string nodeId, string process) =>
+    public static bool HasKnownProcessPriority(NodeIdentity? known, string nodeId, string process) =>
         known?.NodeId == nodeId
         && known.Process != process
         && (!known.IsWaiting || string.CompareOrdinal(known.Process, process) < 0);
@@ -43,9 +43,9 @@ internal sealed class DuplicateNodeDetector(
     /// The request's source address. The reported address is not enough, because a duplicate node may report the same
     /// address as the original.
     /// </param>
-    public async Task<string?> CheckReportAsync(NodeReport report, IPAddress? from)
+    public async Task<string?> CheckReportForDuplicateAsync(NodeReport report, IPAddress? from)
     {
-        if (peers.Find(report.Name)?.IsFrom(report) != true)
+        if (peers.FindLink(report.Name)?.IsReportFromMember(report) != true)
         {
             return null;
         }
@@ -56,15 +56,15 @@ internal sealed class DuplicateNodeDetector(
         await nodeLock.WaitAsync();
         try
         {
-            var link = peers.Find(report.Name);
-            if (link?.Report?.Process != report.Process
+            var link = peers.FindLink(report.Name);
+            if (link?.LastReport?.Process != report.Process
                 && await FindConflictAsync(link!.Member, report, from) is { } error)
             {
                 return error;
             }
 
             // Look up the link again, because it is replaced if the member has moved.
-            peers.Find(report.Name)?.Receive(report);
+            peers.FindLink(report.Name)?.RecordReport(report);
             return null;
         }
         finally
@@ -77,52 +77,52 @@ internal sealed class DuplicateNodeDetector(
     /// Returns an error message if another process with this node's ID responds at this node's previous or configured
     /// address; otherwise null.
     /// </summary>
-    public async Task<string?> CheckSelfAsync(ClusterMember before, CancellationToken token)
+    public async Task<string?> FindDuplicateOfSelfAsync(ClusterMember before, CancellationToken token)
     {
-        var (previous, now) = (MemberAddress.Of(before), node.Settings.Own);
-        MemberAddress[] addresses = previous.Peer.Equals(now.Peer) ? [previous] : [previous, now];
-        var probes = await Task.WhenAll(addresses.Select(address => discovery.ProbeAsync(address, token)));
+        var (previous, current) = (MemberAddress.From(before), node.Settings.LocalAddress);
+        MemberAddress[] addresses = previous.PeerEndPoint.Equals(current.PeerEndPoint) ? [previous] : [previous, current];
+        var probes = await Task.WhenAll(addresses.Select(address => discovery.ProbeAddressAsync(address, token)));
         UnverifiedAddress = probes[0].IsTimedOut ? previous : null;
         foreach (var (address, probe) in addresses.Zip(probes))
         {
-            if (HasPriority(probe.Node, node.NodeId, node.ProcessId))
+            if (HasKnownProcessPriority(probe.Node, node.NodeId, node.ProcessId))
             {
-                return Raise(now.Name, address, address.Raft.Equals(now.Raft) ? "here" : $"at {now.Raft}");
+                return ReportDuplicate(current.Name, address, address.RaftEndPoint.Equals(current.RaftEndPoint) ? "here" : $"at {current.RaftEndPoint}");
             }
         }
 
         return null;
     }
 
-    /// <summary>Fires the alert, or keeps it firing. <see cref="ResolveIfQuiet"/> resolves it.</summary>
-    public void Alert(string message)
+    /// <summary>Fires the alert, or keeps it firing. <see cref="ResolveAlertIfStale"/> resolves it.</summary>
+    public void FireAlert(string message)
     {
-        Volatile.Write(ref _seenAt, node.Time.GetTimestamp());
-        alerts.Set(NodeAlerts.DuplicateNodeId, message);
+        Volatile.Write(ref _duplicateSeenAt, node.Time.GetTimestamp());
+        alerts.RaiseOrResolve(NodeAlerts.DuplicateNodeId, message);
     }
 
     /// <summary>Resolves the alert once the duplicate has not been seen for a while.</summary>
-    public void ResolveIfQuiet()
+    public void ResolveAlertIfStale()
     {
-        if (node.Time.GetElapsedTime(Volatile.Read(ref _seenAt)) > AlertDuration)
+        if (node.Time.GetElapsedTime(Volatile.Read(ref _duplicateSeenAt)) > AlertDuration)
         {
-            alerts.Set(NodeAlerts.DuplicateNodeId, null);
+            alerts.RaiseOrResolve(NodeAlerts.DuplicateNodeId, null);
         }
     }
 
     private async Task<string?> FindConflictAsync(MemberAddress known, NodeReport report, IPAddress? from)
     {
-        var reported = MemberAddress.Of(report);
-        if (HasPriority(
-            (await discovery.ProbeAsync(known, CancellationToken.None)).Node, report.NodeId, report.Process))
+        var reported = MemberAddress.From(report);
+        if (HasKnownProcessPriority(
+            (await discovery.ProbeAddressAsync(known, CancellationToken.None)).Node, report.NodeId, report.Process))
         {
-            return Raise(report.Name, known, reported.Raft.Equals(known.Raft) ? $"at {from}" : $"at {reported.Raft}");
+            return ReportDuplicate(report.Name, known, reported.RaftEndPoint.Equals(known.RaftEndPoint) ? $"at {from}" : $"at {reported.RaftEndPoint}");
         }
 
         // The node has moved. Record that now instead of waiting for discovery.
         if (known.NodeId.Length > 0
             && known != reported
-            && (await discovery.IdentifyAsync(reported, CancellationToken.None))?.Process == report.Process)
+            && (await discovery.IdentifyNodeAsync(reported, CancellationToken.None))?.Process == report.Process)
         {
             await discovery.SaveAddressAsync(reported);
         }
@@ -130,12 +130,12 @@ internal sealed class DuplicateNodeDetector(
         return null;
     }
 
-    private string Raise(string name, MemberAddress known, string other)
+    private string ReportDuplicate(string name, MemberAddress known, string other)
     {
-        var text = $"Two processes are using copies of the data directory of '{name}': one at {known.Raft}, one "
+        var text = $"Two processes are using copies of the data directory of '{name}': one at {known.RaftEndPoint}, one "
             + $"{other}. The second stays inactive until the first stops. Stop one, and empty its "
             + "directory.";
-        Alert(text);
+        FireAlert(text);
         return text;
     }
 }

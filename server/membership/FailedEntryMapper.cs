@@ -7,25 +7,25 @@ namespace Sched.Server.Membership;
 internal static class FailedEntryMapper
 {
     // The error is truncated, because the first lines of a stack trace are enough.
-    private const int ErrorMax = 500;
+    private const int MaxErrorLength = 500;
 
     public static FailedEntryReport ToReport(FailedEntry entry) => new()
     {
         Index = entry.Index,
         Term = entry.Term,
         Checksum = entry.Checksum,
-        Command = entry.Command,
+        Command = entry.CommandKind,
         Caller = entry.Caller,
-        Error = ErrorFingerprinter.Cut(entry.Error, ErrorMax),
-        Build = entry.Build,
-        AtMs = entry.AtMs,
+        Error = ErrorFingerprinter.Truncate(entry.ErrorText, MaxErrorLength),
+        Build = entry.LastFailedBuild,
+        AtMs = entry.ClusterTimeMs,
         IsUnacknowledged = entry.IsUnacknowledged,
-        IsOwnCommand = entry.IsOwnCommand,
-        Failures = entry.Failures,
+        IsOwnCommand = entry.IsInternalCommand,
+        Failures = entry.FailureCount,
     };
 
     /// <summary>Extracts a node's progress from its report.</summary>
-    public static MemberStatus ToStatus(NodeReport report) => new(
+    public static MemberStatus ToMemberStatus(NodeReport report) => new(
         report.Name, report.Build, report.AppliedIndex, report.IsLeader,
         report.FailedEntry is { } failed ? FromReport(failed) : null);
 
@@ -34,13 +34,13 @@ internal static class FailedEntryMapper
         Index = report.Index,
         Term = report.Term,
         Checksum = report.Checksum,
-        Command = report.Command,
+        CommandKind = report.Command,
         Caller = report.Caller,
-        Error = report.Error,
-        Build = report.Build,
-        AtMs = report.AtMs,
+        ErrorText = report.Error,
+        LastFailedBuild = report.Build,
+        ClusterTimeMs = report.AtMs,
         IsUnacknowledged = report.IsUnacknowledged,
-        IsOwnCommand = report.IsOwnCommand,
-        Failures = report.Failures,
+        IsInternalCommand = report.IsOwnCommand,
+        FailureCount = report.Failures,
     };
 }

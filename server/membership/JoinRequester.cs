@@ -15,37 +15,37 @@ namespace Sched.Server.Membership;
 /// </summary>
 internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, IClusterLog raft) : IMonitor
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<JoinRequester>();
-    private PeriodicTask? _loop;
-    private string _lastReason = "";
+    private PeriodicTask? _retryLoop;
+    private string _lastFailureReason = "";
 
     // Stays true once set, so that a removed node does not ask to join again.
     private bool _isMember;
 
     public void Start()
     {
-        if (node.Settings.Join is { } join && !IsMember())
+        if (node.Settings.JoinAddress is { } join && !IsMember())
         {
             Log.Requesting(_logger, join);
-            _loop = new PeriodicTask(
-                Interval, token => IsMember() ? Task.CompletedTask : TryJoinAsync(join, token), _logger);
-            _loop.Start();
+            _retryLoop = new PeriodicTask(
+                RetryInterval, token => IsMember() ? Task.CompletedTask : TryJoinAsync(join, token), _logger);
+            _retryLoop.Start();
         }
     }
 
-    public async ValueTask DisposeAsync() => await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
+    public async ValueTask DisposeAsync() => await (_retryLoop?.DisposeAsync() ?? ValueTask.CompletedTask);
 
     private bool IsMember() => _isMember |= raft.Members.Any(member => member.NodeId == node.NodeId);
 
     private async Task TryJoinAsync(string join, CancellationToken token)
     {
         var reason = await RequestJoinAsync(join, token);
-        if (reason.Length > 0 && reason != _lastReason)
+        if (reason.Length > 0 && reason != _lastFailureReason)
         {
-            _lastReason = reason;
+            _lastFailureReason = reason;
             Log.NotAddedYet(_logger, join, reason);
         }
     }
@@ -53,27 +53,27 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
     // Returns why the cluster has not added this node yet; empty while the join is in progress.
     private async Task<string> RequestJoinAsync(string join, CancellationToken token)
     {
-        if (await MemberAddress.FindEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is not { } address)
+        if (await MemberAddress.ResolveEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is not { } address)
         {
             return $"The host of {join} cannot be resolved.";
         }
 
-        using var limit = new CallTimeout(Timeout, node.Time, token);
-        var options = new CallOptions(cancellationToken: limit.Token);
+        using var timeout = new CallTimeout(RequestTimeout, node.Time, token);
+        var options = new CallOptions(cancellationToken: timeout.Token);
         try
         {
-            using var seed = peers.Connect(new MemberAddress("", address, address));
-            var cluster = await ClientOf(seed).ListMembersAsync(new GetClusterRequest(), options);
+            using var seed = peers.OpenLink(new MemberAddress("", address, address));
+            var cluster = await CreateClient(seed).ListMembersAsync(new GetClusterRequest(), options);
             if (cluster.Members.FirstOrDefault(static member => member.IsLeader) is not { } leader)
             {
                 return "It has no leader.";
             }
 
-            var own = node.Settings.Own;
-            using var link = peers.Connect(new MemberAddress(
+            var own = node.Settings.LocalAddress;
+            using var link = peers.OpenLink(new MemberAddress(
                 leader.Name, IPEndPoint.Parse(leader.RaftAddress), IPEndPoint.Parse(leader.PeerAddress)));
-            await ClientOf(link).JoinAsync(
-                new AddMemberRequest { Name = own.Name, RaftAddress = $"{own.Raft}", PeerAddress = $"{own.Peer}" },
+            await CreateClient(link).JoinAsync(
+                new AddMemberRequest { Name = own.Name, RaftAddress = $"{own.RaftEndPoint}", PeerAddress = $"{own.PeerEndPoint}" },
                 options);
             return "";
         }
@@ -84,7 +84,7 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
         }
     }
 
-    private static PeerService.PeerServiceClient ClientOf(PeerLink link) => new(link.Invoker);
+    private static PeerService.PeerServiceClient CreateClient(PeerLink link) => new(link.Invoker);
 
     private static partial class Log
     {

@@ -15,36 +15,36 @@ namespace Sched.Server.Membership;
 internal sealed partial class LeadershipTransfer(
     LocalNode node, NodeAlerts alerts, PeerTable peers, IClusterLog raft, NodeReportBuilder reports)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     // The transferee's disk must have responded within this time. If all disks hang together, as on shared storage, a
     // transfer would not help.
-    private static readonly TimeSpan DiskSilenceMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDiskUnresponsiveTime = TimeSpan.FromSeconds(1);
 
     // The maximum number of entries by which a transferee may lag. Proposals are paused while it catches up, which
     // takes under a second for this many.
-    private const long EntriesBehindMax = 1_000;
+    private const long MaxTransfereeLagEntries = 1_000;
 
     // The minimum time between two step-downs. It prevents leadership from flapping when all nodes share the same slow
     // or full storage.
-    private static readonly TimeSpan StepDownInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinStepDownInterval = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<LeadershipTransfer>();
     private long? _steppedDownAt;
-    private bool _isWithoutTransferee;
+    private bool _hasLoggedNoTransferee;
 
     // How long a transfer may take: two election timeouts, because the transferee campaigns only after its own timeout
     // and may need a second election.
-    private TimeSpan ElectionMax => TimeSpan.FromMilliseconds(2 * node.Settings.ElectionTimeoutUpperMs);
+    private TimeSpan MaxElectionDuration => TimeSpan.FromMilliseconds(2 * node.Settings.ElectionTimeoutUpperMs);
 
     /// <summary>
     /// Transfers leadership because this node is unhealthy. Does nothing within five seconds of the last such transfer.
     /// </summary>
-    public async Task StepDownAsync(Func<bool>? isNeeded, CancellationToken token)
+    public async Task StepDownUnhealthyAsync(Func<bool>? isNeeded, CancellationToken token)
     {
-        if (!(_steppedDownAt is { } at && node.Time.GetElapsedTime(at) < StepDownInterval)
-            && await RunAsync(null, token, isNeeded) is not null)
+        if (!(_steppedDownAt is { } at && node.Time.GetElapsedTime(at) < MinStepDownInterval)
+            && await TransferAsync(null, token, isNeeded) is not null)
         {
             _steppedDownAt = node.Time.GetTimestamp();
         }
@@ -54,11 +54,11 @@ internal sealed partial class LeadershipTransfer(
     /// Transfers leadership before this node stops. Otherwise followers would detect its exit only after an election
     /// timeout.
     /// </summary>
-    public async Task ResignAsync()
+    public async Task ResignBeforeShutdownAsync()
     {
-        if (raft.LeaderTerm >= 0 && peers.Others.Count > 0)
+        if (raft.LeaderTerm >= 0 && peers.PeerLinks.Count > 0)
         {
-            await RunAsync(null, CancellationToken.None);
+            await TransferAsync(null, CancellationToken.None);
         }
     }
 
@@ -68,10 +68,10 @@ internal sealed partial class LeadershipTransfer(
     /// <param name="name">The transferee; null for any member that has the whole log.</param>
     /// <param name="token">Cancels the wait.</param>
     /// <param name="isNeeded">Called once a transferee is found. Returning false cancels the transfer.</param>
-    public async Task<string?> RunAsync(string? name, CancellationToken token, Func<bool>? isNeeded = null)
+    public async Task<string?> TransferAsync(string? name, CancellationToken token, Func<bool>? isNeeded = null)
     {
         // First find a member that is almost up to date, so that proposals do not wait for an unreachable member.
-        var transferee = await FindTransfereeAsync(name, EntriesBehindMax, token);
+        var transferee = await FindTransfereeAsync(name, MaxTransfereeLagEntries, token);
         using var pause = raft.PauseProposals();
         transferee = transferee is null ? null : await FindTransfereeAsync(name, entriesBehind: 0, token);
         if (transferee is null)
@@ -85,17 +85,17 @@ internal sealed partial class LeadershipTransfer(
             return null;
         }
 
-        _isWithoutTransferee = false;
+        _hasLoggedNoTransferee = false;
         Log.Transferring(_logger, transferee.Member.Name);
 
         // Suspend the candidacy of all other members. The transferee gets a zero-length suspension, which resets its
         // election timer in case it has backed off.
-        await Task.WhenAll(peers.Others.Select(
-            link => RequestSuspensionAsync(link, link == transferee ? TimeSpan.Zero : ElectionMax, token)));
+        await Task.WhenAll(peers.PeerLinks.Select(
+            link => SuspendPeerCandidacyAsync(link, link == transferee ? TimeSpan.Zero : MaxElectionDuration, token)));
         await raft.SuspendCandidacyAsync(token);
         try
         {
-            return await WaitUntilAsync(() => transferee.Member.Name == raft.Leader, ElectionMax, token)
+            return await WaitUntilAsync(() => transferee.Member.Name == raft.LeaderName, MaxElectionDuration, token)
                 ? transferee.Member.Name
                 : null;
         }
@@ -104,7 +104,7 @@ internal sealed partial class LeadershipTransfer(
             // Bound the wait, because this call blocks for as long as this node's disk is hung.
             await Task.WhenAny(
                 raft.ResumeCandidacyAsync(CancellationToken.None),
-                Task.Delay(Timeout, node.Time, CancellationToken.None));
+                Task.Delay(StepTimeout, node.Time, CancellationToken.None));
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed partial class LeadershipTransfer(
     /// reject all submissions, so it is excluded unless this node is short of memory too.
     /// </summary>
     public bool CanLead(NodeReport? report) => report is { IsDiskLow: false, IsCertificateExpired: false }
-        && report.DiskSilentMs <= DiskSilenceMax.TotalMilliseconds
+        && report.DiskSilentMs <= MaxDiskUnresponsiveTime.TotalMilliseconds
         && !(alerts.IsRaised(NodeAlerts.RecordCorrupt) && IsStoreCorrupt(report))
         && (!report.IsMemoryFull || alerts.IsRaised(NodeAlerts.MemoryLow));
 
@@ -127,15 +127,15 @@ internal sealed partial class LeadershipTransfer(
         await WaitUntilAsync(
             async () =>
             {
-                var links = peers.Others.Where(link => name is null || link.Member.Name == name).ToArray();
+                var links = peers.PeerLinks.Where(link => name is null || link.Member.Name == name).ToArray();
                 var responses = await Task.WhenAll(
-                    links.Select(link => link.ExchangeAsync(reports.Build(), Timeout, token)));
+                    links.Select(link => link.ExchangeReportsAsync(reports.Build(), StepTimeout, token)));
                 transferee = links.Zip(responses)
                     .Where(pair => CanLead(pair.Second) && pair.Second!.LastIndex >= raft.LastIndex - entriesBehind)
                     .OrderBy(static pair => IsStoreCorrupt(pair.Second!)).FirstOrDefault().First;
                 return transferee is not null;
             },
-            Timeout,
+            StepTimeout,
             token);
         return transferee;
     }
@@ -143,21 +143,21 @@ internal sealed partial class LeadershipTransfer(
     // Logs the lack of a transferee only once, because a leader with a hung disk retries the transfer continuously.
     private void LogNoTransferee()
     {
-        if (!_isWithoutTransferee)
+        if (!_hasLoggedNoTransferee)
         {
-            _isWithoutTransferee = true;
+            _hasLoggedNoTransferee = true;
             Log.NoTransferee(_logger);
         }
     }
 
     // Failures are only logged, because an unreachable member will not win an election soon anyway.
-    private async Task RequestSuspensionAsync(PeerLink link, TimeSpan time, CancellationToken token)
+    private async Task SuspendPeerCandidacyAsync(PeerLink link, TimeSpan duration, CancellationToken token)
     {
-        using var limit = new CallTimeout(Timeout, node.Time, token);
+        using var timeout = new CallTimeout(StepTimeout, node.Time, token);
         try
         {
             await new PeerService.PeerServiceClient(link.Invoker).SuspendCandidacyAsync(
-                new SuspendCandidacyRequest { ForMs = (long)time.TotalMilliseconds }, cancellationToken: limit.Token);
+                new SuspendCandidacyRequest { ForMs = (long)duration.TotalMilliseconds }, cancellationToken: timeout.Token);
         }
         catch (RpcException e)
         {

@@ -17,112 +17,112 @@ internal sealed class LocalMember(
 {
     // The longest time for which a peer may stop this node from standing for election: twice the maximum duration of an
     // election.
-    private const long SuspendCandidacyMsMax = 40_000;
+    private const long MaxCandidacySuspensionMs = 40_000;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RemovalCheckTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly PeerAccess _access = new(self, peers, raft);
+    private readonly PeerAccess _peerAccess = new(self, peers, raft);
 
     public bool IsWaitingToJoin => status.IsWaitingToJoin;
 
     /// <summary>True once this node's own member list contains it.</summary>
-    public bool IsListed => raft.Members.Any(member => member.NodeId == self.NodeId);
+    public bool IsInMemberList => raft.Members.Any(member => member.NodeId == self.NodeId);
 
     /// <summary>True while this node has no leader and cannot reach one of the members that it knows.</summary>
-    public bool IsIsolated => raft.Leader is null && peers.Unreachable().Count > 0;
+    public bool IsIsolated => raft.LeaderName is null && peers.GetUnreachableNames().Count > 0;
 
     public NodeIdentity Identity => new()
     {
         NodeId = self.NodeId,
         Process = self.ProcessId,
-        IsWaiting = status.IsWaitingForCopy,
+        IsWaiting = status.IsBlockedByDuplicateNode,
         PendingName = status.IsWaitingToJoin ? self.Settings.Name : "",
     };
 
     public Task JoinAsync(AdmitRequest request) => join(request);
 
     /// <summary>Accepts the report in a peer's request, or throws the reason for rejecting the peer.</summary>
-    public async Task AcceptAsync(NodeReport report, IPAddress? from, PeerCertificate? certificate)
+    public async Task AcceptPeerReportAsync(NodeReport report, IPAddress? from, PeerCertificate? certificate)
     {
         if (peers.IsOtherCluster(report.ClusterId))
         {
-            peers.ForeignCaller = MemberAddress.Of(report);
+            peers.LastForeignClusterCaller = MemberAddress.From(report);
         }
 
-        if (!_access.MayUpdateMembers(certificate))
+        if (!_peerAccess.CanUpdateMemberList(certificate))
         {
-            throw RejectionOf(report) is { } reason
+            throw GetRejectionReason(report) is { } reason
                 ? new RpcException(new Status(StatusCode.FailedPrecondition, reason))
-                : _access.NotMember(certificate!);
+                : _peerAccess.CreateNotMemberError(certificate!);
         }
 
         // Adopt the sender's member list before the check below: the sender may be a member that this node does not
         // know yet.
         await AdoptMembersAsync(report);
-        if (RejectionOf(report) is { } why)
+        if (GetRejectionReason(report) is { } why)
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition, why));
         }
 
         if (raft.MembersVersion < 0 && report.ClusterId.Length > 0)
         {
-            peers.LastCaller = report;
+            peers.LastCallerReport = report;
         }
 
         if (duplicates is null)
         {
-            peers.Find(report.Name)?.Receive(report);
+            peers.FindLink(report.Name)?.RecordReport(report);
         }
-        else if (await duplicates.CheckReportAsync(report, from) is { } duplicate)
+        else if (await duplicates.CheckReportForDuplicateAsync(report, from) is { } duplicate)
         {
             throw new RpcException(new Status(StatusCode.AlreadyExists, duplicate));
         }
 
-        ReportedClusterTime.Record(node, report);
+        ReportedClusterTime.RecordFromLeaderReport(node, report);
     }
 
     /// <summary>Records the address of a node that is waiting to become a member.</summary>
-    public void RecordWaiting(NodeReport report, PeerCertificate? certificate)
+    public void RecordWaitingNode(NodeReport report, PeerCertificate? certificate)
     {
-        if (peers.Mismatch(report) is null && !raft.IsRemoved(report.NodeId))
+        if (peers.GetMismatchReason(report) is null && !raft.IsNodeRemoved(report.NodeId))
         {
             // Auto-replace adds a node that reports having been admitted, so do not believe a removed node.
-            peers.RecordWaiting(
-                MemberAddress.Of(report),
-                isAdmitted: report.ClusterId.Length > 0 && !_access.HasRemovedName(certificate));
+            peers.RecordWaitingNode(
+                MemberAddress.From(report),
+                isAdmitted: report.ClusterId.Length > 0 && !_peerAccess.NamesRemovedNode(certificate));
         }
     }
 
     /// <summary>Returns why the holder of a certificate may not add itself under a name; null if it may.</summary>
-    public ApiError? JoinError(string name, PeerCertificate? certificate) => certificate switch
+    public ApiError? ValidateJoinRequest(string name, PeerCertificate? certificate) => certificate switch
     {
-        null when node.Settings.NeedsTokens => AuthErrors.TokenRequired(),
-        { IsFromSecret: false } when !certificate.Names.Contains(name) =>
+        null when node.Settings.RequiresApiTokens => AuthErrors.TokenRequired(),
+        { IsFromClusterSecret: false } when !certificate.SubjectNames.Contains(name) =>
             ApiErrors.CannotJoin(name, $"its certificate is for {certificate}. It must name the node"),
-        _ when _access.HasRemovedName(certificate) => ApiErrors.CannotJoin(
+        _ when _peerAccess.NamesRemovedNode(certificate) => ApiErrors.CannotJoin(
             name, $"its certificate names a removed node. An administrator can add it: schedctl cluster add {name}"),
         _ => null,
     };
 
     /// <summary>Adopts the cluster time and the member list from the report in a peer's response.</summary>
-    public Task FollowAsync(NodeReport report)
+    public Task AdoptTimeAndMembersAsync(NodeReport report)
     {
-        ReportedClusterTime.Record(node, report);
+        ReportedClusterTime.RecordFromLeaderReport(node, report);
         return AdoptMembersAsync(report);
     }
 
-    public FindMemberResponse Find(string nodeId)
+    public FindMemberResponse GetMembershipStatus(string nodeId)
     {
         // Read the version before the member list, so that the list is at least as new as the reported version.
         var version = raft.MembersVersion;
         var response = new FindMemberResponse
         {
-            ClusterId = peers.ClusterId()?.ToString() ?? "",
+            ClusterId = peers.GetClusterId()?.ToString() ?? "",
             MembersVersion = version,
             IsListed = raft.Members.Any(member => member.NodeId == nodeId),
-            IsRemoved = raft.IsRemoved(nodeId),
+            IsRemoved = raft.IsNodeRemoved(nodeId),
         };
-        var adopters = (IsListed ? 1 : 0) + peers.Others.Count(link => link.Report?.MembersVersion >= version);
+        var adopters = (IsInMemberList ? 1 : 0) + peers.PeerLinks.Count(link => link.LastReport?.MembersVersion >= version);
         response.IsListSettled = adopters > peers.Members.Count / 2 && raft.MembersVersion == version;
         return response;
     }
@@ -133,7 +133,7 @@ internal sealed class LocalMember(
     /// must confirm that this node is not listed.
     /// </summary>
     public Task RetireIfRemovedAsync(string nodeId) => nodeId == self.NodeId
-        ? RetireIfConfirmedAsync(peers.Others.Select(link => ConfirmsRemovalAsync(link, static _ => true)))
+        ? RetireIfConfirmedAsync(peers.PeerLinks.Select(link => IsRemovalConfirmedAsync(link, static _ => true)))
         : Task.CompletedTask;
 
     /// <summary>
@@ -142,19 +142,19 @@ internal sealed class LocalMember(
     /// </summary>
     /// <returns>Whether this node was removed.</returns>
     public Task<bool> RetireIfRemovedAsync() =>
-        RetireIfConfirmedAsync(peers.Others.Select(ConfirmsSettledRemovalAsync));
+        RetireIfConfirmedAsync(peers.PeerLinks.Select(IsSettledRemovalConfirmedAsync));
 
     /// <summary>
     /// Makes the same check at the configured addresses that are not in this node's member list. If all members that it
     /// knows were replaced while it was down, nobody else is left to reject it.
     /// </summary>
     public Task<bool> RetireIfRemovedAsync(IEnumerable<MemberAddress> configured) => RetireIfConfirmedAsync(configured
-        .Where(address => address.IsKnown && address.Name != self.Settings.Name
-            && !peers.Others.Any(link => link.Member.Peer.Equals(address.Peer)))
+        .Where(address => address.IsResolved && address.Name != self.Settings.Name
+            && !peers.PeerLinks.Any(link => link.Member.PeerEndPoint.Equals(address.PeerEndPoint)))
         .Select(async address =>
         {
-            using var link = peers.Connect(address);
-            return await ConfirmsSettledRemovalAsync(link);
+            using var link = peers.OpenLink(address);
+            return await IsSettledRemovalConfirmedAsync(link);
         }));
 
     public async Task SuspendCandidacyAsync(long forMs, CancellationToken token)
@@ -162,7 +162,7 @@ internal sealed class LocalMember(
         if (!status.Disk.IsOutOfSpace)
         {
             await raft.SuspendCandidacyAsync(token);
-            _ = ResumeCandidacyAsync(TimeSpan.FromMilliseconds(Math.Clamp(forMs, 0, SuspendCandidacyMsMax)));
+            _ = ResumeCandidacyAsync(TimeSpan.FromMilliseconds(Math.Clamp(forMs, 0, MaxCandidacySuspensionMs)));
         }
     }
 
@@ -171,14 +171,14 @@ internal sealed class LocalMember(
     // could not vote for a new member, which might prevent any election.
     private async Task AdoptMembersAsync(NodeReport report)
     {
-        var isSameCluster = report.ClusterId.Length > 0 && report.ClusterId == peers.ClusterId()?.ToString();
+        var isSameCluster = report.ClusterId.Length > 0 && report.ClusterId == peers.GetClusterId()?.ToString();
 
         // Older server versions report only the member list's version number, without the list itself.
         var isNewer = report.MembersVersion > raft.MembersVersion && !report.MemberList.IsEmpty;
 
         // Skip this while the disk is hung, because adopting the list writes to disk and would block the exchange of
         // status reports.
-        if (isSameCluster && isNewer && !status.Disk.IsHung && raft.Leader is null)
+        if (isSameCluster && isNewer && !status.Disk.IsHung && raft.LeaderName is null)
         {
             await raft.AdoptMembersAsync(report.MemberList.Memory, report.MembersVersion);
         }
@@ -186,10 +186,10 @@ internal sealed class LocalMember(
 
     // A sender with a newer member list may have been added while this node was away, so it is not checked against this
     // node's list. Otherwise it could not restart while this node downloads a checkpoint.
-    private string? RejectionOf(NodeReport report) =>
-        raft.IsRemoved(report.NodeId) ? $"Node '{report.Name}' was removed from its cluster."
-        : report.MembersVersion > raft.MembersVersion ? peers.Mismatch(report)
-        : peers.Rejection(report);
+    private string? GetRejectionReason(NodeReport report) =>
+        raft.IsNodeRemoved(report.NodeId) ? $"Node '{report.Name}' was removed from its cluster."
+        : report.MembersVersion > raft.MembersVersion ? peers.GetMismatchReason(report)
+        : peers.GetRejectionReason(report);
 
     private async Task<bool> RetireIfConfirmedAsync(IEnumerable<Task<bool>> confirmations)
     {
@@ -210,22 +210,22 @@ internal sealed class LocalMember(
         return false;
     }
 
-    private Task<bool> ConfirmsSettledRemovalAsync(PeerLink link)
+    private Task<bool> IsSettledRemovalConfirmedAsync(PeerLink link)
     {
         // A node that is still joining is not listed either. The list remembers only the most recent removals.
-        var wasListed = IsListed || raft.IsRemoved(self.NodeId);
-        return ConfirmsRemovalAsync(link, found => found.IsListSettled && (found.IsRemoved || wasListed));
+        var wasListed = IsInMemberList || raft.IsNodeRemoved(self.NodeId);
+        return IsRemovalConfirmedAsync(link, found => found.IsListSettled && (found.IsRemoved || wasListed));
     }
 
     // Checks the cluster ID too, because a node of another cluster may have taken over the member's address.
-    private async Task<bool> ConfirmsRemovalAsync(PeerLink link, Func<FindMemberResponse, bool> isFinal)
+    private async Task<bool> IsRemovalConfirmedAsync(PeerLink link, Func<FindMemberResponse, bool> isFinal)
     {
-        using var limit = new CallTimeout(Timeout, node.Time, CancellationToken.None);
+        using var timeout = new CallTimeout(RemovalCheckTimeout, node.Time, CancellationToken.None);
         try
         {
             var found = await new PeerService.PeerServiceClient(link.Invoker).FindMemberAsync(
-                new FindMemberRequest { NodeId = self.NodeId }, cancellationToken: limit.Token);
-            return found.ClusterId == peers.ClusterId()?.ToString()
+                new FindMemberRequest { NodeId = self.NodeId }, cancellationToken: timeout.Token);
+            return found.ClusterId == peers.GetClusterId()?.ToString()
                 && !found.IsListed && found.MembersVersion >= raft.MembersVersion && isFinal(found);
         }
         catch (RpcException)

@@ -15,16 +15,16 @@ namespace Sched.Server.Membership;
 internal sealed partial class NodeAnnouncer(
     LocalNode node, PeerTable peers, IClusterLog raft, NodeReportBuilder reports, MemberDiscovery discovery) : IMonitor
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AnnounceInterval = TimeSpan.FromSeconds(1);
 
     // Generous, because the other node may be starting. An unreachable node fails sooner, at the connect timeout.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<NodeAnnouncer>();
 
     // The open connections, by peer address. Only one round of announcements runs at a time.
-    private readonly Dictionary<IPEndPoint, PeerLink> _links = [];
-    private PeriodicTask? _loop;
+    private readonly Dictionary<IPEndPoint, PeerLink> _linksByAddress = [];
+    private PeriodicTask? _announceLoop;
     private string? _lastRejection;
     private bool _isMember;
     private volatile bool _hasFoundCluster;
@@ -36,15 +36,15 @@ internal sealed partial class NodeAnnouncer(
     public bool HasFoundCluster => _hasFoundCluster;
 
     /// <summary>The member list in a report; empty unless its sender belongs to a cluster and has the list.</summary>
-    public static IReadOnlyList<ClusterMember> MembersIn(NodeReport? report) =>
-        report is { ClusterId.Length: > 0 } ? ClusterMember.ReadList(report.MemberList.Span) : [];
+    public static IReadOnlyList<ClusterMember> GetReportedMembers(NodeReport? report) =>
+        report is { ClusterId.Length: > 0 } ? ClusterMember.DecodeList(report.MemberList.Span) : [];
 
     public void Start()
     {
         if (!IsMember())
         {
-            _loop = new PeriodicTask(Interval, RunAsync, _logger);
-            _loop.Start();
+            _announceLoop = new PeriodicTask(AnnounceInterval, RunAnnounceRoundAsync, _logger);
+            _announceLoop.Start();
         }
     }
 
@@ -54,26 +54,26 @@ internal sealed partial class NodeAnnouncer(
 
     public async ValueTask DisposeAsync()
     {
-        await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
-        CloseExcept([]);
+        await (_announceLoop?.DisposeAsync() ?? ValueTask.CompletedTask);
+        CloseLinksExcept([]);
     }
 
     // Stays true once set, so that a removed node does not offer itself again.
-    private bool IsMember() => _isMember |= peers.ClusterId() is not null
-        && (raft.IsRemoved(node.NodeId) || raft.Members.Any(member => member.NodeId == node.NodeId));
+    private bool IsMember() => _isMember |= peers.GetClusterId() is not null
+        && (raft.IsNodeRemoved(node.NodeId) || raft.Members.Any(member => member.NodeId == node.NodeId));
 
-    private async Task RunAsync(CancellationToken token)
+    private async Task RunAnnounceRoundAsync(CancellationToken token)
     {
         if (IsMember())
         {
-            CloseExcept([]);
+            CloseLinksExcept([]);
             return;
         }
 
-        var responses = await AnnounceAsync((await FindTargetsAsync(token)).DistinctBy(static it => it.Peer), token);
-        var members = MembersIn(responses.Select(static it => it.Report).MaxBy(static it => it?.MembersVersion));
+        var responses = await AnnounceAsync((await FindTargetsAsync(token)).DistinctBy(static it => it.PeerEndPoint), token);
+        var members = GetReportedMembers(responses.Select(static it => it.Report).MaxBy(static it => it?.MembersVersion));
         _hasFoundCluster = members.Count > 0;
-        peers.Reported = _hasFoundCluster ? [.. members.Select(MemberAddress.Of)] : peers.Reported;
+        peers.ReportedMembers = _hasFoundCluster ? [.. members.Select(MemberAddress.From)] : peers.ReportedMembers;
         var rejection = responses.Select(static it => it.Rejection).FirstOrDefault(static it => it is not null);
         if (rejection is not null && rejection != _lastRejection)
         {
@@ -85,14 +85,14 @@ internal sealed partial class NodeAnnouncer(
     // The settings may not name the leader, so this also uses the members that other nodes have reported.
     private async Task<IEnumerable<MemberAddress>> FindTargetsAsync(CancellationToken token)
     {
-        List<MemberAddress> targets = [.. await discovery.ResolveMembersAsync(), .. peers.Reported];
-        if (peers.LastCaller is { } caller)
+        List<MemberAddress> targets = [.. await discovery.ResolveMembersAsync(), .. peers.ReportedMembers];
+        if (peers.LastCallerReport is { } caller)
         {
-            targets.Add(MemberAddress.Of(caller));
+            targets.Add(MemberAddress.From(caller));
         }
 
-        if (node.Settings.Join is { } join
-            && await MemberAddress.FindEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is { } address)
+        if (node.Settings.JoinAddress is { } join
+            && await MemberAddress.ResolveEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is { } address)
         {
             targets.Add(new MemberAddress("", address, address));
         }
@@ -103,21 +103,21 @@ internal sealed partial class NodeAnnouncer(
     private Task<Response[]> AnnounceAsync(IEnumerable<MemberAddress> targets, CancellationToken token)
     {
         var others = targets.Where(target => target.Name != node.Settings.Name).ToArray();
-        CloseExcept(others.Select(static target => target.Peer));
-        var own = reports.Build();
-        return Task.WhenAll(others.Select(target => target.IsKnown
-            ? SendAsync(target, LinkTo(target), own, token)
+        CloseLinksExcept(others.Select(static target => target.PeerEndPoint));
+        var ownReport = reports.Build();
+        return Task.WhenAll(others.Select(target => target.IsResolved
+            ? SendAnnouncementAsync(target, GetOrOpenLink(target), ownReport, token)
             : Task.FromResult(new Response(target, null, null))));
     }
 
-    private async Task<Response> SendAsync(MemberAddress target, PeerLink link, NodeReport own, CancellationToken token)
+    private async Task<Response> SendAnnouncementAsync(MemberAddress target, PeerLink link, NodeReport ownReport, CancellationToken token)
     {
-        using var limit = new CallTimeout(Timeout, node.Time, token);
+        using var timeout = new CallTimeout(AnnounceTimeout, node.Time, token);
         try
         {
             var report = await new PeerService.PeerServiceClient(link.Invoker).AnnounceAsync(
-                own, cancellationToken: limit.Token);
-            var mismatch = peers.Mismatch(report);
+                ownReport, cancellationToken: timeout.Token);
+            var mismatch = peers.GetMismatchReason(report);
             return new Response(target, mismatch is null ? report : null, mismatch);
         }
         catch (RpcException e)
@@ -127,15 +127,15 @@ internal sealed partial class NodeAnnouncer(
         }
     }
 
-    private PeerLink LinkTo(MemberAddress target) =>
-        _links.TryGetValue(target.Peer, out var link) ? link : _links[target.Peer] = peers.Connect(target);
+    private PeerLink GetOrOpenLink(MemberAddress target) =>
+        _linksByAddress.TryGetValue(target.PeerEndPoint, out var link) ? link : _linksByAddress[target.PeerEndPoint] = peers.OpenLink(target);
 
-    private void CloseExcept(IEnumerable<IPEndPoint> kept)
+    private void CloseLinksExcept(IEnumerable<IPEndPoint> kept)
     {
-        foreach (var address in _links.Keys.Except(kept).ToArray())
+        foreach (var address in _linksByAddress.Keys.Except(kept).ToArray())
         {
-            _links[address].Dispose();
-            _links.Remove(address);
+            _linksByAddress[address].Dispose();
+            _linksByAddress.Remove(address);
         }
     }
 

@@ -18,12 +18,12 @@ internal sealed class NodeReportBuilder(
     LocalNode self, Replica node, NodeStatus status, PeerTable peers, IClusterView raft)
 {
     /// <summary>Null if the node has no key files.</summary>
-    public KeyMonitor? Keys { get; init; }
+    public KeyMonitor? KeyMonitor { get; init; }
 
     /// <summary>Null if the node's store is in memory.</summary>
-    public StoreTrimmer? Trimmer { get; init; }
+    public StoreCompactor? StoreTrimmer { get; init; }
 
-    public static byte[] Encode(ulong digest)
+    public static byte[] EncodeDigest(ulong digest)
     {
         var bytes = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(bytes, digest);
@@ -53,21 +53,21 @@ internal sealed class NodeReportBuilder(
     public NodeReport Build()
     {
         var (digest, digestIndex, level) = node.Host.Read(
-            static engine => (engine.Digest, engine.LastIndex, engine.Level));
-        var (fetched, fetchTotal) = raft.FetchProgress;
-        var (firstMark, marks) = node.Host.Digests.Newest;
-        var (time, memory) = (node.Runtime.Time, status.Memory);
+            static engine => (engine.Digest, engine.LastAppliedIndex, engine.FeatureLevel));
+        var (fetched, fetchTotal) = raft.CheckpointFetchProgress;
+        var (firstMark, marks) = node.Host.Digests.RetainedDigests;
+        var (time, memory) = (node.Runtime.CurrentClusterTime, status.Memory);
         return new NodeReport
         {
-            Cluster = node.Settings.Cluster,
+            Cluster = node.Settings.ClusterName,
             Name = node.Settings.Name,
             Format = FormatVersion.Current,
             NodeId = self.NodeId,
-            ApiAddress = node.Settings.ApiAddress,
+            ApiAddress = node.Settings.AdvertisedAddress,
             WallMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-            ClusterMs = ReportedClusterTime.MsOf(time, node.Time),
+            ClusterMs = ReportedClusterTime.ToUnixMs(time, node.Time),
             ClusterTerm = time?.Term ?? 0,
-            ClockRewinds = time?.Rewinds ?? 0,
+            ClockRewinds = time?.RewindCount ?? 0,
             Term = raft.Term,
             LastIndex = raft.LastIndex,
             AppliedIndex = raft.AppliedIndex,
@@ -75,46 +75,46 @@ internal sealed class NodeReportBuilder(
 
             // Count only committed entries, because later ones may still be removed from the log.
             LogIndex = raft.CommitIndex,
-            RetainedEntries = raft.RetainedEntries,
+            RetainedEntries = raft.RetainedEntryCount,
             LogBytes = status.Disk.LogBytes,
-            Digest = UnsafeByteOperations.UnsafeWrap(Encode(digest)),
+            Digest = UnsafeByteOperations.UnsafeWrap(EncodeDigest(digest)),
             DigestIndex = digestIndex,
             DiskFreeBytes = status.Disk.FreeBytes ?? 0,
-            MemoryBytes = memory.Bytes,
+            MemoryBytes = memory.UsedBytes,
             MemoryLimitBytes = memory.LimitBytes,
             IsMemoryFull = status.IsMemoryFull,
             FeatureLevel = level,
-            NewestFeatureLevel = FeatureLevels.Newest,
+            NewestFeatureLevel = FeatureLevels.MaxSupported,
             IsFinalizeManual = node.Settings.ManualFinalize,
             IsLeader = node.IsLeading,
             Version = BuildInfo.Version,
-            LostLeases = status.LostLeases,
-            ClusterId = peers.ClusterId()?.ToString() ?? "",
-            Forming = peers.ClusterId() is null && status.IsForming,
+            LostLeases = status.LostLeaseCount,
+            ClusterId = peers.GetClusterId()?.ToString() ?? "",
+            Forming = peers.GetClusterId() is null && status.IsFormingCluster,
             UntrustedClockJumpMs = (long)status.UntrustedClockJump.TotalMilliseconds,
-            NeedsTokens = node.Settings.NeedsTokens,
-            IsCertificateExpired = Keys is { HaveEnded: true },
-            SecretFingerprints = { Keys?.Tls?.Keys.SettingsKeys.Select(static key => key.Fingerprint) ?? [] },
-            Members = { Bootstrapper.MembersOf(node.Settings) },
-            RaftAddress = node.Settings.Own.Raft.ToString(),
-            PeerAddress = node.Settings.Own.Peer.ToString(),
+            NeedsTokens = node.Settings.RequiresApiTokens,
+            IsCertificateExpired = KeyMonitor is { IsCertificateExpired: true },
+            SecretFingerprints = { KeyMonitor?.PeerTls?.Keys.SettingsKeys.Select(static key => key.Fingerprint) ?? [] },
+            Members = { Bootstrapper.GetConfiguredMemberNames(node.Settings) },
+            RaftAddress = node.Settings.LocalAddress.RaftEndPoint.ToString(),
+            PeerAddress = node.Settings.LocalAddress.PeerEndPoint.ToString(),
             Process = self.ProcessId,
-            Alerts = { status.Alerts.All },
+            Alerts = { status.Alerts.FiringAlerts },
             FetchedBytes = fetched,
             TotalFetchBytes = fetchTotal,
             FirstMark = firstMark,
             Marks = { marks },
-            IsDiskLow = status.Disk.IsLow,
+            IsDiskLow = status.Disk.IsLowOnSpace,
             IsOutOfSpace = status.Disk.IsOutOfSpace,
-            NeedsCheckpoint = Trimmer is { NeedsCheckpoint: true },
-            DiskSilentMs = (long)status.Disk.SilentFor.TotalMilliseconds,
-            Build = EngineHost.Build,
+            NeedsCheckpoint = StoreTrimmer is { NeedsCheckpoint: true },
+            DiskSilentMs = (long)status.Disk.TimeSinceLastWrite.TotalMilliseconds,
+            Build = EngineHost.BuildId,
             FailedEntry = raft.FailedEntry is { } failed ? FailedEntryMapper.ToReport(failed) : null,
 
             // Read the version number before the member list. If the list changes in between, the reported version is
             // too low, which is harmless because the peer also receives the list through the log.
             MembersVersion = raft.MembersVersion,
-            MemberList = UnsafeByteOperations.UnsafeWrap(raft.MemberList),
+            MemberList = UnsafeByteOperations.UnsafeWrap(raft.EncodedMemberList),
         };
     }
 }

@@ -7,7 +7,7 @@ namespace Sched.Server.Membership;
 /// <summary>This node's current condition. Each property has one writer, which its comment names.</summary>
 internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
 {
-    private long _lostLeases;
+    private long _lostLeaseCount;
     private volatile bool _isStopping;
 
     /// <summary>Raised when <see cref="IsStopping"/> has become true.</summary>
@@ -30,22 +30,22 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     public bool IsWaitingToJoin { get; set; }
 
     /// <summary>True while this node offers to form a new cluster. Set by <see cref="Bootstrapper"/>.</summary>
-    public bool IsForming { get; set; }
+    public bool IsFormingCluster { get; set; }
 
     /// <summary>True while another process uses a copy of the directory. Set by <see cref="Bootstrapper"/>.</summary>
-    public bool IsWaitingForCopy { get; set; }
+    public bool IsBlockedByDuplicateNode { get; set; }
 
     /// <summary>
     /// The old node that keeps this restored node from starting, because it runs in another cluster; otherwise null.
     /// Set by <see cref="Bootstrapper"/>.
     /// </summary>
-    public string? OldClusterMember { get; set; }
+    public string? RunningOldMemberName { get; set; }
 
     /// <summary>
     /// The error returned for new work while this node is stalled on a log entry that it cannot apply; otherwise null.
     /// Set by <c>FailedEntryMonitor</c>.
     /// </summary>
-    public ApiError? Stall { get; set; }
+    public ApiError? FailedEntryError { get; set; }
 
     /// <summary>
     /// How far the members' clocks are ahead of cluster time, if the jump needs operator confirmation; otherwise zero.
@@ -57,10 +57,10 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     public bool IsStopping => _isStopping;
 
     /// <summary>The number of acks that <c>WorkerConnection</c> rejected because of a stale fencing token.</summary>
-    public long LostLeases => Interlocked.Read(ref _lostLeases);
+    public long LostLeaseCount => Interlocked.Read(ref _lostLeaseCount);
 
     /// <summary>The number of open long polls and watch streams. Set by <c>WaitInterceptor</c>.</summary>
-    public int Waiters { get; set; }
+    public int OpenWaitRequestCount { get; set; }
 
     public void BeginStop()
     {
@@ -68,5 +68,5 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
         StopBegan?.Invoke();
     }
 
-    public void CountLostLeases(int count) => Interlocked.Add(ref _lostLeases, count);
+    public void AddLostLeases(int count) => Interlocked.Add(ref _lostLeaseCount, count);
 }

@@ -13,30 +13,30 @@ internal sealed class PeerAccess(LocalNode self, PeerTable peers, IClusterLog ra
     /// it downloads a checkpoint before it is listed.
     /// </summary>
     public MemberAddress? FindMember(PeerCertificate certificate) =>
-        raft.Members.FirstOrDefault(member => certificate.IsOf(member.NodeId, member.Name)) is { } listed
-            ? MemberAddress.Of(listed)
-            : peers.Joining is { } joining && certificate.IsOf(joining.NodeId, joining.Name) ? joining : null;
+        raft.Members.FirstOrDefault(member => certificate.BelongsToNode(member.NodeId, member.Name)) is { } listed
+            ? MemberAddress.From(listed)
+            : peers.JoiningNode is { } joining && certificate.BelongsToNode(joining.NodeId, joining.Name) ? joining : null;
 
     /// <summary>
     /// Whether the holder may tell this node who the members are. A node that is joining, or was down while the members
     /// changed, has to learn that from a node that is not in its list. An external CA's certificate must then name a
     /// node that this node has another reason to expect.
     /// </summary>
-    public bool MayUpdateMembers(PeerCertificate? certificate) =>
-        certificate is not { IsFromSecret: false } || FindMember(certificate) is not null
-        || (raft.Members.Any(member => member.NodeId == self.NodeId) || raft.IsRemoved(self.NodeId)
-            ? raft.Leader is null && peers.IsConfigured(certificate) && !HasRemovedName(certificate)
+    public bool CanUpdateMemberList(PeerCertificate? certificate) =>
+        certificate is not { IsFromClusterSecret: false } || FindMember(certificate) is not null
+        || (raft.Members.Any(member => member.NodeId == self.NodeId) || raft.IsNodeRemoved(self.NodeId)
+            ? raft.LeaderName is null && peers.NamesConfiguredMember(certificate) && !NamesRemovedNode(certificate)
             : peers.IsExpected(certificate));
 
     /// <summary>Whether an external CA has issued the certificate to a node that was removed since.</summary>
-    public bool HasRemovedName(PeerCertificate? certificate) =>
-        certificate is { IsFromSecret: false } && certificate.Names.Any(raft.IsRemovedName);
+    public bool NamesRemovedNode(PeerCertificate? certificate) =>
+        certificate is { IsFromClusterSecret: false } && certificate.SubjectNames.Any(raft.IsRemovedName);
 
     /// <summary>
     /// The rejection of a non-member. Its code is not FailedPrecondition, which would stop a starting node, because
     /// this node's member list may be stale.
     /// </summary>
-    public RpcException NotMember(PeerCertificate certificate) => new(new Status(
+    public RpcException CreateNotMemberError(PeerCertificate certificate) => new(new Status(
         StatusCode.PermissionDenied,
         $"The certificate for {certificate} does not belong to a node in the member list of '{self.Settings.Name}'."));
 }

@@ -9,34 +9,34 @@ namespace Sched.Server.Membership;
 /// member that has caught up with a serving leader, so a rolling restart can stop the next node.
 /// </summary>
 internal sealed class ReadinessCheck(
-    LocalNode self, Replica node, NodeStatus status, LeaderRoute route, IClusterLog raft)
+    LocalNode self, Replica node, NodeStatus status, LeaderRouter route, IClusterLog raft)
 {
-    private readonly CatchUpTracker _catchUp = new(node.Time);
+    private readonly CatchUpTracker _catchUpTracker = new(node.Time);
 
     /// <summary>Returns null if the node is ready. Call this every few seconds, because it samples the lag.</summary>
-    public string? WhyNotReady() => status switch
+    public string? GetNotReadyReason() => status switch
     {
         { IsStopping: true } => "this node is shutting down",
         { Disk.IsHung: true } => "this node's disk is not responding",
         { CannotAuthenticate: true } => "this node cannot read any API token",
-        { OldClusterMember: { } name } => $"this node was restored, but {name} is still running in another cluster",
-        _ when node.IsLeading => WhyBehind(raft.AppliedIndex),
-        _ when route.ServingLeader is not null
-            && route.Resolve() is { Leader: { IsReachable: true, Report: { } report } } => WhyNotFollowing(report),
-        _ => route.NoLeader().Message,
+        { RunningOldMemberName: { } name } => $"this node was restored, but {name} is still running in another cluster",
+        _ when node.IsLeading => GetLaggingReason(raft.AppliedIndex),
+        _ when route.ServingLeaderName is not null
+            && route.ResolveRemoteLeader() is { Leader: { IsReachable: true, LastReport: { } report } } => GetFollowerNotReadyReason(report),
+        _ => route.CreateNoLeaderError().Message,
     };
 
     // Until a new leader reports that it is serving, its commit index may be too low to compare with.
-    private string? WhyNotFollowing(NodeReport leader) =>
+    private string? GetFollowerNotReadyReason(NodeReport leader) =>
         raft.Members.All(member => member.NodeId != self.NodeId)
             ? "this node is not a member yet"
-            : WhyBehind(leader.IsLeader ? leader.CommitIndex : null);
+            : GetLaggingReason(leader.IsLeader ? leader.CommitIndex : null);
 
-    private string? WhyBehind(long? commitIndex)
+    private string? GetLaggingReason(long? commitIndex)
     {
-        var isFetching = !node.IsLeading && raft.FetchProgress.TotalBytes > 0;
+        var isFetching = !node.IsLeading && raft.CheckpointFetchProgress.TotalBytes > 0;
         var applied = raft.AppliedIndex;
-        return _catchUp.IsCaughtUp(applied, commitIndex, isFetching) ? null
+        return _catchUpTracker.IsCaughtUp(applied, commitIndex, isFetching) ? null
             : isFetching ? "this node is downloading a checkpoint"
             : $"this node is catching up with the leader, and has applied entry {applied}";
     }

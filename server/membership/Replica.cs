@@ -13,7 +13,7 @@ namespace Sched.Server.Membership;
 /// </summary>
 internal sealed class Replica(LocalNode node, NodeStatus status)
 {
-    private readonly InstalledZones _zones = new();
+    private readonly InstalledTimeZones _installedTimeZones = new();
     private long _epochUnixMs;
 
     public NodeSettings Settings { get; } = node.Settings;
@@ -22,10 +22,10 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public required SerialScheduler Scheduler { get; init; }
 
     /// <summary>The scheduler for calendar calculations, which can be slow. Defaults to the main scheduler.</summary>
-    public SerialScheduler Calendar { get => field ?? Scheduler; init; }
+    public SerialScheduler CalendarScheduler { get => field ?? Scheduler; init; }
 
     /// <summary>Times long polls and watch streams. Default: <see cref="Time"/>.</summary>
-    public TimeProvider WaitTime { get => field ?? Time; init; }
+    public TimeProvider WaitTimeProvider { get => field ?? Time; init; }
 
     public required EngineHost Host { get; init; }
 
@@ -36,7 +36,7 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
         set;
     }
 
-    public required IRecordReader Readers { get; init; }
+    public required IRecordReader RecordReader { get; init; }
 
     /// <summary>The keys for the secrets in the cluster state; null to store them unencrypted.</summary>
     public Keyring? Keyring { private get; init; }
@@ -47,33 +47,33 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public string DashboardUrl { get; init; } = "";
 
     /// <summary>The time zone data that the cluster uses now. Call this on the scheduler.</summary>
-    public ZoneData Zones => _zones.Of(Host.Read(static engine => engine.Planning.Zones));
+    public ZoneData TimeZones => _installedTimeZones.GetZoneData(Host.Read(static engine => engine.SchedulePlanning.TimeZoneData));
 
     /// <summary>True when this node is the leader and its disk is responsive.</summary>
     public bool IsLeading => Runtime.IsLeading && !status.Disk.IsHung;
 
     /// <summary>Why the cluster is currently rejecting new work; null if it is not.</summary>
-    public ApiError? Rejection => status.Alerts.Rejection;
+    public ApiError? NewWorkRejection => status.Alerts.SubmitRejection;
 
     /// <summary>True when this node has found a corrupt record in its store.</summary>
     public bool IsStoreCorrupt => status.Alerts.IsRaised(NodeAlerts.RecordCorrupt);
 
     /// <summary>Jobs that workers keep releasing or snoozing.</summary>
-    public ReleasedJobTracker Returned => field ??= new ReleasedJobTracker(Host, Time);
+    public ReleasedJobTracker ReleasedJobs => field ??= new ReleasedJobTracker(Host, Time);
 
-    /// <summary>Read this before authorizing a change: see <see cref="Engine.Restrictions.CheckedSeq"/>.</summary>
-    public long LastSeq => Host.Read(static engine => engine.Runs.LastSeq);
+    /// <summary>Read this before authorizing a change: see <see cref="Engine.Restrictions.MaxAuthorizedSeq"/>.</summary>
+    public long LastJobSeq => Host.Read(static engine => engine.Runs.LastSeq);
 
-    public NamespaceErrors ErrorsOf(string space) =>
-        new(space, () => Host.Read(engine => engine.Namespaces.LimitsOf(space)));
+    public NamespaceErrors CreateNamespaceErrors(string ns) =>
+        new(ns, () => Host.Read(engine => engine.Namespaces.GetLimits(ns)));
 
     /// <summary>The epoch of cluster time, in Unix milliseconds. Call this on the scheduler.</summary>
-    public async Task<long> EpochUnixMsAsync(CancellationToken token)
+    public async Task<long> GetEpochUnixMsAsync(CancellationToken token)
     {
         if (_epochUnixMs == 0)
         {
             // The barrier completes only after the cluster has been bootstrapped.
-            await Runtime.BarrierAsync(token);
+            await Runtime.ReadBarrierAsync(token);
             _epochUnixMs = Host.Read(static engine => engine.EpochUnixMs);
         }
 

@@ -12,46 +12,46 @@ namespace Sched.Server.Monitors;
 /// checks are those of <c>schedctl cluster replace</c>, so the other members must have a quorum without it.
 /// </summary>
 internal sealed partial class AutoReplaceMonitor(
-    Replica node, PeerTable peers, MemberChanges changes, ILoggerFactory loggers)
+    Replica node, PeerTable peers, MembershipChanger changes, ILoggerFactory loggers)
 {
-    private const string Caller = "auto-replace";
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private const string AuditCallerName = "auto-replace";
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly ILogger _logger = loggers.CreateLogger<AutoReplaceMonitor>();
 
     // The last failure of each node, numbered in order. Used only on the node's scheduler.
-    private readonly Dictionary<string, (long Number, string Error)> _failures = [];
+    private readonly Dictionary<string, (long Number, string Error)> _lastFailureByNode = [];
     private long _failureCount;
 
-    public PeriodicTask NewLoop() => new(
-        Interval,
-        token => node is { Settings.AutoReplace: true, IsLeading: true }
-            ? node.Scheduler.RunAsync(() => CheckAsync(token))
+    public PeriodicTask CreatePeriodicTask() => new(
+        CheckInterval,
+        token => node is { Settings.AutoReplaceMembers: true, IsLeading: true }
+            ? node.Scheduler.RunAsync(() => ReplaceNextMemberAsync(token))
             : Task.CompletedTask,
         _logger);
 
     /// <summary>Starts the next replacement, unless one is running. Call this on the scheduler.</summary>
-    public async Task CheckAsync(CancellationToken token)
+    public async Task ReplaceNextMemberAsync(CancellationToken token)
     {
         // Take the node whose last failure is oldest, so that one that always fails cannot starve the others.
-        var name = FindUnfinished().Concat(peers.WithDataLoss()).MinBy(it => _failures.GetValueOrDefault(it).Number);
-        if (changes.Adding is not null || name is null)
+        var name = FindInterruptedAdditions().Concat(peers.GetMembersWithDataLoss()).MinBy(it => _lastFailureByNode.GetValueOrDefault(it).Number);
+        if (changes.JoiningMemberName is not null || name is null)
         {
             return;
         }
 
         try
         {
-            await changes.AddWaitingAsync(name, replaces: name, Caller, token);
+            await changes.AddWaitingNodeAsync(name, replaces: name, AuditCallerName, token);
         }
         catch (RpcException e)
         {
-            if (e.Status.Detail != _failures.GetValueOrDefault(name).Error)
+            if (e.Status.Detail != _lastFailureByNode.GetValueOrDefault(name).Error)
             {
                 Log.Postponed(_logger, name, e.Status.Detail);
             }
 
-            _failures[name] = (++_failureCount, e.Status.Detail);
+            _lastFailureByNode[name] = (++_failureCount, e.Status.Detail);
         }
         catch (Exception e) when (e is NotLeaderException or CommitUnknownException)
         {
@@ -60,7 +60,7 @@ internal sealed partial class AutoReplaceMonitor(
     }
 
     // Finds the nodes that an earlier leader admitted but did not add. A node that is merely waiting is never added.
-    private IEnumerable<string> FindUnfinished() => changes.Waiting
+    private IEnumerable<string> FindInterruptedAdditions() => changes.NodesWaitingToJoin
         .Where(static waiting => waiting.IsAdmitted)
         .Select(static waiting => waiting.Address.Name)
         .Except(peers.Members.Select(static member => member.Name));

@@ -10,9 +10,9 @@ namespace Sched.Server.Monitors;
 internal sealed class CheckpointObserver(EngineHost host, StoreCheckpointPart store, NodeAlerts alerts)
     : ICheckpointObserver
 {
-    public ReadOnlyMemory<byte> ReadDigest() => NodeReportBuilder.Encode(host.Read(static engine => engine.Digest));
+    public ReadOnlyMemory<byte> ReadDigest() => NodeReportBuilder.EncodeDigest(host.Read(static engine => engine.Digest));
 
     public void OnCheckpointEnded(Exception? failure) => store.UpdateAlerts(alerts, failure);
 
-    public void OnScrubEnded(string? corruption) => alerts.Set(NodeAlerts.FileCorrupt, corruption);
+    public void OnScrubEnded(string? corruption) => alerts.RaiseOrResolve(NodeAlerts.FileCorrupt, corruption);
 }

@@ -11,7 +11,7 @@ internal static class ClockVote
     /// result is never ahead of the true time.
     /// </summary>
     /// <param name="offsets">One offset per member; null if unknown.</param>
-    public static long? Decide(IReadOnlyCollection<long?> offsets)
+    public static long? FindMajorityOffset(IReadOnlyCollection<long?> offsets)
     {
         var majority = (offsets.Count / 2) + 1;
         var known = offsets.OfType<long>().Order().ToArray();
@@ -31,11 +31,11 @@ internal static class ClockVote
     }
 
     /// <summary>
-    /// Like <see cref="Decide"/>, but also returns the uncertainty of the agreed time. The upper bound is the lowest
+    /// Like <see cref="FindMajorityOffset"/>, but also returns the uncertainty of the agreed time. The upper bound is the lowest
     /// one among the clocks at or ahead of that time.
     /// </summary>
-    public static ClockReading? Measure(IReadOnlyCollection<ClockReading?> clocks) =>
-        Decide([.. clocks.Select(static clock => clock?.OffsetTicks)]) is { } agreed
+    public static ClockReading? FindMajorityReading(IReadOnlyCollection<ClockReading?> clocks) =>
+        FindMajorityOffset([.. clocks.Select(static clock => clock?.OffsetTicks)]) is { } agreed
             ? new ClockReading(
                 agreed,
                 clocks.OfType<ClockReading>().Where(clock => clock.OffsetTicks >= agreed)

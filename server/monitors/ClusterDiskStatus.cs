@@ -6,12 +6,12 @@ using Sched.Server.Storage;
 namespace Sched.Server.Monitors;
 
 /// <summary>The state of this node's disk, combined with what the peers report about their disks.</summary>
-internal sealed class ClusterDiskStatus(NodeStatus status, StoreTrimmer trimmer, PeerTable peers) : IDiskStatus
+internal sealed class ClusterDiskStatus(NodeStatus status, StoreCompactor trimmer, PeerTable peers) : IDiskStatus
 {
     public bool IsHung => status.Disk.IsHung;
 
-    public bool IsFull => status.Alerts.Rejection is not null;
+    public bool IsFull => status.Alerts.SubmitRejection is not null;
 
     public bool NeedsCheckpoint => trimmer.NeedsCheckpoint
-        || peers.Others.Any(static link => link is { IsReachable: true, Report.NeedsCheckpoint: true });
+        || peers.PeerLinks.Any(static link => link is { IsReachable: true, LastReport.NeedsCheckpoint: true });
 }

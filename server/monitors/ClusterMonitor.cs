@@ -8,35 +8,35 @@ namespace Sched.Server.Monitors;
 
 /// <summary>Monitors slowly developing problems: unreachable or lagging members, and an oversized log.</summary>
 internal sealed partial class ClusterMonitor(
-    Replica node, NodeStatus status, PeerTable peers, IClusterView raft, LeaderRoute route, MemberChanges memberChanges,
+    Replica node, NodeStatus status, PeerTable peers, IClusterView raft, LeaderRouter route, MembershipChanger memberChanges,
     ReadinessCheck readiness, ILoggerFactory loggers) : IMonitor
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     // How long this node may be without a leader before it raises an alert. This is longer than any normal election.
-    private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan NoLeaderAlertDelay = TimeSpan.FromSeconds(10);
 
     private readonly ILogger _logger = loggers.CreateLogger<ClusterMonitor>();
-    private readonly AlertChecks _checks = new(status.Alerts, loggers.CreateLogger<AlertChecks>());
-    private readonly ClockMonitor _clocks = new(node, status, peers);
-    private readonly FeatureLevelMonitor _levels = new(node, peers, memberChanges);
+    private readonly AlertChecks _checkRunner = new(status.Alerts, loggers.CreateLogger<AlertChecks>());
+    private readonly ClockMonitor _clockMonitor = new(node, status, peers);
+    private readonly FeatureLevelMonitor _featureLevelMonitor = new(node, peers, memberChanges);
     private readonly CancellationTokenSource _stopping = new();
     private PeriodicTask? _loop;
-    private Task _truncation = Task.CompletedTask;
+    private Task _logTruncationTask = Task.CompletedTask;
     private long _leaderSeenAt;
-    private bool _isReady;
+    private bool _hasNotifiedReady;
 
-    public required RedundancyMonitor Redundancy { get; init; }
+    public required RedundancyMonitor RedundancyMonitor { get; init; }
 
     public void Start()
     {
         _leaderSeenAt = node.Time.GetTimestamp();
         _loop = new PeriodicTask(
-            Interval,
+            CheckInterval,
             _ =>
             {
-                Check();
-                return _levels.CheckAsync();
+                RunChecks();
+                return _featureLevelMonitor.AdvanceLevelIfDueAsync();
             },
             _logger);
         _loop.Start();
@@ -46,24 +46,24 @@ internal sealed partial class ClusterMonitor(
     {
         await _stopping.CancelAsync();
         await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
-        await _truncation;
+        await _logTruncationTask;
         _stopping.Dispose();
     }
 
-    private void Check()
+    private void RunChecks()
     {
-        _checks.Run("log length", CheckLog);
-        _checks.Run("clocks", _clocks.Check);
-        _checks.Run("leader", CheckLeader);
-        _checks.Run("members", CheckMembers);
-        _checks.Run("redundancy", Redundancy.Check);
-        _checks.EndRound();
-        status.Alerts.InternalErrors.ResolveIfQuiet();
+        _checkRunner.TryRunCheck("log length", CheckLogLength);
+        _checkRunner.TryRunCheck("clocks", _clockMonitor.CheckClocks);
+        _checkRunner.TryRunCheck("leader", CheckLeader);
+        _checkRunner.TryRunCheck("members", CheckMembers);
+        _checkRunner.TryRunCheck("redundancy", RedundancyMonitor.CheckMemberCount);
+        _checkRunner.EndRound();
+        status.Alerts.InternalErrorTracker.ResolveIfNoRecentFailure();
 
         // Check readiness in every round, so that the result does not depend on how often probes arrive.
-        if ((readiness.WhyNotReady() is null || IsLeaderless) && !_isReady)
+        if ((readiness.GetNotReadyReason() is null || IsLeaderless) && !_hasNotifiedReady)
         {
-            _isReady = true;
+            _hasNotifiedReady = true;
             ServiceManager.NotifyReady();
         }
     }
@@ -71,15 +71,15 @@ internal sealed partial class ClusterMonitor(
     private void CheckMembers()
     {
         var isLeading = node.Runtime.IsLeading;
-        status.Alerts.Set(NodeAlerts.ClusterPaused, node.Runtime.IsPaused ? ApiErrors.ClusterPaused().Message : null);
-        var unreachable = isLeading ? string.Join(", ", peers.Unreachable().Except(peers.WithDataLoss())) : "";
-        status.Alerts.Set(NodeAlerts.MemberUnreachable, unreachable.Length == 0
+        status.Alerts.RaiseOrResolve(NodeAlerts.ClusterPaused, node.Runtime.IsClusterPaused ? ApiErrors.ClusterPaused().Message : null);
+        var unreachable = isLeading ? string.Join(", ", peers.GetUnreachableNames().Except(peers.GetMembersWithDataLoss())) : "";
+        status.Alerts.RaiseOrResolve(NodeAlerts.MemberUnreachable, unreachable.Length == 0
             ? null
             : $"{unreachable} is unreachable.", about: unreachable);
 
         // Report one member at a time, because each needs its own replace command.
-        var empty = isLeading ? peers.WithDataLoss().FirstOrDefault() : null;
-        status.Alerts.Set(
+        var empty = isLeading ? peers.GetMembersWithDataLoss().FirstOrDefault() : null;
+        status.Alerts.RaiseOrResolve(
             NodeAlerts.MemberDataLost,
             empty is null
                 ? null
@@ -87,11 +87,11 @@ internal sealed partial class ClusterMonitor(
                 + "until you replace it.",
             about: empty);
 
-        var (lowest, member) = peers.MostLagging();
+        var (lowest, member) = peers.FindMostLaggingMember();
         var behind = raft.LastIndex - lowest;
-        status.Alerts.Set(
+        status.Alerts.RaiseOrResolve(
             NodeAlerts.MemberLagging,
-            isLeading && behind >= node.Settings.LogBounds.EntriesAlarm
+            isLeading && behind >= node.Settings.LogBounds.LagAlertEntries
                 ? $"{member} is {behind} entries behind. It will download a checkpoint instead of reading the log."
                 : null,
             about: member);
@@ -99,21 +99,21 @@ internal sealed partial class ClusterMonitor(
 
     // Whether there has been no leader for a while. The node then notifies systemd anyway. Otherwise, after a full
     // cluster stop, a script would wait for the first node and never start the others.
-    private bool IsLeaderless => node.Time.GetElapsedTime(_leaderSeenAt) >= LeaderlessMax;
+    private bool IsLeaderless => node.Time.GetElapsedTime(_leaderSeenAt) >= NoLeaderAlertDelay;
 
     private void CheckLeader()
     {
-        if (route.ServingLeader is not null || status.IsWaitingToJoin)
+        if (route.ServingLeaderName is not null || status.IsWaitingToJoin)
         {
             _leaderSeenAt = node.Time.GetTimestamp();
         }
 
-        status.Alerts.Set(
+        status.Alerts.RaiseOrResolve(
             NodeAlerts.NoLeader,
-            IsLeaderless ? route.NoLeader().Message : null);
+            IsLeaderless ? route.CreateNoLeaderError().Message : null);
     }
 
-    private void CheckLog()
+    private void CheckLogLength()
     {
         var max = node.Settings.LogBounds.EntriesMax;
 
@@ -122,12 +122,12 @@ internal sealed partial class ClusterMonitor(
         var rejection = raft.LastIndex - raft.LatestCheckpointIndex >= max
             ? ApiErrors.LogFull(node.Settings.Name)
             : null;
-        status.Alerts.Set(NodeAlerts.LogFull, rejection?.Message, rejection);
-        if (raft.RetainedEntries >= max && _truncation.IsCompleted)
+        status.Alerts.RaiseOrResolve(NodeAlerts.LogFull, rejection?.Message, rejection);
+        if (raft.RetainedEntryCount >= max && _logTruncationTask.IsCompleted)
         {
             // Force a checkpoint to truncate the log. While submissions are rejected, too few entries are appended to
             // trigger one.
-            _truncation = TruncateLogAsync();
+            _logTruncationTask = TruncateLogAsync();
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed partial class ClusterMonitor(
     {
         try
         {
-            await raft.CheckpointAsync(_stopping.Token);
+            await raft.TakeCheckpointAsync(_stopping.Token);
         }
         catch (OperationCanceledException)
         {

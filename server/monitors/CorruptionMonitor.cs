@@ -11,13 +11,13 @@ namespace Sched.Server.Monitors;
 internal sealed class CorruptionMonitor(
     Replica node, NodeStatus status, PeerTable peers, LeadershipTransfer leadershipTransfer, ILoggerFactory loggers)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
-    public PeriodicTask NewLoop() => new(Interval, CheckAsync, loggers.CreateLogger<CorruptionMonitor>());
+    public PeriodicTask CreatePeriodicTask() => new(CheckInterval, StepDownIfCorruptAsync, loggers.CreateLogger<CorruptionMonitor>());
 
-    private Task CheckAsync(CancellationToken token) =>
+    private Task StepDownIfCorruptAsync(CancellationToken token) =>
         node is { IsStoreCorrupt: true, Runtime.IsLeading: true } && !status.IsStopping
-        && peers.Others.Any(link => link.IsReachable && leadershipTransfer.CanLead(link.Report))
-            ? leadershipTransfer.StepDownAsync(isNeeded: null, token)
+        && peers.PeerLinks.Any(link => link.IsReachable && leadershipTransfer.CanLead(link.LastReport))
+            ? leadershipTransfer.StepDownUnhealthyAsync(isNeeded: null, token)
             : Task.CompletedTask;
 }

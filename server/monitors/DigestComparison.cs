@@ -4,10 +4,10 @@ namespace Sched.Server.Monitors;
 internal enum DigestComparison
 {
     /// <summary>No other node has a digest for the same log index.</summary>
-    Unknown,
+    NoCommonDigest,
     Equal,
 
     /// <summary>Two peers have the same digest, and this node's digest differs.</summary>
-    Outvoted,
-    Disputed,
+    DiffersFromMajority,
+    MismatchWithoutMajority,
 }

@@ -16,33 +16,33 @@ internal sealed partial class DigestMonitor(
     EngineHost host, NodeAlerts alerts, PeerTable peers, RaftNode raft, NodeExit exit, ILoggerFactory loggers)
 {
     private readonly ILogger _logger = loggers.CreateLogger<DigestMonitor>();
-    private long _equalUntil;
+    private long _lastMatchingIndex;
 
-    public void Check()
+    public void CheckForDivergence()
     {
-        var reports = peers.Others.Select(static link => link.Report).OfType<NodeReport>().ToArray();
-        var (mark, comparison) = Compare(host.Digests.Newest, reports);
-        var index = mark * DigestHistory.Interval;
-        var where = $"its state after entry {index} differs; it matched up to entry {_equalUntil}";
+        var reports = peers.PeerLinks.Select(static link => link.LastReport).OfType<NodeReport>().ToArray();
+        var (digestNumber, comparison) = CompareLatestDigests(host.Digests.RetainedDigests, reports);
+        var index = digestNumber * DigestHistory.IndexInterval;
+        var where = $"its state after entry {index} differs; it matched up to entry {_lastMatchingIndex}";
         switch (comparison)
         {
             case DigestComparison.Equal:
-                _equalUntil = Math.Max(_equalUntil, index);
+                _lastMatchingIndex = Math.Max(_lastMatchingIndex, index);
                 break;
-            case DigestComparison.Outvoted when reports.Any(static report => report.Build != EngineHost.Build):
-                Log.Diverged(_logger, index, _equalUntil);
-                exit.StopForUpgrade(
+            case DigestComparison.DiffersFromMajority when reports.Any(static report => report.Build != EngineHost.BuildId):
+                Log.Diverged(_logger, index, _lastMatchingIndex);
+                exit.RevertAndExitForUpgrade(
                     $"This node's state differs from that of the other nodes, which run a different build: {where}. "
-                    + "Install their version, and report this as a bug.", raft, _equalUntil);
+                    + "Install their version, and report this as a bug.", raft, _lastMatchingIndex);
                 break;
-            case DigestComparison.Outvoted:
-                Log.Diverged(_logger, index, _equalUntil);
-                exit.Retire(
+            case DigestComparison.DiffersFromMajority:
+                Log.Diverged(_logger, index, _lastMatchingIndex);
+                exit.RetireAndExit(
                     $"This node's state differs from that of the other nodes: {where}. Keep its directory for a bug "
                     + "report, and replace the node.");
                 break;
-            case DigestComparison.Disputed:
-                alerts.Set(
+            case DigestComparison.MismatchWithoutMajority:
+                alerts.RaiseOrResolve(
                     NodeAlerts.StateDiverged,
                     $"This node's state differs from another node's, and it is unknown which is correct: {where}.");
                 break;
@@ -50,37 +50,37 @@ internal sealed partial class DigestMonitor(
     }
 
     /// <summary>Compares digests at the newest index for which both this node and a peer have one.</summary>
-    public static (long Mark, DigestComparison Comparison) Compare(
+    public static (long Mark, DigestComparison Comparison) CompareLatestDigests(
         (long First, ulong[] Digests) own, IEnumerable<NodeReport> reports)
     {
         var others = reports.ToArray();
         for (var i = own.Digests.Length - 1; i >= 0; i--)
         {
-            var mark = own.First + i;
-            var digests = others.Select(report => DigestAt(report, mark)).OfType<ulong>().ToArray();
+            var digestNumber = own.First + i;
+            var digests = others.Select(report => FindPeerDigest(report, digestNumber)).OfType<ulong>().ToArray();
             if (digests.Length > 0)
             {
-                return (mark, Classify(own.Digests[i], digests));
+                return (digestNumber, ClassifyDigests(own.Digests[i], digests));
             }
         }
 
-        return (0, DigestComparison.Unknown);
+        return (0, DigestComparison.NoCommonDigest);
     }
 
-    private static ulong? DigestAt(NodeReport report, long mark)
+    private static ulong? FindPeerDigest(NodeReport report, long digestNumber)
     {
-        var offset = mark - report.FirstMark;
+        var offset = digestNumber - report.FirstMark;
         return offset >= 0 && offset < report.Marks.Count ? report.Marks[(int)offset] : null;
     }
 
-    private static DigestComparison Classify(ulong own, ulong[] others)
+    private static DigestComparison ClassifyDigests(ulong own, ulong[] others)
     {
         if (others.Contains(own))
         {
             return DigestComparison.Equal;
         }
 
-        return others.Distinct().Count() < others.Length ? DigestComparison.Outvoted : DigestComparison.Disputed;
+        return others.Distinct().Count() < others.Length ? DigestComparison.DiffersFromMajority : DigestComparison.MismatchWithoutMajority;
     }
 
     private static partial class Log

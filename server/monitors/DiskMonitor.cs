@@ -18,39 +18,39 @@ internal sealed partial class DiskMonitor(
     LocalNode node, DiskState disk, NodeAlerts alerts, LeaderRuntime runtime, PeerTable peers, RaftNode raft,
     LeadershipTransfer leadershipTransfer)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<DiskMonitor>();
-    private readonly long _reserve = node.Settings.DiskReserveBytes;
-    private readonly DiskSpace _space = new(node.Settings.DiskReserveBytes, node.Time);
+    private readonly long _reserveBytes = node.Settings.DiskReserveBytes;
+    private readonly LowDiskSpaceDetector _lowSpaceDetector = new(node.Settings.DiskReserveBytes, node.Time);
 
     // Completes when the node needs a restart. The result is true if it must first wait for free disk space.
-    private readonly TaskCompletionSource<bool> _restart = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _restartSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public PeriodicTask NewLoop() => new(Interval, CheckAsync, _logger);
+    public PeriodicTask CreatePeriodicTask() => new(CheckInterval, CheckFreeSpaceAsync, _logger);
 
     /// <summary>Waits until there is enough free space to open the log.</summary>
     public async Task WaitForSpaceAsync(CancellationToken token)
     {
-        if (Free() >= _reserve / 4)
+        if (GetFreeBytes() >= _reserveBytes / 4)
         {
             return;
         }
 
-        disk.IsLow = disk.IsOutOfSpace = true;
-        using var timer = new PeriodicTimer(Interval);
-        while (Free() < _reserve)
+        disk.IsLowOnSpace = disk.IsOutOfSpace = true;
+        using var timer = new PeriodicTimer(CheckInterval);
+        while (GetFreeBytes() < _reserveBytes)
         {
-            UpdateAlert(Free());
+            RaiseDiskLowAlert(GetFreeBytes());
             await timer.WaitForNextTickAsync(token);
         }
 
         disk.IsOutOfSpace = false;
-        alerts.End(NodeAlerts.DiskLow);
+        alerts.Resolve(NodeAlerts.DiskLow);
     }
 
     /// <summary>Requests a restart that deletes state, to make room for a checkpoint or after a removal.</summary>
-    public void RequestRestart() => _restart.TrySetResult(false);
+    public void RequestRestart() => _restartSignal.TrySetResult(false);
 
     /// <summary>
     /// Completes when the node needs a restart: either one was requested, or its disk was almost full and has free
@@ -58,8 +58,8 @@ internal sealed partial class DiskMonitor(
     /// </summary>
     public async Task WaitForRestartAsync(CancellationToken stopping)
     {
-        var mustWait = await _restart.Task.WaitAsync(stopping);
-        await leadershipTransfer.ResignAsync();
+        var mustWait = await _restartSignal.Task.WaitAsync(stopping);
+        await leadershipTransfer.ResignBeforeShutdownAsync();
         await raft.StopAsync(CancellationToken.None);
         if (mustWait)
         {
@@ -67,59 +67,59 @@ internal sealed partial class DiskMonitor(
         }
     }
 
-    private async Task CheckAsync(CancellationToken token)
+    private async Task CheckFreeSpaceAsync(CancellationToken token)
     {
         if (disk.IsOutOfSpace)
         {
             return;
         }
 
-        var free = Free();
-        if (free < _reserve / 4)
+        var free = GetFreeBytes();
+        if (free < _reserveBytes / 4)
         {
             Log.SuspendingReplication(_logger, free);
             disk.IsOutOfSpace = true;
-            _restart.TrySetResult(true);
+            _restartSignal.TrySetResult(true);
             return;
         }
 
-        if (free < _reserve / 2)
+        if (free < _reserveBytes / 2)
         {
             await raft.AbortDownloadAsync();
         }
 
-        alerts.Set(NodeAlerts.NoSpaceForCheckpoint, raft.FetchBlockedReason);
-        disk.IsLow = _space.IsLow(free);
-        if (disk.IsLow)
+        alerts.RaiseOrResolve(NodeAlerts.NoSpaceForCheckpoint, raft.FetchBlockedReason);
+        disk.IsLowOnSpace = _lowSpaceDetector.IsLow(free);
+        if (disk.IsLowOnSpace)
         {
-            UpdateAlert(free);
+            RaiseDiskLowAlert(free);
         }
         else
         {
-            alerts.End(NodeAlerts.DiskLow);
+            alerts.Resolve(NodeAlerts.DiskLow);
         }
 
-        CheckMembers();
-        if (disk.IsLow && runtime.IsLeading && peers.Others.Any(HasCapacity))
+        CheckQuorumHasSpace();
+        if (disk.IsLowOnSpace && runtime.IsLeading && peers.PeerLinks.Any(PeerHasDiskSpace))
         {
-            await leadershipTransfer.StepDownAsync(isNeeded: null, token);
+            await leadershipTransfer.StepDownUnhealthyAsync(isNeeded: null, token);
         }
     }
 
     // Rejects submissions unless a majority of members is reachable and has disk space, because commits need a quorum.
-    private void CheckMembers()
+    private void CheckQuorumHasSpace()
     {
         string[] low =
         [
-            .. peers.Others.Where(static link => link.Report is { IsDiskLow: true }).Select(
+            .. peers.PeerLinks.Where(static link => link.LastReport is { IsDiskLow: true }).Select(
                 static link => link.Member.Name),
-            .. disk.IsLow ? [node.Settings.Name] : Array.Empty<string>(),
+            .. disk.IsLowOnSpace ? [node.Settings.Name] : Array.Empty<string>(),
         ];
-        var withSpace = peers.Others.Count(HasCapacity) + (disk.IsLow ? 0 : 1);
+        var withSpace = peers.PeerLinks.Count(PeerHasDiskSpace) + (disk.IsLowOnSpace ? 0 : 1);
         var rejection = runtime.IsLeading && low.Length > 0 && withSpace <= peers.Members.Count / 2
             ? ApiErrors.DiskFull(string.Join(", ", low))
             : null;
-        alerts.Set(
+        alerts.RaiseOrResolve(
             NodeAlerts.DiskFull,
             rejection is null
                 ? null
@@ -127,19 +127,19 @@ internal sealed partial class DiskMonitor(
             rejection);
     }
 
-    private static bool HasCapacity(PeerLink link) => link is { IsReachable: true, Report.IsDiskLow: false };
+    private static bool PeerHasDiskSpace(PeerLink link) => link is { IsReachable: true, LastReport.IsDiskLow: false };
 
-    private void UpdateAlert(long free)
+    private void RaiseDiskLowAlert(long free)
     {
         const int BytesPerMb = 1 << 20;
-        alerts.Set(
+        alerts.RaiseOrResolve(
             NodeAlerts.DiskLow,
             $"{free / BytesPerMb} MB is free in '{node.Settings.DataDirectory}', below the reserve of "
-            + $"{_reserve / BytesPerMb} MB. Free up disk space."
+            + $"{_reserveBytes / BytesPerMb} MB. Free up disk space."
             + (disk.IsOutOfSpace ? " Until then the node does not participate in its cluster." : ""));
     }
 
-    private long Free() => disk.FreeBytes ?? long.MaxValue;
+    private long GetFreeBytes() => disk.FreeBytes ?? long.MaxValue;
 
     private static partial class Log
     {

@@ -16,48 +16,48 @@ internal sealed partial class FailedEntryMonitor(
     Replica node, NodeStatus status, PeerTable peers, RaftNode raft, NodeReportBuilder reports,
     LeadershipTransfer leadershipTransfer, ILoggerFactory loggers)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _logger = loggers.CreateLogger<FailedEntryMonitor>();
-    private string? _lastReported;
+    private string? _lastLoggedReason;
 
-    public PeriodicTask NewLoop() => new(Interval, CheckAsync, _logger);
+    public PeriodicTask CreatePeriodicTask() => new(CheckInterval, HandleFailedEntryAsync, _logger);
 
-    private async Task CheckAsync(CancellationToken token)
+    private async Task HandleFailedEntryAsync(CancellationToken token)
     {
-        if (!raft.IsStopped)
+        if (!raft.IsBlockedOnFailedEntry)
         {
             node.Runtime.IsHalted = false;
-            status.Stall = null;
-            status.Alerts.End(NodeAlerts.ApplyFailed);
+            status.FailedEntryError = null;
+            status.Alerts.Resolve(NodeAlerts.ApplyFailed);
             return;
         }
 
         var own = reports.Build();
-        var responses = await Task.WhenAll(peers.Others.Select(link => link.ExchangeAsync(own, Interval, token)));
-        var info = raft.DescribeFailure(
-            FailedEntryMapper.ToStatus(own), [.. responses.OfType<NodeReport>().Select(FailedEntryMapper.ToStatus)]);
-        var decision = FailedEntryPolicy.Decide(info);
-        Report(info.Own.Failed!, decision);
-        node.Runtime.IsHalted = decision.Step == FailedEntryStep.StayReadOnly && info.IsSafeToRead;
-        await ExecuteAsync(decision, info.Own.Failed!.Index, token);
+        var responses = await Task.WhenAll(peers.PeerLinks.Select(link => link.ExchangeReportsAsync(own, CheckInterval, token)));
+        var info = raft.GetFailedEntryInfo(
+            FailedEntryMapper.ToMemberStatus(own), [.. responses.OfType<NodeReport>().Select(FailedEntryMapper.ToMemberStatus)]);
+        var decision = FailedEntryPolicy.DecideNextStep(info);
+        ReportStall(info.OwnStatus.FailedEntry!, decision);
+        node.Runtime.IsHalted = decision.NextStep == FailedEntryStep.StayReadOnly && info.IsSafeToRead;
+        await ExecuteDecisionAsync(decision, info.OwnStatus.FailedEntry!.Index, token);
     }
 
-    private async Task ExecuteAsync(FailedEntryDecision decision, long index, CancellationToken token)
+    private async Task ExecuteDecisionAsync(FailedEntryDecision decision, long index, CancellationToken token)
     {
-        switch (decision.Step)
+        switch (decision.NextStep)
         {
-            case FailedEntryStep.SkipEntry when await InitialClusterTime.FindAsync(node, peers, reports) is { } offset:
-                await raft.SkipEntryAsync(ReportedClusterTime.MsOf(offset, node.Time), isForced: false, token);
+            case FailedEntryStep.SkipEntry when await InitialClusterTime.DetermineAsync(node, peers, reports) is { } offset:
+                await raft.SkipEntryAsync(ReportedClusterTime.ToUnixMs(offset, node.Time), isForced: false, token);
                 break;
             case FailedEntryStep.LetLead when raft.LeaderTerm >= 0:
-                await leadershipTransfer.RunAsync(decision.Member, token);
+                await leadershipTransfer.TransferAsync(decision.MemberName, token);
                 break;
             case FailedEntryStep.TakeCheckpoint:
-                await InstallCheckpointAsync(decision.Member!, index, token);
+                await InstallCheckpointAsync(decision.MemberName!, index, token);
                 break;
             case FailedEntryStep.TryAgain:
-                raft.TryAgain();
+                raft.RetryFailedEntry();
                 break;
         }
     }
@@ -66,7 +66,7 @@ internal sealed partial class FailedEntryMonitor(
     {
         try
         {
-            var response = await new PeerService.PeerServiceClient(peers.Find(member)!.Invoker).OfferCheckpointAsync(
+            var response = await new PeerService.PeerServiceClient(peers.FindLink(member)!.Invoker).OfferCheckpointAsync(
                 new OfferCheckpointRequest { Index = index }, cancellationToken: token);
             await raft.InstallCheckpointAsync(response.Offer.ToByteArray(), token);
         }
@@ -77,17 +77,17 @@ internal sealed partial class FailedEntryMonitor(
         }
     }
 
-    private void Report(FailedEntry failed, FailedEntryDecision decision)
+    private void ReportStall(FailedEntry failed, FailedEntryDecision decision)
     {
-        status.Stall = ApiErrors.ApplyFailed(failed.Index, decision.Reason);
-        var what = failed.Command.Length == 0
+        status.FailedEntryError = ApiErrors.ApplyFailed(failed.Index, decision.Reason);
+        var what = failed.CommandKind.Length == 0
             ? "It cannot be decoded."
-            : $"It is {failed.Command} from {failed.Caller}.";
-        status.Alerts.Set(NodeAlerts.ApplyFailed, $"{decision.Reason} {what} {failed.Error.Split('\n')[0]}");
-        if (_lastReported != decision.Reason)
+            : $"It is {failed.CommandKind} from {failed.Caller}.";
+        status.Alerts.RaiseOrResolve(NodeAlerts.ApplyFailed, $"{decision.Reason} {what} {failed.ErrorText.Split('\n')[0]}");
+        if (_lastLoggedReason != decision.Reason)
         {
-            _lastReported = decision.Reason;
-            Log.Stalled(_logger, failed.Index, decision.Step, decision.Reason);
+            _lastLoggedReason = decision.Reason;
+            Log.Stalled(_logger, failed.Index, decision.NextStep, decision.Reason);
         }
     }
 

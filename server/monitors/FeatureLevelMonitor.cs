@@ -11,21 +11,21 @@ namespace Sched.Server.Monitors;
 /// is not raised while a node is being added, because that node's version was checked only against the current level.
 /// While a member has <c>--manual-finalize</c>, there is no deadline.
 /// </summary>
-internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MemberChanges memberChanges)
+internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MembershipChanger memberChanges)
 {
-    private const string Setting = "level";
-    private const long TimeoutMs = 24 * 3_600_000;
+    private const string PendingLevelSettingName = "level";
+    private const long AutoFinalizeDelayMs = 24 * 3_600_000;
     private const long NoDeadline = long.MaxValue;
 
     /// <summary>
     /// Returns the pending feature level and the time at which it activates automatically, if it does; null if no level
     /// change is pending.
     /// </summary>
-    public static (int Level, long? AtMs)? Next(JobEngine engine)
+    public static (int Level, long? AtMs)? GetPendingLevel(JobEngine engine)
     {
-        var setting = engine.Cluster.FindSetting(Setting).Span;
+        var setting = engine.Cluster.FindSetting(PendingLevelSettingName).Span;
         var next = setting.IsEmpty ? 0 : BinaryPrimitives.ReadInt32LittleEndian(setting);
-        if (next <= engine.Level)
+        if (next <= engine.FeatureLevel)
         {
             return null;
         }
@@ -37,61 +37,61 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MemberC
     /// <summary>
     /// The newest feature level that all members support, ignoring members that have not reported yet.
     /// </summary>
-    public static int SupportedByAll(PeerTable members) => members.Others
-        .Select(static link => link.Report?.NewestFeatureLevel ?? FeatureLevels.Newest).Append(FeatureLevels.Newest)
+    public static int GetLevelSupportedByAll(PeerTable members) => members.PeerLinks
+        .Select(static link => link.LastReport?.NewestFeatureLevel ?? FeatureLevels.MaxSupported).Append(FeatureLevels.MaxSupported)
         .Min();
 
-    public Task CheckAsync() => node.Scheduler.RunAsync(async () =>
+    public Task AdvanceLevelIfDueAsync() => node.Scheduler.RunAsync(async () =>
     {
         // An unreachable member's last report still counts, so a brief partition changes nothing.
-        var others = peers.Others;
-        if (!node.Runtime.IsLeading || others.Any(static link => link.Report is null))
+        var others = peers.PeerLinks;
+        if (!node.Runtime.IsLeading || others.Any(static link => link.LastReport is null))
         {
             return;
         }
 
-        var (level, next) = node.Host.Read(static engine => (engine.Level, Next(engine)));
-        var supported = SupportedByAll(peers);
-        var isManual = node.Settings.ManualFinalize || others.Any(static link => link.Report!.IsFinalizeManual);
+        var (level, next) = node.Host.Read(static engine => (engine.FeatureLevel, GetPendingLevel(engine)));
+        var supported = GetLevelSupportedByAll(peers);
+        var isManual = node.Settings.ManualFinalize || others.Any(static link => link.LastReport!.IsFinalizeManual);
         if (Math.Max(supported, level) != (next?.Level ?? level) || next?.AtMs.HasValue == isManual)
         {
-            var setting = Encode(supported, isManual ? NoDeadline : node.Runtime.NowMs + TimeoutMs);
-            await node.Runtime.ProposeAsync(EntryHeader.LeaderName, new PutSetting(Setting, setting));
+            var setting = EncodePendingLevel(supported, isManual ? NoDeadline : node.Runtime.NowMs + AutoFinalizeDelayMs);
+            await node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, new PutSetting(PendingLevelSettingName, setting));
         }
         else if (next?.AtMs <= node.Runtime.NowMs && others.All(static link => link.IsReachable)
-            && memberChanges.Adding is null)
+            && memberChanges.JoiningMemberName is null)
         {
-            await node.Runtime.ProposeLevelAsync(EntryHeader.LeaderName, supported);
+            await node.Runtime.RaiseFeatureLevelAsync(EntryHeader.LeaderCallerName, supported);
         }
     });
 
     /// <summary>Raises the feature level immediately. Call this on the leader's scheduler.</summary>
-    public async Task<(int Level, long Revision)> FinalizeAsync(string caller)
+    public async Task<(int Level, long Revision)> FinalizeUpgradeAsync(string caller)
     {
-        if (memberChanges.Adding is { } name)
+        if (memberChanges.JoiningMemberName is { } name)
         {
-            throw ApiErrors.ChangeInProgress(name).ToException();
+            throw ApiErrors.MembershipChangeInProgress(name).ToException();
         }
 
-        var others = peers.Others;
-        var newest = others.Select(static link => link.Report?.NewestFeatureLevel ?? 0).Append(FeatureLevels.Newest)
+        var others = peers.PeerLinks;
+        var newest = others.Select(static link => link.LastReport?.NewestFeatureLevel ?? 0).Append(FeatureLevels.MaxSupported)
             .Max();
         string[] outdated =
         [
-            .. others.Where(link => !link.IsReachable || link.Report!.NewestFeatureLevel < newest)
+            .. others.Where(link => !link.IsReachable || link.LastReport!.NewestFeatureLevel < newest)
                 .Select(static link => link.Member.Name),
-            .. FeatureLevels.Newest < newest ? [node.Settings.Name] : Array.Empty<string>(),
+            .. FeatureLevels.MaxSupported < newest ? [node.Settings.Name] : Array.Empty<string>(),
         ];
         if (outdated.Length > 0)
         {
-            throw ApiErrors.NotUpdated(string.Join(", ", outdated)).ToException();
+            throw ApiErrors.MembersNotUpgraded(string.Join(", ", outdated)).ToException();
         }
 
-        var applied = await node.Runtime.ProposeLevelAsync(caller, newest);
-        return (newest, applied.Index);
+        var applied = await node.Runtime.RaiseFeatureLevelAsync(caller, newest);
+        return (newest, applied.LogIndex);
     }
 
-    private static byte[] Encode(int level, long atMs)
+    private static byte[] EncodePendingLevel(int level, long atMs)
     {
         var setting = new byte[sizeof(int) + sizeof(long)];
         BinaryPrimitives.WriteInt32LittleEndian(setting, level);

@@ -10,46 +10,46 @@ namespace Sched.Server.Monitors;
 /// </summary>
 internal static class InitialClusterTime
 {
-    private const int RetriesMax = 2;
+    private const int MaxRetries = 2;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PeerQueryTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Queries the members for the cluster time. If none knows it, the whole cluster was down; the members' wall clocks
     /// are then used, unless they are far ahead of the last time in the log. Returns null until enough members have
     /// responded.
     /// </summary>
-    public static async Task<ClusterTime?> FindAsync(Replica node, PeerTable peers, NodeReportBuilder reports)
+    public static async Task<ClusterTime?> DetermineAsync(Replica node, PeerTable peers, NodeReportBuilder reports)
     {
         var own = reports.Build();
         var wall = node.Time.WallOffsetTicks();
-        var others = peers.Others;
+        var others = peers.PeerLinks;
         var responses = await Task.WhenAll(
-            others.Select(link => link.ExchangeAsync(own, Timeout, CancellationToken.None)));
+            others.Select(link => link.ExchangeReportsAsync(own, PeerQueryTimeout, CancellationToken.None)));
 
         // One lost message must not leave the decision to a wrong clock.
-        for (var retry = 0; retry < RetriesMax && IsUndecided(node, peers); retry++)
+        for (var retry = 0; retry < MaxRetries && NeedsMoreClockReadings(node, peers); retry++)
         {
             responses = await Task.WhenAll(
-                others.Select(link => link.ExchangeAsync(own, Timeout, CancellationToken.None)));
+                others.Select(link => link.ExchangeReportsAsync(own, PeerQueryTimeout, CancellationToken.None)));
         }
 
         var newest = responses.OfType<NodeReport>().Append(own).MaxBy(
             static report => (report.ClockRewinds, report.ClusterTerm))!;
         if (newest.ClusterTerm > 0)
         {
-            return newest == own ? node.Runtime.Time : new ClusterTime(
-                newest.ClusterTerm, ReportedClusterTime.OffsetOf(newest.ClusterMs, node.Time), newest.ClockRewinds);
+            return newest == own ? node.Runtime.CurrentClusterTime : new ClusterTime(
+                newest.ClusterTerm, ReportedClusterTime.ToBootOffsetTicks(newest.ClusterMs, node.Time), newest.ClockRewinds);
         }
 
         // Read the wall clock again in case it was adjusted during the requests, and use the earlier time so that jobs
         // cannot start early.
         wall = Math.Min(wall, node.Time.WallOffsetTicks());
         var (isBootstrapped, lastMs, rewinds) = node.Host.Read(
-            static engine => (engine.IsBootstrapped, engine.EpochUnixMs + engine.Clock.NowMs, engine.Clock.Rewinds));
-        var offset = Decide(
-            [wall, .. others.Select(static link => link.Clock.OffsetTicks)],
-            isBootstrapped ? ReportedClusterTime.OffsetOf(lastMs, node.Time) : null);
+            static engine => (engine.IsBootstrapped, engine.EpochUnixMs + engine.Clock.NowMs, engine.Clock.RewindCount));
+        var offset = ChooseOffset(
+            [wall, .. others.Select(static link => link.ClockEstimator.MinOffsetTicks)],
+            isBootstrapped ? ReportedClusterTime.ToBootOffsetTicks(lastMs, node.Time) : null);
         return offset is { } found ? new ClusterTime(0, found, rewinds) : null;
     }
 
@@ -59,8 +59,8 @@ internal static class InitialClusterTime
     /// <see cref="ClockMonitor"/> corrects later. Returns null unless a majority of clocks is known.
     /// </summary>
     /// <param name="offsets">One offset per member; null if unknown.</param>
-    /// <param name="log">The latest cluster time recorded in the log; null for a new cluster.</param>
-    public static long? Decide(IReadOnlyCollection<long?> offsets, long? log)
+    /// <param name="logOffset">The latest cluster time recorded in the log; null for a new cluster.</param>
+    public static long? ChooseOffset(IReadOnlyCollection<long?> offsets, long? logOffset)
     {
         var known = offsets.OfType<long>().ToArray();
         if (known.Length <= offsets.Count / 2)
@@ -68,10 +68,10 @@ internal static class InitialClusterTime
             return null;
         }
 
-        var time = Math.Max(ClockVote.Decide(offsets) ?? known.Min(), log ?? long.MinValue);
-        return time - log > ClusterTime.ImmediateStepMax.Ticks ? log : time;
+        var time = Math.Max(ClockVote.FindMajorityOffset(offsets) ?? known.Min(), logOffset ?? long.MinValue);
+        return time - logOffset > ClusterTime.MaxImmediateJump.Ticks ? logOffset : time;
     }
 
-    private static bool IsUndecided(Replica node, PeerTable peers) => ClockMonitor.AgreedTime(node.Time, peers) is null
-        && peers.Others.Any(static link => link.Clock.Reading is null);
+    private static bool NeedsMoreClockReadings(Replica node, PeerTable peers) => ClockMonitor.GetMajorityTime(node.Time, peers) is null
+        && peers.PeerLinks.Any(static link => link.ClockEstimator.OffsetWithUncertainty is null);
 }

@@ -7,9 +7,9 @@ namespace Sched.Server.Monitors;
 /// <summary>Reads the members' clocks from the reports that they exchange.</summary>
 internal sealed class MemberClocks(Replica node, PeerTable peers, NodeReportBuilder reports) : IMemberClocks
 {
-    public ClockReading? AgreedTime => ClockMonitor.AgreedTime(node.Time, peers);
+    public ClockReading? AgreedTime => ClockMonitor.GetMajorityTime(node.Time, peers);
 
-    public IEnumerable<long?> PeerOffsetTicks => peers.Others.Select(static link => link.Clock.OffsetTicks);
+    public IEnumerable<long?> PeerOffsetTicks => peers.PeerLinks.Select(static link => link.ClockEstimator.MinOffsetTicks);
 
-    public Task<ClusterTime?> FindInitialTimeAsync() => InitialClusterTime.FindAsync(node, peers, reports);
+    public Task<ClusterTime?> FindInitialTimeAsync() => InitialClusterTime.DetermineAsync(node, peers, reports);
 }

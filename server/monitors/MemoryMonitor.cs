@@ -16,77 +16,77 @@ internal sealed class MemoryMonitor(
     Func<string, CancellationToken, Task> transfer)
 {
     // A leader needs more memory than a follower. A transferee above this usage would soon transfer leadership back.
-    private const int TransfereePercentMax = 75;
+    private const int MaxTransfereeUsagePercent = 75;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     // Near the limit, the garbage of a busy node could fill the remaining memory within the normal interval.
-    private static readonly TimeSpan ShortInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PressureCheckInterval = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan TransferInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MinLeaderTransferInterval = TimeSpan.FromSeconds(30);
 
-    private long? _transferredAt;
-    private Task _transferring = Task.CompletedTask;
+    private long? _lastLeaderTransferAt;
+    private Task _leaderTransferTask = Task.CompletedTask;
 
-    public PeriodicTask NewLoop(ILogger logger) => new(Interval, WatchAsync, logger);
+    public PeriodicTask CreatePeriodicTask(ILogger logger) => new(CheckInterval, CheckWhileUnderPressureAsync, logger);
 
-    public void Check(CancellationToken token)
+    public void CheckMemory(CancellationToken token)
     {
         const int BytesPerMb = 1 << 20;
-        var usage = pressure.Update();
+        var usage = pressure.MeasureAndUpdateLevel();
         status.Memory = usage;
         status.IsMemoryFull = pressure.Level == MemoryLevel.Full;
-        status.Alerts.Set(NodeAlerts.MemoryLow, pressure.Level == MemoryLevel.Normal ? null
-            : $"{usage.Bytes / BytesPerMb} MB of memory is in use, {usage.Percent}% of the limit of "
-                + $"{usage.LimitBytes / BytesPerMb} MB. Submissions are rejected from {MemoryPressure.FullPercent}%. "
+        status.Alerts.RaiseOrResolve(NodeAlerts.MemoryLow, pressure.Level == MemoryLevel.Normal ? null
+            : $"{usage.UsedBytes / BytesPerMb} MB of memory is in use, {usage.UsedPercent}% of the limit of "
+                + $"{usage.LimitBytes / BytesPerMb} MB. Submissions are rejected from {MemoryPressure.FullMemoryUsagePercent}%. "
                 + "Add memory, or run waiting jobs and shorten the queues' retention.");
 
         string[] full =
         [
             .. status.IsMemoryFull ? [node.Settings.Name] : Array.Empty<string>(),
-            .. peers.Others.Where(static link => link.Report is { IsMemoryFull: true })
+            .. peers.PeerLinks.Where(static link => link.LastReport is { IsMemoryFull: true })
                 .Select(static link => link.Member.Name),
         ];
-        var hasQuorum = peers.Others.Count(HasCapacity) + (status.IsMemoryFull ? 0 : 1) > peers.Members.Count / 2;
+        var hasQuorum = peers.PeerLinks.Count(PeerHasFreeMemory) + (status.IsMemoryFull ? 0 : 1) > peers.Members.Count / 2;
         var rejection = node.Runtime.IsLeading && full.Length > 0 && (status.IsMemoryFull || !hasQuorum)
-            ? ApiErrors.MemoryFull(string.Join(", ", full), MemoryPressure.FullPercent)
+            ? ApiErrors.MemoryFull(string.Join(", ", full), MemoryPressure.FullMemoryUsagePercent)
             : null;
-        status.Alerts.Set(NodeAlerts.MemoryFull, rejection?.Message, rejection);
+        status.Alerts.RaiseOrResolve(NodeAlerts.MemoryFull, rejection?.Message, rejection);
 
         // Do not wait for the transfer, because memory must be checked most often while it is full.
-        if (rejection is not null && hasQuorum && _transferring.IsCompleted)
+        if (rejection is not null && hasQuorum && _leaderTransferTask.IsCompleted)
         {
-            _transferring = TransferAsync(token);
+            _leaderTransferTask = TransferLeadershipAsync(token);
         }
     }
 
-    private async Task WatchAsync(CancellationToken token)
+    private async Task CheckWhileUnderPressureAsync(CancellationToken token)
     {
-        Check(token);
+        CheckMemory(token);
         while (pressure.Level != MemoryLevel.Normal)
         {
-            await Task.Delay(ShortInterval, node.Time, token);
-            Check(token);
+            await Task.Delay(PressureCheckInterval, node.Time, token);
+            CheckMemory(token);
         }
     }
 
-    private static bool HasCapacity(PeerLink link) => link is { IsReachable: true, Report.IsMemoryFull: false };
+    private static bool PeerHasFreeMemory(PeerLink link) => link is { IsReachable: true, LastReport.IsMemoryFull: false };
 
-    private static long PercentOf(PeerLink link) =>
-        new MemoryUsage(link.Report!.MemoryBytes, link.Report.MemoryLimitBytes).Percent;
+    private static long GetPeerUsagePercent(PeerLink link) =>
+        new MemoryUsage(link.LastReport!.MemoryBytes, link.LastReport.MemoryLimitBytes).UsedPercent;
 
-    private Task TransferAsync(CancellationToken token)
+    private Task TransferLeadershipAsync(CancellationToken token)
     {
-        var transferee = peers.Others
-            .Where(static link => link is { IsReachable: true, Report.IsDiskLow: false }
-                && PercentOf(link) <= TransfereePercentMax)
-            .MinBy(PercentOf);
-        if (transferee is null || (_transferredAt is { } at && node.Time.GetElapsedTime(at) < TransferInterval))
+        var transferee = peers.PeerLinks
+            .Where(static link => link is { IsReachable: true, LastReport.IsDiskLow: false }
+                && GetPeerUsagePercent(link) <= MaxTransfereeUsagePercent)
+            .MinBy(GetPeerUsagePercent);
+        if (transferee is null || (_lastLeaderTransferAt is { } at && node.Time.GetElapsedTime(at) < MinLeaderTransferInterval))
         {
             return Task.CompletedTask;
         }
 
-        _transferredAt = node.Time.GetTimestamp();
+        _lastLeaderTransferAt = node.Time.GetTimestamp();
         return transfer(transferee.Member.Name, token);
     }
 }

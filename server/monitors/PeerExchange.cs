@@ -20,18 +20,18 @@ internal sealed partial class PeerExchange(
 {
     // The time between exchanges. It is kept long to save CPU: an idle node uses 1.1% of a core at a one-second
     // interval, and 1.7% at 200 ms.
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExchangeInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<PeerExchange>();
-    private readonly Dictionary<PeerLink, bool> _wasReachable = [];
+    private readonly Dictionary<PeerLink, bool> _wasReachableByPeer = [];
 
     // The last rejection from each member, so that it is logged only once. Members respond concurrently.
-    private readonly ConcurrentDictionary<PeerLink, string> _rejections = [];
+    private readonly ConcurrentDictionary<PeerLink, string> _lastRejectionByPeer = [];
 
-    public PeriodicTask NewLoop() => new(Interval, RunAsync, _logger);
+    public PeriodicTask CreatePeriodicTask() => new(ExchangeInterval, ExchangeWithAllPeersAsync, _logger);
 
-    private async Task RunAsync(CancellationToken token)
+    private async Task ExchangeWithAllPeersAsync(CancellationToken token)
     {
         if (member.IsWaitingToJoin)
         {
@@ -39,18 +39,18 @@ internal sealed partial class PeerExchange(
             return;
         }
 
-        var links = peers.Others;
-        await Task.WhenAll(links.Select(link => ExchangeAsync(link, token)).Append(CheckRemovalAsync()));
+        var links = peers.PeerLinks;
+        await Task.WhenAll(links.Select(link => ExchangeOrRediscoverAsync(link, token)).Append(RetireIfRemovedAsync()));
         foreach (var link in links)
         {
             TrackReachability(link);
         }
 
-        digests.Check();
-        duplicates.ResolveIfQuiet();
+        digests.CheckForDivergence();
+        duplicates.ResolveAlertIfStale();
     }
 
-    private async Task CheckRemovalAsync()
+    private async Task RetireIfRemovedAsync()
     {
         if (member.IsIsolated)
         {
@@ -60,51 +60,51 @@ internal sealed partial class PeerExchange(
 
     private void TrackReachability(PeerLink link)
     {
-        if (link.IsReachable != _wasReachable.GetValueOrDefault(link))
+        if (link.IsReachable != _wasReachableByPeer.GetValueOrDefault(link))
         {
-            _wasReachable[link] = link.IsReachable;
-            Report(link, link.IsReachable);
+            _wasReachableByPeer[link] = link.IsReachable;
+            LogReachability(link, link.IsReachable);
         }
     }
 
-    private void Report(PeerLink link, bool isReachable)
+    private void LogReachability(PeerLink link, bool isReachable)
     {
         if (isReachable)
         {
-            Log.Reachable(_logger, link.Member.Name, link.Member.Peer.ToString());
+            Log.Reachable(_logger, link.Member.Name, link.Member.PeerEndPoint.ToString());
         }
         else
         {
-            Log.Unreachable(_logger, link.Member.Name, link.Member.Peer.ToString());
+            Log.Unreachable(_logger, link.Member.Name, link.Member.PeerEndPoint.ToString());
         }
     }
 
-    private async Task ExchangeAsync(PeerLink link, CancellationToken token)
+    private async Task ExchangeOrRediscoverAsync(PeerLink link, CancellationToken token)
     {
-        if (!await TryExchangeAsync(link, token))
+        if (!await TryExchangeReportsAsync(link, token))
         {
-            await discovery.FindAsync(link, token);
+            await discovery.TryRelocateMemberAsync(link, token);
         }
     }
 
     // False if the member is unreachable at its address.
-    private async Task<bool> TryExchangeAsync(PeerLink link, CancellationToken token)
+    private async Task<bool> TryExchangeReportsAsync(PeerLink link, CancellationToken token)
     {
         var client = new PeerService.PeerServiceClient(link.Invoker);
-        using var limit = new CallTimeout(Timeout, node.Time, token);
+        using var timeout = new CallTimeout(ExchangeTimeout, node.Time, token);
         var sentAt = node.Time.BootTicks();
         try
         {
-            var report = await client.ExchangeAsync(reports.Build(), cancellationToken: limit.Token);
-            if (peers.Rejection(report) is not null || report.Name != link.Member.Name)
+            var report = await client.ExchangeAsync(reports.Build(), cancellationToken: timeout.Token);
+            if (peers.GetRejectionReason(report) is not null || report.Name != link.Member.Name)
             {
-                Log.UnexpectedNode(_logger, link.Member.Peer.ToString(), link.Member.Name, report.Name, report.Cluster);
+                Log.UnexpectedNode(_logger, link.Member.PeerEndPoint.ToString(), link.Member.Name, report.Name, report.Cluster);
             }
-            else if (link.IsFrom(report))
+            else if (link.IsReportFromMember(report))
             {
-                link.Clock.Record(sentAt, report.WallMs);
-                link.Receive(report);
-                await member.FollowAsync(report);
+                link.ClockEstimator.RecordSample(sentAt, report.WallMs);
+                link.RecordReport(report);
+                await member.AdoptTimeAndMembersAsync(report);
                 return true;
             }
 
@@ -114,10 +114,10 @@ internal sealed partial class PeerExchange(
         catch (RpcException e) when (e.StatusCode is StatusCode.FailedPrecondition or StatusCode.PermissionDenied)
         {
             // The members also reject a node that is still catching up to join them, which is not an error.
-            if (!await member.RetireIfRemovedAsync() && member.IsListed
-                && _rejections.GetValueOrDefault(link) != e.Status.Detail)
+            if (!await member.RetireIfRemovedAsync() && member.IsInMemberList
+                && _lastRejectionByPeer.GetValueOrDefault(link) != e.Status.Detail)
             {
-                _rejections[link] = e.Status.Detail;
+                _lastRejectionByPeer[link] = e.Status.Detail;
                 Log.Rejected(_logger, link.Member.Name, e.Status.Detail);
             }
         }

@@ -15,52 +15,52 @@ internal sealed class PreviousAddressMonitor(
     LocalNode node, PeerTable peers, MemberDiscovery discovery, DuplicateNodeDetector duplicates, NodeExit exit)
     : IMonitor
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
 
     // This node exits only if it finds a duplicate within this time after startup. A duplicate that appears later is
     // probably a replaced machine with stale data, so an operator must decide which to stop.
-    private static readonly TimeSpan ExitWindow = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ExitOnDuplicateWindow = TimeSpan.FromMinutes(1);
 
-    private MemberAddress? _address;
+    private MemberAddress? _previousAddress;
     private long _startedAt;
     private PeriodicTask? _loop;
 
     public void Start()
     {
-        (_address, _startedAt) = (duplicates.UnverifiedAddress, node.Time.GetTimestamp());
-        if (_address is not null)
+        (_previousAddress, _startedAt) = (duplicates.UnverifiedAddress, node.Time.GetTimestamp());
+        if (_previousAddress is not null)
         {
-            _loop = new PeriodicTask(Interval, CheckAsync, node.Loggers.CreateLogger<PreviousAddressMonitor>());
+            _loop = new PeriodicTask(ProbeInterval, ProbeForDuplicateAsync, node.Loggers.CreateLogger<PreviousAddressMonitor>());
             _loop.Start();
         }
     }
 
     public async ValueTask DisposeAsync() => await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
 
-    private async Task CheckAsync(CancellationToken token)
+    private async Task ProbeForDuplicateAsync(CancellationToken token)
     {
-        if (_address is not { } address || peers.Others.Count > 0)
+        if (_previousAddress is not { } address || peers.PeerLinks.Count > 0)
         {
             return;
         }
 
-        var (other, isTimedOut) = await discovery.ProbeAsync(address, token);
+        var (other, isTimedOut) = await discovery.ProbeAddressAsync(address, token);
         if (other?.NodeId != node.NodeId || other.Process == node.ProcessId)
         {
-            _address = isTimedOut ? address : null;
+            _previousAddress = isTimedOut ? address : null;
         }
         else if (!other.IsWaiting)
         {
-            await ReportAsync(address);
+            await ReportDuplicateAsync(address);
         }
     }
 
-    private async Task ReportAsync(MemberAddress address)
+    private async Task ReportDuplicateAsync(MemberAddress address)
     {
         var message = $"Two processes are serving from copies of the data directory of '{address.Name}': one at "
-            + $"{address.Raft}, and this one at {node.Settings.Raft}. Stop one of them and empty its data directory.";
-        duplicates.Alert(message);
-        if (node.Time.GetElapsedTime(_startedAt) < ExitWindow)
+            + $"{address.RaftEndPoint}, and this one at {node.Settings.RaftEndPoint}. Stop one of them and empty its data directory.";
+        duplicates.FireAlert(message);
+        if (node.Time.GetElapsedTime(_startedAt) < ExitOnDuplicateWindow)
         {
             // Startup overwrote the stored address. Restore it, so that the next start also checks the old address for
             // a running copy of this node.

@@ -9,23 +9,23 @@ namespace Sched.Server.Monitors;
 /// </summary>
 internal sealed class RestartMonitor(string directory, NodeAlerts alerts, TimeProvider time, ILogger logger)
 {
-    private const int CrashesMin = 3;
+    private const int MinCrashesForAlert = 3;
 
-    private static readonly TimeSpan Window = TimeSpan.FromHours(1);
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CrashCountWindow = TimeSpan.FromHours(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
 
-    private readonly AuxiliaryFile _file = new(directory, AuxiliaryFile.Restarts, logger);
-    private long[]? _restarts;
+    private readonly AuxiliaryFile _historyFile = new(directory, AuxiliaryFile.RestartsFileName, logger);
+    private long[]? _restartUnixSeconds;
 
     /// <param name="Restarts">The Unix time of each recent restart, in seconds.</param>
     /// <param name="IsRunning">True from a start until the clean shutdown.</param>
     private sealed record History(long[] Restarts, bool IsRunning);
 
-    public PeriodicTask NewLoop() => new(
-        Interval,
+    public PeriodicTask CreatePeriodicTask() => new(
+        CheckInterval,
         _ =>
         {
-            Check();
+            ResolveAlertIfStable();
             return Task.CompletedTask;
         },
         logger);
@@ -33,32 +33,32 @@ internal sealed class RestartMonitor(string directory, NodeAlerts alerts, TimePr
     /// <summary>Call this before loading the state, so that a crash during loading counts.</summary>
     public void RecordStart()
     {
-        var (restarts, hasCrashed) = _file.Read<History>() ?? new History([], IsRunning: false);
-        _restarts = [.. restarts.Concat(hasCrashed ? [time.GetUtcNow().ToUnixTimeSeconds()] : []).Where(IsRecent)];
-        alerts.Set(NodeAlerts.NodeRestarting, _restarts.Length < CrashesMin ? null
-            : $"The node has restarted {_restarts.Length} times within an hour without a clean shutdown. Check its "
+        var (restarts, hasCrashed) = _historyFile.Read<History>() ?? new History([], IsRunning: false);
+        _restartUnixSeconds = [.. restarts.Concat(hasCrashed ? [time.GetUtcNow().ToUnixTimeSeconds()] : []).Where(IsRecent)];
+        alerts.RaiseOrResolve(NodeAlerts.NodeRestarting, _restartUnixSeconds.Length < MinCrashesForAlert ? null
+            : $"The node has restarted {_restartUnixSeconds.Length} times within an hour without a clean shutdown. Check its "
                 + "log, and the kernel log for out-of-memory kills.");
-        _file.Write(new History(_restarts, IsRunning: true));
+        _historyFile.TryWrite(new History(_restartUnixSeconds, IsRunning: true));
     }
 
     public void RecordCleanStop()
     {
-        if (_restarts is { } restarts)
+        if (_restartUnixSeconds is { } restarts)
         {
-            _file.Write(new History(restarts, IsRunning: false));
+            _historyFile.TryWrite(new History(restarts, IsRunning: false));
         }
     }
 
     /// <summary>Resolves the alert once the restarts are old enough.</summary>
-    public void Check()
+    public void ResolveAlertIfStable()
     {
-        if (_restarts?.Count(IsRecent) < CrashesMin)
+        if (_restartUnixSeconds?.Count(IsRecent) < MinCrashesForAlert)
         {
-            alerts.End(NodeAlerts.NodeRestarting);
+            alerts.Resolve(NodeAlerts.NodeRestarting);
         }
     }
 
     // A time far in the future comes from a wrong clock, and must not keep the alert firing.
     private bool IsRecent(long seconds) =>
-        Math.Abs(time.GetUtcNow().ToUnixTimeSeconds() - seconds) < Window.TotalSeconds;
+        Math.Abs(time.GetUtcNow().ToUnixTimeSeconds() - seconds) < CrashCountWindow.TotalSeconds;
 }

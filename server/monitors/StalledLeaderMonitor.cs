@@ -13,33 +13,33 @@ internal sealed partial class StalledLeaderMonitor(
     Replica node, PeerTable peers, IClusterLog raft, LeadershipTransfer leadershipTransfer, ILoggerFactory loggers)
 {
     // Counts checks instead of time, so that a process that was suspended does not step down when it wakes.
-    private const int StalledChecksMax = 5;
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private const int MaxStalledChecks = 5;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly ILogger _logger = loggers.CreateLogger<StalledLeaderMonitor>();
-    private (long Term, long AppliedIndex) _position;
-    private int _stalledChecks;
+    private (long Term, long AppliedIndex) _lastTermAndAppliedIndex;
+    private int _stalledCheckCount;
 
     // A hung disk and an entry that cannot be applied have their own monitors, which may need this node as leader.
     private bool ShouldServe => raft is { LeaderTerm: >= 0, FailedEntry: null }
         && node.Status is { IsStopping: false, Disk: { IsHung: false, IsOutOfSpace: false } };
 
-    public PeriodicTask NewLoop() => new(Interval, CheckAsync, _logger);
+    public PeriodicTask CreatePeriodicTask() => new(CheckInterval, StepDownIfStalledAsync, _logger);
 
     /// <summary>Steps down after five checks in which this leader has neither served nor applied an entry.</summary>
-    public async Task CheckAsync(CancellationToken token)
+    public async Task StepDownIfStalledAsync(CancellationToken token)
     {
         var position = (raft.LeaderTerm, raft.AppliedIndex);
-        _stalledChecks = ShouldServe && !node.IsLeading && position == _position ? _stalledChecks + 1 : 0;
-        _position = position;
-        if (_stalledChecks < StalledChecksMax)
+        _stalledCheckCount = ShouldServe && !node.IsLeading && position == _lastTermAndAppliedIndex ? _stalledCheckCount + 1 : 0;
+        _lastTermAndAppliedIndex = position;
+        if (_stalledCheckCount < MaxStalledChecks)
         {
             return;
         }
 
-        _stalledChecks = 0;
-        Log.SteppingDown(_logger, position.LeaderTerm, StalledChecksMax * Interval.TotalSeconds);
-        if (peers.Others.Count == 0 || await leadershipTransfer.RunAsync(null, token) is null)
+        _stalledCheckCount = 0;
+        Log.SteppingDown(_logger, position.LeaderTerm, MaxStalledChecks * CheckInterval.TotalSeconds);
+        if (peers.PeerLinks.Count == 0 || await leadershipTransfer.TransferAsync(null, token) is null)
         {
             // Even if this node wins the next election too, it begins again in a new term.
             await raft.SuspendCandidacyAsync(token);

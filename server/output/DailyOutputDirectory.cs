@@ -6,34 +6,34 @@ namespace Sched.Server.Output;
 internal sealed class DailyOutputDirectory(string path, DateTime date)
 {
     // The allocation unit of most file systems.
-    private const long BlockBytes = 4_096;
+    private const long FileSystemBlockBytes = 4_096;
 
-    private long _bytes;
-    private bool _isMeasured;
+    private long _usedBytes;
+    private bool _isSizeMeasured;
 
     public string Path => path;
 
     public DateTime Date => date;
 
     /// <summary>The disk space used by the files. It is accurate only after MeasureOnce has run.</summary>
-    public long Bytes => Interlocked.Read(ref _bytes);
+    public long UsedBytes => Interlocked.Read(ref _usedBytes);
 
-    public string PathOf(string name) => System.IO.Path.Combine(path, name);
+    public string GetFilePath(string name) => System.IO.Path.Combine(path, name);
 
     /// <summary>Call this when the length of a file has changed.</summary>
-    public void Grow(long from, long to) => Interlocked.Add(ref _bytes, CapacityOf(to) - CapacityOf(from));
+    public void RecordFileResize(long oldLength, long newLength) => Interlocked.Add(ref _usedBytes, RoundUpToBlocks(newLength) - RoundUpToBlocks(oldLength));
 
     /// <summary>Deletes the oldest files until the rest fit in this many bytes.</summary>
-    public void Shrink(long bytesMax)
+    public void DeleteOldestFiles(long bytesMax)
     {
         foreach (var file in new DirectoryInfo(path).EnumerateFiles().OrderBy(static file => file.LastWriteTimeUtc))
         {
-            if (Bytes <= bytesMax)
+            if (UsedBytes <= bytesMax)
             {
                 return;
             }
 
-            Grow(file.Length, 0);
+            RecordFileResize(file.Length, 0);
             file.Delete();
         }
     }
@@ -42,15 +42,15 @@ internal sealed class DailyOutputDirectory(string path, DateTime date)
     /// Computes the total size of the files on the first call. There may be a million files, so this is not done during
     /// startup.
     /// </summary>
-    public void MeasureOnce()
+    public void MeasureSizeOnce()
     {
-        if (!_isMeasured)
+        if (!_isSizeMeasured)
         {
-            _isMeasured = true;
+            _isSizeMeasured = true;
             Interlocked.Exchange(
-                ref _bytes, new DirectoryInfo(path).EnumerateFiles().Sum(static file => CapacityOf(file.Length)));
+                ref _usedBytes, new DirectoryInfo(path).EnumerateFiles().Sum(static file => RoundUpToBlocks(file.Length)));
         }
     }
 
-    private static long CapacityOf(long length) => (length + BlockBytes - 1) / BlockBytes * BlockBytes;
+    private static long RoundUpToBlocks(long length) => (length + FileSystemBlockBytes - 1) / FileSystemBlockBytes * FileSystemBlockBytes;
 }

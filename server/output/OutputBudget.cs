@@ -13,16 +13,16 @@ namespace Sched.Server.Output;
 /// <param name="isDiskLow">Returns whether free disk space is below the reserve.</param>
 /// <param name="logger">Receives errors.</param>
 internal sealed class OutputBudget(
-    OutputDays days, EngineHost host, long bytesMax, Func<bool> isDiskLow, ILogger logger)
+    OutputDirectories days, EngineHost host, long bytesMax, Func<bool> isDiskLow, ILogger logger)
 {
-    private const int DiskParts = 20;
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    private const int DiskSizeDivisor = 20;
+    private static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(10);
 
-    public static long BytesMaxOf(string directory)
+    public static long ComputeMaxBytes(string directory)
     {
         try
         {
-            return new DriveInfo(Path.GetFullPath(directory)).TotalSize / DiskParts;
+            return new DriveInfo(Path.GetFullPath(directory)).TotalSize / DiskSizeDivisor;
         }
         catch (Exception e) when (e is IOException or ArgumentException)
         {
@@ -31,31 +31,31 @@ internal sealed class OutputBudget(
         }
     }
 
-    public PeriodicTask NewLoop() => new(Interval, _ => LookAsync(), logger);
+    public PeriodicTask CreatePeriodicTask() => new(CleanupInterval, _ => DeleteOldOutputAsync(), logger);
 
     /// <summary>
     /// Deletes the daily directories that are past retention. If the output is still over budget, deletes more
     /// directories, oldest first, and then the oldest files in the newest directory.
     /// </summary>
-    public void Look()
+    public void DeleteOldOutput()
     {
         foreach (var day in days.All)
         {
-            day.MeasureOnce();
+            day.MeasureSizeOnce();
         }
 
-        foreach (var day in days.All.Where(day => !MayBeRetained(day.Date.AddDays(1))).ToArray())
+        foreach (var day in days.All.Where(day => !IsWithinRetention(day.Date.AddDays(1))).ToArray())
         {
             days.Delete(day);
         }
 
-        var most = isDiskLow() ? 0 : bytesMax;
-        while (days.All is [.., var oldest] && days.All.Sum(static day => day.Bytes) > most)
+        var budgetBytes = isDiskLow() ? 0 : bytesMax;
+        while (days.All is [.., var oldest] && days.All.Sum(static day => day.UsedBytes) > budgetBytes)
         {
             if (days.All.Count == 1)
             {
                 // Free some extra space, so that this does not run again immediately.
-                oldest.Shrink(most / 10 * 9);
+                oldest.DeleteOldestFiles(budgetBytes / 10 * 9);
                 return;
             }
 
@@ -63,12 +63,12 @@ internal sealed class OutputBudget(
         }
     }
 
-    private Task LookAsync()
+    private Task DeleteOldOutputAsync()
     {
-        Look();
+        DeleteOldOutput();
         return Task.CompletedTask;
     }
 
-    private bool MayBeRetained(DateTime dayEnd) => host.Read(engine => !engine.IsBootstrapped
-        || engine.Sessions.MayBeReferenced(new DateTimeOffset(dayEnd).ToUnixTimeMilliseconds() - engine.EpochUnixMs));
+    private bool IsWithinRetention(DateTime dayEnd) => host.Read(engine => !engine.IsBootstrapped
+        || engine.Sessions.MayHistoryReferToSession(new DateTimeOffset(dayEnd).ToUnixTimeMilliseconds() - engine.EpochUnixMs));
 }

@@ -12,22 +12,22 @@ namespace Sched.Server.Output;
 internal static class OutputFile
 {
     /// <summary>How many bytes are kept at each end of the output. Also the maximum size of one append.</summary>
-    public const int PartBytes = 64 * 1_024;
+    public const int HeadOrTailBytes = 64 * 1_024;
 
     // The header size. The header holds the total output length and the offset just after the last gap in the output.
-    private const int HeadBytes = 2 * sizeof(long);
+    private const int HeaderBytes = 2 * sizeof(long);
 
     // The size of the ring buffer: the retained tail plus one piece. Writing a piece therefore never overwrites
     // retained data, so the file stays valid if the process crashes before updating the header.
-    private const int RingBytes = 2 * PartBytes;
+    private const int RingBufferBytes = 2 * HeadOrTailBytes;
 
     /// <summary>Appends a piece. Does nothing if it is a duplicate or would leave a gap.</summary>
     /// <returns>The output length so far, including skipped bytes.</returns>
     public static long Append(SafeFileHandle file, OutputPiece piece)
     {
-        var (length, endFrom) = ReadHead(file);
+        var (length, tailStart) = ReadHeader(file);
         var next = piece.Offset + piece.Data.Length;
-        if (next <= length || piece.Offset - piece.Skipped > length || (piece.Offset > length && length < PartBytes))
+        if (next <= length || piece.Offset - piece.Skipped > length || (piece.Offset > length && length < HeadOrTailBytes))
         {
             return length;
         }
@@ -37,35 +37,35 @@ internal static class OutputFile
         {
             // The sender skipped some output, so discard the previous tail before overwriting its space in the ring
             // buffer.
-            endFrom = at;
-            WriteHead(file, at, endFrom);
+            tailStart = at;
+            WriteHeader(file, at, tailStart);
         }
 
         for (var data = piece.Data.Span[(int)(at - piece.Offset)..]; !data.IsEmpty;)
         {
-            var (place, space) = PlaceOf(at);
-            var part = data[..Math.Min(space, data.Length)];
-            RandomAccess.Write(file, part, place);
+            var (filePosition, capacity) = MapToFilePosition(at);
+            var part = data[..Math.Min(capacity, data.Length)];
+            RandomAccess.Write(file, part, filePosition);
             at += part.Length;
             data = data[part.Length..];
         }
 
-        WriteHead(file, next, endFrom);
+        WriteHeader(file, next, tailStart);
         return next;
     }
 
     /// <summary>Reads up to 64 KiB of retained output at or after an offset. Returns no data at the end.</summary>
     public static OutputPiece Read(SafeFileHandle file, long from)
     {
-        var (length, endFrom) = ReadHead(file);
-        var isFirstPart = from < Math.Min(length, PartBytes);
-        var offset = isFirstPart ? from : Math.Max(from, Math.Max(length - PartBytes, Math.Max(endFrom, PartBytes)));
-        var data = new byte[Math.Clamp((isFirstPart ? Math.Min(length, PartBytes) : length) - offset, 0, PartBytes)];
+        var (length, tailStart) = ReadHeader(file);
+        var isFirstPart = from < Math.Min(length, HeadOrTailBytes);
+        var offset = isFirstPart ? from : Math.Max(from, Math.Max(length - HeadOrTailBytes, Math.Max(tailStart, HeadOrTailBytes)));
+        var data = new byte[Math.Clamp((isFirstPart ? Math.Min(length, HeadOrTailBytes) : length) - offset, 0, HeadOrTailBytes)];
         for (var done = 0; done < data.Length;)
         {
-            var (place, space) = PlaceOf(offset + done);
-            var part = data.AsSpan(done, Math.Min(space, data.Length - done));
-            if (RandomAccess.Read(file, part, place) < part.Length)
+            var (filePosition, capacity) = MapToFilePosition(offset + done);
+            var part = data.AsSpan(done, Math.Min(capacity, data.Length - done));
+            if (RandomAccess.Read(file, part, filePosition) < part.Length)
             {
                 throw new EndOfStreamException("An output file is shorter than its header states.");
             }
@@ -81,31 +81,31 @@ internal static class OutputFile
         };
     }
 
-    private static (long Length, long EndFrom) ReadHead(SafeFileHandle file)
+    private static (long Length, long EndFrom) ReadHeader(SafeFileHandle file)
     {
-        Span<byte> head = stackalloc byte[HeadBytes];
-        var isWhole = RandomAccess.Read(file, head, 0) == HeadBytes;
-        var length = BinaryPrimitives.ReadInt64LittleEndian(head);
-        var endFrom = BinaryPrimitives.ReadInt64LittleEndian(head[sizeof(long)..]);
+        Span<byte> header = stackalloc byte[HeaderBytes];
+        var isWhole = RandomAccess.Read(file, header, 0) == HeaderBytes;
+        var length = BinaryPrimitives.ReadInt64LittleEndian(header);
+        var tailStart = BinaryPrimitives.ReadInt64LittleEndian(header[sizeof(long)..]);
 
         // A file with a corrupt header counts as empty.
-        return isWhole && endFrom >= 0 && endFrom <= length ? (length, endFrom) : default;
+        return isWhole && tailStart >= 0 && tailStart <= length ? (length, tailStart) : default;
     }
 
-    private static void WriteHead(SafeFileHandle file, long length, long endFrom)
+    private static void WriteHeader(SafeFileHandle file, long length, long tailStart)
     {
-        Span<byte> head = stackalloc byte[HeadBytes];
-        BinaryPrimitives.WriteInt64LittleEndian(head, length);
-        BinaryPrimitives.WriteInt64LittleEndian(head[sizeof(long)..], endFrom);
-        RandomAccess.Write(file, head, 0);
+        Span<byte> header = stackalloc byte[HeaderBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(header, length);
+        BinaryPrimitives.WriteInt64LittleEndian(header[sizeof(long)..], tailStart);
+        RandomAccess.Write(file, header, 0);
     }
 
     /// <summary>Maps an output offset to a file position and the number of contiguous bytes from there.</summary>
-    private static (long Place, int Capacity) PlaceOf(long position)
+    private static (long Place, int Capacity) MapToFilePosition(long position)
     {
-        var inRing = (int)((position - PartBytes) % RingBytes);
-        return position < PartBytes
-            ? (HeadBytes + position, PartBytes - (int)position)
-            : (HeadBytes + PartBytes + inRing, RingBytes - inRing);
+        var inRing = (int)((position - HeadOrTailBytes) % RingBufferBytes);
+        return position < HeadOrTailBytes
+            ? (HeaderBytes + position, HeadOrTailBytes - (int)position)
+            : (HeaderBytes + HeadOrTailBytes + inRing, RingBufferBytes - inRing);
     }
 }

@@ -6,21 +6,21 @@ using Sched.V1;
 namespace Sched.Server.Output;
 
 /// <summary>Stores job output on this node and one other, and reads it back.</summary>
-/// <param name="own">This node's output store; null in the simulator.</param>
+/// <param name="localStore">This node's output store; null in the simulator.</param>
 /// <param name="peers">The other members.</param>
 /// <param name="time">The clock.</param>
-internal sealed class OutputReplicator(OutputStore? own, PeerTable peers, TimeProvider time)
+internal sealed class OutputReplicator(OutputStore? localStore, PeerTable peers, TimeProvider time)
 {
     // The maximum number of concurrent copy requests to peers; further copies are dropped. A peer that missed output
     // receives it along with the next piece.
-    private const int UnderwayMax = 64;
+    private const int MaxConcurrentCopies = 64;
 
     // The maximum number of pieces per request, which limits a request to one megabyte.
-    private const int PiecesMax = 16;
+    private const int MaxPiecesPerRequest = 16;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PeerRequestTimeout = TimeSpan.FromSeconds(2);
 
-    private int _underway;
+    private int _activeCopyCount;
 
     /// <summary>
     /// Stores the pieces locally and waits up to two seconds for one peer to store them too. For each piece, returns
@@ -28,22 +28,22 @@ internal sealed class OutputReplicator(OutputStore? own, PeerTable peers, TimePr
     /// </summary>
     public async Task<long[]> AppendAsync(IReadOnlyList<OutputPiece> pieces)
     {
-        if (own is null || pieces.Count == 0)
+        if (localStore is null || pieces.Count == 0)
         {
-            return OutputStore.Lose(pieces);
+            return OutputStore.GetLengthsAsIfStored(pieces);
         }
 
-        var lengths = await own.AppendAsync(pieces);
-        var copies = Reachable().Select(link => CopyAsync(link, own, pieces)).ToList();
+        var lengths = await localStore.AppendAsync(pieces);
+        var copies = GetReachablePeers().Select(link => TryCopyToPeerAsync(link, localStore, pieces)).ToList();
         while (copies.Count > 0)
         {
-            var ended = await Task.WhenAny(copies);
-            if (await ended)
+            var completed = await Task.WhenAny(copies);
+            if (await completed)
             {
                 break;
             }
 
-            copies.Remove(ended);
+            copies.Remove(completed);
         }
 
         return lengths;
@@ -52,22 +52,22 @@ internal sealed class OutputReplicator(OutputStore? own, PeerTable peers, TimePr
     /// <summary>Reads the output at or after an offset; empty if there is no more.</summary>
     public async Task<GetOutputResponse> ReadAsync(long token, long offset, CancellationToken cancelled)
     {
-        var piece = own is null ? new OutputPiece { Offset = offset } : await own.ReadAsync(token, offset);
-        return own is null || !piece.Data.IsEmpty
+        var piece = localStore is null ? new OutputPiece { Offset = offset } : await localStore.ReadAsync(token, offset);
+        return localStore is null || !piece.Data.IsEmpty
             ? new GetOutputResponse { FencingToken = token, Offset = piece.Offset, Data = piece.Data }
-            : await ReadOtherAsync(token, offset, cancelled);
+            : await ReadFromPeersAsync(token, offset, cancelled);
     }
 
     // Reads output from the other members. This node may lack it if it became leader after the output was written.
-    private async Task<GetOutputResponse> ReadOtherAsync(long token, long offset, CancellationToken cancelled)
+    private async Task<GetOutputResponse> ReadFromPeersAsync(long token, long offset, CancellationToken cancelled)
     {
         var request = new GetOutputRequest { FencingToken = token, Offset = offset };
-        foreach (var link in Reachable())
+        foreach (var link in GetReachablePeers())
         {
-            using var limit = new CallTimeout(Timeout, time, cancelled);
+            using var timeout = new CallTimeout(PeerRequestTimeout, time, cancelled);
             try
             {
-                var found = await ClientOf(link).ReadOutputAsync(request, cancellationToken: limit.Token);
+                var found = await CreatePeerClient(link).ReadOutputAsync(request, cancellationToken: timeout.Token);
                 if (!found.Data.IsEmpty)
                 {
                     return found;
@@ -82,29 +82,29 @@ internal sealed class OutputReplicator(OutputStore? own, PeerTable peers, TimePr
         return new GetOutputResponse { FencingToken = token, Offset = offset };
     }
 
-    private IEnumerable<PeerLink> Reachable() => peers.Others.Where(static link => link.IsReachable);
+    private IEnumerable<PeerLink> GetReachablePeers() => peers.PeerLinks.Where(static link => link.IsReachable);
 
-    private static PeerService.PeerServiceClient ClientOf(PeerLink link) => new(link.Invoker);
+    private static PeerService.PeerServiceClient CreatePeerClient(PeerLink link) => new(link.Invoker);
 
     // Returns false if the member did not receive everything.
-    private async Task<bool> CopyAsync(PeerLink link, OutputStore store, IReadOnlyList<OutputPiece> pieces)
+    private async Task<bool> TryCopyToPeerAsync(PeerLink link, OutputStore store, IReadOnlyList<OutputPiece> pieces)
     {
-        if (Interlocked.Increment(ref _underway) > UnderwayMax)
+        if (Interlocked.Increment(ref _activeCopyCount) > MaxConcurrentCopies)
         {
-            Interlocked.Decrement(ref _underway);
+            Interlocked.Decrement(ref _activeCopyCount);
             return false;
         }
 
-        using var limit = new CallTimeout(Timeout, time, CancellationToken.None);
+        using var timeout = new CallTimeout(PeerRequestTimeout, time, CancellationToken.None);
         try
         {
             while (pieces.Count > 0)
             {
-                var request = new SendOutputRequest { Pieces = { pieces.Take(PiecesMax) } };
-                var answer = await ClientOf(link).CopyOutputAsync(request, cancellationToken: limit.Token);
+                var request = new SendOutputRequest { Pieces = { pieces.Take(MaxPiecesPerRequest) } };
+                var response = await CreatePeerClient(link).CopyOutputAsync(request, cancellationToken: timeout.Token);
                 pieces =
                 [
-                    .. await FindMissingAsync(store, request.Pieces, answer.Lengths), .. pieces.Skip(PiecesMax),
+                    .. await FindMissingPiecesAsync(store, request.Pieces, response.Lengths), .. pieces.Skip(MaxPiecesPerRequest),
                 ];
             }
 
@@ -116,12 +116,12 @@ internal sealed class OutputReplicator(OutputStore? own, PeerTable peers, TimePr
         }
         finally
         {
-            Interlocked.Decrement(ref _underway);
+            Interlocked.Decrement(ref _activeCopyCount);
         }
     }
 
     // Finds the output that a member is missing, for example because it was unreachable earlier.
-    private static async Task<List<OutputPiece>> FindMissingAsync(
+    private static async Task<List<OutputPiece>> FindMissingPiecesAsync(
         OutputStore store, IReadOnlyList<OutputPiece> sent, RepeatedField<long> lengths)
     {
         var missing = new List<OutputPiece>();

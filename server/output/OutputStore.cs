@@ -18,87 +18,87 @@ internal sealed partial class OutputStore(
     string directory, Func<bool> isDiskLow, TimeProvider time, ILogger logger)
 {
     // Bounds the requests queued behind a hung disk.
-    private const int WaitingMax = 256;
+    private const int MaxQueuedDiskRequests = 256;
 
     // Serializes disk access, so that a hung disk blocks only one thread.
-    private readonly SerialScheduler _disk = new(isPumpedByPool: true);
-    private readonly OutputDays _days = new(directory);
-    private int _waiting;
-    private string? _lastError;
+    private readonly SerialScheduler _diskScheduler = new(usesThreadPool: true);
+    private readonly OutputDirectories _dayDirectories = new(directory);
+    private int _queuedDiskRequestCount;
+    private string? _lastLoggedError;
 
-    public OutputDays Days => _days;
+    public OutputDirectories DayDirectories => _dayDirectories;
 
     /// <summary>Appends pieces. Returns, for each piece, how many bytes of its output this node has accepted.</summary>
-    public Task<long[]> AppendAsync(IReadOnlyList<OutputPiece> pieces) => AskDiskAsync(
-        () => isDiskLow() ? Lose(pieces) : [.. pieces.Select(Append)], () => Lose(pieces));
+    public Task<long[]> AppendAsync(IReadOnlyList<OutputPiece> pieces) => RunDiskOperationAsync(
+        () => isDiskLow() ? GetLengthsAsIfStored(pieces) : [.. pieces.Select(Append)], () => GetLengthsAsIfStored(pieces));
 
     /// <summary>Reads retained output at or after an offset; empty if there is no more.</summary>
-    public Task<OutputPiece> ReadAsync(long token, long offset) => AskDiskAsync(
-        () => Read(token, offset), () => new OutputPiece { Offset = offset });
+    public Task<OutputPiece> ReadAsync(long fencingToken, long offset) => RunDiskOperationAsync(
+        () => Read(fencingToken, offset), () => new OutputPiece { Offset = offset });
 
     /// <summary>
     /// Returns the output lengths as if the pieces had been stored, so that the sender does not retry output that had
     /// to be dropped.
     /// </summary>
-    public static long[] Lose(IReadOnlyList<OutputPiece> pieces) =>
+    public static long[] GetLengthsAsIfStored(IReadOnlyList<OutputPiece> pieces) =>
         [.. pieces.Select(static piece => piece.Offset + piece.Data.Length)];
 
-    private async Task<T> AskDiskAsync<T>(Func<T> ask, Func<T> instead)
+    private async Task<T> RunDiskOperationAsync<T>(Func<T> operation, Func<T> fallback)
     {
-        if (Interlocked.Increment(ref _waiting) > WaitingMax)
+        if (Interlocked.Increment(ref _queuedDiskRequestCount) > MaxQueuedDiskRequests)
         {
-            Interlocked.Decrement(ref _waiting);
-            return instead();
+            Interlocked.Decrement(ref _queuedDiskRequestCount);
+            return fallback();
         }
 
         try
         {
-            return await _disk.Factory.StartNew(ask);
+            return await _diskScheduler.Factory.StartNew(operation);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            if (_lastError != e.Message)
+            if (_lastLoggedError != e.Message)
             {
-                _lastError = e.Message;
+                _lastLoggedError = e.Message;
                 Log.Failed(logger, directory, e.Message);
             }
 
-            return instead();
+            return fallback();
         }
         finally
         {
-            Interlocked.Decrement(ref _waiting);
+            Interlocked.Decrement(ref _queuedDiskRequestCount);
         }
     }
 
     [SuppressMessage("ApiDesign", "RS0030", Justification = "A ring buffer, whose header is written last.")]
     private long Append(OutputPiece piece)
     {
-        var name = NameOf(piece.FencingToken);
-        var day = _days.Find(name) ?? _days.Open(time.GetUtcNow());
+        var name = GetFileName(piece.FencingToken);
+        var day = _dayDirectories.FindDayContaining(name) ?? _dayDirectories.GetOrCreateDay(time.GetUtcNow());
         using var file = File.OpenHandle(
-            day.PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            day.GetFilePath(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
         var before = RandomAccess.GetLength(file);
         var length = OutputFile.Append(file, piece);
-        day.Grow(before, RandomAccess.GetLength(file));
+        day.RecordFileResize(before, RandomAccess.GetLength(file));
         return length;
     }
 
-    private OutputPiece Read(long token, long offset)
+    private OutputPiece Read(long fencingToken, long offset)
     {
-        var name = NameOf(token);
-        if (_days.Find(name) is not { } day)
+        var name = GetFileName(fencingToken);
+        if (_dayDirectories.FindDayContaining(name) is not { } day)
         {
-            return new OutputPiece { FencingToken = token, Offset = offset };
+            return new OutputPiece { FencingToken = fencingToken, Offset = offset };
         }
 
-        using var file = CheckedFile.OpenRead(day.PathOf(name));
+        using var file = CheckedFile.OpenRead(day.GetFilePath(name));
         var piece = OutputFile.Read(file, offset);
-        piece.FencingToken = token;
+        piece.FencingToken = fencingToken;
         return piece;
     }
 
-    private static string NameOf(long token) => token.ToString(CultureInfo.InvariantCulture);
+    private static string GetFileName(long fencingToken) => fencingToken.ToString(CultureInfo.InvariantCulture);
 
     private static partial class Log
     {

@@ -6,23 +6,23 @@ namespace Sched.Server.Peers;
 /// </summary>
 internal sealed class CallTimeout : IDisposable
 {
-    private readonly CancellationTokenSource _timer;
-    private readonly CancellationTokenSource _linked;
+    private readonly CancellationTokenSource _timeoutSource;
+    private readonly CancellationTokenSource _linkedSource;
 
     /// <param name="timeout">The RPC timeout.</param>
     /// <param name="time">The clock that measures the timeout.</param>
     /// <param name="token">Cancels the call before the timeout.</param>
     public CallTimeout(TimeSpan timeout, TimeProvider time, CancellationToken token)
     {
-        _timer = new CancellationTokenSource(timeout, time);
-        _linked = CancellationTokenSource.CreateLinkedTokenSource(token, _timer.Token);
+        _timeoutSource = new CancellationTokenSource(timeout, time);
+        _linkedSource = CancellationTokenSource.CreateLinkedTokenSource(token, _timeoutSource.Token);
     }
 
-    public CancellationToken Token => _linked.Token;
+    public CancellationToken Token => _linkedSource.Token;
 
     public void Dispose()
     {
-        _linked.Dispose();
-        _timer.Dispose();
+        _linkedSource.Dispose();
+        _timeoutSource.Dispose();
     }
 }

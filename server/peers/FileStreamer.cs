@@ -25,8 +25,8 @@ internal sealed class FileStreamer(long bytesPerSecond)
 
             await send(bytes.AsMemory(0, read));
             position += read;
-            _throttle.Add(read);
-            await Task.Delay(_throttle.Wait, token);
+            _throttle.AddBytes(read);
+            await Task.Delay(_throttle.RequiredDelay, token);
         }
 
         return true;

@@ -28,7 +28,7 @@ internal static class PeerChannel
                 // Encrypt here and not in the HTTP library, because the keys may change while the channel is open.
                 ConnectCallback = tls is null ? null : (_, token) => ConnectAsync(peer, tls, name, token),
 
-                PooledConnectionLifetime = tls is null ? Timeout.InfiniteTimeSpan : PeerTls.ConnectionAgeMax,
+                PooledConnectionLifetime = tls is null ? Timeout.InfiniteTimeSpan : PeerTls.MaxConnectionAge,
 
                 // Detects a broken connection or a hung node within four seconds. TCP alone would take much longer.
                 KeepAlivePingDelay = TimeSpan.FromSeconds(2),
@@ -40,7 +40,7 @@ internal static class PeerChannel
             DisposeHttpClient = true,
             InitialReconnectBackoff = TimeSpan.FromMilliseconds(100),
             MaxReconnectBackoff = TimeSpan.FromSeconds(1),
-            MaxReceiveMessageSize = FieldValidator.MessageBytesMax,
+            MaxReceiveMessageSize = FieldValidator.MaxMessageBytes,
         });
 
     [SuppressMessage("Reliability", "CA2000", Justification = "The stream closes the socket, or else the handler.")]
@@ -51,12 +51,12 @@ internal static class PeerChannel
         try
         {
             await socket.ConnectAsync(peer, token);
-            var options = tls.ForClient();
+            var options = tls.CreateClientOptions();
             options.ApplicationProtocols = [SslApplicationProtocol.Http2];
             var secure = new SslStream(new NetworkStream(socket, ownsSocket: true));
             await secure.AuthenticateAsClientAsync(options, token);
             var found = new PeerCertificate(tls, (X509Certificate2)secure.RemoteCertificate!);
-            return found.IsFromSecret || name.Length == 0 || found.Names.Contains(name)
+            return found.IsFromClusterSecret || name.Length == 0 || found.SubjectNames.Contains(name)
                 ? secure
                 : throw new AuthenticationException($"The certificate at {peer} is for {found}, not for '{name}'.");
         }

@@ -19,15 +19,15 @@ internal sealed class PeerLink : IDisposable
     private readonly TimeProvider _time;
     private readonly GrpcChannel? _channel;
     private readonly Lock _reportLock = new();
-    private NodeReport? _report;
+    private NodeReport? _lastReport;
     private long _lastSeenAt;
 
     /// <param name="invoker">The connection to use; null to open a new one.</param>
     /// <param name="clusterId">Returns this node's cluster ID; null if it has none yet.</param>
     public PeerLink(MemberAddress member, TimeProvider time, PeerTls? tls, CallInvoker? invoker, Func<Guid?> clusterId)
     {
-        (Member, _time, Clock) = (member, time, new MemberClock(time));
-        _channel = invoker is null ? PeerChannel.Open(member.Peer, tls, member.Name) : null;
+        (Member, _time, ClockEstimator) = (member, time, new MemberClockEstimator(time));
+        _channel = invoker is null ? PeerChannel.Open(member.PeerEndPoint, tls, member.Name) : null;
         Invoker = invoker ?? _channel!.Intercept(headers =>
             clusterId() is { } id ? [.. headers, new Metadata.Entry(ClusterIdHeader, id.ToString())] : headers);
     }
@@ -38,19 +38,19 @@ internal sealed class PeerLink : IDisposable
     public IReadOnlyList<MemberAddress> TriedAddresses { get; set; } = [];
 
     /// <summary>True if the report is from this member, and not from another node at its address.</summary>
-    public bool IsFrom(NodeReport report) =>
+    public bool IsReportFromMember(NodeReport report) =>
         report.Name == Member.Name && (Member.NodeId.Length == 0 || report.NodeId == Member.NodeId);
 
     public CallInvoker Invoker { get; }
 
     /// <summary>The last report; null when there was none since this node started.</summary>
-    public NodeReport? Report
+    public NodeReport? LastReport
     {
         get
         {
             lock (_reportLock)
             {
-                return _report;
+                return _lastReport;
             }
         }
     }
@@ -62,18 +62,18 @@ internal sealed class PeerLink : IDisposable
         {
             lock (_reportLock)
             {
-                return _report is not null && _time.GetElapsedTime(_lastSeenAt) < ReachableTimeout;
+                return _lastReport is not null && _time.GetElapsedTime(_lastSeenAt) < ReachableTimeout;
             }
         }
     }
 
-    public MemberClock Clock { get; }
+    public MemberClockEstimator ClockEstimator { get; }
 
-    public void Receive(NodeReport report)
+    public void RecordReport(NodeReport report)
     {
         lock (_reportLock)
         {
-            _report = report;
+            _lastReport = report;
             _lastSeenAt = _time.GetTimestamp();
         }
     }
@@ -81,36 +81,36 @@ internal sealed class PeerLink : IDisposable
     /// <summary>
     /// Requests a new report from the member. Null on timeout, and if another node responds at the member's address.
     /// </summary>
-    public async Task<NodeReport?> ExchangeAsync(NodeReport own, TimeSpan timeout, CancellationToken token)
+    public async Task<NodeReport?> ExchangeReportsAsync(NodeReport ownReport, TimeSpan timeout, CancellationToken token)
     {
         var sentAt = _time.BootTicks();
-        var report = await CallAsync((peer, options) => peer.ExchangeAsync(own, options), timeout, token);
-        if (report is null || !IsFrom(report))
+        var report = await TryCallAsync((peer, options) => peer.ExchangeAsync(ownReport, options), timeout, token);
+        if (report is null || !IsReportFromMember(report))
         {
             return null;
         }
 
-        Clock.Record(sentAt, report.WallMs);
+        ClockEstimator.RecordSample(sentAt, report.WallMs);
         return report;
     }
 
     /// <summary>Identifies the node at this address, which may not be the expected member. Null on timeout.</summary>
-    public Task<NodeIdentity?> IdentifyAsync(TimeSpan timeout, CancellationToken token) =>
-        CallAsync(static (peer, options) => peer.IdentifyAsync(new IdentifyRequest(), options), timeout, token);
+    public Task<NodeIdentity?> IdentifyNodeAsync(TimeSpan timeout, CancellationToken token) =>
+        TryCallAsync(static (peer, options) => peer.IdentifyAsync(new IdentifyRequest(), options), timeout, token);
 
     public void Dispose() => _channel?.Dispose();
 
-    private async Task<T?> CallAsync<T>(
+    private async Task<T?> TryCallAsync<T>(
         Func<PeerService.PeerServiceClient, CallOptions, AsyncUnaryCall<T>> call, TimeSpan timeout,
         CancellationToken token)
         where T : class
     {
-        using var limit = new CallTimeout(timeout, _time, token);
+        using var deadline = new CallTimeout(timeout, _time, token);
         try
         {
             // Wait for the channel to be ready: the member may have just come back while the channel is still in
             // reconnect backoff.
-            var options = new CallOptions(cancellationToken: limit.Token).WithWaitForReady();
+            var options = new CallOptions(cancellationToken: deadline.Token).WithWaitForReady();
             return await call(new PeerService.PeerServiceClient(Invoker), options);
         }
         catch (RpcException)

@@ -13,73 +13,73 @@ namespace Sched.Server.Peers;
 internal sealed class PeerTable : IPeerDirectory, IDisposable
 {
     private readonly NodeSettings _settings;
-    private readonly Func<MemberAddress, PeerLink> _connect;
-    private readonly WaitingNodes _waiting;
+    private readonly Func<MemberAddress, PeerLink> _createLink;
+    private readonly WaitingNodes _waitingNodes;
 
     // Guards changes to the member list. Links to removed members are kept open in _former, because RPCs may still be
     // using them.
     private readonly Lock _changeLock = new();
-    private readonly List<PeerLink> _former = [];
+    private readonly List<PeerLink> _retiredLinks = [];
     private volatile IReadOnlyList<MemberAddress> _members = [];
-    private volatile IReadOnlyList<PeerLink> _others = [];
+    private volatile IReadOnlyList<PeerLink> _peerLinks = [];
 
     /// <param name="tls">Encrypts the connections; null for plain text on loopback.</param>
     /// <param name="connect">Creates the connection to a member; null to open a gRPC channel.</param>
     public PeerTable(
         NodeSettings settings, TimeProvider time, PeerTls? tls, Func<MemberAddress, CallInvoker>? connect = null)
     {
-        (_settings, _waiting) = (settings, new WaitingNodes(time));
-        _connect = member => new PeerLink(member, time, tls, connect?.Invoke(member), () => ClusterId());
-        Update(settings.Members);
+        (_settings, _waitingNodes) = (settings, new WaitingNodes(time));
+        _createLink = member => new PeerLink(member, time, tls, connect?.Invoke(member), () => GetClusterId());
+        ReplaceMembers(settings.Members);
     }
 
     /// <summary>Raised after the members have changed, on any thread.</summary>
     public event Action? Changed;
 
     /// <summary>The node that this node, as the leader, has admitted and is catching up; null if none.</summary>
-    public MemberAddress? Joining { get; set; }
+    public MemberAddress? JoiningNode { get; set; }
 
     /// <summary>The members that other nodes have reported to this node while it is not a member.</summary>
-    public IReadOnlyList<MemberAddress> Reported { get; set; } = [];
+    public IReadOnlyList<MemberAddress> ReportedMembers { get; set; } = [];
 
     /// <summary>All members, including this node if it is one.</summary>
     public IReadOnlyList<MemberAddress> Members => _members;
 
-    public IReadOnlyList<PeerLink> Others => _others;
+    public IReadOnlyList<PeerLink> PeerLinks => _peerLinks;
 
     /// <summary>This node's cluster ID; null if it has none yet.</summary>
-    public Func<Guid?> ClusterId { get; init; } = static () => null;
+    public Func<Guid?> GetClusterId { get; init; } = static () => null;
 
-    Guid? IPeerDirectory.ClusterId => ClusterId();
+    Guid? IPeerDirectory.ClusterId => GetClusterId();
 
     /// <summary>
     /// The last report that a member of a cluster sent while this node had no member list; null if there was none.
     /// </summary>
-    public NodeReport? LastCaller { get; set; }
+    public NodeReport? LastCallerReport { get; set; }
 
     /// <summary>The last node of another cluster that took this node for a member; null if there was none.</summary>
-    public MemberAddress? ForeignCaller { get; set; }
+    public MemberAddress? LastForeignClusterCaller { get; set; }
 
     /// <summary>The nodes that are waiting to become members.</summary>
-    public IEnumerable<WaitingNodes.Entry> Waiting =>
-        _waiting.All.Where(node => _members.All(member => member.NodeId != node.Address.NodeId));
+    public IEnumerable<WaitingNodes.Entry> NodesWaitingToJoin =>
+        _waitingNodes.RecentEntries.Where(node => _members.All(member => member.NodeId != node.Address.NodeId));
 
     /// <summary>Records that a node is waiting to become a member.</summary>
-    public void RecordWaiting(MemberAddress address, bool isAdmitted) => _waiting.Record(address, isAdmitted);
+    public void RecordWaitingNode(MemberAddress address, bool isAdmitted) => _waitingNodes.RecordWaitingNode(address, isAdmitted);
 
     /// <summary>Replaces the list. Members that stay keep their connection and their last report.</summary>
-    public void Update(IReadOnlyList<MemberAddress> members)
+    public void ReplaceMembers(IReadOnlyList<MemberAddress> members)
     {
         lock (_changeLock)
         {
-            var old = _others;
+            var old = _peerLinks;
             PeerLink[] others =
             [
                 .. members.Where(member => member.Name != _settings.Name)
-                    .Select(member => old.FirstOrDefault(link => link.Member == member) ?? _connect(member)),
+                    .Select(member => old.FirstOrDefault(link => link.Member == member) ?? _createLink(member)),
             ];
-            _former.AddRange(old.Except(others));
-            (_members, _others) = (members, others);
+            _retiredLinks.AddRange(old.Except(others));
+            (_members, _peerLinks) = (members, others);
         }
 
         Changed?.Invoke();
@@ -89,39 +89,39 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
     /// Whether a certificate names a member of the cluster that this node is about to join. If the settings name no
     /// other node, there is nothing to compare with, and the first cluster to admit this node gets it.
     /// </summary>
-    public bool IsExpected(PeerCertificate certificate) => Reported is { Count: > 0 } reported
-        ? reported.Any(member => certificate.Names.Contains(member.Name))
-        : IsConfigured(certificate) || _settings is { Members.Count: 1, Join: null };
+    public bool IsExpected(PeerCertificate certificate) => ReportedMembers is { Count: > 0 } reported
+        ? reported.Any(member => certificate.SubjectNames.Contains(member.Name))
+        : NamesConfiguredMember(certificate) || _settings is { Members.Count: 1, JoinAddress: null };
 
     /// <summary>Whether a certificate names a member in this node's settings.</summary>
-    public bool IsConfigured(PeerCertificate certificate) =>
-        _settings.Members.Any(member => certificate.Names.Contains(member.Name));
+    public bool NamesConfiguredMember(PeerCertificate certificate) =>
+        _settings.Members.Any(member => certificate.SubjectNames.Contains(member.Name));
 
     /// <summary>Adopts the replicated member list, unless this node has none yet.</summary>
-    public void Follow(IReadOnlyList<ClusterMember> members)
+    public void AdoptRaftMembers(IReadOnlyList<ClusterMember> members)
     {
         if (members.Count > 0)
         {
-            Update([.. members.Select(MemberAddress.Of)]);
+            ReplaceMembers([.. members.Select(MemberAddress.From)]);
         }
     }
 
     /// <summary>Connects to a node that is not a member yet. The caller closes the connection.</summary>
-    public PeerLink Connect(MemberAddress node) => _connect(node);
+    public PeerLink OpenLink(MemberAddress node) => _createLink(node);
 
     /// <summary>Finds another member; null for this node and for unknown names.</summary>
-    public PeerLink? Find(string? name) => Others.FirstOrDefault(link => link.Member.Name == name);
+    public PeerLink? FindLink(string? name) => PeerLinks.FirstOrDefault(link => link.Member.Name == name);
 
     /// <summary>
     /// The member with the lowest log index, and that index. Uses an unreachable member's last report, or 0 if it never
     /// reported.
     /// </summary>
-    public (long Index, string Member) MostLagging()
+    public (long Index, string Member) FindMostLaggingMember()
     {
         var lowest = (Index: long.MaxValue, Member: _settings.Name);
-        foreach (var link in Others)
+        foreach (var link in PeerLinks)
         {
-            var index = link.Report?.LogIndex ?? 0;
+            var index = link.LastReport?.LogIndex ?? 0;
             if (index < lowest.Index)
             {
                 lowest = (index, link.Member.Name);
@@ -134,34 +134,34 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
     /// <summary>
     /// True if a majority of members, not counting this node, has checkpointed all log entries up to this index.
     /// </summary>
-    public bool IsSavedByOthers(long index) => _members.Count / 2 < Others.Count(
-        link => link is { IsReachable: true, Report: { } report }
+    public bool IsSavedByOthers(long index) => _members.Count / 2 < PeerLinks.Count(
+        link => link is { IsReachable: true, LastReport: { } report }
             && Math.Min(report.CommitIndex, report.LastIndex - report.RetainedEntries) >= index);
 
     /// <summary>The member that reports itself as leader, if any.</summary>
-    public string? FindLeader() => Others
-        .Where(static link => link is { IsReachable: true, Report.IsLeader: true })
-        .MaxBy(static link => link.Report!.Term)?.Member.Name;
+    public string? FindLeaderName() => PeerLinks
+        .Where(static link => link is { IsReachable: true, LastReport.IsLeader: true })
+        .MaxBy(static link => link.LastReport!.Term)?.Member.Name;
 
     /// <summary>The names of the unreachable members.</summary>
-    public IReadOnlyCollection<string> Unreachable() =>
-        [.. Others.Where(link => !link.IsReachable).Select(link => link.Member.Name)];
+    public IReadOnlyCollection<string> GetUnreachableNames() =>
+        [.. PeerLinks.Where(link => !link.IsReachable).Select(link => link.Member.Name)];
 
     /// <summary>Members that have lost their disk and are running with an empty data directory.</summary>
-    public IEnumerable<string> WithDataLoss() =>
-        Unreachable().Intersect(Waiting.Select(static node => node.Address.Name));
+    public IEnumerable<string> GetMembersWithDataLoss() =>
+        GetUnreachableNames().Intersect(NodesWaitingToJoin.Select(static node => node.Address.Name));
 
     /// <summary>The address at which clients reach another member; null when it is unknown.</summary>
-    public string? ApiAddressOf(string? name) =>
-        Find(name)?.Report is { ApiAddress.Length: > 0 } report ? report.ApiAddress : null;
+    public string? GetApiAddress(string? name) =>
+        FindLink(name)?.LastReport is { ApiAddress.Length: > 0 } report ? report.ApiAddress : null;
 
     /// <summary>Why this node rejects another node; null when it accepts it.</summary>
-    public string? Rejection(NodeReport report) => Mismatch(report) ?? (Find(report.Name) is null
+    public string? GetRejectionReason(NodeReport report) => GetMismatchReason(report) ?? (FindLink(report.Name) is null
         ? $"Node '{report.Name}' is not a member of the cluster of '{_settings.Name}'."
         : null);
 
     /// <summary>Why another node cannot be in the same cluster as this node; null if it can.</summary>
-    public string? Mismatch(NodeReport report)
+    public string? GetMismatchReason(NodeReport report)
     {
         if (report.Format != FormatVersion.Current)
         {
@@ -170,24 +170,24 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
                 + "nodes.";
         }
 
-        if (report.Cluster != _settings.Cluster)
+        if (report.Cluster != _settings.ClusterName)
         {
-            return $"Node '{report.Name}' belongs to cluster '{report.Cluster}', not to '{_settings.Cluster}'.";
+            return $"Node '{report.Name}' belongs to cluster '{report.Cluster}', not to '{_settings.ClusterName}'.";
         }
 
         return IsOtherCluster(report.ClusterId)
-            ? $"Node '{report.Name}' belongs to cluster {report.ClusterId}, and '{_settings.Name}' to {ClusterId()}: "
+            ? $"Node '{report.Name}' belongs to cluster {report.ClusterId}, and '{_settings.Name}' to {GetClusterId()}: "
                 + "one of their data directories is left over from another cluster."
             : null;
     }
 
     /// <summary>True if both this node and the holder of the ID belong to a cluster, and not to the same.</summary>
     public bool IsOtherCluster(string clusterId) =>
-        clusterId.Length > 0 && ClusterId() is { } own && clusterId != own.ToString();
+        clusterId.Length > 0 && GetClusterId() is { } own && clusterId != own.ToString();
 
     public void Dispose()
     {
-        foreach (var link in Others.Concat(_former))
+        foreach (var link in PeerLinks.Concat(_retiredLinks))
         {
             link.Dispose();
         }

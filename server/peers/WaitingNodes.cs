@@ -9,7 +9,7 @@ namespace Sched.Server.Peers;
 internal sealed class WaitingNodes(TimeProvider time)
 {
     // A waiting node reports every second, but an unresponsive member can delay its next report by five seconds.
-    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan EntryLifetime = TimeSpan.FromSeconds(15);
 
     // Guards the entries, which have one node per name.
     private readonly Lock _lock = new();
@@ -19,7 +19,7 @@ internal sealed class WaitingNodes(TimeProvider time)
     /// <param name="IsAdmitted">True if a leader has already begun to add the node.</param>
     internal sealed record Entry(MemberAddress Address, bool IsAdmitted);
 
-    public IReadOnlyList<Entry> All
+    public IReadOnlyList<Entry> RecentEntries
     {
         get
         {
@@ -30,7 +30,7 @@ internal sealed class WaitingNodes(TimeProvider time)
         }
     }
 
-    public void Record(MemberAddress address, bool isAdmitted)
+    public void RecordWaitingNode(MemberAddress address, bool isAdmitted)
     {
         lock (_lock)
         {
@@ -39,5 +39,5 @@ internal sealed class WaitingNodes(TimeProvider time)
         }
     }
 
-    private bool IsRecent(long seenAt) => time.GetElapsedTime(seenAt) < Lifetime;
+    private bool IsRecent(long seenAt) => time.GetElapsedTime(seenAt) < EntryLifetime;
 }

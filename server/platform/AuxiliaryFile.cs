@@ -13,26 +13,26 @@ namespace Sched.Server.Platform;
 internal sealed partial class AuxiliaryFile(string directory, string name, ILogger logger)
 {
     /// <summary>The current period without a leader, and the channels that were notified of it.</summary>
-    public const string Outage = "outage.json";
+    public const string OutageFileName = "outage.json";
 
     /// <summary>The recent restarts without a clean shutdown.</summary>
-    public const string Restarts = "restarts.json";
+    public const string RestartsFileName = "restarts.json";
 
     /// <summary>The encrypted keys of earlier cluster secrets.</summary>
-    public const string Keyring = "keyring.json";
+    public const string KeyringFileName = "keyring.json";
 
     // Another version may have written the file, so a valid checksum does not imply the expected fields.
-    private static readonly JsonSerializerOptions Strict =
+    private static readonly JsonSerializerOptions StrictJsonOptions =
         new() { RespectRequiredConstructorParameters = true, RespectNullableAnnotations = true };
 
     private readonly string _path = Path.Combine(directory, name);
-    private bool _isFailing;
+    private bool _hasLastWriteFailed;
 
     private sealed record Envelope(string Checksum, JsonElement Value);
 
     /// <summary>The paths of the auxiliary files in a directory that exist but cannot be read.</summary>
     public static IEnumerable<string> FindUnreadable(string directory) =>
-        from file in (string[])[Outage, Restarts, Keyring]
+        from file in (string[])[OutageFileName, RestartsFileName, KeyringFileName]
         let path = Path.Combine(directory, file)
         where Read<object>(path).Error is not null
         select path;
@@ -52,15 +52,15 @@ internal sealed partial class AuxiliaryFile(string directory, string name, ILogg
     }
 
     /// <summary>Replaces the file atomically. Returns false if that has failed.</summary>
-    public bool Write<T>(T value)
+    public bool TryWrite<T>(T value)
     {
         // Serializing an Envelope would escape the value differently, and so invalidate the checksum.
         var json = JsonSerializer.Serialize(value);
-        var text = $$"""{"Checksum":"{{SumOf(Encoding.UTF8.GetBytes(json))}}","Value":{{json}}}""";
-        return Change(() => CheckedFile.Replace(_path, Encoding.UTF8.GetBytes(text)));
+        var text = $$"""{"Checksum":"{{ComputeChecksum(Encoding.UTF8.GetBytes(json))}}","Value":{{json}}}""";
+        return TryModifyFile(() => CheckedFile.WriteAtomically(_path, Encoding.UTF8.GetBytes(text)));
     }
 
-    public void Delete() => Change(() =>
+    public void Delete() => TryModifyFile(() =>
     {
         File.Delete(_path);
         CheckedFile.FsyncPath(directory);
@@ -72,9 +72,9 @@ internal sealed partial class AuxiliaryFile(string directory, string name, ILogg
         try
         {
             return !File.Exists(path) ? default
-                : JsonSerializer.Deserialize<Envelope>(File.ReadAllBytes(path), Strict) is { } envelope
-                    && envelope.Checksum == SumOf(JsonMarshal.GetRawUtf8Value(envelope.Value))
-                    ? (envelope.Value.Deserialize<T>(Strict), null)
+                : JsonSerializer.Deserialize<Envelope>(File.ReadAllBytes(path), StrictJsonOptions) is { } envelope
+                    && envelope.Checksum == ComputeChecksum(JsonMarshal.GetRawUtf8Value(envelope.Value))
+                    ? (envelope.Value.Deserialize<T>(StrictJsonOptions), null)
                 : (null, "Checksum mismatch.");
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
@@ -83,27 +83,27 @@ internal sealed partial class AuxiliaryFile(string directory, string name, ILogg
         }
     }
 
-    private static string SumOf(ReadOnlySpan<byte> json) => Convert.ToHexStringLower(SHA256.HashData(json));
+    private static string ComputeChecksum(ReadOnlySpan<byte> json) => Convert.ToHexStringLower(SHA256.HashData(json));
 
-    private bool Change(Action change)
+    private bool TryModifyFile(Action change)
     {
         try
         {
             change();
-            _isFailing = false;
+            _hasLastWriteFailed = false;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
         {
             // ArgumentOutOfRangeException means that the file size limit was exceeded. Callers retry, so log once.
-            if (!_isFailing)
+            if (!_hasLastWriteFailed)
             {
                 Log.Unwritable(logger, _path, e.Message);
             }
 
-            _isFailing = true;
+            _hasLastWriteFailed = true;
         }
 
-        return !_isFailing;
+        return !_hasLastWriteFailed;
     }
 
     private static partial class Log

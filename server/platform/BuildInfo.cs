@@ -5,15 +5,15 @@ namespace Sched.Server.Platform;
 /// <summary>Identifies this build of the server.</summary>
 internal static class BuildInfo
 {
-    private const int CommitDigits = 10;
+    private const int CommitHashLength = 10;
 
     /// <summary>The server version followed by the start of the commit hash, such as <c>0.1.0+27b8be95af</c>.</summary>
-    public static string Version { get; } = Shorten(
+    public static string Version { get; } = ShortenCommitHash(
         typeof(BuildInfo).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion);
 
-    private static string Shorten(string version)
+    private static string ShortenCommitHash(string version)
     {
         var commit = version.IndexOf('+', StringComparison.Ordinal);
-        return commit < 0 ? version : version[..Math.Min(version.Length, commit + 1 + CommitDigits)];
+        return commit < 0 ? version : version[..Math.Min(version.Length, commit + 1 + CommitHashLength)];
     }
 }

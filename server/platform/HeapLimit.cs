@@ -7,7 +7,7 @@ namespace Sched.Server.Platform;
 internal static class HeapLimit
 {
     // A heap limit above this share of the memory limit is ignored, because submissions are rejected well before it.
-    private const int IgnoredPercent = 90;
+    private const int IgnoreAbovePercent = 90;
 
     // A job's outcome needs an entry in the store's index, which is on the heap: 64 bytes per seven entries. The memory
     // that a finishing job frees is outside the heap, so the heap must have room for all accepted jobs to finish.
@@ -16,16 +16,16 @@ internal static class HeapLimit
     /// <summary>Returns the usage of the heap if that is closer to its limit than the given usage.</summary>
     /// <param name="process">The usage of the whole process.</param>
     /// <param name="unfinishedJobs">The number of jobs for whose outcomes memory is reserved.</param>
-    public static MemoryUsage Apply(MemoryUsage process, long unfinishedJobs = 0)
+    public static MemoryUsage GetEffectiveUsage(MemoryUsage process, long unfinishedJobs = 0)
     {
         // The limit applies to committed memory, which the runtime measures only during a collection.
         var info = GC.GetGCMemoryInfo();
         var bytes = Math.Max(info.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false))
             + (unfinishedJobs * ReservedBytesPerJob);
-        return Tighter(process, new MemoryUsage(bytes, info.TotalAvailableMemoryBytes));
+        return PickCloserToLimit(process, new MemoryUsage(bytes, info.TotalAvailableMemoryBytes));
     }
 
-    /// <inheritdoc cref="Apply"/>
-    public static MemoryUsage Tighter(MemoryUsage process, MemoryUsage heap) =>
-        heap.LimitBytes < process.LimitBytes / 100 * IgnoredPercent && heap.Percent >= process.Percent ? heap : process;
+    /// <inheritdoc cref="GetEffectiveUsage"/>
+    public static MemoryUsage PickCloserToLimit(MemoryUsage process, MemoryUsage heap) =>
+        heap.LimitBytes < process.LimitBytes / 100 * IgnoreAbovePercent && heap.UsedPercent >= process.UsedPercent ? heap : process;
 }

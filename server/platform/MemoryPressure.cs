@@ -4,7 +4,7 @@ namespace Sched.Server.Platform;
 internal enum MemoryLevel
 {
     Normal,
-    Low,
+    LowOnMemory,
     Full,
 }
 
@@ -16,60 +16,60 @@ internal enum MemoryLevel
 /// <param name="collect">Collects garbage and returns the freed memory to the OS.</param>
 internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, TimeProvider time)
 {
-    public const int LowPercent = 80;
+    public const int LowMemoryUsagePercent = 80;
 
     // The rest is for garbage, running jobs, the pages that a checkpoint copies, and the program's code.
-    public const int FullPercent = 85;
+    public const int FullMemoryUsagePercent = 85;
 
     // From this usage on, any growth causes an immediate collection, because a slow node is better than a killed node.
-    private const int UrgentPercent = 90;
-    private const int GrowthPercent = 2;
+    private const int UrgentGcPercent = 90;
+    private const int UrgentGcGrowthPercent = 2;
 
     // A level ends this far below its threshold, so that it does not flap.
     private const int HysteresisPercent = 3;
 
     // Other collections are this multiple of their duration apart, which bounds their share of the CPU.
-    private const int PausesBetweenCollections = 10;
+    private const int GcIntervalPauseMultiplier = 10;
 
     // How often a raised level is checked again. An idle node would not collect its garbage otherwise.
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(10);
 
-    private long _collectedAt = time.GetTimestamp();
-    private TimeSpan _pause;
-    private long _collectedPercent;
+    private long _lastGcTimestamp = time.GetTimestamp();
+    private TimeSpan _lastGcDuration;
+    private long _percentAfterLastGc;
 
     public MemoryLevel Level { get; private set; }
 
     /// <summary>Measures the usage, updates <see cref="Level"/>, and returns the usage.</summary>
-    public MemoryUsage Update()
+    public MemoryUsage MeasureAndUpdateLevel()
     {
         var usage = measure();
-        if (!IsCollectionDue(usage.Percent))
+        if (!IsCollectionDue(usage.UsedPercent))
         {
             return usage;
         }
 
         var start = time.GetTimestamp();
         collect();
-        (_collectedAt, _pause) = (time.GetTimestamp(), time.GetElapsedTime(start));
+        (_lastGcTimestamp, _lastGcDuration) = (time.GetTimestamp(), time.GetElapsedTime(start));
         usage = measure();
-        _collectedPercent = usage.Percent;
-        Level = usage.Percent >= FullPercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0) ? MemoryLevel.Full
-            : usage.Percent >= LowPercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent) ? MemoryLevel.Low
+        _percentAfterLastGc = usage.UsedPercent;
+        Level = usage.UsedPercent >= FullMemoryUsagePercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0) ? MemoryLevel.Full
+            : usage.UsedPercent >= LowMemoryUsagePercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent) ? MemoryLevel.LowOnMemory
             : MemoryLevel.Normal;
         return usage;
     }
 
     private bool IsCollectionDue(long percent)
     {
-        var elapsed = time.GetElapsedTime(_collectedAt);
+        var elapsed = time.GetElapsedTime(_lastGcTimestamp);
         var mayChange = Level switch
         {
-            MemoryLevel.Normal => percent >= LowPercent,
-            MemoryLevel.Low => percent >= FullPercent || elapsed >= RecheckInterval,
+            MemoryLevel.Normal => percent >= LowMemoryUsagePercent,
+            MemoryLevel.LowOnMemory => percent >= FullMemoryUsagePercent || elapsed >= RecheckInterval,
             _ => elapsed >= RecheckInterval,
         };
-        return percent >= Math.Max(UrgentPercent, _collectedPercent + GrowthPercent)
-            || (mayChange && elapsed >= _pause * PausesBetweenCollections);
+        return percent >= Math.Max(UrgentGcPercent, _percentAfterLastGc + UrgentGcGrowthPercent)
+            || (mayChange && elapsed >= _lastGcDuration * GcIntervalPauseMultiplier);
     }
 }

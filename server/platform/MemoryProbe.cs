@@ -3,13 +3,13 @@ using System.Globalization;
 namespace Sched.Server.Platform;
 
 /// <summary>Memory in use that the kernel cannot reclaim, and the limit at which it kills a process.</summary>
-internal sealed record MemoryUsage(long Bytes, long LimitBytes)
+internal sealed record MemoryUsage(long UsedBytes, long LimitBytes)
 {
     /// <summary>The usage on a system that does not report it.</summary>
     public static MemoryUsage Unknown { get; } = new(0, 0);
 
     /// <summary>The share of the limit that is in use, rounded down; 0 if the limit is unknown.</summary>
-    public long Percent => LimitBytes == 0 ? 0 : Bytes * 100 / LimitBytes;
+    public long UsedPercent => LimitBytes == 0 ? 0 : UsedBytes * 100 / LimitBytes;
 }
 
 /// <summary>
@@ -19,24 +19,24 @@ internal sealed record MemoryUsage(long Bytes, long LimitBytes)
 /// </summary>
 internal sealed class MemoryProbe
 {
-    private static readonly CgroupFiles V1 = new("memory.limit_in_bytes", ["total_rss", "total_shmem"]);
+    private static readonly CgroupFiles CgroupV1Files = new("memory.limit_in_bytes", ["total_rss", "total_shmem"]);
 
-    private static readonly CgroupFiles V2 =
+    private static readonly CgroupFiles CgroupV2Files =
         new("memory.max", ["anon", "shmem", "kernel_stack", "pagetables", "sock", "slab_unreclaimable"]);
 
-    private readonly string _machine;
-    private readonly string _process;
-    private readonly CgroupFiles _files = V2;
-    private readonly List<string> _cgroups = [];
+    private readonly string _meminfoPath;
+    private readonly string _processStatusPath;
+    private readonly CgroupFiles _cgroupFiles = CgroupV2Files;
+    private readonly List<string> _cgroupDirectories = [];
 
     /// <param name="root">The root of the file system.</param>
     public MemoryProbe(string root = "/")
     {
-        (_machine, _process) = (Path.Join(root, "proc/meminfo"), Path.Join(root, "proc/self/status"));
+        (_meminfoPath, _processStatusPath) = (Path.Join(root, "proc/meminfo"), Path.Join(root, "proc/self/status"));
 
         // Each line is "ID:CONTROLLERS:PATH". A system with both versions has the memory controller in v1.
-        var groups = LinesOf(Path.Join(root, "proc/self/cgroup")).Select(static line => line.Split(':', 3)).ToArray();
-        var v1 = Array.Find(groups, static group => HasMemory(group[1]));
+        var groups = ReadLinesOrEmpty(Path.Join(root, "proc/self/cgroup")).Select(static line => line.Split(':', 3)).ToArray();
+        var v1 = Array.Find(groups, static group => HasMemoryController(group[1]));
         if ((v1 ?? Array.Find(groups, static group => group[1].Length == 0)) is not [_, _, var own])
         {
             return;
@@ -44,43 +44,43 @@ internal sealed class MemoryProbe
 
         // Each line is "ID PARENT DEVICE ROOT MOUNT-POINT ... - TYPE SOURCE OPTIONS". In a container, ROOT may be the
         // container's cgroup, whose ancestors are then invisible.
-        _files = v1 is null ? V2 : V1;
-        var mount = LinesOf(Path.Join(root, "proc/self/mountinfo")).Select(static line => line.Split(' '))
+        _cgroupFiles = v1 is null ? CgroupV2Files : CgroupV1Files;
+        var mount = ReadLinesOrEmpty(Path.Join(root, "proc/self/mountinfo")).Select(static line => line.Split(' '))
             .LastOrDefault(fields => own.StartsWith(fields[3], StringComparison.Ordinal)
-                && (v1 is null ? fields[^3] == "cgroup2" : fields[^3] == "cgroup" && HasMemory(fields[^1])));
+                && (v1 is null ? fields[^3] == "cgroup2" : fields[^3] == "cgroup" && HasMemoryController(fields[^1])));
         if (mount is not null)
         {
-            _cgroups.Add(Path.Join(root, mount[4]));
+            _cgroupDirectories.Add(Path.Join(root, mount[4]));
             foreach (var name in own[mount[3].Length..].Split('/', StringSplitOptions.RemoveEmptyEntries))
             {
-                _cgroups.Add(Path.Join(_cgroups[^1], name));
+                _cgroupDirectories.Add(Path.Join(_cgroupDirectories[^1], name));
             }
         }
     }
 
     /// <summary>Reads the limits too, because they can change while the process runs.</summary>
-    public MemoryUsage Read()
+    public MemoryUsage ReadUsage()
     {
         const int BytesPerKb = 1024;
-        var machine = LinesOf(_machine);
-        var total = Sum(machine, "MemTotal:") * BytesPerKb;
-        var own = Sum(LinesOf(_process), "RssAnon:", "RssShmem:") * BytesPerKb;
-        return _cgroups.Select(cgroup => Read(cgroup, total)).OfType<MemoryUsage>()
-            .Append(new MemoryUsage(own, own + (Sum(machine, "MemAvailable:") * BytesPerKb)))
-            .MaxBy(static usage => (double)usage.Bytes / Math.Max(1, usage.LimitBytes))!;
+        var machine = ReadLinesOrEmpty(_meminfoPath);
+        var total = SumValues(machine, "MemTotal:") * BytesPerKb;
+        var own = SumValues(ReadLinesOrEmpty(_processStatusPath), "RssAnon:", "RssShmem:") * BytesPerKb;
+        return _cgroupDirectories.Select(cgroup => ReadUsage(cgroup, total)).OfType<MemoryUsage>()
+            .Append(new MemoryUsage(own, own + (SumValues(machine, "MemAvailable:") * BytesPerKb)))
+            .MaxBy(static usage => (double)usage.UsedBytes / Math.Max(1, usage.LimitBytes))!;
     }
 
     // Returns null if the cgroup has no limit, which v2 shows as "max" and v1 as a huge number.
-    private MemoryUsage? Read(string cgroup, long machineBytes) =>
-        LinesOf(Path.Join(cgroup, _files.Limit)) is [var text]
+    private MemoryUsage? ReadUsage(string cgroup, long machineBytes) =>
+        ReadLinesOrEmpty(Path.Join(cgroup, _cgroupFiles.LimitFileName)) is [var text]
         && long.TryParse(text, CultureInfo.InvariantCulture, out var limit) && limit < machineBytes
-            ? new MemoryUsage(Sum(LinesOf(Path.Join(cgroup, "memory.stat")), _files.Unreclaimable), limit)
+            ? new MemoryUsage(SumValues(ReadLinesOrEmpty(Path.Join(cgroup, "memory.stat")), _cgroupFiles.UnreclaimableStatKeys), limit)
             : null;
 
-    private static bool HasMemory(string controllers) => controllers.Split(',').Contains("memory");
+    private static bool HasMemoryController(string controllers) => controllers.Split(',').Contains("memory");
 
     // Adds up the values of the "KEY VALUE" lines that have one of the keys.
-    private static long Sum(string[] lines, params ReadOnlySpan<string> keys)
+    private static long SumValues(string[] lines, params ReadOnlySpan<string> keys)
     {
         var sum = 0L;
         foreach (var key in keys)
@@ -96,7 +96,7 @@ internal sealed class MemoryProbe
         return sum;
     }
 
-    private static string[] LinesOf(string path)
+    private static string[] ReadLinesOrEmpty(string path)
     {
         try
         {
@@ -109,7 +109,7 @@ internal sealed class MemoryProbe
         }
     }
 
-    /// <param name="Limit">The file that contains the limit.</param>
-    /// <param name="Unreclaimable">The keys in memory.stat that count as used.</param>
-    private sealed record CgroupFiles(string Limit, string[] Unreclaimable);
+    /// <param name="LimitFileName">The file that contains the limit.</param>
+    /// <param name="UnreclaimableStatKeys">The keys in memory.stat that count as used.</param>
+    private sealed record CgroupFiles(string LimitFileName, string[] UnreclaimableStatKeys);
 }

@@ -9,11 +9,11 @@ internal sealed partial class PeriodicTask(TimeSpan interval, Func<CancellationT
 {
     private readonly CancellationTokenSource _stopping = new();
     private Task _loop = Task.CompletedTask;
-    private string? _lastError;
+    private string? _lastLoggedError;
 
     public event Action<Exception>? Failed;
 
-    public void Start() => _loop = Task.Run(RunAsync);
+    public void Start() => _loop = Task.Run(RunLoopAsync);
 
     public async ValueTask DisposeAsync()
     {
@@ -22,14 +22,14 @@ internal sealed partial class PeriodicTask(TimeSpan interval, Func<CancellationT
         _stopping.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunLoopAsync()
     {
         using var timer = new PeriodicTimer(interval);
         try
         {
             do
             {
-                await WorkAsync();
+                await RunOnceAsync();
             }
             while (await timer.WaitForNextTickAsync(_stopping.Token));
         }
@@ -39,22 +39,22 @@ internal sealed partial class PeriodicTask(TimeSpan interval, Func<CancellationT
         }
     }
 
-    private async Task WorkAsync()
+    private async Task RunOnceAsync()
     {
         try
         {
             await work(_stopping.Token);
-            _lastError = null;
+            _lastLoggedError = null;
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
         {
             // The same error may come back several times a second. Log it once.
-            if (_lastError != e.Message)
+            if (_lastLoggedError != e.Message)
             {
                 Log.Failed(logger, e);
             }
 
-            _lastError = e.Message;
+            _lastLoggedError = e.Message;
             Failed?.Invoke(e);
         }
     }

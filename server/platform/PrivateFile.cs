@@ -5,18 +5,18 @@ namespace Sched.Server.Platform;
 /// <summary>Reads a file that no other user of the machine may read, such as the cluster's secret.</summary>
 internal static class PrivateFile
 {
-    public const string NameWanted = "requires a file name, not the file's content.";
+    public const string FileNameRequiredMessage = "requires a file name, not the file's content.";
 
-    private const int BytesMax = 64 << 10;
+    private const int MaxFileBytes = 64 << 10;
 
-    private const UnixFileMode Others =
+    private const UnixFileMode ForbiddenPermissions =
         UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.GroupWrite;
 
     /// <summary>
     /// True if a setting contains the secret or key itself instead of a file name, in which case it must not be
     /// printed.
     /// </summary>
-    public static bool IsContent(string name) =>
+    public static bool LooksLikeSecret(string name) =>
         name.Contains("PRIVATE KEY", StringComparison.Ordinal)
         || name.Split().Any(
             static word => word.Length >= SecretAuthority.SecretBytes && word.All(char.IsAsciiHexDigit));
@@ -26,9 +26,9 @@ internal static class PrivateFile
     /// <exception cref="InvalidDataException">The file cannot be used. The message says what to do.</exception>
     public static string Read(string setting, string path)
     {
-        if (IsContent(path))
+        if (LooksLikeSecret(path))
         {
-            throw new InvalidDataException($"--{setting} {NameWanted}");
+            throw new InvalidDataException($"--{setting} {FileNameRequiredMessage}");
         }
 
         try
@@ -36,14 +36,14 @@ internal static class PrivateFile
             using var file = File.OpenRead(path);
 
             // Check the open handle, because the path may be a symlink with different permissions.
-            if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(file.SafeFileHandle) & Others) != 0)
+            if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(file.SafeFileHandle) & ForbiddenPermissions) != 0)
             {
                 throw new InvalidDataException(
                     $"--{setting}: other users can read or change '{path}'. Run: chmod 600 {path}");
             }
 
-            var bytes = new byte[BytesMax];
-            return Encoding.UTF8.GetString(bytes, 0, file.ReadAtLeast(bytes, BytesMax, throwOnEndOfStream: false));
+            var bytes = new byte[MaxFileBytes];
+            return Encoding.UTF8.GetString(bytes, 0, file.ReadAtLeast(bytes, MaxFileBytes, throwOnEndOfStream: false));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -9,12 +9,12 @@ internal static class ServiceManager
     /// Whether standard output goes to the journal. Child processes with other outputs inherit the variable too, so its
     /// inode must match.
     /// </summary>
-    public static bool IsOutputJournal =>
+    public static bool IsStdoutJournal =>
         Environment.GetEnvironmentVariable("JOURNAL_STREAM")?.Split(':') is [_, var inode]
         && new FileInfo("/proc/self/fd/1").LinkTarget == $"socket:[{inode}]";
 
     /// <summary>Gives each line the priority <c>err</c> if the output goes to the journal.</summary>
-    public static string MarkAsError(string text) => IsOutputJournal ? $"<3>{text.ReplaceLineEndings("\n<3>")}" : text;
+    public static string AddJournalErrorPriority(string text) => IsStdoutJournal ? $"<3>{text.ReplaceLineEndings("\n<3>")}" : text;
 
     /// <summary>Reports readiness for <c>Type=notify</c>. Does nothing unless systemd started the node.</summary>
     public static void NotifyReady()

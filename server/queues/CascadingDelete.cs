@@ -18,135 +18,135 @@ namespace Sched.Server.Queues;
 /// <param name="caller">The caller.</param>
 internal sealed class CascadingDelete(Replica node, string space, string queue, Caller caller)
 {
-    private const int NamesMax = 10;
+    private const int MaxScheduleNamesListed = 10;
     private const int SchedulesPerCommand = 1_000;
-    private const int PlacesPerStep = 1_000;
+    private const int SchedulesScannedPerLock = 1_000;
 
     // The time for a whole request. Clients abandon a node after 5 s.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RequestTimeLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CancelPollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Counts jobs, schedules and workers. Rejects the request if any of them block the deletion.</summary>
-    public async Task<Deletion> CheckAsync(bool isForced)
+    public async Task<Deletion> CheckDeletableAsync(bool isForced)
     {
-        var (_, _, left) = Look();
-        left.ScheduleNames.Add(left.Schedules == 0
+        var (_, _, remaining) = CountRemaining();
+        remaining.ScheduleNames.Add(remaining.Schedules == 0
             ? []
-            : (await FindSchedulesAsync(NamesMax)).Select(static name => Encoding.UTF8.GetString(name.Span)));
-        ThrowIf(left.Workers > 0 || (!isForced && left.Jobs + left.Schedules + left.Batches > 0)
-            ? NotEmpty(space, queue, left, isForced)
+            : (await FindScheduleNamesAsync(MaxScheduleNamesListed)).Select(static name => Encoding.UTF8.GetString(name.Span)));
+        ThrowIf(remaining.Workers > 0 || (!isForced && remaining.Jobs + remaining.Schedules + remaining.Batches > 0)
+            ? QueueOrNamespaceNotEmpty(space, queue, remaining, isForced)
             : null);
-        return left;
+        return remaining;
     }
 
     /// <summary>Deletes as much as possible within a few seconds.</summary>
     public async Task<Deletion> DeleteAsync(bool isForced)
     {
-        await CheckAsync(isForced);
+        await CheckDeletableAsync(isForced);
         if (isForced)
         {
-            var since = node.Time.GetTimestamp();
-            await DeleteSchedulesAsync(since);
-            await CancelAsync(
-                new() { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } }, since);
-            await CancelAsync(
-                new() { Queue = queue, States = { JobStateSets.FinalFailures }, Blocking = true }, since);
+            var startedAt = node.Time.GetTimestamp();
+            await DeleteSchedulesAsync(startedAt);
+            await CancelJobsAsync(
+                new() { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } }, startedAt);
+            await CancelJobsAsync(
+                new() { Queue = queue, States = { JobStateSets.FinalFailures }, Blocking = true }, startedAt);
         }
 
-        var applied = await node.Runtime.ProposeAsync(caller.Text, NewCommand(isForced));
+        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, CreateDeleteCommand(isForced));
         while (applied.Result.Code == ResultCode.Partial)
         {
-            applied = await node.Runtime.ProposeAsync(caller.Text, NewCommand(isForced));
+            applied = await node.Runtime.ProposeAsync(caller.DisplayName, CreateDeleteCommand(isForced));
         }
 
         if (applied.Result.Code == ResultCode.NotEmpty)
         {
             // New jobs have arrived, or existing jobs are still being cancelled.
-            return await CheckAsync(isForced);
+            return await CheckDeletableAsync(isForced);
         }
 
-        ThrowIf(node.ErrorsOf(space).Of(applied.Result.Code, queue, queue));
-        return new Deletion { IsDone = true, Revision = applied.Index };
+        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(applied.Result.Code, queue, queue));
+        return new Deletion { IsDone = true, Revision = applied.LogIndex };
     }
 
-    private (uint Space, uint Queue, Deletion Left) Look()
+    private (uint Space, uint Queue, Deletion Left) CountRemaining()
     {
         var (code, found) = node.Host.Read(engine =>
         {
-            if (engine.Namespaces.Find(space) is not { } view || !engine.Namespaces.TryGet(space, out var number))
+            if (engine.Namespaces.Find(space) is not { } view || !engine.Namespaces.TryGetNumber(space, out var number))
             {
                 return (ResultCode.NamespaceNotFound, default);
             }
 
             if (queue.Length == 0)
             {
-                var blocking = engine.Queues.InNamespace(number).Sum(each => (long)engine.Queues.Get(each).BlockedKeys);
+                var blocking = engine.Queues.ListNumbersInNamespace(number).Sum(each => (long)engine.Queues.GetView(each).BlockedKeyCount);
                 return (ResultCode.Done, (number, 0U, new Deletion
                 {
-                    Jobs = view.LiveJobs + view.FollowUps + blocking,
+                    Jobs = view.LiveJobCount + view.PendingFollowUpCount + blocking,
                     BlockingJobs = blocking,
-                    Schedules = view.Schedules,
-                    Batches = engine.Batches.CountLive(number),
-                    Workers = view.Sessions,
+                    Schedules = view.ScheduleCount,
+                    Batches = engine.Batches.CountUnfinished(number),
+                    Workers = view.SessionCount,
                 }));
             }
 
-            if (!engine.Queues.TryGet(number, queue, out var known))
+            if (!engine.Queues.TryGetNumber(number, queue, out var known))
             {
                 return (ResultCode.QueueNotFound, default);
             }
 
-            var counts = engine.Queues.Get(known);
+            var counts = engine.Queues.GetView(known);
             return (ResultCode.Done, (number, known, new Deletion
             {
-                Jobs = counts.Scheduled + counts.Ready + counts.Leased + counts.FollowUps + counts.BlockedKeys,
-                BlockingJobs = counts.BlockedKeys,
-                Schedules = counts.Schedules,
-                Workers = counts.Sessions,
+                Jobs = counts.ScheduledCount + counts.ReadyCount + counts.LeasedCount + counts.PendingFollowUpCount + counts.BlockedKeyCount,
+                BlockingJobs = counts.BlockedKeyCount,
+                Schedules = counts.ScheduleCount,
+                Workers = counts.SessionCount,
             }));
         });
-        ThrowIf(node.ErrorsOf(space).Of(code, queue, queue));
+        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(code, queue, queue));
         return found;
     }
 
     // Deleting a namespace also removes its role grants, so that they do not apply to a new namespace with the same
     // name.
-    private Command NewCommand(bool isForced) => queue.Length > 0
+    private Command CreateDeleteCommand(bool isForced) => queue.Length > 0
         ? new DeleteQueue(space, queue)
         : new DeleteNamespace(space)
         {
             Tokens =
             [
-                .. node.Host.Read(static engine => engine.Cluster.Tokens).Select(TokenIndex.MessageOf)
+                .. node.Host.Read(static engine => engine.Cluster.ApiTokens).Select(TokenIndex.ToApiToken)
                     .Where(token => token.Grants.Any(grant => grant.Namespace == space))
                     .Select(static token => token.Id),
             ],
-            Setting = new DashboardSettingsStore(node).Without(space),
+            Setting = new DashboardSettingsStore(node).CreateRevokeNamespaceCommand(space),
             EndsBatches = isForced,
         };
 
-    private async Task DeleteSchedulesAsync(long since)
+    private async Task DeleteSchedulesAsync(long startedAt)
     {
-        while (node.Time.GetElapsedTime(since) < Timeout
-            && await FindSchedulesAsync(SchedulesPerCommand) is { Length: > 0 } names)
+        while (node.Time.GetElapsedTime(startedAt) < RequestTimeLimit
+            && await FindScheduleNamesAsync(SchedulesPerCommand) is { Length: > 0 } names)
         {
             // If a schedule has too many runs to cancel in one log entry, the next iteration continues with it.
-            var change = new ChangeSchedules(space, names, Engine.ScheduleChange.DeleteAndCancel);
-            ThrowIf(ApiErrors.Of((await node.Runtime.ProposeAsync(caller.Text, change)).Result.Code, space));
+            var command = new ChangeSchedules(space, names, Engine.ScheduleChange.DeleteAndCancel);
+            ThrowIf(ApiErrors.FromResultCode((await node.Runtime.ProposeAsync(caller.DisplayName, command)).Result.Code, space));
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>[]> FindSchedulesAsync(int countMax)
+    private async Task<ReadOnlyMemory<byte>[]> FindScheduleNamesAsync(int maxCount)
     {
-        var (number, of, left) = Look();
+        var (number, queueId, remaining) = CountRemaining();
         var found = new List<long>();
-        for (var place = 0; found.Count < Math.Min(countMax, left.Schedules);)
+        for (var position = 0; found.Count < Math.Min(maxCount, remaining.Schedules);)
         {
             var views = new List<ScheduleView>();
-            place = node.Host.Read(
-                engine => engine.Schedules.List(number, ScheduleFilter.All, place, PlacesPerStep, views));
-            found.AddRange(views.Where(view => of == 0 || view.Queue == of).Select(static view => view.Revision));
-            if (place == 0)
+            position = node.Host.Read(
+                engine => engine.Schedules.List(number, ScheduleFilter.All, position, SchedulesScannedPerLock, views));
+            found.AddRange(views.Where(view => queueId == 0 || view.QueueNumber == queueId).Select(static view => view.Revision));
+            if (position == 0)
             {
                 break;
             }
@@ -155,43 +155,43 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         }
 
         // Records may be missing for schedules that were modified since the scan.
-        var revisions = await node.Readers.ReadJobsAsync([.. found.Take(countMax)]);
+        var revisions = await node.RecordReader.ReadJobsAsync([.. found.Take(maxCount)]);
         return [.. revisions.Where(static revision => revision.Seq > 0).Select(static revision => revision.Id)];
     }
 
-    private async Task CancelAsync(JobFilter filter, long since)
+    private async Task CancelJobsAsync(JobFilter filter, long startedAt)
     {
-        var (number, of, left) = Look();
-        var started = FindChange()?.Number;
-        if ((filter.Blocking ? left.BlockingJobs : left.Jobs - left.BlockingJobs) > 0 && started is null)
+        var (number, queueId, remaining) = CountRemaining();
+        var started = FindRunningBulkCancel()?.Number;
+        if ((filter.Blocking ? remaining.BlockingJobs : remaining.Jobs - remaining.BlockingJobs) > 0 && started is null)
         {
             var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
             var start = new StartBulkOperation(
-                space, $"delete-{number}-{of}-{node.Host.AppliedIndex}",
+                space, $"delete-{number}-{queueId}-{node.Host.AppliedIndex}",
                 new BulkAction(BulkKind.Cancel, IsForced: true),
-                new BulkScope(queue, (ushort)states, IsFailed: false), filter.ToByteArray())
+                new BulkScope(queue, (ushort)states, IsFailedOnly: false), filter.ToByteArray())
             {
-                Restrictions = caller.RestrictionsIn(space),
+                Restrictions = caller.GetRestrictions(space),
             };
-            var result = (await node.Runtime.ProposeAsync(caller.Text, start)).Result;
-            ThrowIf(ApiErrors.Of(result.Code, space));
-            started = result.Number;
+            var result = (await node.Runtime.ProposeAsync(caller.DisplayName, start)).Result;
+            ThrowIf(ApiErrors.FromResultCode(result.Code, space));
+            started = result.ReturnValue;
         }
 
-        while (FindChange() is not null && node.Time.GetElapsedTime(since) < Timeout)
+        while (FindRunningBulkCancel() is not null && node.Time.GetElapsedTime(startedAt) < RequestTimeLimit)
         {
-            await Task.Delay(Pause, node.Time);
+            await Task.Delay(CancelPollInterval, node.Time);
         }
 
         const ResultCode Denied = ResultCode.CommandRoleRequired;
-        ThrowIf(node.Host.Read(engine => engine.BulkOperations.List(space)).Any(
-            change => change.Number == started && change.Rejections.Any(static each => each.Code == Denied))
-            ? ApiErrors.Of(Denied, queue)
+        ThrowIf(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space)).Any(
+            command => command.Number == started && command.Rejections.Any(static each => each.Code == Denied))
+            ? ApiErrors.FromResultCode(Denied, queue)
             : null);
     }
 
-    private BulkView? FindChange() => node.Host.Read(engine => engine.BulkOperations.List(space)).LastOrDefault(
-        change => change.State == Engine.BulkState.Running
-            && change.Command.Id.StartsWith("delete-", StringComparison.Ordinal)
-            && change.Command.Scope.Queue == queue);
+    private BulkView? FindRunningBulkCancel() => node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space)).LastOrDefault(
+        command => command.State == Engine.BulkState.Running
+            && command.StartCommand.Id.StartsWith("delete-", StringComparison.Ordinal)
+            && command.StartCommand.Scope.QueueName == queue);
 }

@@ -20,23 +20,23 @@ internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
     /// The maximum number of queues, and of schedules, to export. Each queue has up to 40 time series, which Prometheus
     /// keeps in memory.
     /// </summary>
-    public const int NamesMax = 1_000;
+    public const int MaxExportedQueuesOrSchedules = 1_000;
 
     /// <summary>The label for a namespace. Kubernetes already uses <c>namespace</c>.</summary>
     public const string NamespaceLabel = "sched_namespace";
 
-    private readonly ScheduleNames _names = new(node);
+    private readonly ScheduleNames _scheduleNames = new(node);
 
     /// <param name="writer">Receives the metrics.</param>
     /// <param name="principal">Only the namespaces that this caller may read are included.</param>
     /// <param name="token">Cancels the wait for the other nodes.</param>
-    public async Task WriteAsync(IMetricWriter writer, Principal principal, CancellationToken token)
+    public async Task WriteMetricsAsync(IMetricWriter writer, Principal principal, CancellationToken token)
     {
-        var state = node.IsLeading ? await node.Scheduler.RunAsync(() => ReadAsync(principal, token)) : null;
-        writer.Begin("sched_alerts", "gauge", "Firing node and namespace alerts.");
-        foreach (var alert in alerts.All)
+        var state = node.IsLeading ? await node.Scheduler.RunAsync(() => ReadSnapshotAsync(principal, token)) : null;
+        writer.BeginMetric("sched_alerts", "gauge", "Firing node and namespace alerts.");
+        foreach (var alert in alerts.FiringAlerts)
         {
-            writer.Add([new("kind", alert.Kind)], 1);
+            writer.WriteSample([new("kind", alert.Kind)], 1);
         }
 
         if (state is null)
@@ -47,31 +47,31 @@ internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
 
         foreach (var series in state.Alerts)
         {
-            writer.Add(series.Labels, series.Count);
+            writer.WriteSample(series.Labels, series.FiringCount);
         }
 
-        writer.Add("sched_unfinished_jobs", "gauge", "Unfinished jobs in all queues.", state.UnfinishedJobs);
-        await state.Queues.WriteAsync(writer);
-        await state.Schedules.WriteAsync(writer);
+        writer.WriteSample("sched_unfinished_jobs", "gauge", "Unfinished jobs in all queues.", state.UnfinishedJobs);
+        await state.Queues.WriteMetricsAsync(writer);
+        await state.Schedules.WriteMetricsAsync(writer);
     }
 
     // Returns null if this node is not the leader. Runs on the scheduler.
-    private async Task<State?> ReadAsync(Principal principal, CancellationToken token)
+    private async Task<State?> ReadSnapshotAsync(Principal principal, CancellationToken token)
     {
         try
         {
             // A deposed leader may not have noticed yet, so confirm leadership with a quorum.
-            await node.Runtime.BarrierAsync(token);
-            var (term, epochUnixMs) = (node.Runtime.Term, await node.EpochUnixMsAsync(token));
+            await node.Runtime.ReadBarrierAsync(token);
+            var (term, epochUnixMs) = (node.Runtime.Term, await node.GetEpochUnixMsAsync(token));
             var spaces = node.Host.Read(engine => engine.Namespaces.Names
-                .Where(name => principal.May(Role.Read, name))
-                .ToDictionary(name => engine.Namespaces.TryGet(name, out var number) ? number : 0));
+                .Where(name => principal.HasRole(Role.Read, name))
+                .ToDictionary(name => engine.Namespaces.TryGetNumber(name, out var number) ? number : 0));
             var state = new State(
                 node.Host.Read(static engine => engine.Runs.LiveCount),
-                AlertSeries.Of(node.Host.Read(static engine => engine.Cluster.Alerts)
-                    .Where(alert => principal.May(Role.Read, alert.Key.Namespace))),
-                await QueueMetrics.ReadAsync(node, spaces),
-                await ScheduleMetrics.ReadAsync(node, spaces, _names, epochUnixMs));
+                AlertSeries.FromAlerts(node.Host.Read(static engine => engine.Cluster.FiringAlerts)
+                    .Where(alert => principal.HasRole(Role.Read, alert.Key.Namespace))),
+                await QueueMetrics.CollectAsync(node, spaces),
+                await ScheduleMetrics.CollectAsync(node, spaces, _scheduleNames, epochUnixMs));
 
             // Leadership may have changed in the meantime.
             return node.Runtime.Term == term ? state : null;

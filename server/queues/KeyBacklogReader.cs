@@ -12,32 +12,32 @@ namespace Sched.Server.Queues;
 /// </summary>
 internal sealed class KeyBacklogReader(Replica node)
 {
-    public const int KeysDefault = 10;
-    public const int KeysMax = 100;
+    public const int DefaultKeysReturned = 10;
+    public const int MaxKeysReturned = 100;
 
     // One step holds the engine lock for well under a millisecond.
-    private const int KeysPerStep = 4_096;
-    private const int QueuesPerStep = 1_024;
+    private const int KeysPerLock = 4_096;
+    private const int QueuesPerLock = 1_024;
 
     // The number of steps after which a scan of the keys stops and its result is a sample.
-    private const int StepsMax = 64;
+    private const int MaxScanSteps = 64;
 
     /// <param name="name">The name of the namespace.</param>
     /// <param name="request">The validated request.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
-    public async Task<GetKeyBacklogResponse> ReadAsync(string name, GetKeyBacklogRequest request, long epochUnixMs)
+    public async Task<GetKeyBacklogResponse> ReadBacklogAsync(string name, GetKeyBacklogRequest request, long epochUnixMs)
     {
-        var (space, queue) = QueueIdResolver.Find(node, name, request.Queue);
-        var keysMax = request.MaxKeys == 0 ? KeysDefault : request.MaxKeys;
+        var (space, queue) = QueueIdResolver.Resolve(node, name, request.Queue);
+        var maxKeys = request.MaxKeys == 0 ? DefaultKeysReturned : request.MaxKeys;
         var response = new GetKeyBacklogResponse();
         var largest = new PriorityQueue<KeyView, long>();
         if (request.Key.Length > 0)
         {
-            await FindAsync(space, queue, Encoding.UTF8.GetBytes(request.Key), Keep);
+            await FindKeyInQueuesAsync(space, queue, Encoding.UTF8.GetBytes(request.Key), KeepIfLargest);
         }
         else
         {
-            response.IsSample = !await ScanAsync(space, Keep);
+            response.IsSample = !await ScanReadyKeysAsync(space, KeepIfLargest);
         }
 
         if (largest.Count == 0)
@@ -48,17 +48,17 @@ internal sealed class KeyBacklogReader(Replica node)
         var context = new Context(
             name,
             epochUnixMs,
-            QueueWorkerCounts.OfAll(node),
-            PrefetchedJobs.CountBy(node, static (engine, lease) => engine.Queues.KeyNumberOf(lease.Run.Seq)));
+            QueueWorkerCounts.CountForAllQueues(node),
+            PrefetchedJobs.CountIdleLeasesBy(node, static (engine, lease) => engine.Queues.GetFairnessKeyNumber(lease.Run.Seq)));
 
         // A key that is removed and added again during the scan can be seen twice.
-        var keys = largest.UnorderedItems.Select(static item => item.Element).DistinctBy(static key => key.Number);
+        var keys = largest.UnorderedItems.Select(static item => item.Element).DistinctBy(static key => key.KeyHash);
         var described = new List<KeyBacklog>();
         foreach (var key in keys)
         {
-            var head = node.Host.Read(engine => engine.Queues.OldestOfKey(key));
-            response.IsSample |= head.IsBeyondScan && request.Key.Length == 0;
-            described.Add(await DescribeAsync(key, head, request.Key, context));
+            var head = node.Host.Read(engine => engine.Queues.FindOldestRunOfKey(key));
+            response.IsSample |= head.IsBeyondScanLimit && request.Key.Length == 0;
+            described.Add(await BuildKeyBacklogAsync(key, head, request.Key, context));
         }
 
         // A key has no name if its last ready job has started since the scan, or if none of its jobs was found.
@@ -68,69 +68,69 @@ internal sealed class KeyBacklogReader(Replica node)
             .ThenBy(static key => key.Queue, StringComparer.Ordinal));
         return response;
 
-        void Keep(KeyView key)
+        void KeepIfLargest(KeyView key)
         {
-            if (queue != 0 && key.Queue != queue)
+            if (queue != 0 && key.QueueId != queue)
             {
                 return;
             }
 
-            if (++response.TotalKeys <= keysMax)
+            if (++response.TotalKeys <= maxKeys)
             {
-                largest.Enqueue(key, key.Ready);
+                largest.Enqueue(key, key.ReadyCount);
             }
             else
             {
-                largest.EnqueueDequeue(key, key.Ready);
+                largest.EnqueueDequeue(key, key.ReadyCount);
             }
         }
     }
 
     /// <summary>Finds the keys that are at a per-key limit, for all queues of a namespace in one scan.</summary>
-    public async Task<Dictionary<uint, ThrottledKeys>> ReadThrottledAsync(uint space)
+    public async Task<Dictionary<uint, ThrottledKeys>> ReadThrottledKeysAsync(uint space)
     {
         var queues = new Dictionary<uint, ThrottledKeys>();
-        var isComplete = await ScanAsync(space, key =>
+        var isComplete = await ScanReadyKeysAsync(space, key =>
         {
-            if (key.Limit != BlockReason.None)
+            if (key.ReachedLimit != BlockReason.None)
             {
-                if (!queues.TryGetValue(key.Queue, out var keys))
+                if (!queues.TryGetValue(key.QueueId, out var keys))
                 {
-                    queues[key.Queue] = keys = new ThrottledKeys();
+                    queues[key.QueueId] = keys = new ThrottledKeys();
                 }
 
-                keys.Add(key);
+                keys.AddKey(key);
             }
         });
         foreach (var keys in queues.Values)
         {
-            keys.IsSample = !isComplete;
+            keys.IsPartialScan = !isComplete;
         }
 
         return queues;
     }
 
     /// <summary>Reads the names of keys from their jobs. Omits the keys that no longer have a ready job.</summary>
-    public async Task<string[]> NamesAsync(IReadOnlyList<KeyView> keys)
+    public async Task<string[]> ReadKeyNamesAsync(IReadOnlyList<KeyView> keys)
     {
         var names = new List<string>();
         foreach (var key in keys)
         {
-            names.Add(NameOf(await JobOfAsync(node.Host.Read(engine => engine.Queues.OldestOfKey(key)))));
+            names.Add(GetKeyName(await ReadHeadJobAsync(node.Host.Read(engine => engine.Queues.FindOldestRunOfKey(key)))));
         }
 
         return [.. names.Where(static name => name.Length > 0)];
     }
 
     // Visits the keys that have ready jobs. Returns false if it stopped before the last key.
-    private async Task<bool> ScanAsync(uint space, Action<KeyView> visit)
+    private async Task<bool> ScanReadyKeysAsync(uint space, Action<KeyView> visit)
     {
         var keys = new List<KeyView>();
         var next = 0;
-        for (var step = 0; step < StepsMax; step++)
+        for (var step = 0; step < MaxScanSteps; step++)
         {
             keys.Clear();
-            next = node.Host.Read(engine => engine.Queues.ListKeys(space, next, KeysPerStep, keys));
+            next = node.Host.Read(engine => engine.Queues.ListFairnessKeys(space, next, KeysPerLock, keys));
             keys.ForEach(visit);
             if (next < 0)
             {
@@ -144,30 +144,30 @@ internal sealed class KeyBacklogReader(Replica node)
     }
 
     // Looks up one key in one queue, or in every queue of the namespace if the queue is 0.
-    private async Task FindAsync(uint space, uint queue, byte[] name, Action<KeyView> visit)
+    private async Task FindKeyInQueuesAsync(uint space, uint queue, byte[] name, Action<KeyView> visit)
     {
-        IReadOnlyList<uint> queues = queue == 0 ? node.Host.Read(engine => engine.Queues.InNamespace(space)) : [queue];
-        foreach (var some in queues.Chunk(QueuesPerStep))
+        IReadOnlyList<uint> queues = queue == 0 ? node.Host.Read(engine => engine.Queues.ListNumbersInNamespace(space)) : [queue];
+        foreach (var chunk in queues.Chunk(QueuesPerLock))
         {
-            node.Host.Read(engine => some.Select(each => engine.Queues.FindKey(each, name)).OfType<KeyView>().ToList())
+            node.Host.Read(engine => chunk.Select(each => engine.Queues.FindFairnessKey(each, name)).OfType<KeyView>().ToList())
                 .ForEach(visit);
             await Task.Yield();
         }
     }
 
-    private async Task<KeyBacklog> DescribeAsync(KeyView key, KeyHead head, string knownName, Context context)
+    private async Task<KeyBacklog> BuildKeyBacklogAsync(KeyView key, OldestKeyRun head, string knownName, Context context)
     {
-        var (queue, hold) = node.Host.Read(engine => (engine.Queues.Get(key.Queue), engine.Queues.BlockerOfKey(key)));
-        var job = await JobOfAsync(head);
-        var idle = context.Idle.GetValueOrDefault(key.Number);
-        var workers = context.Workers.GetValueOrDefault(key.Queue);
+        var (queue, blocker) = node.Host.Read(engine => (engine.Queues.GetView(key.QueueId), engine.Queues.GetKeyBlocker(key)));
+        var job = await ReadHeadJobAsync(head);
+        var idle = context.Idle.GetValueOrDefault(key.KeyHash);
+        var workers = context.Workers.GetValueOrDefault(key.QueueId);
         var message = new KeyBacklog
         {
             Queue = queue.Name,
-            Key = knownName.Length > 0 ? knownName : NameOf(job),
-            Ready = key.Ready,
-            Running = Math.Clamp(key.Leased - idle.Total, 0, workers.Running),
-            Prefetched = Math.Min(key.Leased, idle.Prefetched),
+            Key = knownName.Length > 0 ? knownName : GetKeyName(job),
+            Ready = key.ReadyCount,
+            Running = Math.Clamp(key.LeasedCount - idle.TotalCount, 0, workers.RunningHandlerCount),
+            Prefetched = Math.Min(key.LeasedCount, idle.PrefetchedCount),
         };
         if (head.IsReady && job.Seq > 0)
         {
@@ -175,26 +175,26 @@ internal sealed class KeyBacklogReader(Replica node)
             message.OldestReady = Times.ToTimestamp(context.EpochUnixMs, head.DueMs);
         }
 
-        if (key.Ready > 0)
+        if (key.ReadyCount > 0)
         {
             var reason = new QueueWaitReason(
                 context.Space, queue.Name, new RelativeTimes(context.EpochUnixMs, node.Runtime.NowMs));
-            message.HeldBy = LimitOf(hold.Kind);
-            message.WaitReason = reason.OfHold(in hold, queue.Limits.All)
-                ?? reason.OfKey(message.Key, in hold, queue.Limits.PerKey)
-                ?? reason.OfWorkers(workers, contentType: "", "")
+            message.HeldBy = ToBacklogLimit(blocker.Reason);
+            message.WaitReason = reason.ExplainQueueBlock(in blocker, queue.Limits.WholeQueue)
+                ?? reason.ExplainKeyBlock(message.Key, in blocker, queue.Limits.PerKey)
+                ?? reason.ExplainWorkerWait(workers, contentType: "", "")
                 ?? "";
         }
 
         return message;
     }
 
-    private async Task<JobRecord> JobOfAsync(KeyHead head) =>
-        head.Seq > 0 && await node.Readers.ReadJobsAsync([head.Seq]) is [{ Seq: > 0 } job] ? job : default;
+    private async Task<JobRecord> ReadHeadJobAsync(OldestKeyRun head) =>
+        head.Seq > 0 && await node.RecordReader.ReadJobsAsync([head.Seq]) is [{ Seq: > 0 } job] ? job : default;
 
-    private static string NameOf(JobRecord job) => job.Seq == 0 ? "" : Encoding.UTF8.GetString(job.Spec.Key.Span);
+    private static string GetKeyName(JobRecord job) => job.Seq == 0 ? "" : Encoding.UTF8.GetString(job.Spec.Key.Span);
 
-    private static BacklogLimit LimitOf(BlockReason reason) => reason switch
+    private static BacklogLimit ToBacklogLimit(BlockReason reason) => reason switch
     {
         BlockReason.Paused => BacklogLimit.Paused,
         BlockReason.QueueConcurrency => BacklogLimit.QueueConcurrency,

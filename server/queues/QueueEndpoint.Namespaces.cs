@@ -15,27 +15,27 @@ internal sealed partial class QueueEndpoint
     public override Task<PutNamespaceResponse> PutNamespace(PutNamespaceRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            ThrowIf(FieldValidator.Namespace("name", request.Name)
-                | PolicyValidator.ScheduleInterval("min_schedule_interval", request.MinScheduleInterval)
-                | PolicyValidator.NamespaceLimits("limits", request.Limits));
+            ThrowIf(FieldValidator.ValidateNamespace("name", request.Name)
+                | PolicyValidator.ValidateScheduleInterval("min_schedule_interval", request.MinScheduleInterval)
+                | PolicyValidator.ValidateNamespaceLimits("limits", request.Limits));
             var put = new PutNamespace(request.Name, request.HasCreateQueues ? request.CreateQueues : null)
             {
-                ScheduleIntervalMs = request.MinScheduleInterval is { } span ? Times.CeilingMs(span) : 0,
-                Limits = PolicyMapper.NamespaceLimitsOf(request.Limits),
+                ScheduleIntervalMs = request.MinScheduleInterval is { } span ? Times.ToMsRoundedUp(span) : 0,
+                Limits = PolicyMapper.ToNamespaceLimits(request.Limits),
             };
-            var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, put);
-            ThrowIf(ApiErrors.Of(applied.Result.Code, request.Name));
-            return new PutNamespaceResponse { Revision = applied.Index };
+            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put);
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Name));
+            return new PutNamespaceResponse { Revision = applied.LogIndex };
         });
 
     public override Task<ListNamespacesResponse> ListNamespaces(
         ListNamespacesRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
         {
-            var index = await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            var principal = Caller.Of(context).Principal;
+            var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var principal = Caller.FromContext(context).Principal;
             var names = node.Host.Read(static engine => engine.Namespaces.Names)
-                .Where(name => string.CompareOrdinal(name, request.PageToken) > 0 && principal.Knows(name))
+                .Where(name => string.CompareOrdinal(name, request.PageToken) > 0 && principal.CanSeeNamespace(name))
                 .Take(NamespacesPerPage + 1)
                 .ToArray();
             var response = new ListNamespacesResponse
@@ -43,18 +43,18 @@ internal sealed partial class QueueEndpoint
                 Revision = index,
                 NextPageToken = names.Length > NamespacesPerPage ? names[NamespacesPerPage - 1] : "",
             };
-            var alerts = node.Host.Read(static engine => engine.Cluster.Alerts)
+            var alerts = node.Host.Read(static engine => engine.Cluster.FiringAlerts)
                 .Where(static alert => !alert.IsSilenced)
                 .CountBy(static alert => alert.Key.Namespace)
                 .ToDictionary();
-            var abandoned = node.Runtime.CountAbandoned();
+            var abandoned = node.Runtime.CountAbandonedSessions();
             foreach (var name in names.Take(NamespacesPerPage))
             {
                 // Read one namespace per lock acquisition, because summing its failed jobs can scan a million queues.
                 if (node.Host.Read(engine => engine.Namespaces.Find(name)) is { } view)
                 {
-                    var message = MessageOf(view, alerts.GetValueOrDefault(name), epoch);
-                    var number = node.Host.Read(engine => engine.Namespaces.TryGet(name, out var found) ? found : 0);
+                    var message = ToNamespaceMessage(view, alerts.GetValueOrDefault(name), epoch);
+                    var number = node.Host.Read(engine => engine.Namespaces.TryGetNumber(name, out var found) ? found : 0);
                     message.Workers = Math.Max(0, message.Workers - abandoned.GetValueOrDefault(number));
                     response.Namespaces.Add(message);
                 }
@@ -68,30 +68,30 @@ internal sealed partial class QueueEndpoint
     public override Task<Deletion> DeleteQueue(DeleteQueueRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() =>
         {
-            ThrowIf(FieldValidator.Name("name", request.Name));
-            var space = RequestDefaults.Namespace(request.Namespace);
-            return DeleteAsync(space, request.Name, request.Force, request.ValidateOnly, context);
+            ThrowIf(FieldValidator.ValidateName("name", request.Name));
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            return DeleteQueueOrNamespaceAsync(space, request.Name, request.Force, request.ValidateOnly, context);
         });
 
     public override Task<Deletion> DeleteNamespace(DeleteNamespaceRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() =>
         {
-            ThrowIf(FieldValidator.Namespace("name", request.Name)
+            ThrowIf(FieldValidator.ValidateNamespace("name", request.Name)
                 ?? (request.Name == JobEngine.DefaultNamespace
                     ? InvalidField("name", "the namespace 'default' cannot be deleted.")
                     : null));
-            return DeleteAsync(request.Name, "", request.Force, request.ValidateOnly, context);
+            return DeleteQueueOrNamespaceAsync(request.Name, "", request.Force, request.ValidateOnly, context);
         });
 
-    private async Task<Deletion> DeleteAsync(
-        string space, string queue, bool isForced, bool isCheck, ServerCallContext context)
+    private async Task<Deletion> DeleteQueueOrNamespaceAsync(
+        string space, string queue, bool isForced, bool validateOnly, ServerCallContext context)
     {
-        var delete = new CascadingDelete(node, space, queue, Caller.Of(context));
-        await node.Runtime.BarrierAsync(context.CancellationToken);
-        var notFound = NameOf(queue.Length > 0 ? ErrorReason.QueueNotFound : ErrorReason.NamespaceNotFound);
+        var delete = new CascadingDelete(node, space, queue, Caller.FromContext(context));
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var notFound = GetReasonName(queue.Length > 0 ? ErrorReason.QueueNotFound : ErrorReason.NamespaceNotFound);
         try
         {
-            var deletion = isCheck ? await delete.CheckAsync(isForced) : await delete.DeleteAsync(isForced);
+            var deletion = validateOnly ? await delete.CheckDeletableAsync(isForced) : await delete.DeleteAsync(isForced);
             deletion.Existed = true;
             return deletion;
         }
@@ -102,25 +102,25 @@ internal sealed partial class QueueEndpoint
         }
     }
 
-    private static Namespace MessageOf(NamespaceView view, int alerts, long epochUnixMs) => new()
+    private static Namespace ToNamespaceMessage(NamespaceView view, int alerts, long epochUnixMs) => new()
     {
         Name = view.Name,
-        Queues = view.Queues,
-        KeptQueues = view.KeptQueues,
-        Schedules = view.Schedules,
-        Jobs = view.LiveJobs,
-        Bytes = view.PayloadBytes,
-        Failed = view.Failed,
-        Dead = view.Dead,
-        Unknown = view.Unknown,
-        Workers = view.Sessions,
+        Queues = view.QueueCount,
+        KeptQueues = view.DeletedQueueCount,
+        Schedules = view.ScheduleCount,
+        Jobs = view.LiveJobCount,
+        Bytes = view.UsedQuotaBytes,
+        Failed = view.FailedCount,
+        Dead = view.DeadCount,
+        Unknown = view.UnknownCount,
+        Workers = view.SessionCount,
         Limits = PolicyMapper.ToMessage(view.Limits),
         Alerts = alerts,
-        Scheduled = view.Scheduled,
-        Ready = view.Ready,
-        Leased = view.Leased,
-        LastSuccess = StatsMapper.TimeOf(epochUnixMs, view.Stats.SucceededMs),
-        Total = StatsMapper.Of(view.Stats.Total),
-        Recent = StatsMapper.Of(view.Stats.Recent),
+        Scheduled = view.ScheduledCount,
+        Ready = view.ReadyCount,
+        Leased = view.LeasedCount,
+        LastSuccess = StatsMapper.ToOptionalTimestamp(epochUnixMs, view.Stats.LastSucceededMs),
+        Total = StatsMapper.ToMessage(view.Stats.AllTime),
+        Recent = StatsMapper.ToMessage(view.Stats.LastTwoHours),
     };
 }

@@ -11,62 +11,62 @@ namespace Sched.Server.Queues;
 /// </summary>
 internal sealed class RecentStats(Replica node)
 {
-    public const long SlotMs = 5_000;
-    public const int SlotsMax = 720;
+    public const long SlotDurationMs = 5_000;
+    public const int MaxSlots = 720;
 
     // Each ring takes at most 12 MB, which holds an hour of about 700 constantly busy queues.
-    private const int EntriesMax = 500_000;
+    private const int MaxEntriesPerRing = 500_000;
 
     // The number of queues read each time the engine lock is taken, which is well under a millisecond of work.
-    private const int QueuesPerTurn = 1_024;
+    private const int QueuesPerLock = 1_024;
 
     // A slot is closed at most this long after its end.
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SlotCheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly StatsRing _queues = new(SlotsMax, EntriesMax);
-    private readonly StatsRing _namespaces = new(SlotsMax, EntriesMax);
-    private long _observedIndex = -1;
+    private readonly StatsRing _queueRing = new(MaxSlots, MaxEntriesPerRing);
+    private readonly StatsRing _namespaceRing = new(MaxSlots, MaxEntriesPerRing);
+    private long _lastSampledLogIndex = -1;
 
-    private long CurrentSlot => node.Time.GetUtcNow().ToUnixTimeMilliseconds() / SlotMs;
+    private long CurrentSlotNumber => node.Time.GetUtcNow().ToUnixTimeMilliseconds() / SlotDurationMs;
 
     /// <param name="isCaughtUp">
     /// Whether the node's state is current. A node that replays the log must not sample, because old jobs would appear
     /// as a spike.
     /// </param>
     /// <param name="logger">Logs errors.</param>
-    public PeriodicTask NewLoop(Func<bool> isCaughtUp, ILogger logger) => new(
-        CheckInterval,
+    public PeriodicTask CreateSamplingLoop(Func<bool> isCaughtUp, ILogger logger) => new(
+        SlotCheckInterval,
         stop => isCaughtUp() ? node.Scheduler.RunAsync(SampleAsync).WaitAsync(stop) : Task.CompletedTask,
         logger);
 
     /// <summary>Closes the open slot if its time is over.</summary>
     public async Task SampleAsync()
     {
-        var (slot, index) = (CurrentSlot, node.Host.AppliedIndex);
-        if (slot == _queues.OpenSlot)
+        var (slot, index) = (CurrentSlotNumber, node.Host.AppliedIndex);
+        if (slot == _queueRing.OpenSlotNumber)
         {
             return;
         }
 
-        if (index != _observedIndex)
+        if (index != _lastSampledLogIndex)
         {
-            await ObserveAllAsync();
-            _observedIndex = index;
+            await RecordAllCountersAsync();
+            _lastSampledLogIndex = index;
         }
 
-        _queues.Advance(slot);
-        _namespaces.Advance(slot);
+        _queueRing.AdvanceToSlot(slot);
+        _namespaceRing.AdvanceToSlot(slot);
     }
 
-    /// <summary>Returns the latest periods, whose length must be a multiple of <see cref="SlotMs"/>.</summary>
-    public GetStatsResponse Read(PeriodOwner kind, uint owner, long periodMs, int count)
+    /// <summary>Returns the latest periods, whose length must be a multiple of <see cref="SlotDurationMs"/>.</summary>
+    public GetStatsResponse ReadLatestPeriods(PeriodOwner kind, uint owner, long periodMs, int count)
     {
-        node.Host.Locked(engine => Observe(engine, kind, owner));
-        var (current, slotsPerPeriod) = (CurrentSlot, periodMs / SlotMs);
+        node.Host.RunLocked(engine => RecordCounters(engine, kind, owner));
+        var (current, slotsPerPeriod) = (CurrentSlotNumber, periodMs / SlotDurationMs);
         var first = ((current / slotsPerPeriod) - count + 1) * slotsPerPeriod;
-        var slots = RingOf(kind).Read(owner, current).Where(slot => slot.Slot >= first)
+        var slots = GetRing(kind).ReadSlots(owner, current).Where(slot => slot.Slot >= first)
             .ToLookup(slot => (slot.Slot - first) / slotsPerPeriod);
-        var response = new GetStatsResponse { From = Times.FromUnixMs(first * SlotMs) };
+        var response = new GetStatsResponse { From = Times.FromUnixMs(first * SlotDurationMs) };
         for (var i = 0; i < count; i++)
         {
             response.Periods.Add(new V1.JobStats
@@ -87,33 +87,33 @@ internal sealed class RecentStats(Replica node)
         return response;
     }
 
-    private async Task ObserveAllAsync()
+    private async Task RecordAllCountersAsync()
     {
-        node.Host.Locked(engine =>
+        node.Host.RunLocked(engine =>
         {
             foreach (var name in engine.Namespaces.Names)
             {
-                if (engine.Namespaces.TryGet(name, out var number))
+                if (engine.Namespaces.TryGetNumber(name, out var number))
                 {
-                    Observe(engine, PeriodOwner.Namespace, number);
+                    RecordCounters(engine, PeriodOwner.Namespace, number);
                 }
             }
         });
-        foreach (var some in Enumerable.Range(1, node.Host.Read(static engine => engine.Queues.Count))
-            .Chunk(QueuesPerTurn))
+        foreach (var chunk in Enumerable.Range(1, node.Host.Read(static engine => engine.Queues.Count))
+            .Chunk(QueuesPerLock))
         {
             await Task.Yield();
-            node.Host.Locked(engine => Array.ForEach(some, queue => Observe(engine, PeriodOwner.Queue, (uint)queue)));
+            node.Host.RunLocked(engine => Array.ForEach(chunk, queue => RecordCounters(engine, PeriodOwner.Queue, (uint)queue)));
         }
     }
 
-    private void Observe(JobEngine engine, PeriodOwner kind, uint owner)
+    private void RecordCounters(JobEngine engine, PeriodOwner kind, uint owner)
     {
-        var stats = engine.Queues.StatsOf(kind, owner);
-        var total = stats.Total.Counts;
-        RingOf(kind).Observe(owner, stats.SinceMs, unchecked(new RingCounts(
-            (int)total.Started, (int)total.Succeeded, (int)total.Failed, (int)total.Dead, (int)total.Expired)));
+        var stats = engine.Queues.GetStats(kind, owner);
+        var total = stats.AllTime.Counts;
+        GetRing(kind).RecordCounters(owner, stats.FirstSampleMs, unchecked(new RingCounts(
+            (int)total.StartedAttempts, (int)total.Succeeded, (int)total.FailedAttempts, (int)total.Dead, (int)total.Expired)));
     }
 
-    private StatsRing RingOf(PeriodOwner kind) => kind == PeriodOwner.Queue ? _queues : _namespaces;
+    private StatsRing GetRing(PeriodOwner kind) => kind == PeriodOwner.Queue ? _queueRing : _namespaceRing;
 }

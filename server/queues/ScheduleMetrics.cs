@@ -6,19 +6,19 @@ namespace Sched.Server.Queues;
 
 /// <summary>Metrics for late schedules and for each schedule's last success.</summary>
 /// <remarks>
-/// These metrics cover <see cref="ClusterMetrics.NamesMax"/> schedules, late schedules first, with the labels
+/// These metrics cover <see cref="ClusterMetrics.MaxExportedQueuesOrSchedules"/> schedules, late schedules first, with the labels
 /// <c>sched_namespace</c> and <c>schedule</c>. A schedule that has never succeeded has no timestamp.
 /// <c>sched_schedules_omitted</c> has no labels.
 /// </remarks>
 internal sealed class ScheduleMetrics
 {
     // The number of schedules scanned each time the engine lock is taken.
-    private const int PlacesPerStep = 10_000;
+    private const int SchedulesScannedPerLock = 10_000;
 
     private const double MsPerSecond = 1_000;
 
-    private readonly List<(KeyValuePair<string, object?>[] Labels, LastSuccess Success)> _rows = [];
-    private int _leftOut;
+    private readonly List<(KeyValuePair<string, object?>[] Labels, LastSuccess Success)> _exportedSchedules = [];
+    private int _omittedScheduleCount;
     private long _epochUnixMs;
 
     private ScheduleMetrics()
@@ -29,47 +29,47 @@ internal sealed class ScheduleMetrics
     /// <param name="spaces">The names of the namespaces to include, keyed by internal ID.</param>
     /// <param name="names">Finds the names of schedules.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
-    public static async Task<ScheduleMetrics> ReadAsync(
+    public static async Task<ScheduleMetrics> CollectAsync(
         Replica node, Dictionary<uint, string> spaces, ScheduleNames names, long epochUnixMs)
     {
         var all = new List<LastSuccess>();
         for (int from = 0, next = -1; next != 0; from = next)
         {
-            next = node.Host.Read(engine => engine.Schedules.ListSuccesses(from, PlacesPerStep, all));
+            next = node.Host.Read(engine => engine.Schedules.ListLastSuccesses(from, SchedulesScannedPerLock, all));
             await Task.Yield();
         }
 
         // The sort below is stable, so each scrape exports the same schedules and their Prometheus time series have no
         // gaps.
-        all.RemoveAll(schedule => !spaces.ContainsKey(schedule.Namespace));
-        LastSuccess[] shown =
-            [.. all.OrderByDescending(static schedule => schedule.IsLate).Take(ClusterMetrics.NamesMax)];
-        var metrics = new ScheduleMetrics { _leftOut = all.Count - shown.Length, _epochUnixMs = epochUnixMs };
-        var found = await names.FindAsync(Array.ConvertAll(shown, static schedule => schedule.Revision));
-        foreach (var schedule in shown)
+        all.RemoveAll(schedule => !spaces.ContainsKey(schedule.NamespaceNumber));
+        LastSuccess[] exported =
+            [.. all.OrderByDescending(static schedule => schedule.IsScheduleLate).Take(ClusterMetrics.MaxExportedQueuesOrSchedules)];
+        var metrics = new ScheduleMetrics { _omittedScheduleCount = all.Count - exported.Length, _epochUnixMs = epochUnixMs };
+        var found = await names.FindAsync(Array.ConvertAll(exported, static schedule => schedule.ScheduleRevision));
+        foreach (var schedule in exported)
         {
-            if (found.TryGetValue(schedule.Revision, out var name))
+            if (found.TryGetValue(schedule.ScheduleRevision, out var name))
             {
-                var space = spaces[schedule.Namespace];
-                metrics._rows.Add(([new(ClusterMetrics.NamespaceLabel, space), new("schedule", name)], schedule));
+                var space = spaces[schedule.NamespaceNumber];
+                metrics._exportedSchedules.Add(([new(ClusterMetrics.NamespaceLabel, space), new("schedule", name)], schedule));
             }
         }
 
         return metrics;
     }
 
-    public async Task WriteAsync(IMetricWriter writer)
+    public async Task WriteMetricsAsync(IMetricWriter writer)
     {
-        writer.Add(
+        writer.WriteSample(
             "sched_schedules_omitted", "gauge", "Schedules omitted from the metrics because there are too many.",
-            _leftOut);
-        writer.Begin("sched_schedule_late", "gauge", "1 if no run of the schedule has succeeded in time.");
-        _rows.ForEach(row => writer.Add(row.Labels, row.Success.IsLate ? 1 : 0));
-        writer.Begin(
+            _omittedScheduleCount);
+        writer.BeginMetric("sched_schedule_late", "gauge", "1 if no run of the schedule has succeeded in time.");
+        _exportedSchedules.ForEach(row => writer.WriteSample(row.Labels, row.Success.IsScheduleLate ? 1 : 0));
+        writer.BeginMetric(
             "sched_schedule_last_success_timestamp_seconds", "gauge", "When a run of the schedule last succeeded.");
-        foreach (var (labels, success) in _rows.Where(static row => row.Success.AtMs > 0))
+        foreach (var (labels, success) in _exportedSchedules.Where(static row => row.Success.SucceededAtMs > 0))
         {
-            writer.Add(labels, (_epochUnixMs + success.AtMs) / MsPerSecond);
+            writer.WriteSample(labels, (_epochUnixMs + success.SucceededAtMs) / MsPerSecond);
         }
 
         await writer.FlushAsync();

@@ -6,7 +6,7 @@ namespace Sched.Server.Queues;
 /// <summary>Resolves schedule names from the store, and caches the most recent result.</summary>
 internal sealed class ScheduleNames(Replica node)
 {
-    private Dictionary<long, string> _known = [];
+    private Dictionary<long, string> _cachedNameByRevision = [];
 
     /// <summary>Finds names by revision number. Schedules deleted in the meantime are omitted.</summary>
     public async Task<IReadOnlyDictionary<long, string>> FindAsync(long[] revisions)
@@ -15,7 +15,7 @@ internal sealed class ScheduleNames(Replica node)
         var unknown = new List<long>();
         foreach (var revision in revisions)
         {
-            if (_known.TryGetValue(revision, out var name))
+            if (_cachedNameByRevision.TryGetValue(revision, out var name))
             {
                 found.Add(revision, name);
             }
@@ -25,7 +25,7 @@ internal sealed class ScheduleNames(Replica node)
             }
         }
 
-        foreach (var record in unknown.Count == 0 ? [] : await node.Readers.ReadJobsAsync([.. unknown]))
+        foreach (var record in unknown.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. unknown]))
         {
             if (record.Seq > 0)
             {
@@ -33,6 +33,6 @@ internal sealed class ScheduleNames(Replica node)
             }
         }
 
-        return _known = found;
+        return _cachedNameByRevision = found;
     }
 }

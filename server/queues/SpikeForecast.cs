@@ -12,36 +12,36 @@ namespace Sched.Server.Queues;
 /// </summary>
 internal sealed class SpikeForecast(Replica node)
 {
-    private const int MinutesMax = 20;
-    private const int SpikesMax = 20;
-    private const int JobsMin = 10;
+    private const int MaxMinutesExamined = 20;
+    private const int MaxSpikes = 20;
+    private const int MinJobsPerSpike = 10;
 
     // The maximum number of jobs sampled for each minute of the forecast. Scanning this many holds the engine lock for
     // about a millisecond.
-    private const int LooksPerMinute = 250_000;
+    private const int MaxSampledJobsPerMinute = 250_000;
     private const long MsPerMinute = 60_000;
 
-    private readonly Dictionary<uint, QueueWorkerCounts> _crowds = QueueWorkerCounts.OfAll(node);
+    private readonly Dictionary<uint, QueueWorkerCounts> _workerCountsByQueue = QueueWorkerCounts.CountForAllQueues(node);
 
     // For each queue, the estimated cluster time at which its workers will have finished the backlog and all earlier
     // spikes in the forecast.
-    private readonly Dictionary<uint, long> _freeMs = [];
+    private readonly Dictionary<uint, long> _drainedAtMsByQueue = [];
 
     /// <param name="fromMs">The start of the first minute.</param>
     /// <param name="due">How many jobs are due in each minute.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
     /// <param name="maySee">Returns whether the caller may see a namespace's queues.</param>
-    public async Task<IEnumerable<Spike>> ListAsync(
+    public async Task<IEnumerable<Spike>> ListSpikesAsync(
         long fromMs, long[] due, long epochUnixMs, Func<string, bool> maySee)
     {
         var spikes = new List<Spike>();
-        foreach (var (minute, count) in due.Index().Where(static minute => minute.Item >= JobsMin)
-            .OrderByDescending(static minute => minute.Item).Take(MinutesMax).OrderBy(static minute => minute.Index))
+        foreach (var (minute, count) in due.Index().Where(static minute => minute.Item >= MinJobsPerSpike)
+            .OrderByDescending(static minute => minute.Item).Take(MaxMinutesExamined).OrderBy(static minute => minute.Index))
         {
             var dueMs = fromMs + (minute * MsPerMinute);
-            foreach (var (queue, jobs) in CountByQueue(dueMs, count).Where(static queue => queue.Value >= JobsMin))
+            foreach (var (queue, jobs) in CountDueJobsByQueue(dueMs, count).Where(static queue => queue.Value >= MinJobsPerSpike))
             {
-                var spike = Of(queue, jobs, dueMs, epochUnixMs);
+                var spike = EstimateSpike(queue, jobs, dueMs, epochUnixMs);
                 if (maySee(spike.Namespace))
                 {
                     spikes.Add(spike);
@@ -51,32 +51,32 @@ internal sealed class SpikeForecast(Replica node)
             await Task.Yield();
         }
 
-        return spikes.OrderByDescending(static spike => spike.Jobs).Take(SpikesMax).OrderBy(static spike => spike.Due);
+        return spikes.OrderByDescending(static spike => spike.Jobs).Take(MaxSpikes).OrderBy(static spike => spike.Due);
     }
 
-    private Dictionary<uint, long> CountByQueue(long dueMs, long count)
+    private Dictionary<uint, long> CountDueJobsByQueue(long dueMs, long count)
     {
         var queues = new Dictionary<uint, long>();
-        if (!node.Host.Read(engine => engine.Due.FindQueues(
-            dueMs, LooksPerMinute, queue => CollectionsMarshal.GetValueRefOrAddDefault(queues, queue, out _)++)))
+        if (!node.Host.Read(engine => engine.DueRuns.TryVisitQueuesDueInMinute(
+            dueMs, MaxSampledJobsPerMinute, queue => CollectionsMarshal.GetValueRefOrAddDefault(queues, queue, out _)++)))
         {
             // Extrapolate from the sample.
-            var seen = Math.Max(1, queues.Values.Sum());
+            var sampled = Math.Max(1, queues.Values.Sum());
             foreach (var queue in queues.Keys)
             {
-                queues[queue] = (long)((double)queues[queue] * count / seen);
+                queues[queue] = (long)((double)queues[queue] * count / sampled);
             }
         }
 
         return queues;
     }
 
-    private Spike Of(uint queue, long jobs, long dueMs, long epochUnixMs)
+    private Spike EstimateSpike(uint queue, long jobs, long dueMs, long epochUnixMs)
     {
         var (view, space, runUs) = node.Host.Read(engine => (
-            engine.Queues.Get(queue), engine.Namespaces.NameOf(engine.Queues.NamespaceOf(queue)),
-            engine.Queues.StatsOf(PeriodOwner.Queue, queue).TypicalRunUs));
-        var time = new DrainRateEstimate(view, _crowds.GetValueOrDefault(queue).Slots, runUs);
+            engine.Queues.GetView(queue), engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue)),
+            engine.Queues.GetStats(PeriodOwner.Queue, queue).MeanRunUs));
+        var estimate = new DrainTimeEstimator(view, _workerCountsByQueue.GetValueOrDefault(queue).AcceptingSlotCount, runUs);
         var spike = new Spike
         {
             Namespace = space,
@@ -84,13 +84,13 @@ internal sealed class SpikeForecast(Replica node)
             Due = Times.ToTimestamp(epochUnixMs, dueMs),
             Jobs = jobs,
         };
-        if (time.Of(jobs) is { } all && time.UntilLastStart(jobs) is { } untilLast)
+        if (estimate.EstimateDrainTime(jobs) is { } all && estimate.EstimateTimeToLastStart(jobs) is { } untilLast)
         {
-            var free = _freeMs.TryGetValue(queue, out var known)
+            var drainedAtMs = _drainedAtMsByQueue.TryGetValue(queue, out var known)
                 ? known
-                : node.Runtime.NowMs + (long)time.Of(view.Ready)!.Value.TotalMilliseconds;
-            var startMs = Math.Max(dueMs, free);
-            _freeMs[queue] = startMs + (long)all.TotalMilliseconds;
+                : node.Runtime.NowMs + (long)estimate.EstimateDrainTime(view.ReadyCount)!.Value.TotalMilliseconds;
+            var startMs = Math.Max(dueMs, drainedAtMs);
+            _drainedAtMsByQueue[queue] = startMs + (long)all.TotalMilliseconds;
             spike.LastStart = Times.ToTimestamp(epochUnixMs, startMs + (long)untilLast.TotalMilliseconds);
         }
 

@@ -6,25 +6,25 @@ namespace Sched.Server.Requests;
 
 /// <summary>Why a request or an item was rejected. Holds everything needed for its gRPC status or ItemError.</summary>
 internal sealed record ApiError(
-    StatusCode Code, ErrorReason Reason, string Message, params (string Name, string Value)[] Facts)
+    StatusCode Code, ErrorReason Reason, string Message, params (string Name, string Value)[] Details)
 {
     // Messages are truncated because they echo names from the request. An oversized trailer makes HTTP clients close
     // the connection, failing its other requests too.
-    private const int MessageCharsMax = 2_000;
-    private const int ValueCharsMax = 500;
-    private const int FieldsMax = 10;
-    private const int FieldCharsMax = 200;
+    private const int MaxMessageChars = 2_000;
+    private const int MaxDetailValueChars = 500;
+    private const int MaxFieldViolations = 10;
+    private const int MaxFieldChars = 200;
 
     /// <summary>Creates an error for invalid fields.</summary>
     public ApiError(
         StatusCode code, ErrorReason reason, FieldViolation[] fields, params (string Name, string Value)[] facts)
         : this(code, reason, ErrorTrailer.TextOf(fields), facts) =>
-        Fields = fields;
+        FieldViolations = fields;
 
-    public string Message { get; } = Short(Message, MessageCharsMax);
+    public string Message { get; } = Truncate(Message, MaxMessageChars);
 
     /// <summary>The invalid fields. Empty if the error is not about fields.</summary>
-    public FieldViolation[] Fields { get; } = [];
+    public FieldViolation[] FieldViolations { get; } = [];
 
     /// <summary>
     /// Merges two validation results, so that a caller can fix all invalid fields in one go. Other errors are not
@@ -32,32 +32,32 @@ internal sealed record ApiError(
     /// </summary>
     public static ApiError? operator |(ApiError? one, ApiError? other) =>
         one is null ? other
-        : other is null or { Fields.Length: 0 } || one.Fields.Length is 0 or >= FieldsMax ? one
-        : new ApiError(one.Code, one.Reason, [.. one.Fields, .. other.Fields], one.Facts);
+        : other is null or { FieldViolations.Length: 0 } || one.FieldViolations.Length is 0 or >= MaxFieldViolations ? one
+        : new ApiError(one.Code, one.Reason, [.. one.FieldViolations, .. other.FieldViolations], one.Details);
 
     public RpcException ToException() => new(
-        new Status(Code, Message), new Metadata { { ErrorTrailer.Name, ToDetails() } });
+        new Status(Code, Message), new Metadata { { ErrorTrailer.Name, ToTrailerBytes() } });
 
     /// <summary>The encoded status for the RPC's trailer.</summary>
-    public byte[] ToDetails() => ErrorTrailer.Write(ToItem());
+    public byte[] ToTrailerBytes() => ErrorTrailer.Write(ToItemError());
 
-    public ItemError ToItem()
+    public ItemError ToItemError()
     {
-        var error = new ItemError { Code = (int)Code, Reason = ApiErrors.NameOf(Reason), Message = Message };
-        foreach (var (name, value) in Facts)
+        var error = new ItemError { Code = (int)Code, Reason = ApiErrors.GetReasonName(Reason), Message = Message };
+        foreach (var (name, value) in Details)
         {
-            error.Metadata[name] = Short(value, ValueCharsMax);
+            error.Metadata[name] = Truncate(value, MaxDetailValueChars);
         }
 
-        error.Fields.Add(Fields.Select(static field =>
+        error.Fields.Add(FieldViolations.Select(static field =>
             new FieldViolation
             {
-                Path = Short(field.Path, FieldCharsMax),
-                Description = Short(field.Description, FieldCharsMax),
+                Path = Truncate(field.Path, MaxFieldChars),
+                Description = Truncate(field.Description, MaxFieldChars),
             }));
         return error;
     }
 
-    private static string Short(string text, int charsMax) =>
-        text.Length <= charsMax ? text : $"{ErrorFingerprinter.Cut(text, charsMax)}...";
+    private static string Truncate(string text, int charsMax) =>
+        text.Length <= charsMax ? text : $"{ErrorFingerprinter.Truncate(text, charsMax)}...";
 }

@@ -9,7 +9,7 @@ namespace Sched.Server.Requests;
 /// <summary>Factory methods for request and item errors.</summary>
 internal static class ApiErrors
 {
-    private static readonly Dictionary<ErrorReason, string> Names = Enum.GetValues<ErrorReason>()
+    private static readonly Dictionary<ErrorReason, string> ProtoNamesByReason = Enum.GetValues<ErrorReason>()
         .ToDictionary(reason => reason, reason => ErrorsReflection.Descriptor.EnumTypes
             .Single(type => type.Name == nameof(ErrorReason)).FindValueByNumber((int)reason).Name);
 
@@ -23,17 +23,17 @@ internal static class ApiErrors
     }
 
     /// <summary>The reason's name in the .proto file.</summary>
-    public static string NameOf(ErrorReason reason) => Names[reason];
+    public static string GetReasonName(ErrorReason reason) => ProtoNamesByReason[reason];
 
     public static ApiError InvalidField(string field, string why) =>
-        new(StatusCode.InvalidArgument, ErrorReason.InvalidField, Wrong(field, why));
+        new(StatusCode.InvalidArgument, ErrorReason.InvalidField, CreateViolations(field, why));
 
-    public static ApiError NeverFires(string field, string why) =>
-        new(StatusCode.InvalidArgument, ErrorReason.NeverFires, Wrong(field, why));
+    public static ApiError ScheduleNeverFires(string field, string why) =>
+        new(StatusCode.InvalidArgument, ErrorReason.NeverFires, CreateViolations(field, why));
 
     public static ApiError PayloadTooLarge(string field, int bytes) => new(
         StatusCode.InvalidArgument, ErrorReason.PayloadTooLarge,
-        Wrong(field, $"{bytes} bytes; the limit is {Limits.PayloadBytesMax}."), ("limit", $"{Limits.PayloadBytesMax}"));
+        CreateViolations(field, $"{bytes} bytes; the limit is {Limits.MaxPayloadBytes}."), ("limit", $"{Limits.MaxPayloadBytes}"));
 
     /// <param name="field">The list field that is too large.</param>
     /// <param name="size">The actual size.</param>
@@ -41,13 +41,13 @@ internal static class ApiErrors
     /// <param name="unit">The unit of the size and the limit: "items" or "bytes".</param>
     public static ApiError RequestTooLarge(string field, long size, int limit, string unit) => new(
         StatusCode.InvalidArgument, ErrorReason.RequestTooLarge,
-        Wrong(field, $"{size} {unit}; the limit is {limit}."), ("limit", $"{limit}"));
+        CreateViolations(field, $"{size} {unit}; the limit is {limit}."), ("limit", $"{limit}"));
 
     public static ApiError NoSuchPath(string list) => new(
         StatusCode.Unimplemented, ErrorReason.UnknownMethod,
         $"No endpoint matches this path. GET {list} lists all endpoints.");
 
-    public static ApiError WrongMethod(string method, string allowed) => new(
+    public static ApiError HttpMethodNotAllowed(string method, string allowed) => new(
         StatusCode.Unimplemented, ErrorReason.UnknownMethod, $"This path does not support {method}. Use {allowed}.",
         ("allow", allowed));
 
@@ -58,7 +58,7 @@ internal static class ApiErrors
 
     public static ApiError NotSupported(string field) => new(
         StatusCode.Unimplemented, ErrorReason.NotSupported,
-        Wrong(field, "this version does not support it. Omit it."));
+        CreateViolations(field, "this version does not support it. Omit it."));
 
     public static ApiError NoLeader() => NoLeader(members: 1, []);
 
@@ -87,8 +87,8 @@ internal static class ApiErrors
 
     public static ApiError MessageTooLarge() => new(
         StatusCode.ResourceExhausted, ErrorReason.MessageTooLarge,
-        $"The message exceeds {FieldValidator.MessageBytesMax} bytes. Send smaller messages.",
-        ("limit", $"{FieldValidator.MessageBytesMax}"));
+        $"The message exceeds {FieldValidator.MaxMessageBytes} bytes. Send smaller messages.",
+        ("limit", $"{FieldValidator.MaxMessageBytes}"));
 
     public static ApiError NotLeader(string? leader) => leader is null
         ? NoLeader()
@@ -99,15 +99,15 @@ internal static class ApiErrors
         StatusCode.Unavailable, ErrorReason.CommitUnknown,
         "The change may or may not have been committed. Retry with the same IDs; it is applied only once.");
 
-    public static ApiError TooDeep() => InvalidField(Nesting.Field, $"it {Nesting.Error}");
+    public static ApiError NestingTooDeep() => InvalidField(Nesting.Field, $"it {Nesting.Error}");
 
-    public static ApiError Unreadable() => InvalidField(
+    public static ApiError MalformedRequest() => InvalidField(
         "request",
         "it is not a valid message for this RPC. Generate the client from the .proto files of this version.");
 
     public static ApiError Internal(string what) => new(StatusCode.Internal, ErrorReason.InternalError, what);
 
-    public static ApiError NotReading(string why) => new(
+    public static ApiError ClientNotReading(string why) => new(
         StatusCode.ResourceExhausted, ErrorReason.Overloaded,
         $"{why} The stream was closed. Open another one and resume the session.");
 
@@ -122,7 +122,7 @@ internal static class ApiErrors
         $"Client {client} has reached the limit of {waiters} waits and watches, or all clients together have reached "
         + $"{4 * waiters}. Wait for a batch instead of its jobs, or raise --max-waiters and memory on all nodes.");
 
-    public static ApiError TooMuchHeld(string client, long bytes) => new(
+    public static ApiError MemoryQuotaExceeded(string client, long bytes) => new(
         StatusCode.ResourceExhausted, ErrorReason.Overloaded,
         $"Client {client} has {bytes >> 20} MB of pending requests and unread responses, or all clients together "
         + "have four times as much. Retry with fewer concurrent large requests.");
@@ -144,7 +144,7 @@ internal static class ApiErrors
         $"Node '{name}' at {address} is already a member, with a different name or address. Remove it first, or "
         + "choose another name and address.", ("member", name));
 
-    public static ApiError MemberHasLostItsDirectory(string name) => new(
+    public static ApiError MemberDataLost(string name) => new(
         StatusCode.AlreadyExists, ErrorReason.MemberExists,
         $"Node '{name}' is a member, but has come back with a new data directory. Replace it: schedctl "
         + $"cluster replace {name}.", ("member", name));
@@ -155,7 +155,7 @@ internal static class ApiErrors
         + $"directory. To finish an interrupted replacement, run: schedctl cluster remove {replaced}.",
         ("member", name));
 
-    /// <summary>Has the reason of <see cref="NodeNotWaiting"/>, so that callers wait for the node to start.</summary>
+    /// <summary>Has the reason of <see cref="NodeNotWaitingToJoin"/>, so that callers wait for the node to start.</summary>
     public static ApiError MemberIsDown(string name) => new(
         StatusCode.NotFound, ErrorReason.MemberNotFound,
         $"Node '{name}' is already a member, but is unreachable, and no node of that name is waiting to join. Start "
@@ -170,7 +170,7 @@ internal static class ApiErrors
         StatusCode.NotFound, ErrorReason.MemberNotFound,
         $"There is no member '{name}'. To see the names, run: schedctl cluster status.", ("member", name));
 
-    public static ApiError NodeNotWaiting(string name) => new(
+    public static ApiError NodeNotWaitingToJoin(string name) => new(
         StatusCode.NotFound, ErrorReason.MemberNotFound,
         $"No node named '{name}' is waiting to join. Start it with an empty data directory and a member in its "
         + $"settings, or give its address: {name}=HOST:RAFT-PORT:PEER-PORT.", ("member", name));
@@ -182,20 +182,20 @@ internal static class ApiErrors
         ("id", id));
 
     /// <summary>A schedule change cannot be undone because the schedule was modified again later.</summary>
-    public static ApiError ChangedAgain(string schedule) => new(
+    public static ApiError ScheduleChangedSince(string schedule) => new(
         StatusCode.Aborted, ErrorReason.EtagMismatch,
         $"Schedule '{schedule}' has been modified since, so this change was not undone. Choose a revision from "
         + "the schedule's history, and revert to it.",
         ("schedule", schedule));
 
-    public static ApiError OperationReused(string id, string backfill) => new(
+    public static ApiError BackfillIdReused(string id, string backfill) => new(
         StatusCode.AlreadyExists, ErrorReason.JobIdReused,
         $"Operation '{id}' belongs to the backfill '{backfill}' with a different period or max_concurrency. "
             + "Choose another ID.",
         ("id", id));
 
     /// <param name="run">The job ID of one of the schedule's unfinished runs.</param>
-    public static ApiError NoCapacityForRun(string schedule, string run) => new(
+    public static ApiError MaxConcurrentRunsReached(string schedule, string run) => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         $"Schedule '{schedule}' is at its limit of concurrent runs, and job '{run}' is one of them. Wait for it to "
             + "finish, or cancel it. If it is waiting for a retry, requeue it to run it now.",
@@ -213,16 +213,16 @@ internal static class ApiErrors
         StatusCode.NotFound, ErrorReason.BatchNotFound,
         $"There is no batch '{batch}' in this namespace. Open it first.", ("batch", batch));
 
-    public static ApiError BatchDone(string batch) => new(
+    public static ApiError BatchFinished(string batch) => new(
         StatusCode.FailedPrecondition, ErrorReason.BatchDone,
         $"Batch '{batch}' has finished or was cancelled, so it accepts no new jobs. Open a new batch.",
         ("batch", batch));
 
-    public static ApiError NothingToCancel(string batch) => new(
+    public static ApiError BatchAlreadySucceeded(string batch) => new(
         StatusCode.FailedPrecondition, ErrorReason.BatchDone,
         $"Batch '{batch}' has succeeded, so there is nothing to cancel.", ("batch", batch));
 
-    public static ApiError CannotAccept(string batch, string why) => new(
+    public static ApiError CannotAcceptBatch(string batch, string why) => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState, $"Cannot accept batch '{batch}': {why}.",
         ("batch", batch));
 
@@ -233,20 +233,20 @@ internal static class ApiErrors
 
     private static ApiError TooManyBulkOperations() => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"The namespace is already running {Limits.BulkOperationsRunning} bulk operations, or has run "
-        + $"{Limits.BulkOperationsKept} within the last hour, or is cancelling "
-        + $"{Limits.BatchCancellationsRunning} batches. Try again when one has finished.",
+        $"The namespace is already running {Limits.MaxRunningBulkOperations} bulk operations, or has run "
+        + $"{Limits.MaxRetainedBulkOperations} within the last hour, or is cancelling "
+        + $"{Limits.MaxRunningBatchCancellations} batches. Try again when one has finished.",
         ("limit", "bulk operations"));
 
     private static ApiError TooManyBatches() => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"The namespace has {Limits.BatchesPerNamespace:N0} unfinished batches, or {Limits.BatchesKeptPerNamespace:N0} "
+        $"The namespace has {Limits.MaxLiveBatchesPerNamespace:N0} unfinished batches, or {Limits.MaxRetainedBatchesPerNamespace:N0} "
             + "that have failed or finished within the last hour. Close, cancel or accept some: schedctl batch list.",
         ("limit", "batches"));
 
     private static ApiError BatchFull(string batch) => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"Batch '{batch}' has reached the limit of {Limits.JobsPerBatch:N0} jobs. Split the work into more batches.",
+        $"Batch '{batch}' has reached the limit of {Limits.MaxJobsPerBatch:N0} jobs. Split the work into more batches.",
         ("limit", "jobs per batch"), ("batch", batch));
 
     public static ApiError BatchExists(string name) => new(
@@ -259,7 +259,7 @@ internal static class ApiErrors
         StatusCode.FailedPrecondition, ErrorReason.CannotJoin,
         $"Node '{name}' cannot become a member, because {why}.", ("member", name));
 
-    public static ApiError CannotInitialize(string name, string why) => new(
+    public static ApiError CannotInitializeCluster(string name, string why) => new(
         StatusCode.FailedPrecondition, ErrorReason.CannotJoin,
         $"Node '{name}' cannot create a cluster, because {why}.", ("member", name));
 
@@ -272,12 +272,12 @@ internal static class ApiErrors
                 + "cluster would lose quorum. Start or repair them first.",
         ("member", name), ("unreachable", string.Join(", ", unreachable)));
 
-    public static ApiError ChangeInProgress(string name) => new(
+    public static ApiError MembershipChangeInProgress(string name) => new(
         StatusCode.Aborted, ErrorReason.ChangeInProgress,
         $"Node '{name}' is being added or removed. Wait for that membership change to finish. To cancel an addition, "
         + "stop the new node.", ("member", name));
 
-    public static ApiError NoTransferee(string name) => new(
+    public static ApiError CannotTransferLeadership(string name) => new(
         StatusCode.Unavailable, ErrorReason.NoLeader,
         $"Cannot transfer leadership to {name}: that node is unreachable or lagging. Try again.");
 
@@ -293,25 +293,25 @@ internal static class ApiErrors
         ("member", members));
 
     /// <summary>There is no leader because too many members are out of disk space.</summary>
-    public static ApiError OutOfCapacity(string members) => new(
+    public static ApiError NoLeaderDiskFull(string members) => new(
         StatusCode.ResourceExhausted, ErrorReason.DiskFull,
         $"The cluster has no leader, because the disk is full on {members}. Free some space, and the cluster "
         + "recovers automatically.",
         ("member", members));
 
     /// <param name="members">The nodes that are unreachable or run an older version.</param>
-    public static ApiError NotUpdated(string members) => new(
+    public static ApiError MembersNotUpgraded(string members) => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         $"Cannot finalize the upgrade: {members} must be reachable and run the new version. To see the versions, run: "
         + "schedctl cluster status.",
         ("member", members));
 
-    public static ApiError PermanentlyPaused() => new(
+    public static ApiError CannotResumeDevRestore() => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         "This backup was opened with --dev for inspection, so no jobs run here. To restore it, run: "
         + "schedd restore FILE --data-dir DIR.");
 
-    public static ApiError CannotResume(string why) =>
+    public static ApiError CannotResumeCluster(string why) =>
         new(StatusCode.FailedPrecondition, ErrorReason.InvalidState, $"The cluster cannot resume. {why}");
 
     public static ApiError ClusterPaused() => new(
@@ -350,41 +350,41 @@ internal static class ApiErrors
         StatusCode.FailedPrecondition, ErrorReason.RequestSkipped,
         "The nodes failed to apply this request and skipped it. See their logs, and please report a bug.", ("id", id));
 
-    public static ApiError Stopping() => new(
+    public static ApiError NodeStopping() => new(
         StatusCode.Unavailable, ErrorReason.Stopping, "This node is shutting down. Try another.");
 
-    /// <param name="left">What the queue or namespace still contains.</param>
+    /// <param name="remaining">What the queue or namespace still contains.</param>
     /// <param name="queue">The queue being deleted; empty if the namespace itself is being deleted.</param>
     /// <param name="isForced">Whether the delete is forced. Only workers can block a forced delete.</param>
-    public static ApiError NotEmpty(string space, string queue, Deletion left, bool isForced)
+    public static ApiError QueueOrNamespaceNotEmpty(string space, string queue, Deletion remaining, bool isForced)
     {
         var (what, command) = queue.Length == 0
             ? ($"Namespace '{space}'", $"namespace delete {space}")
             : ($"Queue '{queue}'", $"queue delete {queue} --namespace {space}");
-        var more = left.Schedules > left.ScheduleNames.Count ? ", ..." : "";
-        var names = $" ({string.Join(", ", left.ScheduleNames)}{more})";
+        var more = remaining.Schedules > remaining.ScheduleNames.Count ? ", ..." : "";
+        var names = $" ({string.Join(", ", remaining.ScheduleNames)}{more})";
         (long Count, string One, string Many)[] all =
         [
-            (left.Jobs - left.BlockingJobs, "unfinished job", "unfinished jobs"),
-            (left.BlockingJobs, "failed job that blocks a key", "failed jobs that block keys"),
-            (left.Schedules, $"schedule{names}", $"schedules{names}"),
-            (left.Workers, "worker", "workers"), (left.Batches, "unfinished batch", "unfinished batches"),
+            (remaining.Jobs - remaining.BlockingJobs, "unfinished job", "unfinished jobs"),
+            (remaining.BlockingJobs, "failed job that blocks a key", "failed jobs that block keys"),
+            (remaining.Schedules, $"schedule{names}", $"schedules{names}"),
+            (remaining.Workers, "worker", "workers"), (remaining.Batches, "unfinished batch", "unfinished batches"),
         ];
         var found = all.Where(static each => each.Count > 0)
             .Select(static each => $"{each.Count:N0} {(each.Count == 1 ? each.One : each.Many)}");
-        var workers = left.Workers == 0 ? "" : " Stop the workers first: schedctl worker drain NAME.";
+        var workers = remaining.Workers == 0 ? "" : " Stop the workers first: schedctl worker drain NAME.";
         var force = isForced
             ? ""
             : $" To also cancel its jobs and delete its schedules, run: schedctl {command} --force.";
         return new ApiError(
             StatusCode.FailedPrecondition, ErrorReason.NotEmpty,
             $"{what} is not empty: {string.Join(", ", found)}.{workers}{force}",
-            ("jobs", $"{left.Jobs}"), ("schedules", $"{left.Schedules}"), ("workers", $"{left.Workers}"));
+            ("jobs", $"{remaining.Jobs}"), ("schedules", $"{remaining.Schedules}"), ("workers", $"{remaining.Workers}"));
     }
 
     /// <summary>Maps an engine result code to an error. Returns null if the engine accepted the command.</summary>
     /// <param name="what">The ID or name that the request refers to.</param>
-    public static ApiError? Of(ResultCode code, string what) => code switch
+    public static ApiError? FromResultCode(ResultCode code, string what) => code switch
     {
         ResultCode.Done or ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.Superseded => null,
         ResultCode.JobIdReused => new(StatusCode.AlreadyExists, ErrorReason.JobIdReused,
@@ -409,20 +409,20 @@ internal static class ApiErrors
             $"There is no queue '{what}'. To create it, run: schedctl queue put {what}.", ("queue", what)),
         ResultCode.NamespaceNotFound => new(StatusCode.NotFound, ErrorReason.NamespaceNotFound,
             $"There is no namespace '{what}'. To see the names, run: schedctl namespace list.", ("namespace", what)),
-        ResultCode.TooManyQueues => LimitReached("queues", Limits.QueuesMax),
-        ResultCode.TooManySessions => LimitReached("sessions", Limits.SessionsMax),
+        ResultCode.TooManyQueues => LimitReached("queues", Limits.MaxQueues),
+        ResultCode.TooManySessions => LimitReached("sessions", Limits.MaxSessions),
         ResultCode.TooManyPolicies => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-            $"The namespace has reached the limit of {Limits.PoliciesMax} distinct job policies. Use fewer.",
+            $"The namespace has reached the limit of {Limits.MaxPoliciesPerNamespace} distinct job policies. Use fewer.",
             ("limit", "policies")),
         ResultCode.DueOutOfRange => new(StatusCode.OutOfRange, ErrorReason.DueOutOfRange,
-            Wrong("due", "it is too far in the future. The limit is 33 years after cluster creation.")),
+            CreateViolations("due", "it is too far in the future. The limit is 33 years after cluster creation.")),
         ResultCode.InvalidState => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
             $"Job '{what}' cannot be changed in its current state.", ("id", what)),
         ResultCode.ScheduleBusy => ScheduleBusy(what),
         ResultCode.CalendarNotFound => CalendarNotFound(what),
         ResultCode.TooManyCalendars => TooManyCalendars(what),
-        ResultCode.TooManySets => TooManySets(what),
-        ResultCode.OrderingInUse => OrderingInUse(what),
+        ResultCode.TooManySets => TooManyScheduleSets(what),
+        ResultCode.OrderingInUse => CannotChangeOrdering(what),
         ResultCode.ScheduleNotFound => new(StatusCode.NotFound, ErrorReason.ScheduleNotFound,
             $"There is no schedule '{what}' in this namespace.", ("schedule", what)),
         ResultCode.RevisionConflict => new(StatusCode.Aborted, ErrorReason.EtagMismatch,
@@ -430,41 +430,41 @@ internal static class ApiErrors
             ("schedule", what)),
         ResultCode.NotSettled =>
             Overloaded($"Schedule '{what}' is still processing occurrences that are due. Try again."),
-        ResultCode.TooManySchedules => LimitReached("schedules", Limits.SchedulesMax),
+        ResultCode.TooManySchedules => LimitReached("schedules", Limits.MaxSchedules),
         ResultCode.TooManyTokens => AuthErrors.TooManyTokens(what),
         ResultCode.TokenNotFound => AuthErrors.TokenNotFound(what),
-        ResultCode.NotYourSet => AuthErrors.NotYourSet(what),
-        ResultCode.NotYourKey => AuthErrors.NotYourKey(what),
-        ResultCode.LimitOverridden => AuthErrors.LimitOverridden(what),
-        ResultCode.NotYourLimits => AuthErrors.NotYourLimits(what),
+        ResultCode.NotYourSet => AuthErrors.ScheduleSetNotOwned(what),
+        ResultCode.NotYourKey => AuthErrors.UniqueKeyNotOwned(what),
+        ResultCode.LimitOverridden => AuthErrors.QueueLimitOverridden(what),
+        ResultCode.NotYourLimits => AuthErrors.QueueLimitsNotOwned(what),
         ResultCode.AlertNotFound => new(StatusCode.NotFound, ErrorReason.AlertNotFound,
             $"Alert {what} is not firing. List alerts with: schedctl status", ("alert", what)),
-        ResultCode.TooManyNamespaces => LimitReached("namespaces", Limits.NamespacesMax),
-        ResultCode.TooManyJobs => LimitReached("jobs", Limits.JobsMax),
+        ResultCode.TooManyNamespaces => LimitReached("namespaces", Limits.MaxNamespaces),
+        ResultCode.TooManyJobs => LimitReached("jobs", Limits.MaxLiveJobs),
         ResultCode.BulkOperationNotFound => BulkOperationNotFound(what),
         ResultCode.BulkOperationIdReused => BulkOperationIdReused(what),
         ResultCode.StepRejected => Overloaded("Another step of the bulk operation was applied first. Try again."),
         ResultCode.TooManyBulkOperations => TooManyBulkOperations(),
         ResultCode.BatchNotFound => BatchNotFound(what),
-        ResultCode.BatchDone => BatchDone(what),
+        ResultCode.BatchDone => BatchFinished(what),
         ResultCode.BatchReused => BatchExists(what),
         ResultCode.TooManyBatches => TooManyBatches(),
         ResultCode.BatchFull => BatchFull(what),
         ResultCode.OutOfBounds => InvalidField("request", $"a number or length in '{what}' is out of bounds."),
-        _ => OfOthers(code, what),
+        _ => FromRareResultCode(code, what),
     };
 
-    private static ApiError OfOthers(ResultCode code, string what) => code switch
+    private static ApiError FromRareResultCode(ResultCode code, string what) => code switch
     {
         ResultCode.CalendarInUse => new(StatusCode.FailedPrecondition, ErrorReason.CalendarInUse,
             $"Schedules use calendar '{what}'. Change or delete them first; 'schedctl calendar get' lists them.",
             ("calendar", what)),
-        ResultCode.TokenRevoked => AuthErrors.Rejected(),
+        ResultCode.TokenRevoked => AuthErrors.UnknownToken(),
         ResultCode.ChangedConcurrently => Overloaded($"'{what}' is being changed by other requests. Try again."),
-        ResultCode.CommandRoleRequired => AuthErrors.CommandFollowUp(what),
+        ResultCode.CommandRoleRequired => AuthErrors.FollowUpNeedsCommandRole(what),
         ResultCode.BootstrapOutOfOrder => NoLeader(),
         ResultCode.ClusterPaused => ClusterPaused(),
-        ResultCode.NotEmpty => NotEmpty(what, "", new Deletion(), isForced: false),
+        ResultCode.NotEmpty => QueueOrNamespaceNotEmpty(what, "", new Deletion(), isForced: false),
         ResultCode.Partial => Overloaded("The request was too large for one step. Try again."),
         _ => Internal($"Unexpected code {code} for '{what}'."),
     };
@@ -472,14 +472,14 @@ internal static class ApiErrors
     private static ApiError CalendarNotFound(string schedule) => new(StatusCode.NotFound, ErrorReason.CalendarNotFound,
         $"The calendar of schedule '{schedule}' does not exist. Create it first: schedctl calendar put");
 
-    private static ApiError TooManySets(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"Cannot add schedule set '{name}': the limit is {Limits.SetsPerNamespace:N0} per namespace. Use the same set "
+    private static ApiError TooManyScheduleSets(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+        $"Cannot add schedule set '{name}': the limit is {Limits.MaxScheduleSetsPerNamespace:N0} per namespace. Use the same set "
             + "name for all builds of an application, or another namespace.",
         ("limit", "schedule_sets"));
 
     private static ApiError TooManyCalendars(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"Cannot add calendar '{name}': the limit is {Limits.CalendarsPerNamespace} per namespace and "
-            + $"{Limits.CalendarsMax} per cluster. Delete unused calendars.",
+        $"Cannot add calendar '{name}': the limit is {Limits.MaxCalendarsPerNamespace} per namespace and "
+            + $"{Limits.MaxCalendars} per cluster. Delete unused calendars.",
         ("limit", "calendars"));
 
     private static ApiError ScheduleBusy(string id) => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
@@ -487,14 +487,14 @@ internal static class ApiErrors
             + "finish, or cancel it.",
         ("id", id));
 
-    private static ApiError OrderingInUse(string queue) => new(
+    private static ApiError CannotChangeOrdering(string queue) => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         $"Queue '{queue}' cannot change its ordering while it has unfinished jobs or blocked keys. Keep its ordering, "
         + "wait until it is empty, or use a new queue.",
         ("queue", queue));
 
     /// <summary>The job exists, but its state does not allow the requested change.</summary>
-    public static ApiError InvalidState(string id, RunState state)
+    public static ApiError InvalidJobState(string id, RunState state)
     {
         var why = state switch
         {
@@ -505,19 +505,19 @@ internal static class ApiErrors
             _ => "it is dead. Requeue it first. To move it before it runs, pause its queue until then",
         };
         return new ApiError(StatusCode.FailedPrecondition, ErrorReason.InvalidState, $"Job '{id}': {why}.",
-            ("id", id), ("state", StateName(state)));
+            ("id", id), ("state", FormatState(state)));
     }
 
     /// <summary>A job in a final state cannot be modified.</summary>
-    public static ApiError AlreadyFinished(string id, RunState state) => new(
+    public static ApiError JobAlreadyFinished(string id, RunState state) => new(
         StatusCode.FailedPrecondition, ErrorReason.AlreadyFinished,
-        $"Job '{id}' has finished as {StateName(state)}. Only DEAD and UNKNOWN jobs can run again. Submit a new job.",
-        ("id", id), ("state", StateName(state)));
+        $"Job '{id}' has finished as {FormatState(state)}. Only DEAD and UNKNOWN jobs can run again. Submit a new job.",
+        ("id", id), ("state", FormatState(state)));
 
-    private static FieldViolation[] Wrong(string field, string why) =>
+    private static FieldViolation[] CreateViolations(string field, string why) =>
         [new FieldViolation { Path = field, Description = why }];
 
-    private static string StateName(RunState state) => state.ToString().ToUpperInvariant();
+    private static string FormatState(RunState state) => state.ToString().ToUpperInvariant();
 
     private static ApiError LimitReached(string limit, int max) => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached, $"The cluster has reached its limit of {max} {limit}.",

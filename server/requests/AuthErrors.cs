@@ -12,33 +12,33 @@ internal static class AuthErrors
         + "token, run this on a node, with its data directory: schedctl --socket DATA/admin.sock token create NAME "
         + "--role admin.");
 
-    public static ApiError Foreign(string why) => new(
+    public static ApiError NonLocalRequest(string why) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "This cluster has authentication disabled, so it serves only local clients. The request was rejected because "
         + $"{why}.");
 
-    public static ApiError Malformed(string why) => new(
+    public static ApiError MalformedToken(string why) => new(
         StatusCode.Unauthenticated, ErrorReason.TokenInvalid, $"Malformed API token: {why}");
 
-    public static ApiError Rejected() => new(
+    public static ApiError UnknownToken() => new(
         StatusCode.Unauthenticated, ErrorReason.TokenInvalid,
         "Unknown API token. It has expired, was revoked, or belongs to another cluster.");
 
-    public static ApiError Expired(Principal principal) => new(
+    public static ApiError TokenExpired(Principal principal) => new(
         StatusCode.Unauthenticated, ErrorReason.TokenInvalid,
         $"API token '{principal.Name}' expired at "
         + $"{principal.Token.ExpiresAt.ToDateTimeOffset():yyyy-MM-dd HH:mm}Z. An "
         + "administrator can create a new one: schedctl token create.");
 
     /// <param name="principal">The rejected caller.</param>
-    /// <param name="needs">The role that the request requires.</param>
+    /// <param name="required">The role that the request requires.</param>
     /// <param name="space">The request's namespace; empty for the whole cluster.</param>
-    public static ApiError PermissionDenied(Principal principal, Role needs, string space)
+    public static ApiError PermissionDenied(Principal principal, Role required, string space)
     {
-        var (role, where) = (NameOf(needs), space.Length == 0 ? "" : $" in namespace '{space}'");
+        var (role, where) = (GetRoleName(required), space.Length == 0 ? "" : $" in namespace '{space}'");
         return new(
             StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
-            $"The token '{principal.Name}' does not have the role '{role}'{where}. {Remedy(principal, needs, space)}",
+            $"The token '{principal.Name}' does not have the role '{role}'{where}. {SuggestRemedy(principal, required, space)}",
             [("role", role), .. space.Length == 0 ? ((string, string)[])[] : [("namespace", space)]]);
     }
 
@@ -51,46 +51,46 @@ internal static class AuthErrors
         + "Select the namespace with -n or in the application's configuration.",
         ("namespace", space));
 
-    public static ApiError NotYourQueue(string name, string space, string queue) => new(
+    public static ApiError QueueNotPermitted(string name, string space, string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"The token '{name}' cannot lease jobs from queue '{queue}' in namespace '{space}'. An administrator can "
         + $"create one that can: schedctl token create {ShellCommand.Quote(name)} --role work --namespace "
         + $"{ShellCommand.Quote(space)} --queue {ShellCommand.Quote(queue)}.",
         ("role", "work"), ("namespace", space), ("queue", queue));
 
-    public static ApiError NotYourSet(string set) => new(
+    public static ApiError ScheduleSetNotOwned(string set) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"The schedules of '{set}' belong to an operator, or to an application with a different token. Give this "
         + "application its own name with Sched:Name.");
 
-    public static ApiError NotYourKey(string key) => new(
+    public static ApiError UniqueKeyNotOwned(string key) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"Unique key '{key}' is held by another caller's job. Use a different key, or a token with the operate role.",
         ("key", key));
 
-    public static ApiError CommandFollowUp(string what) => new(
+    public static ApiError FollowUpNeedsCommandRole(string what) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"The change to '{what}' could start a command job that follows a batch, so it requires the role 'command'. "
         + "To stop the batch without starting its follow-ups, run: schedctl batch cancel NAME",
         ("role", "command"));
 
-    public static ApiError LimitOverridden(string queue) => new(
+    public static ApiError QueueLimitOverridden(string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"An operator's limit on queue '{queue}' overrides a declared limit. The other declared limits were applied. "
         + $"To see the limits, run: schedctl queue get {queue}",
         ("queue", queue));
 
-    public static ApiError NotYourLimits(string queue) => new(
+    public static ApiError QueueLimitsNotOwned(string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"Another application has declared the limits of queue '{queue}', so none were changed. To remove them and "
         + $"the queue's other settings, run: schedctl queue put {queue} --reset",
         ("queue", queue));
 
-    public static ApiError NoPing() => new(
+    public static ApiError NotPingUrl() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "This is not a ping URL. Create one with: schedctl schedule put NAME --ping");
 
-    public static ApiError NoReports(string schedule) => new(
+    public static ApiError PingsNotAccepted(string schedule) => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         $"Schedule '{schedule}' no longer accepts pings: its job does not run externally.", ("schedule", schedule));
 
@@ -98,28 +98,28 @@ internal static class AuthErrors
         StatusCode.NotFound, ErrorReason.TokenNotFound,
         $"There is no token '{name}', or none with this number. List tokens with: schedctl token list", ("name", name));
 
-    public static ApiError OnlyTokens() => new(
+    public static ApiError LoginCannotCreateLogin() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "A dashboard login cannot create other logins. Use an API token: schedctl login.");
 
-    public static ApiError NamedLogin() => new(
+    public static ApiError NamedLoginRequiresSso() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "Only single sign-on can log in another user. Omit the name, or create an API token for the user.");
 
-    public static ApiError ProviderChanged() => new(
+    public static ApiError OidcProviderChanged() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "The single sign-on settings have changed during the login. Try again.");
 
-    public static ApiError HashTaken() => new(
+    public static ApiError SecretAlreadyInUse() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "Another token or login has this secret or certificate. Use a new one, or revoke that token first.");
 
-    public static ApiError OldLogin() => new(
+    public static ApiError LoginTooOld() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "Tokens and login settings can be changed only within five minutes of logging in, so that a stolen session "
         + "cannot extend its access. Log out, log in again, and retry.");
 
-    public static ApiError NameTaken(string name) => new(
+    public static ApiError UserNameUsedByToken(string name) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"User '{name}' cannot log in, because an API token has the same name. Give the token a different name.",
         ("name", name));
@@ -132,20 +132,20 @@ internal static class AuthErrors
 
     // Suggests a command that creates a token with the missing role. The suggested token keeps the caller's current
     // roles, so that it can replace the old token.
-    private static string Remedy(Principal principal, Role needs, string space)
+    private static string SuggestRemedy(Principal principal, Role required, string space)
     {
-        if (needs is Role.Admin or Role.Backup)
+        if (required is Role.Admin or Role.Backup)
         {
             return "Ask an administrator.";
         }
 
         var roles = principal.Token.Grants.Where(grant => grant.Namespace == space).Select(static grant => grant.Role)
-            .Append(needs).Distinct().Select(static role => $" --role {NameOf(role)}");
+            .Append(required).Distinct().Select(static role => $" --role {GetRoleName(role)}");
         var option = space.Length == 0 ? "" : $" --namespace {ShellCommand.Quote(space)}";
         return "An administrator can create one that does: "
             + $"schedctl token create {ShellCommand.Quote(principal.Name)}{string.Concat(roles)}{option}.";
     }
 
     /// <summary>The user-facing name of a role: <c>operate</c>.</summary>
-    public static string NameOf(Role role) => role.ToString().ToLowerInvariant();
+    public static string GetRoleName(Role role) => role.ToString().ToLowerInvariant();
 }

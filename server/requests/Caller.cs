@@ -7,48 +7,48 @@ namespace Sched.Server.Requests;
 
 /// <summary>The caller of a request and its permissions. Every request has one.</summary>
 /// <param name="Principal">The caller's token.</param>
-/// <param name="Text">The display name: <c>ci (anna@laptop, 10.0.0.5)</c>.</param>
-internal sealed record Caller(Principal Principal, string Text)
+/// <param name="DisplayName">The display name: <c>ci (anna@laptop, 10.0.0.5)</c>.</param>
+internal sealed record Caller(Principal Principal, string DisplayName)
 {
     /// <summary>The client-assigned request number; 0 for none.</summary>
-    public long Call { get; init; }
+    public long RequestNumber { get; init; }
 
     /// <summary>
     /// If true, the request sees only jobs submitted under the caller's token name, and schedules that the caller owns
     /// directly or through a schedule set.
     /// </summary>
-    public bool IsOwnOnly { get; init; }
+    public bool IsLimitedToOwnJobs { get; init; }
 
     /// <exception cref="InvalidOperationException">The request was not authenticated.</exception>
-    public static Caller Of(ServerCallContext context) => context.GetHttpContext().Features.Get<Caller>()
+    public static Caller FromContext(ServerCallContext context) => context.GetHttpContext().Features.Get<Caller>()
         ?? throw new InvalidOperationException($"The caller of {context.Method} was not authenticated.");
 
     /// <summary>Whether the given owner ID was derived from the caller's token name.</summary>
-    public bool Owns(long owner) => owner != 0 && owner == Principal.Owner;
+    public bool IsOwner(long owner) => owner != 0 && owner == Principal.OwnerId;
 
     /// <summary>Whether the job was submitted under the caller's token name.</summary>
-    public bool Owns(in JobRecord job) => Owns(JobBody.Read(job.Spec.Body).Owner);
+    public bool IsOwner(in JobRecord job) => IsOwner(JobBody.Read(job.Spec.Body).Owner);
 
     /// <summary>Whether a job is visible to this request.</summary>
-    public bool Sees(in JobRecord job) => !IsOwnOnly || Owns(in job);
+    public bool CanSeeJob(in JobRecord job) => !IsLimitedToOwnJobs || IsOwner(in job);
 
     /// <summary>Whether the caller may modify other callers' jobs.</summary>
-    public bool MayOperate(string space) => Principal.May(Role.Operate, space);
+    public bool HasOperateRole(string space) => Principal.HasRole(Role.Operate, space);
 
     /// <summary>The caller's <see cref="UniqueRule.Owner"/> in a namespace.</summary>
-    public long KeyOwnerIn(string space) => MayOperate(space) ? 0 : Principal.Owner;
+    public long GetUniqueKeyOwner(string space) => HasOperateRole(space) ? 0 : Principal.OwnerId;
 
     /// <summary>The restrictions for the caller's commands on jobs and batches.</summary>
     /// <param name="space">The request's namespace.</param>
-    /// <param name="checkedSeq">See <see cref="Restrictions.CheckedSeq"/>.</param>
-    public Restrictions RestrictionsIn(string space, long? checkedSeq = null) =>
-        new() { CheckedSeq = checkedSeq, WithoutCommands = !Principal.May(Role.Command, space) };
+    /// <param name="checkedSeq">See <see cref="Restrictions.MaxAuthorizedSeq"/>.</param>
+    public Restrictions GetRestrictions(string space, long? checkedSeq = null) =>
+        new() { MaxAuthorizedSeq = checkedSeq, LacksCommandRole = !Principal.HasRole(Role.Command, space) };
 
     /// <summary>Returns an error if the caller lacks permission to run the job; otherwise null.</summary>
     /// <param name="isCommand">Whether this is a command job; see <see cref="ShellJobDetector"/>.</param>
     /// <param name="space">The job's namespace.</param>
-    public ApiError? RunError(bool isCommand, string space) =>
-        !isCommand || Principal.May(Role.Command, space)
+    public ApiError? CheckCommandRole(bool isCommand, string space) =>
+        !isCommand || Principal.HasRole(Role.Command, space)
             ? null
             : AuthErrors.PermissionDenied(Principal, Role.Command, space);
 }

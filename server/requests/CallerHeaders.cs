@@ -10,30 +10,30 @@ namespace Sched.Server.Requests;
 internal static class CallerHeaders
 {
     // Added by a node that forwards a request. Trusted only from peer nodes.
-    public const string Header = "sched-caller";
-    private const string TokenHeader = "sched-token";
+    public const string ForwardedCallerHeader = "sched-caller";
+    private const string TokenIdHeader = "sched-token";
 
     // The header in which the SDK sends the client's self-reported name.
-    private const string ClientHeader = "sched-client";
-    private const int ClientCharsMax = 100;
+    private const string ClientNameHeader = "sched-client";
+    private const int MaxClientNameChars = 100;
 
     // The client-assigned request number, which stays the same across retries.
-    private const string CallHeader = "sched-call";
+    private const string RequestNumberHeader = "sched-call";
 
     /// <summary>
     /// Formats the caller's display name as <c>token (client, address)</c>, such as <c>ci (anna@laptop, 10.0.0.5)</c>.
     /// The token name and the address are verified, but the client name is self-reported.
     /// </summary>
-    public static string TextOf(ServerCallContext context, Principal principal)
+    public static string FormatDisplayName(ServerCallContext context, Principal principal)
     {
         if (IsForwarded(context))
         {
-            return Via(context, Uri.UnescapeDataString(context.RequestHeaders.GetValue(Header)!));
+            return AppendForwardingMember(context, Uri.UnescapeDataString(context.RequestHeaders.GetValue(ForwardedCallerHeader)!));
         }
 
-        var address = NameOf(context.GetHttpContext().Connection.RemoteIpAddress);
-        var client = context.RequestHeaders.GetValue(ClientHeader) is { } name && IsPlain(name)
-            ? Read(name)
+        var address = FormatAddress(context.GetHttpContext().Connection.RemoteIpAddress);
+        var client = context.RequestHeaders.GetValue(ClientNameHeader) is { } name && IsSafeClientName(name)
+            ? DecodeClientName(name)
             : "";
         return (principal.Name, client) switch
         {
@@ -48,30 +48,30 @@ internal static class CallerHeaders
     /// Builds the gRPC client-name header for a plain HTTP request, from the name that the client sent or else from its
     /// User-Agent.
     /// </summary>
-    public static Metadata HeadersOf(HttpContext http)
+    public static Metadata CreateClientNameHeaders(HttpContext http)
     {
-        var name = http.Request.Headers[ClientHeader] is [{ } chosen, ..]
+        var name = http.Request.Headers[ClientNameHeader] is [{ } chosen, ..]
             ? chosen
             : http.Request.Headers.UserAgent.ToString().Split(' ')[0];
-        return IsPlain(name) ? new Metadata { { ClientHeader, name } } : [];
+        return IsSafeClientName(name) ? new Metadata { { ClientNameHeader, name } } : [];
     }
 
     /// <summary>The client-assigned request number; 0 for none.</summary>
-    public static long CallOf(ServerCallContext context) => NumberOf(context, CallHeader) ?? 0;
+    public static long GetRequestNumber(ServerCallContext context) => ParseNumberHeader(context, RequestNumberHeader) ?? 0;
 
     /// <summary>The API token ID of a forwarded request.</summary>
-    public static long? TokenOf(ServerCallContext context) => NumberOf(context, TokenHeader);
+    public static long? GetForwardedTokenId(ServerCallContext context) => ParseNumberHeader(context, TokenIdHeader);
 
     /// <summary>The headers to send when forwarding a request.</summary>
-    public static Metadata Forward(ServerCallContext context)
+    public static Metadata CreateForwardingHeaders(ServerCallContext context)
     {
-        var caller = Caller.Of(context);
+        var caller = Caller.FromContext(context);
         return new Metadata
         {
             // Header values must be ASCII.
-            { Header, Uri.EscapeDataString(caller.Text) },
-            { TokenHeader, caller.Principal.Token.Id.ToString(CultureInfo.InvariantCulture) },
-            { CallHeader, caller.Call.ToString(CultureInfo.InvariantCulture) },
+            { ForwardedCallerHeader, Uri.EscapeDataString(caller.DisplayName) },
+            { TokenIdHeader, caller.Principal.Token.Id.ToString(CultureInfo.InvariantCulture) },
+            { RequestNumberHeader, caller.RequestNumber.ToString(CultureInfo.InvariantCulture) },
         };
     }
 
@@ -79,43 +79,43 @@ internal static class CallerHeaders
     /// Appends the forwarding member, as its certificate names it, to the caller that it has reported. So the audit log
     /// shows which node vouched for the caller.
     /// </summary>
-    public static string Via(ServerCallContext context, string caller) =>
-        PeerMember.Of(context) is { } member ? $"{caller} (via {member.Name})" : caller;
+    public static string AppendForwardingMember(ServerCallContext context, string caller) =>
+        PeerMember.FromContext(context) is { } member ? $"{caller} (via {member.Name})" : caller;
 
     /// <summary>The key for per-client limits: the token name, or else the client's address.</summary>
-    public static string ClientOf(HttpContext context) => ClientOf(context, context.Features.Get<Caller>()?.Principal);
+    public static string GetQuotaKey(HttpContext context) => GetQuotaKey(context, context.Features.Get<Caller>()?.Principal);
 
-    /// <inheritdoc cref="ClientOf(HttpContext)"/>
+    /// <inheritdoc cref="GetQuotaKey(HttpContext)"/>
     /// <param name="principal">The caller, for a request that does not have its principal attached yet.</param>
-    public static string ClientOf(HttpContext context, Principal? principal) =>
-        principal?.Name is { Length: > 0 } name ? name : NetOf(context.Connection.RemoteIpAddress);
+    public static string GetQuotaKey(HttpContext context, Principal? principal) =>
+        principal?.Name is { Length: > 0 } name ? name : GetNetworkKey(context.Connection.RemoteIpAddress);
 
     /// <summary>The key that identifies an address in per-client limits.</summary>
-    public static string NetOf(IPAddress? address) => NameOf(ClientNetwork.Of(address));
+    public static string GetNetworkKey(IPAddress? address) => FormatAddress(ClientNetwork.FromAddress(address));
 
     /// <summary>Formats an address for display.</summary>
-    public static string NameOf(IPAddress? address) => address?.ToString() ?? "on this node";
+    public static string FormatAddress(IPAddress? address) => address?.ToString() ?? "on this node";
 
     /// <summary>True if another node forwarded the request.</summary>
     public static bool IsForwarded(ServerCallContext context) =>
-        RequestClass.IsFromPeer(context) && context.RequestHeaders.GetValue(Header) is not null;
+        RequestClass.IsFromPeer(context) && context.RequestHeaders.GetValue(ForwardedCallerHeader) is not null;
 
-    private static long? NumberOf(ServerCallContext context, string header) => long.TryParse(
+    private static long? ParseNumberHeader(ServerCallContext context, string header) => long.TryParse(
         context.RequestHeaders.GetValue(header), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         ? number
         : null;
 
     // Decodes a client name, in which the SDK percent-encodes non-ASCII characters.
-    private static string Read(string name)
+    private static string DecodeClientName(string name)
     {
         var text = Uri.UnescapeDataString(name);
-        return text.EnumerateRunes().All(static rune => Rune.IsLetterOrDigit(rune) || IsPlain($"{rune}")) ? text : name;
+        return text.EnumerateRunes().All(static rune => Rune.IsLetterOrDigit(rune) || IsSafeClientName($"{rune}")) ? text : name;
     }
 
     // Whether a client name consists only of printable ASCII. Parentheses are rejected because they would let a client
     // fake the address in its display name.
-    private static bool IsPlain(string name) =>
-        name.Length is > 0 and <= ClientCharsMax
+    private static bool IsSafeClientName(string name) =>
+        name.Length is > 0 and <= MaxClientNameChars
         && !name.AsSpan().ContainsAnyExceptInRange('!', '~')
         && !name.AsSpan().ContainsAny('(', ')');
 }

@@ -15,24 +15,24 @@ internal sealed partial class ErrorTranslator(
     ILogger<ErrorTranslator> logger)
 {
     // Throttles error logging, so that a caller that triggers a bug cannot fill the disk.
-    private static readonly TimeSpan LogPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinLogInterval = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<string, long> _loggedAt = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _lastLoggedAtByMethod = new(StringComparer.Ordinal);
 
-    internal static ApiError? ErrorOf(Exception error) => error switch
+    internal static ApiError? ToApiError(Exception error) => error switch
     {
         NotLeaderException => ApiErrors.NoLeader(),
         CommitUnknownException => ApiErrors.CommitUnknown(),
         OverloadedException overloaded => ApiErrors.Overloaded(overloaded.Message),
         RequestSkippedException => ApiErrors.RequestSkipped(""),
-        CorruptStateException => ApiErrors.Stopping(),
+        CorruptStateException => ApiErrors.NodeStopping(),
         CorruptRecordException corrupt => ApiErrors.RecordCorrupt(corrupt.Message),
-        InvalidProtocolBufferException => ApiErrors.Unreadable(),
+        InvalidProtocolBufferException => ApiErrors.MalformedRequest(),
         _ => null,
     };
 
     /// <summary>Whether an exception is a bug, rather than a rejection, a timeout or a lost connection.</summary>
-    public static bool IsBug(Exception error) => ErrorOf(error) is null
+    public static bool IsBug(Exception error) => ToApiError(error) is null
         && error is not (RpcException or OperationCanceledException or TimeoutException or IOException);
 
     public RpcException Translate(Exception error, ServerCallContext context)
@@ -42,12 +42,12 @@ internal sealed partial class ErrorTranslator(
             reportCorruption(corrupt);
         }
 
-        if (ErrorOf(error) is { } apiError)
+        if (ToApiError(error) is { } apiError)
         {
             return apiError.ToException();
         }
 
-        if (context.CancellationToken.IsCancellationRequested || error is OperationCanceledException || HasGone(error))
+        if (context.CancellationToken.IsCancellationRequested || error is OperationCanceledException || IsCallerDisconnect(error))
         {
             return new RpcException(new Status(StatusCode.Cancelled, "The caller has closed the connection."));
         }
@@ -58,9 +58,9 @@ internal sealed partial class ErrorTranslator(
         }
 
         var now = time.GetTimestamp();
-        if (!_loggedAt.TryGetValue(context.Method, out var last) || time.GetElapsedTime(last, now) >= LogPause)
+        if (!_lastLoggedAtByMethod.TryGetValue(context.Method, out var last) || time.GetElapsedTime(last, now) >= MinLogInterval)
         {
-            _loggedAt[context.Method] = now;
+            _lastLoggedAtByMethod[context.Method] = now;
             Log.Failed(logger, context.Method, error);
         }
 
@@ -68,7 +68,7 @@ internal sealed partial class ErrorTranslator(
     }
 
     // Detects a disconnected caller, whose stream may break before the cancellation token fires.
-    private static bool HasGone(Exception error) =>
+    private static bool IsCallerDisconnect(Exception error) =>
         error is ConnectionResetException or IOException { InnerException: ConnectionAbortedException };
 
     private static partial class Log

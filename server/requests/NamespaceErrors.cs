@@ -11,33 +11,33 @@ namespace Sched.Server.Requests;
 internal sealed class NamespaceErrors(string space, Func<NamespaceLimits> readLimits)
 {
     // The namespace's limits, cached because one request can have a thousand rejected jobs.
-    private NamespaceLimits? _limits;
+    private NamespaceLimits? _cachedLimits;
 
-    private NamespaceLimits MayHave => _limits ??= readLimits();
+    private NamespaceLimits Quotas => _cachedLimits ??= readLimits();
 
     /// <param name="code">The engine's result code.</param>
     /// <param name="what">The ID or name that the request refers to.</param>
     /// <param name="queue">The queue specified in the request.</param>
-    public ApiError? Of(ResultCode code, string what, string queue) => code switch
+    public ApiError? FromResultCode(ResultCode code, string what, string queue) => code switch
     {
-        ResultCode.NamespaceNotFound => ApiErrors.Of(code, space),
-        ResultCode.QueueNotFound => ApiErrors.Of(code, queue),
-        ResultCode.QueueQuota => Quota(
-            "queues", "queues (a deleted queue counts until its jobs are purged, at least an hour)", MayHave.Queues),
-        ResultCode.ScheduleQuota => Quota("schedules", "schedules and schedule sets", MayHave.Schedules),
-        ResultCode.JobQuota => Quota("jobs", "jobs (unfinished, or batch follow-ups)", MayHave.Jobs),
-        ResultCode.PayloadQuota => Quota(
-            "bytes", "bytes of unfinished jobs, batch follow-ups, schedules and key versions", MayHave.PayloadBytes),
-        ResultCode.SubmitQuota => Quota("submits", "submitted jobs per second", MayHave.SubmitsPerSecond),
-        ResultCode.VersionQuota => Quota(
+        ResultCode.NamespaceNotFound => ApiErrors.FromResultCode(code, space),
+        ResultCode.QueueNotFound => ApiErrors.FromResultCode(code, queue),
+        ResultCode.QueueQuota => QuotaExceeded(
+            "queues", "queues (a deleted queue counts until its jobs are purged, at least an hour)", Quotas.Queues),
+        ResultCode.ScheduleQuota => QuotaExceeded("schedules", "schedules and schedule sets", Quotas.Schedules),
+        ResultCode.JobQuota => QuotaExceeded("jobs", "jobs (unfinished, or batch follow-ups)", Quotas.Jobs),
+        ResultCode.PayloadQuota => QuotaExceeded(
+            "bytes", "bytes of unfinished jobs, batch follow-ups, schedules and key versions", Quotas.PayloadBytes),
+        ResultCode.SubmitQuota => QuotaExceeded("submits", "submitted jobs per second", Quotas.SubmitsPerSecond),
+        ResultCode.VersionQuota => QuotaExceeded(
             "jobs",
-            $"versions of keys and schedules (each expires after a day; a job quota allows {Limits.VersionsPerJob} "
+            $"versions of keys and schedules (each expires after a day; a job quota allows {Limits.VersionQuotaPerJob} "
                 + "per job)",
-            MayHave.Versions),
-        _ => ApiErrors.Of(code, what),
+            Quotas.MaxVersions),
+        _ => ApiErrors.FromResultCode(code, what),
     };
 
-    private ApiError Quota(string limit, string what, long number) => new(
+    private ApiError QuotaExceeded(string limit, string what, long number) => new(
         StatusCode.ResourceExhausted, ErrorReason.QuotaExceeded,
         $"Namespace '{space}' has reached its limit of {number:N0} {what}. To raise it, run: schedctl "
         + $"namespace put {space} --max-{limit} NUMBER.",

@@ -11,6 +11,6 @@ internal sealed class PeerConnectionTag(PeerCertificate? certificate)
 {
     public PeerCertificate? Certificate => certificate;
 
-    public static PeerCertificate? CertificateOf(ServerCallContext context) =>
+    public static PeerCertificate? GetPeerCertificate(ServerCallContext context) =>
         context.GetHttpContext().Features.Get<PeerConnectionTag>()?.Certificate;
 }

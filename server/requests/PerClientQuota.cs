@@ -4,38 +4,38 @@ namespace Sched.Server.Requests;
 /// Shares a limited resource among clients. Each client may use a quarter of the total, so that one client cannot
 /// starve the rest. The share is this large because many machines behind one NAT address count as one client.
 /// </summary>
-internal sealed class PerClientQuota(long all)
+internal sealed class PerClientQuota(long totalLimit)
 {
-    private readonly Lock _takenLock = new();
-    private readonly Dictionary<string, long> _taken = [];
-    private long _sum;
+    private readonly Lock _usageLock = new();
+    private readonly Dictionary<string, long> _usageByClient = [];
+    private long _totalUsage;
 
-    public long PerClient { get; } = all / 4;
+    public long MaxPerClient { get; } = totalLimit / 4;
 
     /// <summary>Returns false, and reserves nothing, if the per-client or the total limit would be exceeded.</summary>
-    public bool TryTake(string client, long amount)
+    public bool TryAcquire(string client, long amount)
     {
-        lock (_takenLock)
+        lock (_usageLock)
         {
-            var taken = _taken.GetValueOrDefault(client) + amount;
-            if (taken > PerClient || _sum + amount > all)
+            var taken = _usageByClient.GetValueOrDefault(client) + amount;
+            if (taken > MaxPerClient || _totalUsage + amount > totalLimit)
             {
                 return false;
             }
 
-            (_taken[client], _sum) = (taken, _sum + amount);
+            (_usageByClient[client], _totalUsage) = (taken, _totalUsage + amount);
             return true;
         }
     }
 
-    public void Return(string client, long amount)
+    public void Release(string client, long amount)
     {
-        lock (_takenLock)
+        lock (_usageLock)
         {
-            _sum -= amount;
-            if ((_taken[client] -= amount) == 0)
+            _totalUsage -= amount;
+            if ((_usageByClient[client] -= amount) == 0)
             {
-                _taken.Remove(client);
+                _usageByClient.Remove(client);
             }
         }
     }

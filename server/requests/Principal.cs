@@ -26,34 +26,34 @@ internal sealed class Principal(Token token)
     /// The owner ID stored with jobs that this principal submits; 0 if it has no name. It is derived from the token
     /// name, so it survives token rotation.
     /// </summary>
-    public long Owner { get; } = MarkOf(token.Name);
+    public long OwnerId { get; } = ComputeOwnerId(token.Name);
 
     /// <summary>The namespaces in which the caller has roles. An empty string means all.</summary>
     public IEnumerable<string> Namespaces => _grants.Select(static grant => grant.Namespace).Distinct();
 
     /// <summary>The namespace used when a request does not specify one.</summary>
-    public string NamespaceDefault => Namespaces.ToArray() is [{ Length: > 0 } only] ? only : "default";
+    public string DefaultNamespace => Namespaces.ToArray() is [{ Length: > 0 } only] ? only : "default";
 
     /// <summary>The <see cref="Token.DerivedFrom"/> of the tokens and settings that this caller creates.</summary>
-    public IEnumerable<string> Lineage =>
+    public IEnumerable<string> DerivedFromNames =>
         token.IsLogin || token.DerivedFrom.Count > 0 ? token.DerivedFrom.Union([token.Name]) : [];
 
     /// <summary>Hashes a name to an owner ID; 0 for the empty name.</summary>
-    public static long MarkOf(string name) =>
+    public static long ComputeOwnerId(string name) =>
         name.Length == 0 ? 0 : BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 
-    public bool May(Role role, string space) =>
-        _grants.Any(grant => IsIn(grant, space) && RoleHierarchy.Contains(grant.Role, role));
+    public bool HasRole(Role role, string space) =>
+        _grants.Any(grant => CoversNamespace(grant, space) && RoleHierarchy.Contains(grant.Role, role));
 
-    public bool MaySomewhere(Role role) => _grants.Any(grant => RoleHierarchy.Contains(grant.Role, role));
+    public bool HasRoleAnywhere(Role role) => _grants.Any(grant => RoleHierarchy.Contains(grant.Role, role));
 
-    public bool MayTakeFrom(string space, string queue) => _grants.Any(grant =>
-        IsIn(grant, space) && RoleHierarchy.Contains(grant.Role, Role.Work)
+    public bool CanLeaseFromQueue(string space, string queue) => _grants.Any(grant =>
+        CoversNamespace(grant, space) && RoleHierarchy.Contains(grant.Role, Role.Work)
         && (grant.Queues.Count == 0 || grant.Queues.Contains(queue)));
 
     /// <summary>Whether the namespace is visible to this caller.</summary>
-    public bool Knows(string space) => _grants.Any(grant => IsIn(grant, space));
+    public bool CanSeeNamespace(string space) => _grants.Any(grant => CoversNamespace(grant, space));
 
-    private static bool IsIn(RoleBinding grant, string space) =>
+    private static bool CoversNamespace(RoleBinding grant, string space) =>
         grant.Namespace.Length == 0 || grant.Namespace == space;
 }

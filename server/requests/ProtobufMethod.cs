@@ -8,19 +8,19 @@ internal static class ProtobufMethod<TRequest, TResponse>
     where TRequest : class
     where TResponse : class
 {
-    private static readonly Marshaller<TRequest> Requests = MarshallerOf<TRequest>();
-    private static readonly Marshaller<TResponse> Responses = MarshallerOf<TResponse>();
+    private static readonly Marshaller<TRequest> RequestMarshaller = CreateMarshaller<TRequest>();
+    private static readonly Marshaller<TResponse> ResponseMarshaller = CreateMarshaller<TResponse>();
 
     /// <param name="fullName">The RPC path: <c>/package.Service/Method</c>.</param>
     /// <param name="type">Whether the RPC streams.</param>
-    public static Method<TRequest, TResponse> Of(string fullName, MethodType type = MethodType.Unary)
+    public static Method<TRequest, TResponse> Create(string fullName, MethodType type = MethodType.Unary)
     {
         var nameStart = fullName.LastIndexOf('/');
         return new Method<TRequest, TResponse>(
-            type, fullName[1..nameStart], fullName[(nameStart + 1)..], Requests, Responses);
+            type, fullName[1..nameStart], fullName[(nameStart + 1)..], RequestMarshaller, ResponseMarshaller);
     }
 
-    private static Marshaller<T> MarshallerOf<T>() => Marshallers.Create(
+    private static Marshaller<T> CreateMarshaller<T>() => Marshallers.Create(
         static message => ((IMessage)message!).ToByteArray(),
         static bytes =>
         {

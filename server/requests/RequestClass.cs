@@ -7,7 +7,7 @@ namespace Sched.Server.Requests;
 internal enum ListenerKind
 {
     Api,
-    Plain,
+    PlainHttp,
     AdminSocket,
     Peer,
 }
@@ -33,8 +33,8 @@ internal enum RequestKind
 internal sealed record RequestClass(ListenerKind Listener, RequestKind Kind)
 {
     /// <exception cref="InvalidOperationException">The request has not been classified.</exception>
-    public static RequestClass Of(HttpContext context) => context.Features.GetRequiredFeature<RequestClass>();
+    public static RequestClass FromContext(HttpContext context) => context.Features.GetRequiredFeature<RequestClass>();
 
     public static bool IsFromPeer(ServerCallContext context) =>
-        Of(context.GetHttpContext()).Listener == ListenerKind.Peer;
+        FromContext(context.GetHttpContext()).Listener == ListenerKind.Peer;
 }

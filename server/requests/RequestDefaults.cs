@@ -6,56 +6,56 @@ namespace Sched.Server.Requests;
 internal static class RequestDefaults
 {
     /// <summary>The maximum page size of a list request.</summary>
-    public const int PageSizeMax = 1_000;
+    public const int MaxPageSize = 1_000;
 
     /// <summary>The default page size of a list request.</summary>
-    private const int PageSizeDefault = 100;
+    private const int DefaultPageSize = 100;
 
-    public static string Namespace(string name)
+    public static string NamespaceOrDefault(string name)
     {
-        ApiErrors.ThrowIf(name.Length == 0 ? null : FieldValidator.Namespace("namespace", name));
+        ApiErrors.ThrowIf(name.Length == 0 ? null : FieldValidator.ValidateNamespace("namespace", name));
         return name.Length == 0 ? "default" : name;
     }
 
     /// <summary>Returns a namespace's internal ID. Throws if the namespace does not exist.</summary>
-    public static uint NumberOf(JobEngine engine, string space) => engine.Namespaces.TryGet(space, out var number)
+    public static uint GetNamespaceId(JobEngine engine, string space) => engine.Namespaces.TryGetNumber(space, out var number)
         ? number
-        : throw ApiErrors.Of(ResultCode.NamespaceNotFound, space)!.ToException();
+        : throw ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, space)!.ToException();
 
-    public static string Queue(string name) => name.Length == 0 ? "default" : name;
+    public static string QueueOrDefault(string name) => name.Length == 0 ? "default" : name;
 
-    public static int PageSize(int size) => size switch
+    public static int PageSizeOrDefault(int size) => size switch
     {
-        0 => PageSizeDefault,
-        >= 1 and <= PageSizeMax => size,
-        _ => throw ApiErrors.InvalidField("page_size", $"it must be between 1 and {PageSizeMax}.").ToException(),
+        0 => DefaultPageSize,
+        >= 1 and <= MaxPageSize => size,
+        _ => throw ApiErrors.InvalidField("page_size", $"it must be between 1 and {MaxPageSize}.").ToException(),
     };
 
-    public static SearchCursor Place(string pageToken) => SearchCursor.TryParse(pageToken, out var place)
-        ? place
+    public static SearchCursor ParsePageToken(string pageToken) => SearchCursor.TryParse(pageToken, out var cursor)
+        ? cursor
         : throw ApiErrors.InvalidField("page_token", "it is not valid. Use the next_page_token from the previous page.")
             .ToException();
 
     /// <summary>Rejects a request whose list of items is empty or too long.</summary>
-    public static void CheckBlock(string field, int count)
+    public static void ValidateItemCount(string field, int count)
     {
         if (count == 0)
         {
             throw ApiErrors.InvalidField(field, "it is empty.").ToException();
         }
 
-        if (count > Limits.JobsPerSubmitMax)
+        if (count > Limits.MaxJobsPerSubmit)
         {
-            throw ApiErrors.RequestTooLarge(field, count, Limits.JobsPerSubmitMax, "items").ToException();
+            throw ApiErrors.RequestTooLarge(field, count, Limits.MaxJobsPerSubmit, "items").ToException();
         }
     }
 
     /// <summary>Rejects a submission that exceeds the request size limit.</summary>
-    public static void CheckBytes(long bytes)
+    public static void ValidateSubmitSize(long bytes)
     {
-        if (bytes > Limits.SubmitBytesMax)
+        if (bytes > Limits.MaxSubmitBytes)
         {
-            throw ApiErrors.RequestTooLarge("jobs", bytes, Limits.SubmitBytesMax, "bytes").ToException();
+            throw ApiErrors.RequestTooLarge("jobs", bytes, Limits.MaxSubmitBytes, "bytes").ToException();
         }
     }
 }

@@ -19,6 +19,6 @@ internal sealed class ResponseRedaction
     public static void DisableForOwner(ServerCallContext context, in JobRecord job)
     {
         var redaction = Of(context);
-        redaction.IsEnabled = redaction.IsEnabled && !Caller.Of(context).Owns(in job);
+        redaction.IsEnabled = redaction.IsEnabled && !Caller.FromContext(context).IsOwner(in job);
     }
 }

@@ -10,26 +10,26 @@ namespace Sched.Server.Requests;
 internal static class ShellJobDetector
 {
     /// <summary>Marks the payload as a command. Workers check the content type, not the job type.</summary>
-    public const string ContentType = JobContentTypes.Command;
+    public const string CommandContentType = JobContentTypes.Command;
 
     /// <summary>Marks the payload as a Job template for <c>schedctl worker kubernetes</c>.</summary>
     public const string KubernetesContentType = JobContentTypes.KubernetesJob;
 
-    private const string Type = "command";
+    private const string CommandJobType = "command";
 
-    public static bool Has(string type, string contentType) =>
-        type == Type || contentType is ContentType or KubernetesContentType;
+    public static bool HasCommand(string type, string contentType) =>
+        type == CommandJobType || contentType is CommandContentType or KubernetesContentType;
 
     /// <summary>Whether the job or any of its follow-ups is a command.</summary>
-    public static bool Has(JobSpec job)
+    public static bool HasCommand(JobSpec job)
     {
         var body = JobBody.Read(job.Body);
-        return Has(body.Type, body.ContentType) || HasFollowUp(job);
+        return HasCommand(body.Type, body.ContentType) || HasCommandFollowUp(job);
     }
 
     /// <summary>Whether any of the job's follow-ups is a command.</summary>
-    public static bool HasFollowUp(JobSpec job) => HasFollowUp(job.OnSuccess) || HasFollowUp(job.OnDead);
+    public static bool HasCommandFollowUp(JobSpec job) => HasCommandFollowUp(job.OnSuccess) || HasCommandFollowUp(job.OnDead);
 
-    private static bool HasFollowUp(ReadOnlyMemory<byte> template) =>
-        !template.IsEmpty && Has(FollowUpTemplate.Read(template).Job);
+    private static bool HasCommandFollowUp(ReadOnlyMemory<byte> template) =>
+        !template.IsEmpty && HasCommand(FollowUpTemplate.Read(template).Job);
 }

@@ -11,14 +11,14 @@ internal static class Times
     private const int NanosecondsPerMs = 1_000_000;
 
     // The first millisecond of the year 1 and the last of the year 9999. Times outside this range cannot be formatted.
-    private const long UnixMsMin = -62_135_596_800_000;
-    private const long UnixMsMax = 253_402_300_799_999;
+    private const long MinUnixMs = -62_135_596_800_000;
+    private const long MaxUnixMs = 253_402_300_799_999;
 
     /// <summary>Converts a time to Unix milliseconds, rounding up, but never into the year 10000.</summary>
-    public static long CeilingMs(Timestamp time) =>
-        Math.Min(UnixMsMax, (time.Seconds * 1_000) + ((time.Nanos + NanosecondsPerMs - 1) / NanosecondsPerMs));
+    public static long ToMsRoundedUp(Timestamp time) =>
+        Math.Min(MaxUnixMs, (time.Seconds * 1_000) + ((time.Nanos + NanosecondsPerMs - 1) / NanosecondsPerMs));
 
-    public static long CeilingMs(Duration duration) =>
+    public static long ToMsRoundedUp(Duration duration) =>
         (duration.Seconds * 1_000) + ((duration.Nanos + NanosecondsPerMs - 1) / NanosecondsPerMs);
 
     public static Timestamp ToTimestamp(long epochUnixMs, long ms) => FromUnixMs(epochUnixMs + ms);
@@ -27,8 +27,8 @@ internal static class Times
     public static Timestamp FromUnixMs(long unixMs) => new()
     {
         // Divide a non-negative number, because the nanoseconds of a time before 1970 must not be negative.
-        Seconds = Math.DivRem(Math.Clamp(unixMs, UnixMsMin, UnixMsMax) - UnixMsMin, 1_000, out var rest)
-            + (UnixMsMin / 1_000),
+        Seconds = Math.DivRem(Math.Clamp(unixMs, MinUnixMs, MaxUnixMs) - MinUnixMs, 1_000, out var rest)
+            + (MinUnixMs / 1_000),
         Nanos = (int)rest * NanosecondsPerMs,
     };
 
@@ -48,5 +48,5 @@ internal static class Times
         time.Seconds is >= -62_135_596_800 and <= 253_402_300_799 && time.Nanos is >= 0 and < 1_000_000_000;
 
     /// <summary>Converts a duration to milliseconds, rounding up; -1 if it is out of range.</summary>
-    public static long BoundedMs(Duration duration) => IsValid(duration) ? CeilingMs(duration) : -1;
+    public static long ToMsOrMinusOne(Duration duration) => IsValid(duration) ? ToMsRoundedUp(duration) : -1;
 }

@@ -22,238 +22,238 @@ namespace Sched.Server.Schedules;
 internal sealed class NextRunChecker(
     Replica node, Schedule schedule, ScheduleView view, long workerLeftMs, Func<long, DateTimeOffset> localTimeOf)
 {
-    private const int WorkersMax = 1_000;
+    private const int MaxWorkersExamined = 1_000;
     private const long MinuteMs = 60_000;
 
     // A run counts as slow once it exceeds this multiple of its typical duration. Estimates then assume that it is
     // halfway done.
-    private const int TimeoutFactor = 3;
+    private const int SlowRunFactor = 3;
 
-    private readonly HumanizedTime _times = new(localTimeOf(node.Runtime.NowMs));
-    private readonly QueueView _queue = node.Host.Read(engine => engine.Queues.Get(view.Queue));
-    private readonly IReadOnlyList<WorkerView> _workers = node.Runtime.WorkersOf(view.Queue, WorkersMax);
+    private readonly HumanizedTime _timeFormatter = new(localTimeOf(node.Runtime.NowMs));
+    private readonly QueueView _queue = node.Host.Read(engine => engine.Queues.GetView(view.QueueNumber));
+    private readonly IReadOnlyList<WorkerView> _workers = node.Runtime.ListQueueWorkers(view.QueueNumber, MaxWorkersExamined);
 
-    private bool FollowsActiveRun => view is { HasFixedDelay: true, IsExhausted: false, Runs.Count: > 0 };
+    private bool IsFixedDelayAwaitingRun => view is { HasFixedDelay: true, IsExhausted: false, LiveRunSeqs.Count: > 0 };
 
     /// <param name="nextMs">When the next run is due; null if unknown.</param>
-    public ScheduleCheck Result(long? nextMs)
+    public ScheduleCheck RunAllChecks(long? nextMs)
     {
         CheckResult[] parts =
         [
-            OfCluster(), OfSchedule(nextMs), OfQueue(nextMs), OfWorkers(), OfRuns(nextMs), OfLastRun(),
-            OfOthers(nextMs),
+            CheckCluster(), CheckScheduleState(nextMs), CheckQueue(nextMs), CheckWorkers(), CheckOverlap(nextMs), CheckLastRun(),
+            CheckJobsDueSameMinute(nextMs),
         ];
         var error = Array.Find(parts, static part => !part.Ok);
         return new ScheduleCheck
         {
             WillRun = error is null,
-            Summary = error is null ? Summarize(parts, nextMs) : $"No:{Lower(error.Message)}",
+            Summary = error is null ? SummarizeSuccess(parts, nextMs) : $"No:{ToLowercaseClause(error.Message)}",
             Parts = { parts.Where(static part => part.Message.Length > 0) },
             TypicalDuration = schedule.TypicalDuration,
         };
     }
 
-    private string Summarize(CheckResult[] parts, long? nextMs)
+    private string SummarizeSuccess(CheckResult[] parts, long? nextMs)
     {
-        var takes = view.TypicalRunMs == 0 ? ""
+        var durationText = view.TypicalRunMs == 0 ? ""
             : view.TypicalRunMs < 1_000 ? " It takes less than a second."
             : $" It takes about {DurationFormat.Short(TimeSpan.FromMilliseconds(view.TypicalRunMs))}.";
-        var concerns = string.Concat(
-            parts.Where(static part => part.Warning).Select(static part => $" But{Lower(part.Message)}"));
+        var warnings = string.Concat(
+            parts.Where(static part => part.Warning).Select(static part => $" But{ToLowercaseClause(part.Message)}"));
         var when = nextMs is { } dueMs
-            ? _times.At(localTimeOf(dueMs))
+            ? _timeFormatter.FormatFuture(localTimeOf(dueMs))
             : schedule.Spec.Times.Manual ? "when it is triggered"
             : $"{schedule.Spec.Times.FixedDelay} after the active run has finished";
-        return $"Yes, {when}.{takes}{concerns}";
+        return $"Yes, {when}.{durationText}{warnings}";
     }
 
-    private CheckResult OfCluster() => node.Host.Read(static engine => engine.IsPaused)
-        ? No("The cluster was restored from a backup and is paused.", "schedctl cluster resume")
-        : node.Rejection is { } rejection ? No(rejection.Message, "schedctl status")
-        : Yes("The cluster is healthy.");
+    private CheckResult CheckCluster() => node.Host.Read(static engine => engine.IsPaused)
+        ? FailResult("The cluster was restored from a backup and is paused.", "schedctl cluster resume")
+        : node.NewWorkRejection is { } rejection ? FailResult(rejection.Message, "schedctl status")
+        : PassResult("The cluster is healthy.");
 
-    private CheckResult OfSchedule(long? nextMs)
+    private CheckResult CheckScheduleState(long? nextMs)
     {
         return schedule.State switch
         {
-            ScheduleState.Paused => Paused(
+            ScheduleState.Paused => PausedResult(
                 "The schedule", schedule.PauseNote,
                 ShellCommand.For(schedule.Spec.Name, schedule.Namespace, "schedule resume")),
-            ScheduleState.Completed => No("The schedule has no further runs."),
-            _ when FollowsActiveRun || schedule.Spec.Times.Manual => Yes("The schedule is active."),
-            _ when nextMs is null && view.Runs.Count + view.Waiting > 0 => No("This is the schedule's last run."),
-            _ when nextMs is null => No("The cluster is still computing the next fire time."),
-            _ => Yes("The schedule is active."),
+            ScheduleState.Completed => FailResult("The schedule has no further runs."),
+            _ when IsFixedDelayAwaitingRun || schedule.Spec.Times.Manual => PassResult("The schedule is active."),
+            _ when nextMs is null && view.LiveRunSeqs.Count + view.WaitingOccurrenceCount > 0 => FailResult("This is the schedule's last run."),
+            _ when nextMs is null => FailResult("The cluster is still computing the next fire time."),
+            _ => PassResult("The schedule is active."),
         };
     }
 
-    private CheckResult OfQueue(long? nextMs)
+    private CheckResult CheckQueue(long? nextMs)
     {
         if (_queue.IsPaused)
         {
-            return Paused(
-                $"Queue {_queue.Name}", _queue.Note,
+            return PausedResult(
+                $"Queue {_queue.Name}", _queue.PauseNote,
                 ShellCommand.For(_queue.Name, schedule.Namespace, "queue resume"));
         }
 
         var key = schedule.Spec.Job.Key;
-        if (node.Host.Read(engine => engine.Queues.IsKeyBlocked(view.Queue, Encoding.UTF8.GetBytes(key))))
+        if (node.Host.Read(engine => engine.Queues.IsKeyBlocked(view.QueueNumber, Encoding.UTF8.GetBytes(key))))
         {
-            return No(
+            return FailResult(
                 $"A dead or unknown job blocks key '{key}' in ordered queue {_queue.Name}.",
                 ShellCommand.Of(schedule.Namespace, "job list --blocking", ("--queue", _queue.Name), ("--key", key)));
         }
 
-        if (_queue.Ready == 0 || Spike().Of(_queue.Ready) is not { } time
+        if (_queue.ReadyCount == 0 || CreateDrainEstimate().EstimateDrainTime(_queue.ReadyCount) is not { } time
             || node.Runtime.NowMs + time.TotalMilliseconds <= nextMs)
         {
-            return Yes($"Queue {_queue.Name} is dispatching jobs.");
+            return PassResult($"Queue {_queue.Name} is dispatching jobs.");
         }
 
-        return Concern(FormattableString.Invariant(
-            $"{_queue.Ready:N0} jobs in queue {_queue.Name} are ahead and need about {DurationFormat.Short(time)}."));
+        return WarningResult(FormattableString.Invariant(
+            $"{_queue.ReadyCount:N0} jobs in queue {_queue.Name} are ahead and need about {DurationFormat.Short(time)}."));
     }
 
-    private DrainRateEstimate Spike() => new(
+    private DrainTimeEstimator CreateDrainEstimate() => new(
         _queue, _workers.Sum(static worker => (long)worker.Slots),
-        node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, _queue.Number).TypicalRunUs));
+        node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, _queue.Number).MeanRunUs));
 
-    private CheckResult OfWorkers()
+    private CheckResult CheckWorkers()
     {
         var (queue, type) = (_queue.Name, schedule.Spec.Job.Type);
         if (PingQueue.ScheduleOf(queue) is not null)
         {
-            return Yes("The job runs externally and reports its completion.");
+            return PassResult("The job runs externally and reports its completion.");
         }
 
         if (_workers.Count == 0)
         {
-            var since = workerLeftMs == 0 ? "" : $" {_times.Since(localTimeOf(workerLeftMs))}";
-            return No(WaitReasons.NoWorker(queue, since));
+            var since = workerLeftMs == 0 ? "" : $" {_timeFormatter.FormatSince(localTimeOf(workerLeftMs))}";
+            return FailResult(WaitReasons.NoWorker(queue, since));
         }
 
         var list = ShellCommand.Of(schedule.Namespace, "worker list", ("--queue", queue));
-        WorkerView[] present =
+        WorkerView[] accepting =
             [.. _workers.Where(static worker => worker is { Slots: > 0, UnresponsiveSinceMs: null })];
-        var able = present.Count(worker => worker.Types.Count == 0 || worker.Types.Contains(type));
-        return present.Length == 0 ? No($"All workers on queue {queue} are unresponsive or shutting down.", list)
-            : able == 0 ? No(WaitReasons.NoHandler(queue, type), list)
-            : Yes($"{NumberText.Count(able, "worker")} can run it.");
+        var capableCount = accepting.Count(worker => worker.JobTypes.Count == 0 || worker.JobTypes.Contains(type));
+        return accepting.Length == 0 ? FailResult($"All workers on queue {queue} are unresponsive or shutting down.", list)
+            : capableCount == 0 ? FailResult(WaitReasons.NoHandler(queue, type), list)
+            : PassResult($"{NumberText.Count(capableCount, "worker")} can run it.");
     }
 
     /// <summary>Checks whether the next run is likely to be skipped because an earlier run is still active.</summary>
-    private CheckResult OfRuns(long? nextMs)
+    private CheckResult CheckOverlap(long? nextMs)
     {
-        var rules = schedule.Spec.Policy;
-        if (view.Runs.Count < Math.Max(1, rules?.MaxConcurrency ?? 1) || rules?.Overlap == Overlap.AllowAll)
+        var policy = schedule.Spec.Policy;
+        if (view.LiveRunSeqs.Count < Math.Max(1, policy?.MaxConcurrency ?? 1) || policy?.Overlap == Overlap.AllowAll)
         {
-            return Yes("No earlier run is blocking it.");
+            return PassResult("No earlier run is blocking it.");
         }
 
-        if (node.Host.Read(engine => engine.Runs.Find(view.Runs[0])) is not { } run)
+        if (node.Host.Read(engine => engine.Runs.Find(view.LiveRunSeqs[0])) is not { } run)
         {
-            return Yes("The earlier run has just finished.");
+            return PassResult("The earlier run has just finished.");
         }
 
-        var earlier = $"An earlier run {Describe(in run)}";
+        var earlier = $"An earlier run {DescribeRunState(in run)}";
         if (schedule.Spec.Times.Manual)
         {
-            return Concern($"{earlier}, and triggers are rejected until it finishes.");
+            return WarningResult($"{earlier}, and triggers are rejected until it finishes.");
         }
 
         if (view.HasFixedDelay)
         {
-            return Yes($"{earlier}. The delay starts when it finishes.");
+            return PassResult($"{earlier}. The delay starts when it finishes.");
         }
 
-        if (rules?.Overlap is not (null or Overlap.Unspecified or Overlap.Skip))
+        if (policy?.Overlap is not (null or Overlap.Unspecified or Overlap.Skip))
         {
-            return Yes($"{earlier}. It does not prevent the next one.");
+            return PassResult($"{earlier}. It does not prevent the next one.");
         }
 
-        var endsMs = ExpectedEndMs(in run);
+        var endsMs = EstimateFinishMs(in run);
         return endsMs <= nextMs
-            ? Yes($"{earlier}. It should finish in time.")
-            : No(
+            ? PassResult($"{earlier}. It should finish in time.")
+            : FailResult(
                 $"{earlier}, and the next one is skipped until it finishes.",
                 ShellCommand.For(
                     schedule.Running[0],
                     schedule.Namespace,
-                    endsMs is null || IsLong(in run) ? "job cancel" : "job get"));
+                    endsMs is null || IsSlowRun(in run) ? "job cancel" : "job get"));
     }
 
-    private bool IsLong(in RunView run) => run.State == RunState.Leased && view.TypicalRunMs > 0
-        && node.Runtime.NowMs - run.LeasedMs > TimeoutFactor * (long)view.TypicalRunMs;
+    private bool IsSlowRun(in RunView run) => run.State == RunState.Leased && view.TypicalRunMs > 0
+        && node.Runtime.NowMs - run.LeasedAtMs > SlowRunFactor * (long)view.TypicalRunMs;
 
-    private string Describe(in RunView run)
+    private string DescribeRunState(in RunView run)
     {
-        var queue = run.Queue;
+        var queue = run.QueueNumber;
         return run.State switch
         {
-            RunState.Leased => $"has been active {_times.Since(localTimeOf(run.LeasedMs))}",
-            RunState.Scheduled when run.FailedMs > 0 =>
-                $"has failed and will be retried {_times.At(localTimeOf(run.DueMs))}",
-            _ when queue != view.Queue =>
-                $"is still waiting in queue {node.Host.Read(engine => engine.Queues.Get(queue).Name)}",
+            RunState.Leased => $"has been active {_timeFormatter.FormatSince(localTimeOf(run.LeasedAtMs))}",
+            RunState.Scheduled when run.FailedAtMs > 0 =>
+                $"has failed and will be retried {_timeFormatter.FormatFuture(localTimeOf(run.DueMs))}",
+            _ when queue != view.QueueNumber =>
+                $"is still waiting in queue {node.Host.Read(engine => engine.Queues.GetView(queue).Name)}",
             _ => "is still waiting for a worker",
         };
     }
 
     /// <summary>The estimated finish time of a run; null if it may never finish without intervention.</summary>
-    private long? ExpectedEndMs(in RunView run)
+    private long? EstimateFinishMs(in RunView run)
     {
-        var (usualMs, nowMs) = (view.TypicalRunMs, node.Runtime.NowMs);
+        var (typicalMs, nowMs) = (view.TypicalRunMs, node.Runtime.NowMs);
         return run.State switch
         {
-            RunState.Leased when IsLong(in run) => nowMs + (nowMs - run.LeasedMs),
-            RunState.Leased => run.LeasedMs + usualMs,
-            RunState.Scheduled => run.DueMs + usualMs,
-            _ when run.Queue != view.Queue => null,
-            _ => _queue.Leased < _workers.Sum(static worker => (long)worker.Slots)
-                ? nowMs + usualMs
-                : Spike().Of(_queue.Ready) is { } time ? nowMs + (long)time.TotalMilliseconds : long.MaxValue,
+            RunState.Leased when IsSlowRun(in run) => nowMs + (nowMs - run.LeasedAtMs),
+            RunState.Leased => run.LeasedAtMs + typicalMs,
+            RunState.Scheduled => run.DueMs + typicalMs,
+            _ when run.QueueNumber != view.QueueNumber => null,
+            _ => _queue.LeasedCount < _workers.Sum(static worker => (long)worker.Slots)
+                ? nowMs + typicalMs
+                : CreateDrainEstimate().EstimateDrainTime(_queue.ReadyCount) is { } time ? nowMs + (long)time.TotalMilliseconds : long.MaxValue,
         };
     }
 
-    private CheckResult OfLastRun()
+    private CheckResult CheckLastRun()
     {
         if (!schedule.LastRunFailed)
         {
-            return Yes(schedule.LastSuccess is null ? "No run has finished yet." : "The last run succeeded.");
+            return PassResult(schedule.LastSuccess is null ? "No run has finished yet." : "The last run succeeded.");
         }
 
         var error = schedule.RecentRuns.Select(static line => line.Error)
             .FirstOrDefault(static text => text.Length > 0);
-        return Concern(error is null
+        return WarningResult(error is null
             ? "The last run failed."
-            : $"The last run failed: {ErrorFingerprinter.Quote(error)}");
+            : $"The last run failed: {ErrorFingerprinter.QuoteHeadline(error)}");
     }
 
-    private CheckResult OfOthers(long? nextMs)
+    private CheckResult CheckJobsDueSameMinute(long? nextMs)
     {
         var due = new long[1];
         if (nextMs is not { } minuteMs || minuteMs - node.Runtime.NowMs > 24 * 60 * MinuteMs)
         {
-            return Yes("");
+            return PassResult("");
         }
 
-        node.Host.Locked(engine => engine.Due.CountByMinute(minuteMs, due));
-        return due[0] <= 1 ? Yes("Nothing else is due in the same minute.")
-            : due[0] == 2 ? Yes("1 other job is due in the same minute.")
-            : Yes(FormattableString.Invariant($"{due[0] - 1:N0} other jobs are due in the same minute."));
+        node.Host.RunLocked(engine => engine.DueRuns.CountByMinute(minuteMs, due));
+        return due[0] <= 1 ? PassResult("Nothing else is due in the same minute.")
+            : due[0] == 2 ? PassResult("1 other job is due in the same minute.")
+            : PassResult(FormattableString.Invariant($"{due[0] - 1:N0} other jobs are due in the same minute."));
     }
 
     // Builds the result for a paused schedule or queue. If the pause has a note, shows it instead of the resume
     // command, because the reason for the pause should be dealt with first.
-    private static CheckResult Paused(string what, string note, string resume) =>
-        note.Length > 0 ? No($"{what} is paused: {note}") : No($"{what} is paused.", resume);
+    private static CheckResult PausedResult(string what, string note, string resume) =>
+        note.Length > 0 ? FailResult($"{what} is paused: {note}") : FailResult($"{what} is paused.", resume);
 
-    private static string Lower(string text) => $" {char.ToLowerInvariant(text[0])}{text[1..]}";
+    private static string ToLowercaseClause(string text) => $" {char.ToLowerInvariant(text[0])}{text[1..]}";
 
-    private static CheckResult Yes(string text) => new() { Ok = true, Message = text };
+    private static CheckResult PassResult(string text) => new() { Ok = true, Message = text };
 
     // A warning that does not prevent the run.
-    private static CheckResult Concern(string text) => new() { Ok = true, Warning = true, Message = text };
+    private static CheckResult WarningResult(string text) => new() { Ok = true, Warning = true, Message = text };
 
-    private static CheckResult No(string text, string command = "") => new() { Message = text, Command = command };
+    private static CheckResult FailResult(string text, string command = "") => new() { Message = text, Command = command };
 }

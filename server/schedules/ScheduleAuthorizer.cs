@@ -11,56 +11,56 @@ namespace Sched.Server.Schedules;
 /// </summary>
 internal sealed class ScheduleAuthorizer(Replica node)
 {
-    private readonly ScheduleLookup _lookup = new(node);
+    private readonly ScheduleLookup _scheduleLookup = new(node);
 
     /// <summary>Reads a schedule that the caller may access. The node's state must be up to date.</summary>
     /// <param name="caller">The caller.</param>
     /// <param name="space">The schedule's namespace.</param>
     /// <param name="name">The schedule's name.</param>
-    /// <param name="runs">Whether the request can cause the schedule to run.</param>
+    /// <param name="canRun">Whether the request can cause the schedule to run.</param>
     /// <exception cref="Grpc.Core.RpcException">There is no such schedule, or access is denied.</exception>
-    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> FindAsync(
-        Caller caller, string space, string name, bool runs = false)
+    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> GetAuthorizedAsync(
+        Caller caller, string space, string name, bool canRun = false)
     {
-        var found = await _lookup.FindAsync(space, name);
-        ApiErrors.ThrowIf(ErrorOf(caller, space, name, in found.Revision, runs));
+        var found = await _scheduleLookup.GetScheduleAsync(space, name);
+        ApiErrors.ThrowIf(GetAccessError(caller, space, name, in found.Revision, canRun));
         return found;
     }
 
     /// <summary>
-    /// The restrictions for a command that changes schedules. Take them before calling <see cref="ValidateAsync"/>.
+    /// The restrictions for a command that changes schedules. Take them before calling <see cref="AuthorizeAsync"/>.
     /// </summary>
-    public Restrictions RestrictionsOf(Caller caller, string space, bool runs) =>
-        IsUnrestricted(caller, space, runs) ? default : new() { CheckedSeq = node.LastSeq };
+    public Restrictions GetRestrictions(Caller caller, string space, bool canRun) =>
+        IsUnrestricted(caller, space, canRun) ? default : new() { MaxAuthorizedSeq = node.LastJobSeq };
 
-    /// <summary>Like <see cref="FindAsync"/>, but returns the error. A nonexistent schedule passes the check.</summary>
-    public async Task<ApiError?> ValidateAsync(Caller caller, string space, string name, bool runs) =>
-        !IsUnrestricted(caller, space, runs) && await _lookup.TryFindAsync(space, name) is var (_, revision, _)
-            ? ErrorOf(caller, space, name, in revision, runs)
+    /// <summary>Like <see cref="GetAuthorizedAsync"/>, but returns the error. A nonexistent schedule passes the check.</summary>
+    public async Task<ApiError?> AuthorizeAsync(Caller caller, string space, string name, bool canRun) =>
+        !IsUnrestricted(caller, space, canRun) && await _scheduleLookup.FindScheduleAsync(space, name) is var (_, revision, _)
+            ? GetAccessError(caller, space, name, in revision, canRun)
             : null;
 
     /// <summary>
     /// Authorizes the set of each schedule in a put request, skipping schedules that already have an error. Also brings
-    /// the node's state up to date for <see cref="OwnerAfterAsync"/> and <see cref="ValidateAsync"/>.
+    /// the node's state up to date for <see cref="ResolveOwnerForPutAsync"/> and <see cref="AuthorizeAsync"/>.
     /// </summary>
-    public async Task CheckSetsAsync(
-        Caller caller, string space, PutSchedule[] puts, ApiError?[] faults, CancellationToken token)
+    public async Task AuthorizeSetsAsync(
+        Caller caller, string space, PutSchedule[] puts, ApiError?[] errors, CancellationToken token)
     {
-        if (caller.IsOwnOnly || Array.Exists(puts, IsEdit))
+        if (caller.IsLimitedToOwnJobs || Array.Exists(puts, IsEditWithEtag))
         {
-            await node.Runtime.BarrierAsync(token);
+            await node.Runtime.ReadBarrierAsync(token);
         }
 
-        if (!caller.IsOwnOnly)
+        if (!caller.IsLimitedToOwnJobs)
         {
             return;
         }
 
         for (var i = 0; i < puts.Length; i++)
         {
-            if (SetOf(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set))
+            if (GetSetName(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set))
             {
-                faults[i] ??= await ValidateAsync(caller, space, puts[i].Schedule.Name, runs: false)
+                errors[i] ??= await AuthorizeAsync(caller, space, puts[i].Schedule.Name, canRun: false)
                     ?? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space);
             }
         }
@@ -70,24 +70,24 @@ internal sealed class ScheduleAuthorizer(Replica node)
     /// Authorizes the claim of a schedule set. An application may not make the first claim of a set that contains other
     /// callers' schedules, such as those of a YAML file, because it would own them. The engine checks later claims.
     /// </summary>
-    public async Task<ApiError?> ErrorOfClaimAsync(Caller caller, string space, string set, CancellationToken token)
+    public async Task<ApiError?> AuthorizeSetClaimAsync(Caller caller, string space, string set, CancellationToken token)
     {
-        if (caller.MayOperate(space))
+        if (caller.HasOperateRole(space))
         {
             return null;
         }
 
-        await node.Runtime.BarrierAsync(token);
-        if (node.Host.Read(engine => engine.Schedules.IsSetClaimed(space, set)))
+        await node.Runtime.ReadBarrierAsync(token);
+        if (node.Host.Read(engine => engine.Schedules.IsSetDeclaredInCode(space, set)))
         {
             return null;
         }
 
-        await foreach (var (revision, spec) in _lookup.ReadAllAsync(space))
+        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(space))
         {
-            if (SetOf(spec) == set && !caller.Owns(OwnerOf(in revision)))
+            if (GetSetName(spec) == set && !caller.IsOwner(GetOwnerId(in revision)))
             {
-                return AuthErrors.NotYourSet(set);
+                return AuthErrors.ScheduleSetNotOwned(set);
             }
         }
 
@@ -100,57 +100,57 @@ internal sealed class ScheduleAuthorizer(Replica node)
     /// set, keeps the owner. Any other put takes the schedule over, so that an application cannot obtain an operator's
     /// payload by creating the name first. The owner of the schedule's set has access either way.
     /// </summary>
-    public async ValueTask<long> OwnerAfterAsync(Caller caller, string space, PutSchedule put)
+    public async ValueTask<long> ResolveOwnerForPutAsync(Caller caller, string space, PutSchedule put)
     {
-        if (caller.IsOwnOnly)
+        if (caller.IsLimitedToOwnJobs)
         {
-            return caller.Principal.Owner;
+            return caller.Principal.OwnerId;
         }
 
-        if (!IsEdit(put) || _lookup.Look(space, put.Schedule.Name) is not { } view)
+        if (!IsEditWithEtag(put) || _scheduleLookup.FindView(space, put.Schedule.Name) is not { } view)
         {
             return 0;
         }
 
         // If the schedule changes in the meantime, the engine rejects the etag.
-        var revision = await node.Readers.ReadJobAsync(view.Revision);
-        return revision.Template is not null && SetOf(in revision) == SetOf(put.Schedule) ? OwnerOf(in revision) : 0;
+        var revision = await node.RecordReader.ReadJobAsync(view.Revision);
+        return revision.ScheduleTemplate is not null && GetSetName(in revision) == GetSetName(put.Schedule) ? GetOwnerId(in revision) : 0;
     }
 
     /// <summary>
     /// Whether a change is visible to the caller. A name's history may span several owners, so the caller must own each
     /// revision that the change shows.
     /// </summary>
-    public bool Sees(Caller caller, string space, HistoricalChange past) =>
-        Sees(caller, space, past.Revision) && (past.Before.Template is null || Sees(caller, space, past.Before));
+    public bool CanSee(Caller caller, string space, HistoricalChange change) =>
+        CanSee(caller, space, change.AffectedRevision) && (change.PreviousRevision.ScheduleTemplate is null || CanSee(caller, space, change.PreviousRevision));
 
     /// <summary>Whether a schedule is visible to the caller.</summary>
-    public bool Sees(Caller caller, string space, in JobRecord revision) =>
-        !caller.IsOwnOnly || (revision.Template is not null && Owns(caller, space, in revision));
+    public bool CanSee(Caller caller, string space, in JobRecord revision) =>
+        !caller.IsLimitedToOwnJobs || (revision.ScheduleTemplate is not null && OwnsSchedule(caller, space, in revision));
 
     /// <summary>Whether the caller created the schedule or owns its set.</summary>
-    public bool Owns(Caller caller, string space, in JobRecord revision) =>
-        caller.Owns(OwnerOf(in revision)) || (SetOf(in revision) is { } set && OwnsSet(caller, space, set));
+    public bool OwnsSchedule(Caller caller, string space, in JobRecord revision) =>
+        caller.IsOwner(GetOwnerId(in revision)) || (GetSetName(in revision) is { } set && OwnsSet(caller, space, set));
 
     /// <summary>Whether the schedule set is owned by the caller, identified by token name.</summary>
     public bool OwnsSet(Caller caller, string space, string set) =>
-        caller.Owns(node.Host.Read(engine => engine.Schedules.OwnerOfSet(space, set)));
+        caller.IsOwner(node.Host.Read(engine => engine.Schedules.GetSetOwnerId(space, set)));
 
     /// <summary>The application that a revision belongs to; 0 for none.</summary>
-    public static long OwnerOf(in JobRecord revision) => JobBody.Read(revision.Spec.Body).Owner;
+    public static long GetOwnerId(in JobRecord revision) => JobBody.Read(revision.Spec.Body).Owner;
 
-    private static bool IsUnrestricted(Caller caller, string space, bool runs) =>
-        !caller.IsOwnOnly && (!runs || caller.Principal.May(Role.Command, space));
+    private static bool IsUnrestricted(Caller caller, string space, bool canRun) =>
+        !caller.IsLimitedToOwnJobs && (!canRun || caller.Principal.HasRole(Role.Command, space));
 
-    private ApiError? ErrorOf(Caller caller, string space, string name, in JobRecord revision, bool runs) =>
-        !Sees(caller, space, in revision) ? ApiErrors.Of(ResultCode.ScheduleNotFound, name)
-        : caller.RunError(runs && ShellJobDetector.Has(revision.Spec), space);
+    private ApiError? GetAccessError(Caller caller, string space, string name, in JobRecord revision, bool canRun) =>
+        !CanSee(caller, space, in revision) ? ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name)
+        : caller.CheckCommandRole(canRun && ShellJobDetector.HasCommand(revision.Spec), space);
 
-    private static bool IsEdit(PutSchedule put) =>
-        put.Schedule is not null && ScheduleRequests.TryReadChange(put.Etag, out _);
+    private static bool IsEditWithEtag(PutSchedule put) =>
+        put.Schedule is not null && ScheduleRequestConverter.TryParseChangeId(put.Etag, out _);
 
-    private static string? SetOf(in JobRecord revision) =>
-        SetOf(V1.ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span));
+    private static string? GetSetName(in JobRecord revision) =>
+        GetSetName(V1.ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span));
 
-    private static string? SetOf(V1.ScheduleSpec? schedule) => schedule is { Set.Length: > 0 } ? schedule.Set : null;
+    private static string? GetSetName(V1.ScheduleSpec? schedule) => schedule is { Set.Length: > 0 } ? schedule.Set : null;
 }

@@ -16,54 +16,54 @@ namespace Sched.Server.Schedules;
 /// </summary>
 internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalendar
 {
-    private const int KnownMax = 10_000;
+    private const int MaxCachedSchedules = 10_000;
 
     // Limits on calendar search steps for a quick read (a few milliseconds) and for a normal read. The normal limit is
     // higher than the validation limit, because a schedule may have to catch up after a long outage.
-    private const long QuickStepsMax = 5_000;
-    private const long StepsMax = 4 * ScheduleTimesValidator.StepsMax;
+    private const long MaxQuickReadSteps = 5_000;
+    private const long MaxSearchSteps = 4 * ScheduleTimesValidator.MaxCalendarSteps;
 
-    private static readonly byte[] ReportedQueue = Encoding.UTF8.GetBytes(PingQueue.Of(""));
+    private static readonly byte[] PingQueuePrefix = Encoding.UTF8.GetBytes(PingQueue.Of(""));
 
-    private readonly Dictionary<(string Owner, ByteString Times, long Calendar), Schedule> _known = [];
-    private readonly Dictionary<long, BusinessCalendar> _calendars = [];
+    private readonly Dictionary<(string Owner, ByteString Times, long Calendar), Schedule> _compiledSchedules = [];
+    private readonly Dictionary<long, BusinessCalendar> _calendarsByRevision = [];
 
-    private readonly InstalledZones _installed = new();
-    private readonly StepBudget _budget = new(0);
-    private ZoneData _zones = ZoneData.Embedded;
+    private readonly InstalledTimeZones _installedZones = new();
+    private readonly StepBudget _stepBudget = new(0);
+    private ZoneData _timeZoneData = ZoneData.Embedded;
 
-    public InstallTimeZoneData? DefaultZones => own;
+    public InstallTimeZoneData? DefaultTimeZoneData => own;
 
-    public bool IsOverBudget => _budget.Left == 0;
+    public bool IsOverBudget => _stepBudget.RemainingSteps == 0;
 
-    public void Use(in ZoneFile zones)
+    public void SetTimeZoneData(in ZoneFile zones)
     {
-        var data = _installed.Of(in zones);
-        if (data != _zones)
+        var data = _installedZones.GetZoneData(in zones);
+        if (data != _timeZoneData)
         {
-            _known.Clear();
-            _zones = data;
+            _compiledSchedules.Clear();
+            _timeZoneData = data;
         }
     }
 
-    public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
+    public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
     {
-        _budget.Renew(isQuick ? QuickStepsMax : StepsMax);
-        var times = TimesOf(definition);
-        var schedule = _known.TryGetValue(("", times, holidays?.Revision ?? 0), out var known)
+        _stepBudget.Reset(isQuick ? MaxQuickReadSteps : MaxSearchSteps);
+        var times = ExtractTimesField(definition);
+        var schedule = _compiledSchedules.TryGetValue(("", times, holidays?.Revision ?? 0), out var known)
             ? known
             : Read(definition, times, holidays);
-        return IsReported(definition) ? schedule with { EarlyMs = (long)PingQueue.Early.TotalMilliseconds } : schedule;
+        return IsExternalJob(definition) ? schedule with { LeadTimeMs = (long)PingQueue.Early.TotalMilliseconds } : schedule;
     }
 
     // Whether the schedule's job is external. Searches for the ping queue prefix first, to avoid parsing most
     // definitions.
-    private static bool IsReported(ReadOnlyMemory<byte> definition) =>
-        definition.Span.IndexOf(ReportedQueue) >= 0
+    private static bool IsExternalJob(ReadOnlyMemory<byte> definition) =>
+        definition.Span.IndexOf(PingQueuePrefix) >= 0
         && PingQueue.ScheduleOf(ScheduleSpec.Parser.ParseFrom(definition.Span).Job?.Queue ?? "") is not null;
 
     // Extracts the serialized times field as a slice of the definition, without copying.
-    private static ByteString TimesOf(ReadOnlyMemory<byte> definition)
+    private static ByteString ExtractTimesField(ReadOnlyMemory<byte> definition)
     {
         var bytes = MemoryMarshal.TryGetArray(definition, out var own) ? own : definition.ToArray();
         using var input = new CodedInputStream(bytes.Array, bytes.Offset, bytes.Count);
@@ -91,24 +91,24 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         var dependsOnOwner = stored.Times.Cron.Any(static pattern => pattern.Contains('H', StringComparison.Ordinal));
         var owner = dependsOnOwner ? stored.Name : "";
         var revision = holidays?.Revision ?? 0;
-        if (!_known.TryGetValue((owner, times, revision), out var schedule))
+        if (!_compiledSchedules.TryGetValue((owner, times, revision), out var schedule))
         {
-            if (_known.Count == KnownMax || _calendars.Count > Engine.Limits.CalendarsMax)
+            if (_compiledSchedules.Count == MaxCachedSchedules || _calendarsByRevision.Count > Engine.Limits.MaxCalendars)
             {
-                _known.Clear();
-                _calendars.Clear();
+                _compiledSchedules.Clear();
+                _calendarsByRevision.Clear();
             }
 
-            if (holidays is not null && !_calendars.ContainsKey(revision))
+            if (holidays is not null && !_calendarsByRevision.ContainsKey(revision))
             {
-                _calendars.Add(revision, CalendarCodec.Compile(holidays.Data));
+                _calendarsByRevision.Add(revision, CalendarCodec.Compile(holidays.EncodedDays));
             }
 
-            schedule = new Schedule(ScheduleTimesReader.Read(
-                stored, ZonesFor(stored.Times.TimeZone), _budget, _calendars.GetValueOrDefault(revision)));
+            schedule = new Schedule(ScheduleTimesCompiler.Compile(
+                stored, SelectTimeZoneData(stored.Times.TimeZone), _stepBudget, _calendarsByRevision.GetValueOrDefault(revision)));
 
             // Copy the key: a slice would keep the whole record in memory.
-            _known.Add((owner, ByteString.CopyFrom(times.Span), revision), schedule);
+            _compiledSchedules.Add((owner, ByteString.CopyFrom(times.Span), revision), schedule);
         }
 
         return schedule;
@@ -116,26 +116,26 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 
     // If the installed data lacks a zone that a schedule uses, fall back to the embedded data. Otherwise the schedule
     // would never fire.
-    private ZoneData ZonesFor(string zone) =>
-        zone.Length > 0 && !_zones.HasZone(zone) && ZoneData.Embedded.HasZone(zone) ? ZoneData.Embedded : _zones;
+    private ZoneData SelectTimeZoneData(string zone) =>
+        zone.Length > 0 && !_timeZoneData.HasZone(zone) && ZoneData.Embedded.HasZone(zone) ? ZoneData.Embedded : _timeZoneData;
 
     private sealed record Schedule(CompiledSchedule Times) : ISchedule
     {
-        public long EarlyMs { get; init; }
+        public long LeadTimeMs { get; init; }
 
         public long FixedDelayMs => Times.FixedDelayMs;
 
-        public bool TryNext(long afterMs, out long fireTimeMs) => Times.TryNext(afterMs, out fireTimeMs);
+        public bool TryGetNext(long afterMs, out long fireTimeMs) => Times.TryGetNext(afterMs, out fireTimeMs);
 
-        public bool TryPrevious(long beforeMs, out long fireTimeMs) => Times.TryPrevious(beforeMs, out fireTimeMs);
+        public bool TryGetPrevious(long beforeMs, out long fireTimeMs) => Times.TryGetPrevious(beforeMs, out fireTimeMs);
 
-        public long MovedTo(long fireTimeMs) => Times.MovedTo(fireTimeMs);
+        public long GetMovedTimeMs(long fireTimeMs) => Times.GetMovedTimeMs(fireTimeMs);
 
         // West of UTC, the first hours of 1970 fall on a local day in 1969. Day 0 leaves them out of the daily stats.
-        public int DayOf(long ms) => Math.Max(0, Times.DayOf(ms));
+        public int GetLocalDay(long ms) => Math.Max(0, Times.GetLocalDay(ms));
 
-        public long EndOfDay(int day) => Times.EndOfDay(day);
+        public long GetEndOfDayMs(int day) => Times.GetEndOfDayMs(day);
 
-        public long? CountWithin(long firstMs, long lastMs) => Times.CountWithin(firstMs, lastMs);
+        public long? CountOccurrences(long firstMs, long lastMs) => Times.CountOccurrences(firstMs, lastMs);
     }
 }

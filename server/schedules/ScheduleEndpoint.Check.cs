@@ -11,32 +11,32 @@ internal sealed partial class ScheduleEndpoint
     public override Task<ScheduleCheck> CheckSchedule(GetScheduleRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Name("name", request.Name));
-            var index = await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateName("name", request.Name));
+            var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
 
             // Wait until a new schedule has its first fire time, which takes milliseconds.
-            await node.Runtime.WhenPlannedAsync();
-            var (view, revision, queue) = await _guard.FindAsync(Caller.Of(context), space, request.Name);
-            var schedule = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs)
-                .Of(view, in revision, queue);
-            schedule.Running.Add(await _lookup.ListRunsAsync(view));
-            await _lookup.AddErrorsAsync(schedule, view, countMax: 1);
+            await node.Runtime.WhenNextBlockPlannedAsync();
+            var (view, revision, queue) = await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), space, request.Name);
+            var schedule = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs)
+                .ToMessage(view, in revision, queue);
+            schedule.Running.Add(await _scheduleLookup.ListUnfinishedRunIdsAsync(view));
+            await _scheduleLookup.AddRecentRunErrorsAsync(schedule, view, maxCount: 1);
 
-            var definition = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
-            var zones = node.Zones;
+            var definition = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
+            var zones = node.TimeZones;
             definition.Times.TimeZone = zones.HasZone(request.TimeZone) ? request.TimeZone : definition.Times.TimeZone;
-            var budget = new Sched.Calendar.StepBudget(ScheduleTimesValidator.StepsMax);
-            var times = await AskCalendarAsync(
-                context, () => ScheduleTimesReader.Read(definition, zones, budget));
-            var nextMs = view.Armed is [var next, ..]
-                ? ScheduleMapper.ShownDueMs(next.DueMs, next.FireTimeMs)
+            var budget = new Sched.Calendar.StepBudget(ScheduleTimesValidator.MaxCalendarSteps);
+            var times = await RunCalendarQueryAsync(
+                context, () => ScheduleTimesCompiler.Compile(definition, zones, budget));
+            var nextMs = view.UpcomingOccurrences is [var next, ..]
+                ? ScheduleMapper.GetDisplayDueMs(next.DueMs, next.FireTimeMs)
                 : (long?)null;
-            var worker = node.Host.Read(engine => engine.Queues.Get(view.Queue).LastSession);
-            var workerLeftMs = worker == 0 ? 0 : (await node.Readers.ReadSessionAsync(worker)).ClosedMs;
-            var check = new NextRunChecker(node, schedule, view, workerLeftMs, ms => times.LocalTimeOf(epoch + ms))
-                .Result(nextMs);
+            var worker = node.Host.Read(engine => engine.Queues.GetView(view.QueueNumber).LastSessionNumber);
+            var workerLeftMs = worker == 0 ? 0 : (await node.RecordReader.ReadSessionAsync(worker)).ClosedMs;
+            var check = new NextRunChecker(node, schedule, view, workerLeftMs, ms => times.ToLocalTime(epoch + ms))
+                .RunAllChecks(nextMs);
             check.Next = nextMs is { } dueMs ? Times.ToTimestamp(epoch, dueMs) : null;
             check.Revision = index;
             return check;

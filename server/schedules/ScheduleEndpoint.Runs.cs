@@ -14,49 +14,49 @@ internal sealed partial class ScheduleEndpoint
 {
     // The maximum length of an operation ID, chosen so that "SCHEDULE/backfill-ID" is a valid name even for the longest
     // schedule name.
-    private const int OperationIdCharsMax = 18;
+    private const int MaxOperationIdChars = 18;
 
-    private readonly JobLookup _jobs = new(node);
+    private readonly JobLookup _jobLookup = new(node);
 
     private async Task<SubmitJobResponse> TriggerAsync(
-        TriggerScheduleRequest request, ServerCallContext context, int tries = 1)
+        TriggerScheduleRequest request, ServerCallContext context, int attempt = 1)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        ThrowIf(ScheduleRequests.NameError("name", request.Name) ?? OperationError(request.OperationId));
-        await node.Runtime.BarrierAsync(context.CancellationToken);
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var (_, revision, queue) = await _guard.FindAsync(Caller.Of(context), space, request.Name, runs: true);
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        ThrowIf(ScheduleRequestConverter.ValidateName("name", request.Name) ?? ValidateOperationId(request.OperationId));
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var (_, revision, queue) = await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), space, request.Name, canRun: true);
         var id = $"{request.Name}/trigger-{request.OperationId}";
         var payload = request.HasPayload ? request.Payload.ToByteArray() : null;
         var job = new NewJob
         {
             Id = Encoding.UTF8.GetBytes(id),
-            ContentHash = ContentHash.OfTrigger(payload),
+            ContentHash = ContentHash.ComputeForTrigger(payload),
             DueIsDelay = true,
-            Schedule = Encoding.UTF8.GetBytes(request.Name),
-            Spec = payload is null ? revision.Spec : WithPayload(revision.Spec, payload, Caller.Of(context), space),
+            TriggeredScheduleName = Encoding.UTF8.GetBytes(request.Name),
+            Spec = payload is null ? revision.Spec : OverridePayload(revision.Spec, payload, Caller.FromContext(context), space),
         };
-        ThrowIf((await _jobs.RejectionsAsync(space, [job], context.CancellationToken))[0]);
-        var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, new SubmitJobs(space, [queue], [job])
+        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(space, [job], context.CancellationToken))[0]);
+        var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, new SubmitJobs(space, [queue], [job])
         {
-            Restrictions = new() { CheckedSeq = revision.Seq },
+            Restrictions = new() { MaxAuthorizedSeq = revision.Seq },
         });
         var result = applied.Result.Items[0];
-        if (result.Code == ResultCode.ChangedConcurrently && tries < TriesMax)
+        if (result.Code == ResultCode.ChangedConcurrently && attempt < MaxProposalAttempts)
         {
-            return await TriggerAsync(request, context, tries + 1);
+            return await TriggerAsync(request, context, attempt + 1);
         }
 
         if (result.Code == ResultCode.InvalidState)
         {
-            var run = await node.Readers.ReadJobAsync(result.Seq);
-            throw NoCapacityForRun(request.Name, run.FormatId()).ToException();
+            var run = await node.RecordReader.ReadJobAsync(result.RunSeq);
+            throw MaxConcurrentRunsReached(request.Name, run.FormatId()).ToException();
         }
 
-        ThrowIf(node.ErrorsOf(space).Of(
+        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(
             result.Code, result.Code == ResultCode.ScheduleNotFound ? request.Name : id, queue));
         var isDuplicate = result.Code == ResultCode.Duplicate;
-        var dueMs = isDuplicate ? (await node.Readers.ReadJobsAsync([result.Seq]))[0].DueMs : result.DueMs;
+        var dueMs = isDuplicate ? (await node.RecordReader.ReadJobsAsync([result.RunSeq]))[0].DueMs : result.DueMs;
         return new SubmitJobResponse
         {
             Id = id,
@@ -64,26 +64,26 @@ internal sealed partial class ScheduleEndpoint
             State = (JobState)result.State,
             RetrySafe = true,
             DueAt = Times.ToTimestamp(epoch, dueMs),
-            Revision = applied.Index,
+            Revision = applied.LogIndex,
         };
     }
 
     // Whoever chooses the payload submits a job, and needs the roles for that.
-    private static Engine.JobSpec WithPayload(Engine.JobSpec job, byte[] input, Caller caller, string space)
+    private static Engine.JobSpec OverridePayload(Engine.JobSpec job, byte[] input, Caller caller, string space)
     {
-        ThrowIf(caller.Principal.May(Role.Submit, space)
-            ? caller.RunError(ShellJobDetector.Has(job), space)
+        ThrowIf(caller.Principal.HasRole(Role.Submit, space)
+            ? caller.CheckCommandRole(ShellJobDetector.HasCommand(job), space)
             : AuthErrors.PermissionDenied(caller.Principal, Role.Submit, space));
         var body = JobBody.Read(job.Body);
-        var payload = PayloadWith(input, body);
-        var bytes = JobRequests.PayloadsOf(JobMapper.SpecOf(job, "")) - body.Payload.Length + payload.Length;
-        ThrowIf(bytes > Limits.PayloadBytesMax ? PayloadTooLarge("payload", bytes) : null);
+        var payload = ReplaceJobInput(input, body);
+        var bytes = JobRequestConverter.GetTotalPayloadBytes(JobMapper.ToSpecMessage(job, "")) - body.Payload.Length + payload.Length;
+        ThrowIf(bytes > Limits.MaxPayloadBytes ? PayloadTooLarge("payload", bytes) : null);
         var output = new ArrayBufferWriter<byte>();
         (body with { Payload = payload }).Write(output);
         return job with { Body = output.WrittenMemory };
     }
 
-    private static byte[] PayloadWith(byte[] input, JobBody body)
+    private static byte[] ReplaceJobInput(byte[] input, JobBody body)
     {
         try
         {
@@ -98,42 +98,42 @@ internal sealed partial class ScheduleEndpoint
     private async Task<BackfillScheduleResponse> BackfillAsync(
         BackfillScheduleRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        ThrowIf(ScheduleRequests.NameError("name", request.Name) | OperationError(request.OperationId)
-            | PolicyValidator.Number("max_concurrency", request.MaxConcurrency, Limits.RunsPerSchedule));
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        ThrowIf(ScheduleRequestConverter.ValidateName("name", request.Name) | ValidateOperationId(request.OperationId)
+            | PolicyValidator.ValidateRange("max_concurrency", request.MaxConcurrency, Limits.MaxLiveRunsPerSchedule));
         if (request.From is null || request.To is null || !Times.IsValid(request.From) || !Times.IsValid(request.To)
             || request.From >= request.To)
         {
             throw InvalidField("from", "'from' and 'to' must be valid times, with 'from' earlier.").ToException();
         }
 
-        await node.Runtime.BarrierAsync(context.CancellationToken);
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        if (Times.CeilingMs(request.To) > epoch + node.Runtime.NowMs)
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        if (Times.ToMsRoundedUp(request.To) > epoch + node.Runtime.NowMs)
         {
             throw InvalidField("to", "it is in the future. A backfill only runs past occurrences; the schedule itself "
                 + "runs the future ones.").ToException();
         }
 
-        var caller = Caller.Of(context);
-        var (_, revision, queue) = await _guard.FindAsync(caller, space, request.Name, runs: true);
+        var caller = Caller.FromContext(context);
+        var (_, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, space, request.Name, canRun: true);
         var name = $"{request.Name}/backfill-{request.OperationId}";
-        var requests = new ScheduleRequests(epoch, space, node.Zones, caller);
-        var spec = requests.Backfill(in revision, name, request);
-        ThrowIf(_lookup.Look(space, name)?.ContentHash == spec.Job.ContentHash ? null : node.Rejection);
-        var applied = await node.Runtime.ProposeAsync(caller.Text, new PutSchedules(space, [queue], [spec])
+        var requests = new ScheduleRequestConverter(epoch, space, node.TimeZones, caller);
+        var spec = requests.CreateBackfillSpec(in revision, name, request);
+        ThrowIf(_scheduleLookup.FindView(space, name)?.ContentHash == spec.Job.ContentHash ? null : node.NewWorkRejection);
+        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, new PutSchedules(space, [queue], [spec])
         {
-            Call = caller.Call,
+            Call = caller.RequestNumber,
         });
-        ThrowIf(ApiErrors.Of(applied.Result.Code, space));
+        ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
         var code = applied.Result.Items[0].Code;
         ThrowIf(code == ResultCode.RevisionConflict
-            ? OperationReused(request.OperationId, name)
-            : node.ErrorsOf(space).Of(code, name, queue));
+            ? BackfillIdReused(request.OperationId, name)
+            : node.CreateNamespaceErrors(space).FromResultCode(code, name, queue));
         return new BackfillScheduleResponse { Name = name };
     }
 
-    private static ApiError? OperationError(string id) => id.Length > OperationIdCharsMax
-        ? InvalidField("operation_id", $"it is longer than {OperationIdCharsMax} characters.")
-        : FieldValidator.Id("operation_id", id);
+    private static ApiError? ValidateOperationId(string id) => id.Length > MaxOperationIdChars
+        ? InvalidField("operation_id", $"it is longer than {MaxOperationIdChars} characters.")
+        : FieldValidator.ValidateId("operation_id", id);
 }

@@ -13,28 +13,28 @@ internal sealed partial class ScheduleEndpoint
         ListScheduleGroupsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            return (await _lookup.Grouper.ReadAsync(space, epoch)).Summary;
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            return (await _scheduleLookup.Grouper.ReadGroupsAsync(space, epoch)).Summary;
         });
 
     public override Task<ScheduleTimeline> GetScheduleTimeline(
         GetScheduleTimelineRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Time("from", request.From) | FieldValidator.Time("to", request.To));
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            var fromMs = request.From is { } from ? Times.CeilingMs(from) - epoch : node.Runtime.NowMs;
-            var toMs = request.To is { } to ? Times.CeilingMs(to) - epoch : fromMs + (12 * HourMs);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateTime("from", request.From) | FieldValidator.ValidateTime("to", request.To));
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var fromMs = request.From is { } from ? Times.ToMsRoundedUp(from) - epoch : node.Runtime.NowMs;
+            var toMs = request.To is { } to ? Times.ToMsRoundedUp(to) - epoch : fromMs + (12 * HourMs);
             ThrowIf(toMs - fromMs is > 0 and <= 24 * HourMs
                 ? null
                 : InvalidField("to", "it must be after 'from' and within one day of it."));
-            var groups = await _lookup.Grouper.ReadAsync(space, epoch);
+            var groups = await _scheduleLookup.Grouper.ReadGroupsAsync(space, epoch);
             var timeline = await new TimelineForecast(node, space, groups, fromMs, toMs)
-                .ReadAsync(question => AskCalendarAsync(context, question), epoch);
+                .BuildTimelineAsync(query => RunCalendarQueryAsync(context, query), epoch);
             timeline.Partial = groups.Summary.Partial;
             return timeline;
         });

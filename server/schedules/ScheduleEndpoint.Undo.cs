@@ -13,57 +13,57 @@ internal sealed partial class ScheduleEndpoint
 {
     // The number of schedules reverted per internal put request. A schedule can be nearly 100 KB, and a request is
     // limited to 4 MB.
-    private const int SchedulesTogether = 16;
+    private const int RevertsPerRequest = 16;
 
-    private readonly ScheduleHistory _history = new(node);
+    private readonly ScheduleHistory _changeHistory = new(node);
 
     public override Task<ListScheduleChangesResponse> ListScheduleChanges(
         ListScheduleChangesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            var pageSize = RequestDefaults.PageSize(request.PageSize);
-            var place = RequestDefaults.Place(request.PageToken);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var pageSize = RequestDefaults.PageSizeOrDefault(request.PageSize);
+            var cursor = RequestDefaults.ParsePageToken(request.PageToken);
 
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            var caller = Caller.Of(context);
-            ThrowIf(caller.IsOwnOnly && request.Name.Length == 0
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var caller = Caller.FromContext(context);
+            ThrowIf(caller.IsLimitedToOwnJobs && request.Name.Length == 0
                 ? AuthErrors.PermissionDenied(caller.Principal, Role.Read, space)
                 : null);
             if (request.Name.Length > 0)
             {
-                var newest = await _history.ReadAsync([.. _history.ChangesOf(space, request.Name).Take(1)]);
-                ThrowIf(newest is [var past] && _guard.Sees(caller, space, past.Revision)
+                var newest = await _changeHistory.ReadChangesAsync([.. _changeHistory.GetChangeSeqs(space, request.Name).Take(1)]);
+                ThrowIf(newest is [var past] && _authorizer.CanSee(caller, space, past.AffectedRevision)
                     ? null
-                    : ApiErrors.Of(ResultCode.ScheduleNotFound, request.Name));
+                    : ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, request.Name));
             }
 
-            return await _history.ListAsync(
-                space, request.Name, place, pageSize, epoch, past => _guard.Sees(caller, space, past));
+            return await _changeHistory.ListChangesAsync(
+                space, request.Name, cursor, pageSize, epoch, past => _authorizer.CanSee(caller, space, past));
         });
 
     public override Task<ChangeSchedulesResponse> RevertSchedules(
         RevertSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            RequestDefaults.CheckBlock("schedules", request.Schedules.Count);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            RequestDefaults.ValidateItemCount("schedules", request.Schedules.Count);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var response = new ChangeSchedulesResponse();
             var names = new HashSet<string>();
-            foreach (var some in request.Schedules.Chunk(SchedulesTogether))
+            foreach (var chunk in request.Schedules.Chunk(RevertsPerRequest))
             {
                 context.CancellationToken.ThrowIfCancellationRequested();
-                var ways = new List<RevertPlan>();
-                foreach (var revert in some)
+                var plans = new List<RevertPlan>();
+                foreach (var revert in chunk)
                 {
-                    ways.Add(names.Add(revert.Name)
-                        ? await RevertAsync(space, revert)
-                        : RevertPlan.Rejected(revert.Name, NamedTwice("schedules", revert.Name)));
+                    plans.Add(names.Add(revert.Name)
+                        ? await PlanRevertAsync(space, revert)
+                        : RevertPlan.ForError(revert.Name, DuplicateNameError("schedules", revert.Name)));
                 }
 
-                response.Results.Add(await GoBackAsync(space, ways, context));
+                response.Results.Add(await ApplyRevertPlansAsync(space, plans, context));
             }
 
             return response;
@@ -73,35 +73,35 @@ internal sealed partial class ScheduleEndpoint
         UndoScheduleChangesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            RequestDefaults.CheckBlock("changes", request.Changes.Count);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            RequestDefaults.ValidateItemCount("changes", request.Changes.Count);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var results = new ScheduleResult[request.Changes.Count];
-            var undone = await FindAsync(space, request.Changes, results);
+            var undone = await FindUndoableChangesAsync(space, request.Changes, results);
 
             // Find changes that were followed by a pause or resume outside this undo request. Undoing them must not
             // override that pause or resume.
             var seqs = undone.Select(static change => change.Seq).ToHashSet();
-            var overtaken = undone.Where(change => _history.HasPauseAfter(space, change.Name, change.Seq, seqs))
+            var superseded = undone.Where(change => _changeHistory.WasPausedOrResumedAfter(space, change.ScheduleName, change.Seq, seqs))
                 .ToHashSet();
 
             // Multiple changes to one schedule are undone sequentially, newest first.
             var rounds = undone.OrderByDescending(static change => change.Seq)
-                .GroupBy(static change => change.Name)
+                .GroupBy(static change => change.ScheduleName)
                 .SelectMany(static ofName => ofName.Index())
                 .GroupBy(static place => place.Index, static place => place.Item);
-            foreach (var some in rounds.SelectMany(static round => round.Chunk(SchedulesTogether)))
+            foreach (var chunk in rounds.SelectMany(static round => round.Chunk(RevertsPerRequest)))
             {
                 context.CancellationToken.ThrowIfCancellationRequested();
-                var ways = new List<RevertPlan>();
-                foreach (var change in some)
+                var plans = new List<RevertPlan>();
+                foreach (var change in chunk)
                 {
-                    ways.Add(await UndoAsync(space, change, overtaken.Contains(change)));
+                    plans.Add(await PlanUndoAsync(space, change, superseded.Contains(change)));
                 }
 
-                foreach (var (i, result) in (await GoBackAsync(space, ways, context)).Index())
+                foreach (var (i, result) in (await ApplyRevertPlansAsync(space, plans, context)).Index())
                 {
-                    results[some[i].Position] = result;
+                    results[chunk[i].RequestIndex] = result;
                 }
             }
 
@@ -109,7 +109,7 @@ internal sealed partial class ScheduleEndpoint
         });
 
     /// <summary>Finds the changes that can be undone, and fills in error results for the rest.</summary>
-    private async Task<List<ChangeToUndo>> FindAsync(
+    private async Task<List<ChangeToUndo>> FindUndoableChangesAsync(
         string space, IReadOnlyList<string> numbers, ScheduleResult[] results)
     {
         var found = new List<ChangeToUndo>();
@@ -118,127 +118,127 @@ internal sealed partial class ScheduleEndpoint
         {
             if (!known.Add(number))
             {
-                results[i] = new ScheduleResult { Error = NamedTwice("changes", number).ToItem() };
+                results[i] = new ScheduleResult { Error = DuplicateNameError("changes", number).ToItemError() };
             }
-            else if (await _history.FindAsync(space, number) is { } past)
+            else if (await _changeHistory.FindChangesAsync(space, number) is { } past)
             {
-                found.Add(new ChangeToUndo(i, number, past.Name, past.Record.Seq));
+                found.Add(new ChangeToUndo(i, number, past.ScheduleName, past.Record.Seq));
             }
             else
             {
-                results[i] = new ScheduleResult { Error = UnknownChange(number).ToItem() };
+                results[i] = new ScheduleResult { Error = UnknownChangeError(number).ToItemError() };
             }
         }
 
         return found;
     }
 
-    private async Task<RevertPlan> RevertAsync(string space, RevertSchedule revert)
+    private async Task<RevertPlan> PlanRevertAsync(string space, RevertSchedule revert)
     {
-        var known = _history.ChangesOf(space, revert.Name);
+        var known = _changeHistory.GetChangeSeqs(space, revert.Name);
         if (known.Length == 0)
         {
-            return RevertPlan.Rejected(revert.Name, ApiErrors.Of(ResultCode.ScheduleNotFound, revert.Name)!);
+            return RevertPlan.ForError(revert.Name, ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, revert.Name)!);
         }
 
-        var isKnown = ScheduleRequests.TryReadChange(revert.Revision, out var revision) && known.Contains(revision);
-        var changes = await _history.ReadAsync(isKnown ? [known[0], revision] : []);
-        if (changes is not [var newest, { Record.Template: not null } wanted])
+        var isKnown = ScheduleRequestConverter.TryParseChangeId(revert.Revision, out var revision) && known.Contains(revision);
+        var changes = await _changeHistory.ReadChangesAsync(isKnown ? [known[0], revision] : []);
+        if (changes is not [var newest, { Record.ScheduleTemplate: not null } wanted])
         {
-            return RevertPlan.Rejected(revert.Name, InvalidField(
+            return RevertPlan.ForError(revert.Name, InvalidField(
                 "revision", $"schedule '{revert.Name}' has no revision '{revert.Revision}', or it has expired. Its "
                 + "history lists the revisions that can be restored."));
         }
 
-        var spec = _history.SpecOf(wanted.Record);
+        var spec = _changeHistory.GetRevisionSpec(wanted.Record);
         spec.Paused = newest.Change is { Kind: ScheduleChangeKind.Delete, WasPaused: true };
-        return RevertPlan.Of(new PutSchedule { Schedule = spec }, ScheduleAuthorizer.OwnerOf(wanted.Record));
+        return RevertPlan.ForPut(new PutSchedule { Schedule = spec }, ScheduleAuthorizer.GetOwnerId(wanted.Record));
     }
 
-    private async Task<RevertPlan> UndoAsync(string space, ChangeToUndo change, bool isOvertaken)
+    private async Task<RevertPlan> PlanUndoAsync(string space, ChangeToUndo change, bool isSuperseded)
     {
-        if (await _history.FindAsync(space, change.Number) is not { } past)
+        if (await _changeHistory.FindChangesAsync(space, change.ChangeId) is not { } past)
         {
-            return RevertPlan.Rejected(change.Name, UnknownChange(change.Number));
+            return RevertPlan.ForError(change.ScheduleName, UnknownChangeError(change.ChangeId));
         }
 
-        var present = _lookup.Look(space, past.Name);
+        var current = _scheduleLookup.FindView(space, past.ScheduleName);
         if (past.Change.Kind is ScheduleChangeKind.Pause or ScheduleChangeKind.Resume)
         {
             var wasPaused = past.Change.Kind == ScheduleChangeKind.Resume;
-            return isOvertaken && present is not null && present.IsPaused != wasPaused
-                ? RevertPlan.Rejected(past.Name, ChangedAgain(past.Name))
-                : new RevertPlan(past.Name, wasPaused ? ScheduleChange.Pause : ScheduleChange.Resume);
+            return isSuperseded && current is not null && current.IsPaused != wasPaused
+                ? RevertPlan.ForError(past.ScheduleName, ScheduleChangedSince(past.ScheduleName))
+                : new RevertPlan(past.ScheduleName, wasPaused ? ScheduleChange.Pause : ScheduleChange.Resume);
         }
 
-        if (past.Change.Before == 0)
+        if (past.Change.PreviousRevision == 0)
         {
-            return present is null || (!isOvertaken && await _history.IsThereAsync(past, present))
-                ? new RevertPlan(past.Name, ScheduleChange.Delete) { IsDone = present is null }
-                : RevertPlan.Rejected(past.Name, ChangedAgain(past.Name));
+            return current is null || (!isSuperseded && await _changeHistory.MatchesCurrentDefinitionAsync(past, current))
+                ? new RevertPlan(past.ScheduleName, ScheduleChange.Delete) { IsAlreadyReverted = current is null }
+                : RevertPlan.ForError(past.ScheduleName, ScheduleChangedSince(past.ScheduleName));
         }
 
         var isDeleted = past.Change.Kind == ScheduleChangeKind.Delete;
-        var spec = _history.SpecOf(past.Before);
+        var spec = _changeHistory.GetRevisionSpec(past.PreviousRevision);
         spec.Paused = isDeleted && past.Change.WasPaused;
-        var isThere = present is not null && !isDeleted && await _history.IsThereAsync(past, present);
-        var etag = ScheduleRequests.EtagOf(isThere ? present!.Revision : past.Record.Seq);
-        return RevertPlan.Of(
-            new PutSchedule { Schedule = spec, Etag = isDeleted ? ScheduleRequests.NoEtag : etag },
-            ScheduleAuthorizer.OwnerOf(past.Before));
+        var isCurrent = current is not null && !isDeleted && await _changeHistory.MatchesCurrentDefinitionAsync(past, current);
+        var etag = ScheduleRequestConverter.FormatEtag(isCurrent ? current!.Revision : past.Record.Seq);
+        return RevertPlan.ForPut(
+            new PutSchedule { Schedule = spec, Etag = isDeleted ? ScheduleRequestConverter.CreateOnlyEtag : etag },
+            ScheduleAuthorizer.GetOwnerId(past.PreviousRevision));
     }
 
-    private async Task<ScheduleResult[]> GoBackAsync(string space, List<RevertPlan> ways, ServerCallContext context)
+    private async Task<ScheduleResult[]> ApplyRevertPlansAsync(string space, List<RevertPlan> plans, ServerCallContext context)
     {
-        var results = ways.Select(static way => way.Error is { } error
-            ? new ScheduleResult { Error = error.ToItem() }
-            : new ScheduleResult { Changed = new ChangedSchedule { Name = way.Name, Unchanged = true } }).ToArray();
+        var results = plans.Select(static plan => plan.Error is { } error
+            ? new ScheduleResult { Error = error.ToItemError() }
+            : new ScheduleResult { Changed = new ChangedSchedule { Name = plan.ScheduleName, Unchanged = true } }).ToArray();
 
-        void Take(List<int> positions, ChangeSchedulesResponse response)
+        void StoreResults(List<int> positions, ChangeSchedulesResponse response)
         {
-            foreach (var (place, i) in positions.Index())
+            foreach (var (index, i) in positions.Index())
             {
-                results[i] = response.Results[place];
-                if (results[i].Error?.Reason == ApiErrors.NameOf(ErrorReason.EtagMismatch))
+                results[i] = response.Results[index];
+                if (results[i].Error?.Reason == ApiErrors.GetReasonName(ErrorReason.EtagMismatch))
                 {
-                    results[i] = new ScheduleResult { Error = ChangedAgain(ways[i].Name).ToItem() };
+                    results[i] = new ScheduleResult { Error = ScheduleChangedSince(plans[i].ScheduleName).ToItemError() };
                 }
 
                 // Name the schedule in the error, because the client sent only a change ID.
-                results[i].Error?.Metadata["schedule"] = ways[i].Name;
+                results[i].Error?.Metadata["schedule"] = plans[i].ScheduleName;
             }
         }
 
-        List<int> Find(Predicate<RevertPlan> isMeant) =>
-            [.. Enumerable.Range(0, ways.Count).Where(i => !ways[i].IsDone && isMeant(ways[i]))];
+        List<int> FindPending(Predicate<RevertPlan> predicate) =>
+            [.. Enumerable.Range(0, plans.Count).Where(i => !plans[i].IsAlreadyReverted && predicate(plans[i]))];
 
-        if (Find(static way => way.Put is not null) is { Count: > 0 } puts)
+        if (FindPending(static plan => plan.RestoringPut is not null) is { Count: > 0 } puts)
         {
             var request = new PutSchedulesRequest { Namespace = space };
-            request.Schedules.Add(puts.Select(i => ways[i].Put));
-            Take(puts, await PutAsync(request, context, [.. puts.Select(i => ways[i].Owner)]));
+            request.Schedules.Add(puts.Select(i => plans[i].RestoringPut));
+            StoreResults(puts, await SaveSchedulesAsync(request, context, [.. puts.Select(i => plans[i].RestoredOwnerId)]));
         }
 
         foreach (var change in new[] { ScheduleChange.Delete, ScheduleChange.Pause, ScheduleChange.Resume })
         {
-            if (Find(way => way.Change == change) is { Count: > 0 } positions)
+            if (FindPending(plan => plan.StateChange == change) is { Count: > 0 } positions)
             {
                 var request = new ChangeSchedulesRequest { Namespace = space };
-                request.Names.Add(positions.Select(i => ways[i].Name));
-                Take(positions, await ChangeAsync(request, change, context));
+                request.Names.Add(positions.Select(i => plans[i].ScheduleName));
+                StoreResults(positions, await ChangeSchedulesAsync(request, change, context));
             }
         }
 
         return results;
     }
 
-    private static ApiError NamedTwice(string field, string name) => InvalidField(field, $"'{name}' is listed twice.");
+    private static ApiError DuplicateNameError(string field, string name) => InvalidField(field, $"'{name}' is listed twice.");
 
-    private static ApiError UnknownChange(string number) => InvalidField(
+    private static ApiError UnknownChangeError(string number) => InvalidField(
         "changes",
         $"there is no change '{number}' in this namespace, or it has expired. The schedule history lists the "
         + "changes that can be undone.");
 
     /// <summary>A change to undo, with its position in the request.</summary>
-    private sealed record ChangeToUndo(int Position, string Number, string Name, long Seq);
+    private sealed record ChangeToUndo(int RequestIndex, string ChangeId, string ScheduleName, long Seq);
 }

@@ -16,43 +16,43 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 {
     // A validate-only request includes upcoming fire times only if it has at most this many schedules, because each
     // preview can take a second.
-    private const int ForeseenMax = 10;
+    private const int MaxPreviewedSchedules = 10;
 
     // The number of a schedule's recent changes to search for an earlier attempt of a retried request. Retries happen
     // within seconds, so a few are enough.
-    private const int RetriedChangesMax = 8;
+    private const int MaxChangesSearchedOnRetry = 8;
 
     // How often a change is proposed while its schedule is busy or is changed by other requests.
-    private const int TriesMax = 100;
+    private const int MaxProposalAttempts = 100;
 
-    private readonly ScheduleLookup _lookup = new(node);
-    private readonly ScheduleAuthorizer _guard = new(node);
+    private readonly ScheduleLookup _scheduleLookup = new(node);
+    private readonly ScheduleAuthorizer _authorizer = new(node);
 
     // Runs calendar queries one at a time, fairly across clients. Used only on the calendar's scheduler.
-    private readonly FairLimiter _fairLimiter = new(callsMax: 1);
+    private readonly FairLimiter _calendarQueryLimiter = new(maxCalls: 1);
 
     public override Task<ChangeSchedulesResponse> PutSchedules(
         PutSchedulesRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => PutAsync(request, context));
+        node.Scheduler.RunAsync(() => SaveSchedulesAsync(request, context));
 
     public override Task<Schedule> GetSchedule(GetScheduleRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Name("name", request.Name));
-            var index = await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            var caller = Caller.Of(context);
-            var (view, revision, queue) = await _guard.FindAsync(caller, space, request.Name);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateName("name", request.Name));
+            var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var caller = Caller.FromContext(context);
+            var (view, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, space, request.Name);
 
             // An owner may put the schedule back, and would erase a payload that it had not received.
-            ResponseRedaction.Of(context).IsEnabled &= StaleRead.IsAllowed || !_guard.Owns(caller, space, in revision);
-            var messages = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs);
-            var schedule = messages.Of(view, in revision, queue);
-            schedule.Running.Add(await _lookup.ListRunsAsync(view));
-            await _lookup.AddErrorsAsync(schedule, view, ScheduleView.RecentRunsMax);
-            schedule.Days.Add((await _lookup.ListDaysAsync(view)).Select(ScheduleMapper.Of));
-            schedule.Next.Add(await AskCalendarAsync(context, () => messages.NextOf(view, revision)));
+            ResponseRedaction.Of(context).IsEnabled &= StaleRead.IsAllowed || !_authorizer.OwnsSchedule(caller, space, in revision);
+            var mapper = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs);
+            var schedule = mapper.ToMessage(view, in revision, queue);
+            schedule.Running.Add(await _scheduleLookup.ListUnfinishedRunIdsAsync(view));
+            await _scheduleLookup.AddRecentRunErrorsAsync(schedule, view, ScheduleView.MaxRecentRuns);
+            schedule.Days.Add((await _scheduleLookup.ListDailySummariesAsync(view)).Select(ScheduleMapper.ToMessage));
+            schedule.Next.Add(await RunCalendarQueryAsync(context, () => mapper.ListUpcomingOccurrences(view, revision)));
             schedule.Revision = index;
             return schedule;
         });
@@ -61,56 +61,56 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         GetScheduleHealthRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            return await new ScheduleHealthQuery(node, _lookup, _history).FindAsync(space, epoch);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            return await new ScheduleHealthQuery(node, _scheduleLookup, _changeHistory).BuildReportAsync(space, epoch);
         });
 
     public override Task<ListSchedulesResponse> ListSchedules(
         ListSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            var pageSize = RequestDefaults.PageSize(request.PageSize);
-            var from = RequestDefaults.Place(request.PageToken);
-            var caller = Caller.Of(context);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var pageSize = RequestDefaults.PageSizeOrDefault(request.PageSize);
+            var from = RequestDefaults.ParsePageToken(request.PageToken);
+            var caller = Caller.FromContext(context);
             var query = new ScheduleQuery(request)
             {
-                Sees = revision => _guard.Sees(caller, space, in revision),
-                SeesContents = revision => caller.MayOperate(space) || _guard.Owns(caller, space, in revision),
+                CanSeeSchedule = revision => _authorizer.CanSee(caller, space, in revision),
+                CanSeePayload = revision => caller.HasOperateRole(space) || _authorizer.OwnsSchedule(caller, space, in revision),
             };
 
             // A page can mix the caller's own schedules with others, so the query redacts them one by one.
             ResponseRedaction.Of(context).IsEnabled = StaleRead.IsAllowed;
 
-            var index = await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            var messages = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs);
-            var page = await _lookup.ListAsync(
-                space, query, (int)Math.Min(from.First, int.MaxValue), pageSize, messages);
+            var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var mapper = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs);
+            var page = await _scheduleLookup.ListPageAsync(
+                space, query, (int)Math.Min(from.PrimaryPosition, int.MaxValue), pageSize, mapper);
             page.Revision = index;
             return page;
         });
 
     public override Task<ChangeSchedulesResponse> PauseSchedules(
         ChangeSchedulesRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => ChangeAsync(request, ScheduleChange.Pause, context));
+        node.Scheduler.RunAsync(() => ChangeSchedulesAsync(request, ScheduleChange.Pause, context));
 
     public override Task<ChangeSchedulesResponse> ResumeSchedules(
         ChangeSchedulesRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => ChangeAsync(
+        node.Scheduler.RunAsync(() => ChangeSchedulesAsync(
             request, request.CatchUp ? ScheduleChange.ResumeAndCatchUp : ScheduleChange.Resume, context));
 
     public override Task<ChangeSchedulesResponse> DeleteSchedules(
         ChangeSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var response = await ChangeAsync(
+            var response = await ChangeSchedulesAsync(
                 request, request.CancelRunning ? ScheduleChange.DeleteAndCancel : ScheduleChange.Delete, context);
             foreach (var (i, result) in response.Results.Index())
             {
-                if (result.Error?.Reason == ApiErrors.NameOf(ErrorReason.ScheduleNotFound))
+                if (result.Error?.Reason == ApiErrors.GetReasonName(ErrorReason.ScheduleNotFound))
                 {
                     result.Changed = new ChangedSchedule { Name = request.Names[i] };
                 }
@@ -135,54 +135,54 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// <param name="owners">If the request restores earlier revisions, their owners.</param>
     /// <param name="rejections">If the request applies a schedule set, the error of each schedule to skip.</param>
     /// <param name="build">If the request applies a schedule set, the application's build.</param>
-    private async Task<ChangeSchedulesResponse> PutAsync(
+    private async Task<ChangeSchedulesResponse> SaveSchedulesAsync(
         PutSchedulesRequest request, ServerCallContext context, long[]? owners = null, ApiError?[]? rejections = null,
         string build = "")
     {
-        var (space, caller) = (RequestDefaults.Namespace(request.Namespace), Caller.Of(context));
-        RequestDefaults.CheckBlock("schedules", request.Schedules.Count);
-        RequestDefaults.CheckBytes(request.CalculateSize());
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var (puts, faults) = await MergeAsync(request, space, epoch, context);
-        rejections?.CopyTo(faults, 0);
-        await _guard.CheckSetsAsync(caller, space, puts, faults, context.CancellationToken);
-        var intervalMsMin = node.Host.Read(engine => engine.Namespaces.ScheduleIntervalMs(space));
-        var calendarOf = CalendarsOf(space);
-        var requests = new ScheduleRequests(epoch, space, node.Zones, caller, intervalMsMin, calendarOf)
+        var (space, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
+        RequestDefaults.ValidateItemCount("schedules", request.Schedules.Count);
+        RequestDefaults.ValidateSubmitSize(request.CalculateSize());
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var (puts, errors) = await ApplyUpdateMasksAsync(request, space, epoch, context);
+        rejections?.CopyTo(errors, 0);
+        await _authorizer.AuthorizeSetsAsync(caller, space, puts, errors, context.CancellationToken);
+        var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(space));
+        var calendarOf = CreateCalendarLookup(space);
+        var requests = new ScheduleRequestConverter(epoch, space, node.TimeZones, caller, minIntervalMs, calendarOf)
         {
             Build = build,
         };
-        var specs = await ReadAsync(requests, space, puts, owners, faults, context);
-        var results = faults.Select(static error => new ScheduleResult { Error = error?.ToItem() }).ToArray();
+        var specs = await ValidatePutsAsync(requests, space, puts, owners, errors, context);
+        var results = errors.Select(static error => new ScheduleResult { Error = error?.ToItemError() }).ToArray();
 
         string NameOf(int i) => request.Schedules[i].Schedule.Name;
-        var rejection = node.Rejection;
+        var rejection = node.NewWorkRejection;
         if (request.ValidateOnly || rejection is not null)
         {
-            await node.Runtime.BarrierAsync(context.CancellationToken);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var (created, addedBytes) = (0, 0L);
             foreach (var (i, spec) in specs.OrderBy(static each => each.Key))
             {
                 // An unchanged existing schedule is accepted even while the cluster rejects new work, unless its
                 // version must be recorded.
-                var queue = requests.Queues[spec.Job.Queue];
-                var foreseen = await _guard.ValidateAsync(caller, space, NameOf(i), runs: false) is { } denied
-                    ? new ScheduleResult { Error = denied.ToItem() }
-                    : Foresee(space, NameOf(i), queue, spec, created, ref addedBytes);
-                created += foreseen.Changed is { Created: true } ? 1 : 0;
-                var needsWrite = foreseen.Changed is { Superseded: false } put && (!put.Unchanged || spec.Version > 0);
+                var queue = requests.QueueNames[spec.Job.QueueIndex];
+                var predicted = await _authorizer.AuthorizeAsync(caller, space, NameOf(i), canRun: false) is { } denied
+                    ? new ScheduleResult { Error = denied.ToItemError() }
+                    : PredictPutResult(space, NameOf(i), queue, spec, created, ref addedBytes);
+                created += predicted.Changed is { Created: true } ? 1 : 0;
+                var needsWrite = predicted.Changed is { Superseded: false } put && (!put.Unchanged || spec.Version > 0);
                 results[i] = rejection is null || !needsWrite
-                    ? foreseen
-                    : new ScheduleResult { Error = rejection.ToItem() };
+                    ? predicted
+                    : new ScheduleResult { Error = rejection.ToItemError() };
             }
 
-            if (request.ValidateOnly && specs.Count <= ForeseenMax)
+            if (request.ValidateOnly && specs.Count <= MaxPreviewedSchedules)
             {
-                var messages = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs);
+                var mapper = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs);
                 foreach (var (i, spec) in specs.Where(each => results[each.Key].Changed is not null))
                 {
-                    var (next, description) = await AskCalendarAsync(
-                        context, () => messages.Foresee(spec.Definition, calendarOf(spec.Rules.Calendar ?? "")));
+                    var (next, description) = await RunCalendarQueryAsync(
+                        context, () => mapper.PreviewOccurrences(spec.Definition, calendarOf(spec.Rules.Calendar ?? "")));
                     results[i].Changed.Next.Add(next);
                     results[i].Changed.Description = description;
                 }
@@ -190,12 +190,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         }
         else
         {
-            var pending = await SkipAppliedAsync(results, specs, space, NameOf, caller.Call);
-            await SettledAsync(
-                results, pending, space, NameOf, context, runs: false,
-                positions => new PutSchedules(space, requests.Queues, [.. positions.Select(i => specs[i])])
+            var pending = await SkipAlreadyAppliedPutsAsync(results, specs, space, NameOf, caller.RequestNumber);
+            await ProposeWithRetriesAsync(
+                results, pending, space, NameOf, context, canRun: false,
+                positions => new PutSchedules(space, requests.QueueNames, [.. positions.Select(i => specs[i])])
                 {
-                    Call = caller.Call,
+                    Call = caller.RequestNumber,
                 });
         }
 
@@ -207,7 +207,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// Saving them again could recreate a schedule that was deleted between the attempts.
     /// </summary>
     /// <returns>The indexes of the schedules that still need to be created or updated.</returns>
-    private async Task<List<int>> SkipAppliedAsync(
+    private async Task<List<int>> SkipAlreadyAppliedPutsAsync(
         ScheduleResult[] results, Dictionary<int, Engine.ScheduleSpec> specs, string space, Func<int, string> nameOf,
         long call)
     {
@@ -215,32 +215,32 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         foreach (var (i, spec) in specs)
         {
             // Read the history only if the put could create the schedule, because store reads are expensive.
-            var canCreate = spec.Revision < 0 || _lookup.Look(space, nameOf(i)) is null;
+            var canCreate = spec.Revision < 0 || _scheduleLookup.FindView(space, nameOf(i)) is null;
             long[] changes =
-                call != 0 && canCreate ? [.. _history.ChangesOf(space, nameOf(i)).Take(RetriedChangesMax)] : [];
-            var own = changes.Length == 0 ? null : (await _history.ReadAsync(changes)).FirstOrDefault(
-                past => past.Change.Kind == Engine.ScheduleChangeKind.Put && past.Change.By.Call == call);
+                call != 0 && canCreate ? [.. _changeHistory.GetChangeSeqs(space, nameOf(i)).Take(MaxChangesSearchedOnRetry)] : [];
+            var own = changes.Length == 0 ? null : (await _changeHistory.ReadChangesAsync(changes)).FirstOrDefault(
+                past => past.Change.Kind == Engine.ScheduleChangeKind.Put && past.Change.Author.RequestId == call);
             if (own is null)
             {
                 pending.Add(i);
                 continue;
             }
 
-            var etag = ScheduleRequests.EtagOf(own.Record.Seq);
+            var etag = ScheduleRequestConverter.FormatEtag(own.Record.Seq);
             results[i] = new ScheduleResult
             {
-                Changed = new() { Name = nameOf(i), Etag = etag, Created = own.Change.Before == 0, Change = etag },
+                Changed = new() { Name = nameOf(i), Etag = etag, Created = own.Change.PreviousRevision == 0, Change = etag },
             };
         }
 
         return pending;
     }
 
-    private async Task<(PutSchedule[] Puts, ApiError?[] Faults)> MergeAsync(
+    private async Task<(PutSchedule[] Puts, ApiError?[] Faults)> ApplyUpdateMasksAsync(
         PutSchedulesRequest request, string space, long epoch, ServerCallContext context)
     {
         var puts = request.Schedules.ToArray();
-        var faults = new ApiError?[puts.Length];
+        var errors = new ApiError?[puts.Length];
         for (var i = 0; i < puts.Length; i++)
         {
             if (puts[i].UpdateMask is null)
@@ -248,28 +248,28 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 continue;
             }
 
-            faults[i] = ScheduleMask.ErrorOf(puts[i], $"schedules[{i}]");
-            if (faults[i] is null)
+            errors[i] = ScheduleMask.ValidateUpdateMask(puts[i], $"schedules[{i}]");
+            if (errors[i] is null)
             {
-                (puts[i], faults[i]) = await MergeAsync(puts[i], space, epoch, context);
+                (puts[i], errors[i]) = await ApplyUpdateMasksAsync(puts[i], space, epoch, context);
             }
         }
 
-        return (puts, faults);
+        return (puts, errors);
     }
 
-    private async Task<Dictionary<int, Engine.ScheduleSpec>> ReadAsync(
-        ScheduleRequests requests, string space, PutSchedule[] puts, long[]? owners, ApiError?[] faults,
+    private async Task<Dictionary<int, Engine.ScheduleSpec>> ValidatePutsAsync(
+        ScheduleRequestConverter requests, string space, PutSchedule[] puts, long[]? owners, ApiError?[] errors,
         ServerCallContext context)
     {
         var specs = new Dictionary<int, Engine.ScheduleSpec>();
         for (var i = 0; i < puts.Length; i++)
         {
-            var (place, spec) = (i, default(Engine.ScheduleSpec));
-            var owner = owners?[i] ?? await _guard.OwnerAfterAsync(Caller.Of(context), space, puts[i]);
-            faults[i] ??= await AskCalendarAsync(
-                context, () => requests.Read(puts[place], $"schedules[{place}]", out spec, owner));
-            if (faults[i] is null)
+            var (index, spec) = (i, default(Engine.ScheduleSpec));
+            var owner = owners?[i] ?? await _authorizer.ResolveOwnerForPutAsync(Caller.FromContext(context), space, puts[i]);
+            errors[i] ??= await RunCalendarQueryAsync(
+                context, () => requests.ValidateAndConvert(puts[index], $"schedules[{index}]", out spec, owner));
+            if (errors[i] is null)
             {
                 specs.Add(i, spec);
             }
@@ -281,51 +281,51 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// <summary>
     /// Runs one calendar query. A complex rule can be slow, so waiting clients are served round-robin.
     /// </summary>
-    private Task<T> AskCalendarAsync<T>(ServerCallContext context, Func<T> question) => node.Calendar.RunAsync(
-        () => _fairLimiter.TakeAsync(
+    private Task<T> RunCalendarQueryAsync<T>(ServerCallContext context, Func<T> query) => node.CalendarScheduler.RunAsync(
+        () => _calendarQueryLimiter.RunLimitedAsync(
             context,
             async () =>
             {
                 // Yield so that other clients' queries can join the limiter's queue. Otherwise each query would finish
                 // synchronously and they would run in arrival order.
                 await Task.Yield();
-                return question();
+                return query();
             }));
 
     /// <summary>
     /// Merges the masked fields of the request into the current schedule. The request is rejected if the schedule is
     /// modified concurrently.
     /// </summary>
-    private async Task<(PutSchedule Put, ApiError? Error)> MergeAsync(
+    private async Task<(PutSchedule Put, ApiError? Error)> ApplyUpdateMasksAsync(
         PutSchedule put, string space, long epoch, ServerCallContext context)
     {
-        await node.Runtime.BarrierAsync(context.CancellationToken);
-        if (await _lookup.TryFindAsync(space, put.Schedule.Name) is not var (view, revision, queue)
-            || !_guard.Sees(Caller.Of(context), space, in revision))
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        if (await _scheduleLookup.FindScheduleAsync(space, put.Schedule.Name) is not var (view, revision, queue)
+            || !_authorizer.CanSee(Caller.FromContext(context), space, in revision))
         {
-            return (put, ApiErrors.Of(ResultCode.ScheduleNotFound, put.Schedule.Name));
+            return (put, ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, put.Schedule.Name));
         }
 
-        var there = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs)
-            .Of(view, in revision, queue);
-        ScheduleMask.Merge(put.UpdateMask, put.Schedule, there.Spec);
+        var current = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs)
+            .ToMessage(view, in revision, queue);
+        ScheduleMask.MergeMaskedFields(put.UpdateMask, put.Schedule, current.Spec);
         return (new PutSchedule
         {
-            Schedule = there.Spec,
-            Etag = put.Etag.Length == 0 ? there.Etag : put.Etag,
+            Schedule = current.Spec,
+            Etag = put.Etag.Length == 0 ? current.Etag : put.Etag,
             Version = put.Version,
         }, null);
     }
 
-    private ScheduleResult Foresee(
+    private ScheduleResult PredictPutResult(
         string space, string name, string queue, Engine.ScheduleSpec spec, int created, ref long addedBytes)
     {
-        var (known, before) = (_lookup.Look(space, name), addedBytes);
-        var (code, growth) = node.Host.Read(engine => engine.Schedules.Admit(space, in spec, created, before));
-        code = code == ResultCode.Done && !_lookup.AdmitsQueue(space, queue) ? ResultCode.QueueNotFound : code;
-        if (node.ErrorsOf(space).Of(code, name, queue) is { } error)
+        var (known, before) = (_scheduleLookup.FindView(space, name), addedBytes);
+        var (code, growth) = node.Host.Read(engine => engine.Schedules.ValidatePut(space, in spec, created, before));
+        code = code == ResultCode.Done && !_scheduleLookup.CanSubmitToQueue(space, queue) ? ResultCode.QueueNotFound : code;
+        if (node.CreateNamespaceErrors(space).FromResultCode(code, name, queue) is { } error)
         {
-            return new ScheduleResult { Error = error.ToItem() };
+            return new ScheduleResult { Error = error.ToItemError() };
         }
 
         addedBytes += code == ResultCode.Done ? growth : 0;
@@ -334,7 +334,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             Changed = new ChangedSchedule
             {
                 Name = name,
-                Etag = known is null ? "" : ScheduleRequests.EtagOf(known.Revision),
+                Etag = known is null ? "" : ScheduleRequestConverter.FormatEtag(known.Revision),
                 Unchanged = code == ResultCode.Duplicate,
                 Superseded = code == ResultCode.Superseded,
                 Created = known is null && code != ResultCode.Superseded,
@@ -342,35 +342,35 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         };
     }
 
-    private async Task<ChangeSchedulesResponse> ChangeAsync(
+    private async Task<ChangeSchedulesResponse> ChangeSchedulesAsync(
         ChangeSchedulesRequest request, ScheduleChange change, ServerCallContext context)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        RequestDefaults.CheckBlock("names", request.Names.Count);
-        ThrowIf(FieldValidator.Note("note", request.Note) | VersionsError(request, change));
-        var owner = Caller.Of(context).KeyOwnerIn(space);
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        RequestDefaults.ValidateItemCount("names", request.Names.Count);
+        ThrowIf(FieldValidator.ValidateNote("note", request.Note) | ValidateVersions(request, change));
+        var owner = Caller.FromContext(context).GetUniqueKeyOwner(space);
         var results = new ScheduleResult[request.Names.Count];
-        var sound = new List<int>();
-        var runs = change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared;
-        await node.Runtime.BarrierAsync(context.CancellationToken);
+        var validIndexes = new List<int>();
+        var canRun = change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared;
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {
-            if ((FieldValidator.Name($"names[{i}]", request.Names[i])
-                ?? RejectionOfDelete(space, request.Names[i], request.Versions.ElementAtOrDefault(i), owner))
+            if ((FieldValidator.ValidateName($"names[{i}]", request.Names[i])
+                ?? GetDeleteRejection(space, request.Names[i], request.Versions.ElementAtOrDefault(i), owner))
                 is { } error)
             {
-                results[i] = new ScheduleResult { Error = error.ToItem() };
+                results[i] = new ScheduleResult { Error = error.ToItemError() };
             }
             else
             {
-                sound.Add(i);
+                validIndexes.Add(i);
             }
         }
 
-        await SettledAsync(results, sound, space, i => request.Names[i], context, runs, positions =>
+        await ProposeWithRetriesAsync(results, validIndexes, space, i => request.Names[i], context, canRun, positions =>
             new ChangeSchedules(space, [.. positions.Select(i => Encoding.UTF8.GetBytes(request.Names[i]))], change)
             {
-                Call = Caller.Of(context).Call,
+                Call = Caller.FromContext(context).RequestNumber,
                 Note = change is ScheduleChange.Pause or ScheduleChange.PauseUndeclared ? request.Note : "",
                 Versions = request.Versions.Count == 0 ? [] : [.. positions.Select(i => request.Versions[i])],
                 VersionOwner = owner,
@@ -378,38 +378,38 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         return new ChangeSchedulesResponse { Results = { results } };
     }
 
-    private static ApiError? VersionsError(ChangeSchedulesRequest request, ScheduleChange change) =>
+    private static ApiError? ValidateVersions(ChangeSchedulesRequest request, ScheduleChange change) =>
         request.Versions.Count == 0 ? null
         : change is not (ScheduleChange.Delete or ScheduleChange.DeleteAndCancel)
             ? InvalidField("versions", "only a delete can have versions. Omit them.")
         : request.Versions.Count != request.Names.Count
             ? InvalidField("versions", $"it has {request.Versions.Count} values for {request.Names.Count} names.")
-        : PolicyValidator.Version("versions", request.Versions.Min());
+        : PolicyValidator.ValidateVersion("versions", request.Versions.Min());
 
     // While the cluster rejects new work, it also rejects a delete that would only add a version.
-    private ApiError? RejectionOfDelete(string space, string name, long version, long owner) =>
-        version == 0 || _lookup.Look(space, name) is not null
+    private ApiError? GetDeleteRejection(string space, string name, long version, long owner) =>
+        version == 0 || _scheduleLookup.FindView(space, name) is not null
         || node.Host.Read(engine => engine.Namespaces.HasScheduleVersion(space, Encoding.UTF8.GetBytes(name), owner))
             ? null
-            : node.Rejection;
+            : node.NewWorkRejection;
 
     /// <summary>
     /// Authorizes and proposes schedule changes. Retries schedules that are still processing due occurrences, have too
     /// many affected runs for one log entry, or were changed after the authorization.
     /// </summary>
-    /// <param name="runs">Whether the change can cause a schedule's current definition to run.</param>
-    private async Task SettledAsync(
+    /// <param name="canRun">Whether the change can cause a schedule's current definition to run.</param>
+    private async Task ProposeWithRetriesAsync(
         ScheduleResult[] results, List<int> positions, string space, Func<int, string> nameOf,
-        ServerCallContext context, bool runs, Func<List<int>, Command> command)
+        ServerCallContext context, bool canRun, Func<List<int>, Command> command)
     {
-        for (var tries = 1; positions.Count > 0;)
+        for (var attempt = 1; positions.Count > 0;)
         {
-            var restrictions = _guard.RestrictionsOf(Caller.Of(context), space, runs);
+            var restrictions = _authorizer.GetRestrictions(Caller.FromContext(context), space, canRun);
             foreach (var i in positions.ToArray())
             {
-                if (await _guard.ValidateAsync(Caller.Of(context), space, nameOf(i), runs) is { } denied)
+                if (await _authorizer.AuthorizeAsync(Caller.FromContext(context), space, nameOf(i), canRun) is { } denied)
                 {
-                    results[i] = new ScheduleResult { Error = denied.ToItem() };
+                    results[i] = new ScheduleResult { Error = denied.ToItemError() };
                     positions.Remove(i);
                 }
             }
@@ -421,52 +421,52 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
             var isSettled = true;
             var proposed = command(positions) with { Restrictions = restrictions };
-            var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, proposed);
-            ThrowIf(ApiErrors.Of(applied.Result.Code, space));
-            var unsettled = new List<int>();
+            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, proposed);
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
+            var toRetry = new List<int>();
             for (var i = 0; i < positions.Count; i++)
             {
                 var result = applied.Result.Items[i];
-                var queue = proposed is PutSchedules put ? put.Queues[put.Schedules[i].Job.Queue] : null;
-                results[positions[i]] = ResultOf(nameOf(positions[i]), space, queue, in result);
+                var queue = proposed is PutSchedules put ? put.Queues[put.Schedules[i].Job.QueueIndex] : null;
+                results[positions[i]] = ToScheduleResult(nameOf(positions[i]), space, queue, in result);
                 var needsDisk = result.Code == ResultCode.NotSettled
                     || (result.Code == ResultCode.Partial && proposed is PutSchedules);
-                if (needsDisk && node.Rejection is { } rejection)
+                if (needsDisk && node.NewWorkRejection is { } rejection)
                 {
                     // Do not retry while the cluster is rejecting new work, for example because the disk is full.
-                    results[positions[i]] = new ScheduleResult { Error = rejection.ToItem() };
+                    results[positions[i]] = new ScheduleResult { Error = rejection.ToItemError() };
                 }
                 else if (result.Code == ResultCode.Partial
-                    || (result.Code is ResultCode.NotSettled or ResultCode.ChangedConcurrently && tries < TriesMax))
+                    || (result.Code is ResultCode.NotSettled or ResultCode.ChangedConcurrently && attempt < MaxProposalAttempts))
                 {
-                    unsettled.Add(positions[i]);
+                    toRetry.Add(positions[i]);
                     isSettled &= result.Code == ResultCode.Partial;
                 }
             }
 
-            positions = unsettled;
+            positions = toRetry;
             if (!isSettled)
             {
-                tries++;
-                await node.Runtime.WhenPlannedAsync();
+                attempt++;
+                await node.Runtime.WhenNextBlockPlannedAsync();
             }
         }
 
-        await ClaimAsync(results, space, nameOf, Caller.Of(context).Call);
+        await RestoreRetriedResultsAsync(results, space, nameOf, Caller.FromContext(context).RequestNumber);
     }
 
     /// <summary>
     /// Makes retries idempotent. If an earlier attempt of this request already changed or deleted a schedule, returns
     /// that attempt's result instead of "unchanged" or "not found".
     /// </summary>
-    private async Task ClaimAsync(ScheduleResult[] results, string space, Func<int, string> nameOf, long call)
+    private async Task RestoreRetriedResultsAsync(ScheduleResult[] results, string space, Func<int, string> nameOf, long call)
     {
-        var notFound = ApiErrors.NameOf(ErrorReason.ScheduleNotFound);
+        var notFound = ApiErrors.GetReasonName(ErrorReason.ScheduleNotFound);
         foreach (var i in Enumerable.Range(0, call == 0 ? 0 : results.Length).Where(
             i => results[i] is { Changed.Change: "" } || results[i].Error?.Reason == notFound))
         {
-            var newest = _history.ChangesOf(space, nameOf(i)).Take(1).ToArray();
-            if (await _history.ReadAsync(newest) is [var past] && past.Change.By.Call == call)
+            var newest = _changeHistory.GetChangeSeqs(space, nameOf(i)).Take(1).ToArray();
+            if (await _changeHistory.ReadChangesAsync(newest) is [var past] && past.Change.Author.RequestId == call)
             {
                 results[i] = new ScheduleResult
                 {
@@ -474,8 +474,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                     {
                         Name = nameOf(i),
                         Etag = results[i].Changed?.Etag ?? "",
-                        Created = past.Change is { Kind: Engine.ScheduleChangeKind.Put, Before: 0 },
-                        Change = ScheduleRequests.EtagOf(newest[0]),
+                        Created = past.Change is { Kind: Engine.ScheduleChangeKind.Put, PreviousRevision: 0 },
+                        Change = ScheduleRequestConverter.FormatEtag(newest[0]),
                     },
                 };
             }
@@ -483,28 +483,28 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     }
 
     /// <param name="queue">The schedule's queue; null unless the change is a put.</param>
-    private ScheduleResult ResultOf(string name, string space, string? queue, in ItemResult result)
+    private ScheduleResult ToScheduleResult(string name, string space, string? queue, in ItemResult result)
     {
         var isPut = queue is not null;
-        if (node.ErrorsOf(space).Of(result.Code, name, queue ?? "") is { } error)
+        if (node.CreateNamespaceErrors(space).FromResultCode(result.Code, name, queue ?? "") is { } error)
         {
-            return new ScheduleResult { Error = error.ToItem() };
+            return new ScheduleResult { Error = error.ToItemError() };
         }
 
         // The engine returns the revision only for a put. For other changes, look up the current revision, which is 0
         // if the schedule was deleted.
-        var revision = isPut ? result.Seq : _lookup.Look(space, name)?.Revision ?? 0;
+        var revision = isPut ? result.RunSeq : _scheduleLookup.FindView(space, name)?.Revision ?? 0;
         return new ScheduleResult
         {
             Changed = new ChangedSchedule
             {
                 Name = name,
-                Etag = revision == 0 ? "" : ScheduleRequests.EtagOf(revision),
+                Etag = revision == 0 ? "" : ScheduleRequestConverter.FormatEtag(revision),
                 Unchanged = result.Code == ResultCode.Duplicate,
                 Superseded = result.Code == ResultCode.Superseded,
                 Created = isPut && result.Code == ResultCode.Done
                     && node.Host.Read(engine => engine.Schedules.Find(revision)?.Revision == revision),
-                Change = result.Code == ResultCode.Done && result.Seq != 0 ? ScheduleRequests.EtagOf(result.Seq) : "",
+                Change = result.Code == ResultCode.Done && result.RunSeq != 0 ? ScheduleRequestConverter.FormatEtag(result.RunSeq) : "",
             },
         };
     }

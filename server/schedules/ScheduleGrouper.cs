@@ -7,8 +7,8 @@ namespace Sched.Server.Schedules;
 
 /// <summary>A namespace's schedule groups.</summary>
 /// <param name="Summary">The groups and their counts.</param>
-/// <param name="Types">The job type of each schedule that is in a group, by its revision.</param>
-internal sealed record ScheduleGroups(ListScheduleGroupsResponse Summary, IReadOnlyDictionary<long, string> Types);
+/// <param name="JobTypeByRevision">The job type of each schedule that is in a group, by its revision.</param>
+internal sealed record ScheduleGroups(ListScheduleGroupsResponse Summary, IReadOnlyDictionary<long, string> JobTypeByRevision);
 
 /// <summary>
 /// Groups schedules by job type. The type is only in the store, so it is cached by revision, which never changes. Runs
@@ -16,98 +16,98 @@ internal sealed record ScheduleGroups(ListScheduleGroupsResponse Summary, IReadO
 /// </summary>
 internal sealed class ScheduleGrouper(Replica node)
 {
-    public const int GroupsMax = 100;
+    public const int MaxGroups = 100;
 
     // Fewer schedules of one type are more useful as separate rows.
-    private const int GroupSizeMin = 10;
+    private const int MinGroupSize = 10;
 
     // Bounds the work of one request.
-    private const int ScannedMax = 20_000;
+    private const int MaxSchedulesScanned = 20_000;
 
     // The number of schedules scanned each time the engine lock is taken, which is about a millisecond of work.
-    private const int ScannedTogether = 500;
+    private const int SchedulesPerLock = 500;
 
     // About 4 MB, or 30 MB if every schedule has its own long type.
-    private const int CachedMax = 100_000;
+    private const int MaxCachedRevisions = 100_000;
 
     // The types that schedctl gives to unrelated schedules.
-    private static readonly string[] GenericTypes = ["call", "command", "kubernetes", "ping"];
+    private static readonly string[] UngroupedJobTypes = ["call", "command", "kubernetes", "ping"];
 
-    private readonly Dictionary<long, string> _types = [];
-    private readonly HashSet<string> _names = new(StringComparer.Ordinal);
+    private readonly Dictionary<long, string> _jobTypeByRevision = [];
+    private readonly HashSet<string> _internedTypeNames = new(StringComparer.Ordinal);
 
-    public async Task<ScheduleGroups> ReadAsync(string space, long epochUnixMs)
+    public async Task<ScheduleGroups> ReadGroupsAsync(string space, long epochUnixMs)
     {
         var (all, types) = (new Dictionary<string, ScheduleGroup>(), new Dictionary<long, string>());
-        var place = 0;
+        var position = 0;
         do
         {
             var views = new List<ScheduleView>();
-            place = node.Host.Read(engine => engine.Schedules.List(
-                RequestDefaults.NumberOf(engine, space), ScheduleFilter.All, place, ScannedTogether, views));
-            foreach (var (view, type) in views.Zip(await TypesOfAsync(views)))
+            position = node.Host.Read(engine => engine.Schedules.List(
+                RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position, SchedulesPerLock, views));
+            foreach (var (view, type) in views.Zip(await GetJobTypesAsync(views)))
             {
                 types[view.Revision] = type;
-                Count(all.GetValueOrDefault(type) ?? (all[type] = new() { Type = type }), view, epochUnixMs);
+                AddToGroupCounts(all.GetValueOrDefault(type) ?? (all[type] = new() { Type = type }), view, epochUnixMs);
             }
 
             await Task.Yield();
         }
-        while (place != 0 && types.Count <= ScannedMax);
+        while (position != 0 && types.Count <= MaxSchedulesScanned);
 
         var groups = all.Values
-            .Where(static group => group is { Schedules: >= GroupSizeMin, Type.Length: > 0 }
-                && !GenericTypes.Contains(group.Type))
+            .Where(static group => group is { Schedules: >= MinGroupSize, Type.Length: > 0 }
+                && !UngroupedJobTypes.Contains(group.Type))
             .OrderByDescending(static group => group.Schedules)
             .ThenBy(static group => group.Type, StringComparer.Ordinal)
-            .Take(GroupsMax).ToArray();
+            .Take(MaxGroups).ToArray();
         var grouped = groups.Select(static group => group.Type).ToHashSet();
         return new ScheduleGroups(
-            new ListScheduleGroupsResponse { Groups = { groups }, Partial = place != 0 },
+            new ListScheduleGroupsResponse { Groups = { groups }, Partial = position != 0 },
             types.Where(each => grouped.Contains(each.Value)).ToDictionary());
     }
 
     /// <summary>Returns each schedule's job type; empty if the schedule was modified in the meantime.</summary>
-    public async ValueTask<string[]> TypesOfAsync(List<ScheduleView> views)
+    public async ValueTask<string[]> GetJobTypesAsync(List<ScheduleView> views)
     {
-        string[] types = [.. views.Select(view => _types.GetValueOrDefault(view.Revision, ""))];
+        string[] types = [.. views.Select(view => _jobTypeByRevision.GetValueOrDefault(view.Revision, ""))];
         int[] missing = [.. Enumerable.Range(0, types.Length).Where(i => types[i].Length == 0)];
         var records = missing.Length == 0
             ? []
-            : await node.Readers.ReadJobsAsync(Array.ConvertAll(missing, i => views[i].Revision));
-        foreach (var (i, record) in missing.Zip(records).Where(static each => each.Second.Template is not null))
+            : await node.RecordReader.ReadJobsAsync(Array.ConvertAll(missing, i => views[i].Revision));
+        foreach (var (i, record) in missing.Zip(records).Where(static each => each.Second.ScheduleTemplate is not null))
         {
-            types[i] = Cache(views[i].Revision, JobBody.Read(record.Spec.Body).Type);
+            types[i] = CacheJobType(views[i].Revision, JobBody.Read(record.Spec.Body).Type);
         }
 
         return types;
     }
 
-    private string Cache(long revision, string type)
+    private string CacheJobType(long revision, string type)
     {
-        if (_types.Count == CachedMax)
+        if (_jobTypeByRevision.Count == MaxCachedRevisions)
         {
-            _types.Clear();
-            _names.Clear();
+            _jobTypeByRevision.Clear();
+            _internedTypeNames.Clear();
         }
 
-        if (!_names.TryGetValue(type, out var shared))
+        if (!_internedTypeNames.TryGetValue(type, out var shared))
         {
-            _names.Add(shared = type);
+            _internedTypeNames.Add(shared = type);
         }
 
-        return _types[revision] = shared;
+        return _jobTypeByRevision[revision] = shared;
     }
 
-    private static void Count(ScheduleGroup group, ScheduleView view, long epochUnixMs)
+    private static void AddToGroupCounts(ScheduleGroup group, ScheduleView view, long epochUnixMs)
     {
         group.Schedules++;
         group.Paused += view.IsPaused ? 1 : 0;
         group.Failed += view is { IsPaused: false, HasLastRunFailed: true } ? 1 : 0;
         group.Late += view is { IsPaused: false, HasLastRunFailed: false, LateSinceMs: not null } ? 1 : 0;
-        if (view is { IsPaused: false, Armed: [var next, ..] })
+        if (view is { IsPaused: false, UpcomingOccurrences: [var next, ..] })
         {
-            var due = Times.ToTimestamp(epochUnixMs, ScheduleMapper.ShownDueMs(next.DueMs, next.FireTimeMs));
+            var due = Times.ToTimestamp(epochUnixMs, ScheduleMapper.GetDisplayDueMs(next.DueMs, next.FireTimeMs));
             group.NextDue = group.NextDue is null || due < group.NextDue ? due : group.NextDue;
         }
     }

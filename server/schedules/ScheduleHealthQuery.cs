@@ -12,91 +12,91 @@ namespace Sched.Server.Schedules;
 /// </summary>
 internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, ScheduleHistory history)
 {
-    private const int Days = 8 * 7;
-    private const int ShownMax = 40;
+    private const int ReportWindowDays = 8 * 7;
+    private const int MaxReportedSchedules = 40;
 
     // Full history is read only for this many of the least healthy schedules, because anything older than the last 10
     // to 40 days must be read from the store.
-    private const int ReadMax = 10 * ShownMax;
+    private const int MaxCandidateSchedules = 10 * MaxReportedSchedules;
 
     // The number of schedules scanned each time the engine lock is taken, which is about a millisecond of work.
-    private const int LookedAtTogether = 500;
+    private const int SchedulesPerLock = 500;
 
-    private const int ChangesMax = 10;
+    private const int MaxChangesExamined = 10;
 
     // A currently failing schedule ranks above all that have recovered.
-    private const int FailsNow = 1_000_000;
-    private const int BadDay = 1_000;
+    private const int FailingNowRankWeight = 1_000_000;
+    private const int BadDayRankWeight = 1_000;
 
     // For each schedule group, the least healthy of its failing schedules and of its other schedules.
-    private readonly Dictionary<(string Type, bool IsFailing), (ScheduleView View, int Rank, int Count)> _grouped = [];
+    private readonly Dictionary<(string Type, bool IsFailing), (ScheduleView View, int Rank, int Count)> _worstByGroup = [];
 
-    public async Task<ScheduleHealthReport> FindAsync(string space, long epochUnixMs)
+    public async Task<ScheduleHealthReport> BuildReportAsync(string space, long epochUnixMs)
     {
-        var groups = await lookup.Grouper.ReadAsync(space, epochUnixMs);
-        var weeks = new ScheduleHealthReport { Partial = groups.Summary.Partial };
+        var groups = await lookup.Grouper.ReadGroupsAsync(space, epochUnixMs);
+        var report = new ScheduleHealthReport { Partial = groups.Summary.Partial };
         var worst = new List<(ScheduleDay[] Days, ScheduleView View)>();
-        foreach (var view in await FindCandidatesAsync(space, groups, weeks))
+        foreach (var view in await FindCandidatesAsync(space, groups, report))
         {
-            worst.Add(([.. await lookup.ListDaysAsync(view, Days)], view));
+            worst.Add(([.. await lookup.ListDailySummariesAsync(view, ReportWindowDays)], view));
         }
 
         var shown = worst.Where(static each => each.Days.Length > 0 || each.View.HasLastRunFailed)
-            .OrderByDescending(static each => RankOf(each.View, each.Days)).Take(ShownMax).ToArray();
-        var records = await node.Readers.ReadJobsAsync(Array.ConvertAll(shown, static each => each.View.Revision));
+            .OrderByDescending(static each => ComputeUnhealthyRank(each.View, each.Days)).Take(MaxReportedSchedules).ToArray();
+        var records = await node.RecordReader.ReadJobsAsync(Array.ConvertAll(shown, static each => each.View.Revision));
         foreach (var ((days, view), record) in shown.Zip(records))
         {
             // If the schedule was modified in the meantime, its old record may be gone.
-            if (record.Template is not null)
+            if (record.ScheduleTemplate is not null)
             {
                 var row = new ScheduleHealth
                 {
                     Name = Encoding.UTF8.GetString(record.Id.Span),
-                    Days = { days.Select(ScheduleMapper.Of) },
+                    Days = { days.Select(ScheduleMapper.ToMessage) },
                 };
-                if (groups.Types.TryGetValue(view.Revision, out var type)
-                    && _grouped[(type, view.HasLastRunFailed)].Count is > 1 and var count)
+                if (groups.JobTypeByRevision.TryGetValue(view.Revision, out var type)
+                    && _worstByGroup[(type, view.HasLastRunFailed)].Count is > 1 and var count)
                 {
                     (row.Type, row.SimilarCount) = (type, count - 1);
                 }
 
-                await AddFailureAsync(row, view, space, epochUnixMs);
-                weeks.Schedules.Add(row);
+                await AddFailureDetailsAsync(row, view, space, epochUnixMs);
+                report.Schedules.Add(row);
             }
         }
 
-        return weeks;
+        return report;
     }
 
     private async Task<IEnumerable<ScheduleView>> FindCandidatesAsync(
-        string space, ScheduleGroups groups, ScheduleHealthReport weeks)
+        string space, ScheduleGroups groups, ScheduleHealthReport report)
     {
         var worst = new PriorityQueue<ScheduleView, int>();
-        var place = 0;
+        var position = 0;
         do
         {
             var views = new List<ScheduleView>();
             List<IReadOnlyList<ScheduleDay>> days = [];
-            place = node.Host.Read(engine =>
+            position = node.Host.Read(engine =>
             {
                 var next = engine.Schedules.List(
-                    RequestDefaults.NumberOf(engine, space), ScheduleFilter.All, place, LookedAtTogether, views);
-                days = views.ConvertAll(view => engine.Schedules.DaysOf(view.Seq));
+                    RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position, SchedulesPerLock, views);
+                days = views.ConvertAll(view => engine.Schedules.GetDailyStats(view.Seq));
                 return next;
             });
-            foreach (var (view, last) in views.Zip(days).Where(static each => !each.First.IsBackfill))
+            foreach (var (view, recentDays) in views.Zip(days).Where(static each => !each.First.IsBackfill))
             {
-                weeks.Total++;
-                weeks.Failed += last.Any(IsBad) ? 1 : 0;
-                if (groups.Types.TryGetValue(view.Revision, out var type))
+                report.Total++;
+                report.Failed += recentDays.Any(IsBadDay) ? 1 : 0;
+                if (groups.JobTypeByRevision.TryGetValue(view.Revision, out var type))
                 {
                     // A schedule that has not run has nothing to show for its group.
-                    AddToGroup(type, view, last.Count == 0 && !view.HasLastRunFailed ? -1 : RankOf(view, last));
+                    AddToGroup(type, view, recentDays.Count == 0 && !view.HasLastRunFailed ? -1 : ComputeUnhealthyRank(view, recentDays));
                     continue;
                 }
 
-                worst.Enqueue(view, RankOf(view, last));
-                if (worst.Count > ReadMax)
+                worst.Enqueue(view, ComputeUnhealthyRank(view, recentDays));
+                if (worst.Count > MaxCandidateSchedules)
                 {
                     worst.Dequeue();
                 }
@@ -104,62 +104,62 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
 
             await Task.Yield();
         }
-        while (place != 0);
+        while (position != 0);
 
-        return _grouped.Values.Select(static each => each.View)
+        return _worstByGroup.Values.Select(static each => each.View)
             .Concat(worst.UnorderedItems.Select(static each => each.Element));
     }
 
     private void AddToGroup(string type, ScheduleView view, int rank)
     {
         var key = (type, view.HasLastRunFailed);
-        _grouped[key] = _grouped.TryGetValue(key, out var worst) && worst.Rank >= rank
+        _worstByGroup[key] = _worstByGroup.TryGetValue(key, out var worst) && worst.Rank >= rank
             ? worst with { Count = worst.Count + 1 }
             : (view, rank, worst.Count + 1);
     }
 
-    private static int RankOf(ScheduleView view, IReadOnlyList<ScheduleDay> days) =>
-        (view.HasLastRunFailed ? FailsNow : 0) + (days.Count(IsBad) * BadDay)
+    private static int ComputeUnhealthyRank(ScheduleView view, IReadOnlyList<ScheduleDay> days) =>
+        (view.HasLastRunFailed ? FailingNowRankWeight : 0) + (days.Count(IsBadDay) * BadDayRankWeight)
         + days.Count(static day => day.Outcome > DayOutcome.Succeeded);
 
-    private static bool IsBad(ScheduleDay day) => day.Outcome >= DayOutcome.Missed;
+    private static bool IsBadDay(ScheduleDay day) => day.Outcome >= DayOutcome.Missed;
 
     /// <summary>
     /// Fills in when the schedule started failing, and any changes to its definition or worker version since its last
     /// success.
     /// </summary>
-    private async Task AddFailureAsync(ScheduleHealth row, ScheduleView view, string space, long epochUnixMs)
+    private async Task AddFailureDetailsAsync(ScheduleHealth row, ScheduleView view, string space, long epochUnixMs)
     {
-        var failed = view.RecentRuns.TakeWhile(static line => line.State != RunState.Succeeded)
-            .LastOrDefault(static line => line.State.IsFinalFailure());
-        if (failed.Run == 0)
+        var failed = view.RecentRuns.TakeWhile(static entry => entry.FinalRunState != RunState.Succeeded)
+            .LastOrDefault(static entry => entry.FinalRunState.IsFinalFailure());
+        if (failed.RunSeq == 0)
         {
             // None of the recent runs failed, but that list omits manually triggered runs, so check the last run too.
-            row.FailingSince = view.HasLastRunFailed ? Times.ToTimestamp(epochUnixMs, view.FailedMs) : null;
+            row.FailingSince = view.HasLastRunFailed ? Times.ToTimestamp(epochUnixMs, view.LastFailedAtMs) : null;
             return;
         }
 
-        row.FailingSince = Times.ToTimestamp(epochUnixMs, failed.FirstMs);
-        var good = view.RecentRuns.FirstOrDefault(static line => line.State == RunState.Succeeded);
-        if (good.Run == 0)
+        row.FailingSince = Times.ToTimestamp(epochUnixMs, failed.FirstFireTimeMs);
+        var lastSuccess = view.RecentRuns.FirstOrDefault(static entry => entry.FinalRunState == RunState.Succeeded);
+        if (lastSuccess.RunSeq == 0)
         {
             return;
         }
 
-        var ends = await node.Readers.ReadOutcomesAsync([good.Run, failed.Run]);
-        var (_, before) = await JobLookup.FindWorkerAsync(node, ends[0].Session);
-        var (_, after) = await JobLookup.FindWorkerAsync(node, ends[1].Session);
+        var outcomes = await node.RecordReader.ReadOutcomesAsync([lastSuccess.RunSeq, failed.RunSeq]);
+        var (_, before) = await JobLookup.FindWorkerAsync(node, outcomes[0].Session);
+        var (_, after) = await JobLookup.FindWorkerAsync(node, outcomes[1].Session);
         if (before.Length > 0 && after.Length > 0 && before != after)
         {
             row.Changes.Add($"workers {before} → {after}");
         }
 
-        foreach (var change in await history.ReadAsync([.. history.ChangesOf(space, row.Name).Take(ChangesMax)]))
+        foreach (var change in await history.ReadChangesAsync([.. history.GetChangeSeqs(space, row.Name).Take(MaxChangesExamined)]))
         {
             if (change.Change.Kind == ScheduleChangeKind.Put
-                && change.Record.SubmittedMs > good.FirstMs && change.Record.SubmittedMs <= failed.FirstMs)
+                && change.Record.SubmittedMs > lastSuccess.FirstFireTimeMs && change.Record.SubmittedMs <= failed.FirstFireTimeMs)
             {
-                row.Changes.Add($"its definition, by {change.Change.By.Name}");
+                row.Changes.Add($"its definition, by {change.Change.Author.Name}");
             }
         }
     }

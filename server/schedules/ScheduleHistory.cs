@@ -13,59 +13,59 @@ internal sealed class ScheduleHistory(Replica node)
 {
     // The number of changes read at a time. Kept small so that a page stays under the 4 MB message limit: one change
     // can hold two definitions of nearly 100 KB each.
-    private const int ChangesPerStep = 8;
-    private const int PageBytesMax = 1 << 20;
+    private const int ChangesPerRead = 8;
+    private const int MaxPageBytes = 1 << 20;
 
     // The number of changes, across all namespaces, scanned each time the engine lock is taken. This is about a quarter
     // of a millisecond of work.
-    private const int LookedAtTogether = 8_192;
+    private const int ChangesScannedPerLock = 8_192;
 
     /// <param name="space">The namespace.</param>
     /// <param name="name">Empty for all schedules of the namespace.</param>
-    /// <param name="place">The cursor to start from.</param>
+    /// <param name="cursor">The cursor to start from.</param>
     /// <param name="pageSize">The maximum number of changes.</param>
     /// <param name="epochUnixMs">The cluster's epoch.</param>
-    /// <param name="isShown">Selects the changes that the caller may see.</param>
-    public async Task<ListScheduleChangesResponse> ListAsync(
-        string space, string name, SearchCursor place, int pageSize, long epochUnixMs,
-        Func<HistoricalChange, bool> isShown)
+    /// <param name="isVisible">Selects the changes that the caller may see.</param>
+    public async Task<ListScheduleChangesResponse> ListChangesAsync(
+        string space, string name, SearchCursor cursor, int pageSize, long epochUnixMs,
+        Func<HistoricalChange, bool> isVisible)
     {
         // Read one extra to find where the next page starts.
-        var places = await FindAsync(space, name, place, pageSize + 1);
+        var cursors = await FindChangesAsync(space, name, cursor, pageSize + 1);
         var page = new ListScheduleChangesResponse();
         var (read, bytes) = (0, 0);
-        foreach (var some in places.Take(pageSize).Chunk(ChangesPerStep).TakeWhile(_ => bytes <= PageBytesMax))
+        foreach (var chunk in cursors.Take(pageSize).Chunk(ChangesPerRead).TakeWhile(_ => bytes <= MaxPageBytes))
         {
-            var changes = await ReadAsync(Array.ConvertAll(some, static change => change.Seq));
-            foreach (var change in changes.Where(isShown))
+            var changes = await ReadChangesAsync(Array.ConvertAll(chunk, static change => change.Seq));
+            foreach (var change in changes.Where(isVisible))
             {
                 page.Changes.Add(ToMessage(change, epochUnixMs));
                 bytes += page.Changes[^1].CalculateSize();
             }
 
-            read += some.Length;
+            read += chunk.Length;
         }
 
-        page.NextPageToken = read == places.Count
+        page.NextPageToken = read == cursors.Count
             ? ""
-            : new SearchCursor(0, places[read].Start, places[read].Seq, places[read].Slot).ToToken();
+            : new SearchCursor(0, cursors[read].StartSeq, cursors[read].Seq, cursors[read].Slot).ToPageToken();
         return page;
     }
 
     /// <summary>The sequence numbers of a schedule's changes, newest first. Empty for an unknown schedule.</summary>
-    public long[] ChangesOf(string space, string name) => node.Host.Read(engine =>
-        engine.Schedules.ChangesOf(RequestDefaults.NumberOf(engine, space), Encoding.UTF8.GetBytes(name)));
+    public long[] GetChangeSeqs(string space, string name) => node.Host.Read(engine =>
+        engine.Schedules.ListChangeSeqs(RequestDefaults.GetNamespaceId(engine, space), Encoding.UTF8.GetBytes(name)));
 
     /// <summary>Reads changes, skipping unknown or expired ones.</summary>
-    public async Task<List<HistoricalChange>> ReadAsync(long[] seqs)
+    public async Task<List<HistoricalChange>> ReadChangesAsync(long[] seqs)
     {
-        var records = await node.Readers.ReadJobsAsync(seqs);
-        var before = await node.Readers.ReadJobsAsync(
-            [.. records.Select(static record => record.Change?.Before ?? 0)]);
+        var records = await node.RecordReader.ReadJobsAsync(seqs);
+        var before = await node.RecordReader.ReadJobsAsync(
+            [.. records.Select(static record => record.RecordedChange?.PreviousRevision ?? 0)]);
         var changes = new List<HistoricalChange>();
         for (var i = 0; i < records.Length; i++)
         {
-            if (records[i].Change is { } change)
+            if (records[i].RecordedChange is { } change)
             {
                 changes.Add(new HistoricalChange(records[i], change, before[i]));
             }
@@ -77,14 +77,14 @@ internal sealed class ScheduleHistory(Replica node)
     /// <summary>Finds the cursors of changes, newest first.</summary>
     /// <param name="space">Empty for all namespaces.</param>
     /// <param name="from">The cursor to start from.</param>
-    /// <param name="countMax">The maximum number of changes to return.</param>
-    public async Task<List<ChangeCursor>> FindAsync(string space, ChangeCursor from, int countMax)
+    /// <param name="maxCount">The maximum number of changes to return.</param>
+    public async Task<List<ChangeCursor>> FindChangesAsync(string space, ChangeCursor from, int maxCount)
     {
         var found = new List<ChangeCursor>();
-        for (ChangeCursor? next = from; next is { } start && found.Count < countMax;)
+        for (ChangeCursor? next = from; next is { } start && found.Count < maxCount;)
         {
             next = node.Host.Read(engine => engine.Schedules.ListChanges(
-                space.Length == 0 ? 0 : RequestDefaults.NumberOf(engine, space), start, LookedAtTogether, countMax,
+                space.Length == 0 ? 0 : RequestDefaults.GetNamespaceId(engine, space), start, ChangesScannedPerLock, maxCount,
                 found));
             await Task.Yield();
         }
@@ -93,49 +93,49 @@ internal sealed class ScheduleHistory(Replica node)
     }
 
     /// <summary>Finds a change that can still be undone; null if there is none.</summary>
-    public async Task<HistoricalChange?> FindAsync(string space, string number)
+    public async Task<HistoricalChange?> FindChangesAsync(string space, string number)
     {
-        if (!ScheduleRequests.TryReadChange(number, out var seq) || await ReadAsync([seq]) is not [var past])
+        if (!ScheduleRequestConverter.TryParseChangeId(number, out var seq) || await ReadChangesAsync([seq]) is not [var past])
         {
             return null;
         }
 
-        var known = ChangesOf(space, past.Name);
+        var known = GetChangeSeqs(space, past.ScheduleName);
         var ageMs = node.Host.Read(static engine => engine.Clock.NowMs) - past.Record.SubmittedMs;
-        return ageMs < Limits.ChangesKeptMs && known.Contains(seq)
-            && (past.Change.Before == 0 || known.Contains(past.Change.Before))
+        return ageMs < Limits.ScheduleChangeRetentionMs && known.Contains(seq)
+            && (past.Change.PreviousRevision == 0 || known.Contains(past.Change.PreviousRevision))
             ? past
             : null;
     }
 
     /// <summary>Whether a schedule's current definition equals the definition set by this change.</summary>
-    public async Task<bool> IsThereAsync(HistoricalChange past, ScheduleView present) =>
-        present.Revision == past.Record.Seq
-        || (await ReadAsync([present.Revision]) is [{ Record.Template: not null } now]
-            && new ScheduleSpec(SpecOf(now.Record)) { Build = "" }
-                .Equals(new ScheduleSpec(SpecOf(past.Record)) { Build = "" }));
+    public async Task<bool> MatchesCurrentDefinitionAsync(HistoricalChange past, ScheduleView current) =>
+        current.Revision == past.Record.Seq
+        || (await ReadChangesAsync([current.Revision]) is [{ Record.ScheduleTemplate: not null } now]
+            && new ScheduleSpec(GetRevisionSpec(now.Record)) { Build = "" }
+                .Equals(new ScheduleSpec(GetRevisionSpec(past.Record)) { Build = "" }));
 
     /// <summary>
     /// Whether the schedule was paused or resumed after the given change. Changes in <c>except</c> are ignored.
     /// </summary>
-    public bool HasPauseAfter(string space, string name, long seq, IReadOnlySet<long> except) =>
-        node.Host.Read(engine => engine.Schedules.HasPauseAfter(
-            RequestDefaults.NumberOf(engine, space), Encoding.UTF8.GetBytes(name), seq, except));
+    public bool WasPausedOrResumedAfter(string space, string name, long seq, IReadOnlySet<long> except) =>
+        node.Host.Read(engine => engine.Schedules.WasPausedOrResumedAfter(
+            RequestDefaults.GetNamespaceId(engine, space), Encoding.UTF8.GetBytes(name), seq, except));
 
     /// <summary>The definition of a revision.</summary>
-    public ScheduleSpec SpecOf(JobRecord revision) => ScheduleMapper.SpecOf(
-        in revision, node.Host.Read(engine => engine.Queues.Get(revision.Queue).Name));
+    public ScheduleSpec GetRevisionSpec(JobRecord revision) => ScheduleMapper.ReadStoredSpec(
+        in revision, node.Host.Read(engine => engine.Queues.GetView(revision.QueueId).Name));
 
-    private async Task<List<ChangeCursor>> FindAsync(string space, string name, SearchCursor place, int countMax)
+    private async Task<List<ChangeCursor>> FindChangesAsync(string space, string name, SearchCursor cursor, int maxCount)
     {
-        var from = place == default ? ChangeCursor.Newest : new ChangeCursor(place.First, place.Second, place.Slot);
+        var from = cursor == default ? ChangeCursor.Newest : new ChangeCursor(cursor.PrimaryPosition, cursor.SecondaryPosition, cursor.TableSlot);
         if (name.Length > 0)
         {
-            return [.. ChangesOf(space, name).Where(seq => seq <= from.Start).Take(countMax)
+            return [.. GetChangeSeqs(space, name).Where(seq => seq <= from.StartSeq).Take(maxCount)
                 .Select(static seq => new ChangeCursor(seq, seq, 0))];
         }
 
-        return await FindAsync(space, from, countMax);
+        return await FindChangesAsync(space, from, maxCount);
     }
 
     private ChangeMessage ToMessage(HistoricalChange past, long epochUnixMs)
@@ -143,25 +143,25 @@ internal sealed class ScheduleHistory(Replica node)
         var endsRevision = past.Change.Kind is Engine.ScheduleChangeKind.Put or Engine.ScheduleChangeKind.Delete;
         return new ChangeMessage
         {
-            Change = ScheduleRequests.EtagOf(past.Record.Seq),
-            Name = past.Name,
+            Change = ScheduleRequestConverter.FormatEtag(past.Record.Seq),
+            Name = past.ScheduleName,
             Kind = (KindMessage)past.Change.Kind,
             At = Times.ToTimestamp(epochUnixMs, past.Record.SubmittedMs),
-            By = past.Change.By.Name,
-            Note = past.Change.Note,
-            RevisionBefore = past.Change.Before == 0 ? "" : ScheduleRequests.EtagOf(past.Change.Before),
-            Before = endsRevision && past.Before.Template is not null ? SpecOf(past.Before) : null,
-            After = past.Record.Template is not null ? SpecOf(past.Record) : null,
+            By = past.Change.Author.Name,
+            Note = past.Change.PauseNote,
+            RevisionBefore = past.Change.PreviousRevision == 0 ? "" : ScheduleRequestConverter.FormatEtag(past.Change.PreviousRevision),
+            Before = endsRevision && past.PreviousRevision.ScheduleTemplate is not null ? GetRevisionSpec(past.PreviousRevision) : null,
+            After = past.Record.ScheduleTemplate is not null ? GetRevisionSpec(past.Record) : null,
         };
     }
 }
 
 /// <summary>A schedule change and the revision that preceded it.</summary>
-internal sealed record HistoricalChange(JobRecord Record, RecordedChange Change, JobRecord Before)
+internal sealed record HistoricalChange(JobRecord Record, RecordedChange Change, JobRecord PreviousRevision)
 {
     /// <summary>The revision that a put created, or to which a pause, resume or deletion applied.</summary>
-    public JobRecord Revision => Record.Template is null ? Before : Record;
+    public JobRecord AffectedRevision => Record.ScheduleTemplate is null ? PreviousRevision : Record;
 
     /// <summary>The schedule's name. Only revision records store it.</summary>
-    public string Name => Encoding.UTF8.GetString(Revision.Id.Span);
+    public string ScheduleName => Encoding.UTF8.GetString(AffectedRevision.Id.Span);
 }

@@ -13,55 +13,55 @@ namespace Sched.Server.Schedules;
 internal sealed class ScheduleLookup(Replica node)
 {
     // The maximum number of schedule table slots scanned each time the engine lock is taken.
-    private const int PlacesPerStep = 10_000;
-    private const int PlacesMax = 200_000;
+    private const int TableSlotsPerLock = 10_000;
+    private const int MaxTableSlotsPerPage = 200_000;
 
-    private const int ReadTogetherMax = 1_000;
+    private const int MaxSchedulesPerScan = 1_000;
 
     // The number of schedules read at a time. Kept small because a schedule can be nearly 100 KB, and a page must stay
     // under 4 MB, the message limit of many clients.
-    private const int SchedulesPerStep = 16;
-    private const int PageBytesMax = 1 << 20;
+    private const int SchedulesPerRead = 16;
+    private const int MaxPageBytes = 1 << 20;
 
     public ScheduleGrouper Grouper { get; } = new(node);
 
     /// <summary>Returns null when there is no such schedule.</summary>
-    public ScheduleView? Look(string space, string name) => node.Host.Read(engine =>
-        engine.Schedules.Find(RequestDefaults.NumberOf(engine, space), Encoding.UTF8.GetBytes(name)));
+    public ScheduleView? FindView(string space, string name) => node.Host.Read(engine =>
+        engine.Schedules.Find(RequestDefaults.GetNamespaceId(engine, space), Encoding.UTF8.GetBytes(name)));
 
     /// <summary>Whether a schedule may submit jobs to this queue. The namespace must exist.</summary>
-    public bool AdmitsQueue(string space, string queue) => node.Host.Read(
-        engine => engine.Namespaces.TryGet(space, out var number) && engine.Queues.Admits(number, queue));
+    public bool CanSubmitToQueue(string space, string queue) => node.Host.Read(
+        engine => engine.Namespaces.TryGetNumber(space, out var number) && engine.Queues.CanSubmitTo(number, queue));
 
     /// <summary>Reads the stored records and definitions of all schedules.</summary>
     /// <param name="space">Null for all namespaces.</param>
     public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(string? space = null)
     {
-        var place = 0;
+        var position = 0;
         do
         {
             var views = new List<ScheduleView>();
-            place = node.Host.Read(engine => engine.Schedules.List(
-                space is null ? null : RequestDefaults.NumberOf(engine, space), ScheduleFilter.All, place,
-                ReadTogetherMax, views));
-            var revisions = await node.Readers.ReadJobsAsync([.. views.Select(static view => view.Revision)]);
+            position = node.Host.Read(engine => engine.Schedules.List(
+                space is null ? null : RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position,
+                MaxSchedulesPerScan, views));
+            var revisions = await node.RecordReader.ReadJobsAsync([.. views.Select(static view => view.Revision)]);
             foreach (var (view, read) in views.Zip(revisions))
             {
-                var revision = read.Template is not null
+                var revision = read.ScheduleTemplate is not null
                     ? read
-                    : (await ReadCurrentAsync(() => node.Host.Read(engine => engine.Schedules.Find(view.Seq))))
+                    : (await ReadCurrentRevisionAsync(() => node.Host.Read(engine => engine.Schedules.Find(view.Seq))))
                         ?.Revision;
-                if (revision?.Template is { } template)
+                if (revision?.ScheduleTemplate is { } template)
                 {
                     yield return (revision.Value, ScheduleSpec.Parser.ParseFrom(template.Definition.Span));
                 }
             }
         }
-        while (place != 0);
+        while (position != 0);
     }
 
     /// <summary>Returns the subset of the given zones that schedules use.</summary>
-    public async Task<string[]> ZonesInUseAsync(IReadOnlySet<string> zones)
+    public async Task<string[]> FindTimeZonesInUseAsync(IReadOnlySet<string> zones)
     {
         var used = new SortedSet<string>(StringComparer.Ordinal);
         await foreach (var (_, spec) in ReadAllAsync())
@@ -75,133 +75,133 @@ internal sealed class ScheduleLookup(Replica node)
         return [.. used];
     }
 
-    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> FindAsync(string space, string name) =>
-        await TryFindAsync(space, name) ?? throw ApiErrors.Of(ResultCode.ScheduleNotFound, name)!.ToException();
+    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> GetScheduleAsync(string space, string name) =>
+        await FindScheduleAsync(space, name) ?? throw ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name)!.ToException();
 
     /// <summary>Returns null when there is no such schedule.</summary>
-    public Task<(ScheduleView View, JobRecord Revision, string Queue)?> TryFindAsync(string space, string name) =>
-        ReadCurrentAsync(() => Look(space, name));
+    public Task<(ScheduleView View, JobRecord Revision, string Queue)?> FindScheduleAsync(string space, string name) =>
+        ReadCurrentRevisionAsync(() => FindView(space, name));
 
     /// <summary>The IDs of a schedule's unfinished runs. Only manually triggered runs require a store read.</summary>
-    public async Task<string[]> ListRunsAsync(ScheduleView view)
+    public async Task<string[]> ListUnfinishedRunIdsAsync(ScheduleView view)
     {
-        var manually = view.ManualRuns.Count == 0 ? [] : await node.Readers.ReadJobsAsync([.. view.ManualRuns]);
-        return [.. view.Runs.Select(run => Array.Find(manually, job => job.Seq == run) is { Seq: > 0 } found
+        var manualRuns = view.ManualRunSeqs.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. view.ManualRunSeqs]);
+        return [.. view.LiveRunSeqs.Select(run => Array.Find(manualRuns, job => job.Seq == run) is { Seq: > 0 } found
             ? found.FormatId()
             : JobIds.FromSeq(run).ToString())];
     }
 
     /// <summary>Adds the errors of recent failed runs that are still retained.</summary>
-    public async Task AddErrorsAsync(Schedule schedule, ScheduleView view, int countMax)
+    public async Task AddRecentRunErrorsAsync(Schedule schedule, ScheduleView view, int maxCount)
     {
         var failed = view.RecentRuns.Index()
-            .Where(static line => line.Item.State.IsFinalFailure())
-            .Take(countMax).ToArray();
+            .Where(static entry => entry.Item.FinalRunState.IsFinalFailure())
+            .Take(maxCount).ToArray();
         if (failed.Length == 0)
         {
             return;
         }
 
-        var ends = await node.Readers.ReadOutcomesAsync([.. failed.Select(static line => line.Item.Run)]);
-        foreach (var ((place, _), end) in failed.Zip(ends))
+        var outcomes = await node.RecordReader.ReadOutcomesAsync([.. failed.Select(static entry => entry.Item.RunSeq)]);
+        foreach (var ((position, _), outcome) in failed.Zip(outcomes))
         {
-            schedule.RecentRuns[place].Error = end.State.IsFinalFailure()
-                ? JobMapper.TextOf(end.Detail, end.End)
+            schedule.RecentRuns[position].Error = outcome.State.IsFinalFailure()
+                ? JobMapper.GetOutcomeText(outcome.ResultOrError, outcome.AttemptOutcome)
                 : "";
         }
     }
 
     /// <summary>Daily summaries of the recent days, oldest first.</summary>
-    public async Task<IReadOnlyList<ScheduleDay>> ListDaysAsync(ScheduleView view, int daysMax = 366)
+    public async Task<IReadOnlyList<ScheduleDay>> ListDailySummariesAsync(ScheduleView view, int maxDays = 366)
     {
         const long DayMs = 24 * 3_600_000L;
         var (open, nowMs) = node.Host.Read(
-            engine => (engine.Schedules.DaysOf(view.Seq), engine.EpochUnixMs + engine.Clock.NowMs));
+            engine => (engine.Schedules.GetDailyStats(view.Seq), engine.EpochUnixMs + engine.Clock.NowMs));
 
         // Add a day, because the local date may be ahead of UTC.
         var to = (int)(nowMs / DayMs) + 1;
-        var records = await node.Readers.ReadPeriodsAsync(ScheduleDay.KeysOf(view.Seq, to - daysMax, to));
+        var records = await node.RecordReader.ReadPeriodStatsAsync(ScheduleDay.GetRecordKeys(view.Seq, to - maxDays, to));
         var days = new SortedDictionary<int, ScheduleDay>();
-        foreach (var day in records.SelectMany(ScheduleDay.ReadAll).Concat(open))
+        foreach (var day in records.SelectMany(ScheduleDay.DecodeRecord).Concat(open))
         {
-            days[day.Day] = day;
+            days[day.EpochDay] = day;
         }
 
-        return [.. days.Values.Where(day => day.Day > to - daysMax && day.Day <= to)];
+        return [.. days.Values.Where(day => day.EpochDay > to - maxDays && day.EpochDay <= to)];
     }
 
     /// <summary>
     /// Reads a page of schedules. The work per page is bounded, so a page may be short even though more results follow.
     /// </summary>
-    public async Task<ListSchedulesResponse> ListAsync(
-        string space, ScheduleQuery query, int from, int pageSize, ScheduleMapper messages)
+    public async Task<ListSchedulesResponse> ListPageAsync(
+        string space, ScheduleQuery query, int from, int pageSize, ScheduleMapper mapper)
     {
         var page = new ListSchedulesResponse();
         var (next, read, bytes) = (from, 0, 0);
         do
         {
             var views = new List<ScheduleView>();
-            var listedMax = Math.Min(pageSize - page.Schedules.Count, SchedulesPerStep);
+            var listedMax = Math.Min(pageSize - page.Schedules.Count, SchedulesPerRead);
             next = node.Host.Read(engine => engine.Schedules.List(
-                RequestDefaults.NumberOf(engine, space), query.State, next, PlacesPerStep, views, listedMax));
+                RequestDefaults.GetNamespaceId(engine, space), query.StateFilter, next, TableSlotsPerLock, views, listedMax));
             read += views.Count;
-            if (query.HasTypes)
+            if (query.FiltersByJobType)
             {
-                var types = await Grouper.TypesOfAsync(views);
-                views = [.. views.Where((_, i) => query.MatchesType(types[i]))];
+                var types = await Grouper.GetJobTypesAsync(views);
+                views = [.. views.Where((_, i) => query.MatchesJobType(types[i]))];
             }
 
-            var schedules = views.Count == 0 ? [] : await ReadAsync(views, query, messages);
+            var schedules = views.Count == 0 ? [] : await ReadMatchingSchedulesAsync(views, query, mapper);
             page.Schedules.Add(schedules);
             bytes += schedules.Sum(static schedule => schedule.CalculateSize());
             await Task.Yield();
         }
-        while (next != 0 && next - from < PlacesMax && read < ReadTogetherMax
-            && page.Schedules.Count < pageSize && bytes < PageBytesMax);
+        while (next != 0 && next - from < MaxTableSlotsPerPage && read < MaxSchedulesPerScan
+            && page.Schedules.Count < pageSize && bytes < MaxPageBytes);
 
-        page.NextPageToken = next == 0 ? "" : new SearchCursor(0, next).ToToken();
+        page.NextPageToken = next == 0 ? "" : new SearchCursor(0, next).ToPageToken();
         return page;
     }
 
     // If a schedule is modified while it is read, its old record may be gone. Looks it up again in that case.
-    private async Task<(ScheduleView View, JobRecord Revision, string Queue)?> ReadCurrentAsync(
-        Func<ScheduleView?> look)
+    private async Task<(ScheduleView View, JobRecord Revision, string Queue)?> ReadCurrentRevisionAsync(
+        Func<ScheduleView?> findView)
     {
-        for (var missing = 0L; look() is { } view; missing = view.Revision)
+        for (var missing = 0L; findView() is { } view; missing = view.Revision)
         {
             ApiErrors.ThrowIf(view.Revision == missing
                 ? ApiErrors.Internal($"The schedule record {missing} cannot be read. Try another node.")
                 : null);
-            var revision = await node.Readers.ReadJobAsync(view.Revision);
-            if (revision.Template is not null)
+            var revision = await node.RecordReader.ReadJobAsync(view.Revision);
+            if (revision.ScheduleTemplate is not null)
             {
-                return (view, revision, node.Host.Read(engine => engine.Queues.Get(revision.Queue).Name));
+                return (view, revision, node.Host.Read(engine => engine.Queues.GetView(revision.QueueId).Name));
             }
         }
 
         return null;
     }
 
-    private async Task<List<Schedule>> ReadAsync(
-        List<ScheduleView> views, ScheduleQuery query, ScheduleMapper messages)
+    private async Task<List<Schedule>> ReadMatchingSchedulesAsync(
+        List<ScheduleView> views, ScheduleQuery query, ScheduleMapper mapper)
     {
         var schedules = new List<Schedule>();
-        var revisions = await node.Readers.ReadJobsAsync([.. views.Select(static view => view.Revision)]);
+        var revisions = await node.RecordReader.ReadJobsAsync([.. views.Select(static view => view.Revision)]);
         for (var i = 0; i < revisions.Length; i++)
         {
-            if (revisions[i].Template is null || !query.Matches(in revisions[i]))
+            if (revisions[i].ScheduleTemplate is null || !query.Matches(in revisions[i]))
             {
                 continue;
             }
 
-            var queue = node.Host.Read(engine => engine.Queues.Get(revisions[i].Queue).Name);
-            var schedule = messages.Of(views[i], in revisions[i], queue);
-            schedule.Running.Add(await ListRunsAsync(views[i]));
-            schedule.Next.Add(messages.ArmedOf(views[i]));
-            await AddErrorsAsync(schedule, views[i], countMax: 1);
-            if (!query.SeesContents(revisions[i]))
+            var queue = node.Host.Read(engine => engine.Queues.GetView(revisions[i].QueueId).Name);
+            var schedule = mapper.ToMessage(views[i], in revisions[i], queue);
+            schedule.Running.Add(await ListUnfinishedRunIdsAsync(views[i]));
+            schedule.Next.Add(mapper.ListPlannedOccurrences(views[i]));
+            await AddRecentRunErrorsAsync(schedule, views[i], maxCount: 1);
+            if (!query.CanSeePayload(revisions[i]))
             {
-                Redactor.Hide(schedule);
+                Redactor.Redact(schedule);
             }
 
             schedules.Add(schedule);

@@ -12,40 +12,40 @@ namespace Sched.Server.Schedules;
 /// <summary>Maps stored schedules to API messages.</summary>
 internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zones, long nowMs)
 {
-    private const int NextMax = 10;
+    private const int MaxUpcomingOccurrences = 10;
 
     // The maximum number of candidate occurrences examined, because a schedule's exclusions may remove almost all of
     // them.
-    private const int LookedAtMax = 20_000;
+    private const int MaxCandidateOccurrences = 20_000;
     private const long EndOfCalendarUnixMs = 7_258_118_400_000;
 
     /// <param name="revision">The schedule's current revision record.</param>
-    public Schedule Of(ScheduleView view, in JobRecord revision, string queue)
+    public Schedule ToMessage(ScheduleView view, in JobRecord revision, string queue)
     {
         // Build the description before Complete replaces the stored name, which is the hash seed for H in cron
         // patterns.
-        var definition = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
-        var words = ScheduleTimesReader.Description(definition, epochUnixMs + nowMs);
+        var definition = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
+        var description = ScheduleTimesCompiler.DescribeInEnglish(definition, epochUnixMs + nowMs);
         var schedule = new Schedule
         {
             Namespace = space,
-            Spec = Complete(definition, in revision, queue),
-            Etag = ScheduleRequests.EtagOf(view.Revision),
-            State = StateOf(view, definition.Times.Manual),
-            PauseNote = view.Note,
+            Spec = AddNamePolicyAndJob(definition, in revision, queue),
+            Etag = ScheduleRequestConverter.FormatEtag(view.Revision),
+            State = GetScheduleState(view, definition.Times.Manual),
+            PauseNote = view.PauseNote,
             PausedBySet = view.IsPausedBySet,
-            Description = words,
-            Waiting = view.Waiting,
-            LastSuccess = view.SucceededMs == 0 ? null : Times.ToTimestamp(epochUnixMs, view.SucceededMs),
-            LastFailure = view.FailedMs == 0 ? null : Times.ToTimestamp(epochUnixMs, view.FailedMs),
+            Description = description,
+            Waiting = view.WaitingOccurrenceCount,
+            LastSuccess = view.LastSucceededAtMs == 0 ? null : Times.ToTimestamp(epochUnixMs, view.LastSucceededAtMs),
+            LastFailure = view.LastFailedAtMs == 0 ? null : Times.ToTimestamp(epochUnixMs, view.LastFailedAtMs),
             LateSince = view.LateSinceMs is { } sinceMs ? Times.ToTimestamp(epochUnixMs, sinceMs) : null,
             LastRunFailed = view.HasLastRunFailed,
             TypicalDuration = view.TypicalRunMs == 0 ? null : Times.ToDuration(view.TypicalRunMs),
             RunsLeft = view.RunsLeft,
             IsBackfill = view.IsBackfill,
         };
-        schedule.RecentRuns.Add(view.RecentRuns.Select(Of));
-        foreach (var (outcome, count) in view.Totals.Index().Where(static total => total.Item > 0))
+        schedule.RecentRuns.Add(view.RecentRuns.Select(ToMessage));
+        foreach (var (outcome, count) in view.CountsByOutcome.Index().Where(static total => total.Item > 0))
         {
             schedule.Totals.Add(new OccurrenceTotal { Outcome = (OccurrenceOutcome)outcome, Count = count });
         }
@@ -54,15 +54,15 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
     }
 
     /// <summary>The definition stored in a revision.</summary>
-    public static ScheduleSpec SpecOf(in JobRecord revision, string queue) => Complete(
-        ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span), in revision, queue);
+    public static ScheduleSpec ReadStoredSpec(in JobRecord revision, string queue) => AddNamePolicyAndJob(
+        ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span), in revision, queue);
 
-    private static ScheduleSpec Complete(ScheduleSpec spec, in JobRecord revision, string queue)
+    private static ScheduleSpec AddNamePolicyAndJob(ScheduleSpec spec, in JobRecord revision, string queue)
     {
         // A backfill has the definition of another schedule, but its own name.
         spec.Name = System.Text.Encoding.UTF8.GetString(revision.Id.Span);
-        spec.Policy = ScheduleRequests.ToMessage(revision.Template!.Rules);
-        spec.Job = JobMapper.SpecOf(revision.Spec, queue);
+        spec.Policy = ScheduleRequestConverter.ToPolicyMessage(revision.ScheduleTemplate!.Policy);
+        spec.Job = JobMapper.ToSpecMessage(revision.Spec, queue);
         return spec;
     }
 
@@ -70,51 +70,51 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
     /// Returns the schedule's next occurrences, using the engine's due times for those that are already planned.
     /// Returns fewer if the calendar's step budget runs out.
     /// </summary>
-    public List<UpcomingOccurrence> NextOf(ScheduleView view, JobRecord revision)
+    public List<UpcomingOccurrence> ListUpcomingOccurrences(ScheduleView view, JobRecord revision)
     {
-        if (view.IsPaused || (view.IsExhausted && view.Armed.Count == 0))
+        if (view.IsPaused || (view.IsExhausted && view.UpcomingOccurrences.Count == 0))
         {
             return [];
         }
 
         // With a fixed delay, only a planned occurrence is known.
-        var fromMs = view.Armed.Count > 0 ? view.Armed[0].FireTimeMs : view.PlannedUntilMs + 1;
-        var next = NextOf(revision.Template!.Definition, CalendarCodec.Compile(view.Calendar), fromMs, view.Armed);
-        return view.HasFixedDelay ? [.. next.Take(view.Armed.Count)] : next;
+        var fromMs = view.UpcomingOccurrences.Count > 0 ? view.UpcomingOccurrences[0].FireTimeMs : view.PlannedUntilMs + 1;
+        var next = ListUpcomingOccurrences(revision.ScheduleTemplate!.Definition, CalendarCodec.Compile(view.Calendar), fromMs, view.UpcomingOccurrences);
+        return view.HasFixedDelay ? [.. next.Take(view.UpcomingOccurrences.Count)] : next;
     }
 
     /// <summary>Previews the fire times of a definition that has not been stored.</summary>
-    public (List<UpcomingOccurrence> Next, string Description) Foresee(
+    public (List<UpcomingOccurrence> Next, string Description) PreviewOccurrences(
         ReadOnlyMemory<byte> definition, BusinessCalendar? calendar)
     {
         var spec = ScheduleSpec.Parser.ParseFrom(definition.Span);
-        var next = NextOf(definition, calendar, nowMs + 1, [])
-            .FindAll(occurrence => Times.CeilingMs(occurrence.Due) > epochUnixMs + nowMs);
+        var next = ListUpcomingOccurrences(definition, calendar, nowMs + 1, [])
+            .FindAll(occurrence => Times.ToMsRoundedUp(occurrence.Due) > epochUnixMs + nowMs);
         if (spec.Times.FixedDelay.Length > 0)
         {
             next.ForEach(static occurrence => occurrence.Reason = "earliest");
         }
 
-        return (next, ScheduleTimesReader.Description(spec, epochUnixMs + nowMs));
+        return (next, ScheduleTimesCompiler.DescribeInEnglish(spec, epochUnixMs + nowMs));
     }
 
-    private List<UpcomingOccurrence> NextOf(
+    private List<UpcomingOccurrence> ListUpcomingOccurrences(
         ReadOnlyMemory<byte> definition, BusinessCalendar? calendar, long fromMs,
-        IReadOnlyList<PlannedOccurrence> armed)
+        IReadOnlyList<PlannedOccurrence> planned)
     {
         var next = new List<UpcomingOccurrence>();
-        var budget = new StepBudget(ScheduleTimesValidator.StepsMax);
+        var budget = new StepBudget(ScheduleTimesValidator.MaxCalendarSteps);
         try
         {
-            next.AddRange(ScheduleTimesReader
-                .Read(ScheduleSpec.Parser.ParseFrom(definition.Span), zones, budget, calendar)
-                .Explain(epochUnixMs + fromMs, EndOfCalendarUnixMs, all: true)
-                .Take(LookedAtMax)
+            next.AddRange(ScheduleTimesCompiler
+                .Compile(ScheduleSpec.Parser.ParseFrom(definition.Span), zones, budget, calendar)
+                .Explain(epochUnixMs + fromMs, EndOfCalendarUnixMs, includeSkipped: true)
+                .Take(MaxCandidateOccurrences)
                 .Where(static row => row.Fires)
-                .Take(NextMax)
-                .Select(row => Of(in row, armed)));
+                .Take(MaxUpcomingOccurrences)
+                .Select(row => ToMessage(in row, planned)));
         }
-        catch (CalendarException) when (budget.Left == 0)
+        catch (CalendarException) when (budget.RemainingSteps == 0)
         {
         }
 
@@ -122,11 +122,11 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
     }
 
     /// <summary>The next occurrences that the engine has already planned.</summary>
-    public IEnumerable<UpcomingOccurrence> ArmedOf(ScheduleView view) =>
-        view.Armed.Select(armed => new UpcomingOccurrence
+    public IEnumerable<UpcomingOccurrence> ListPlannedOccurrences(ScheduleView view) =>
+        view.UpcomingOccurrences.Select(planned => new UpcomingOccurrence
         {
-            ScheduledFireTime = Times.ToTimestamp(epochUnixMs, armed.FireTimeMs),
-            Due = Times.ToTimestamp(epochUnixMs, ShownDueMs(armed.DueMs, armed.FireTimeMs)),
+            ScheduledFireTime = Times.ToTimestamp(epochUnixMs, planned.FireTimeMs),
+            Due = Times.ToTimestamp(epochUnixMs, GetDisplayDueMs(planned.DueMs, planned.FireTimeMs)),
         });
 
     /// <summary>
@@ -134,28 +134,28 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
     /// accept an early ping, but users expect to see the fire time. A run that is due much earlier was moved by its
     /// calendar.
     /// </summary>
-    public static long ShownDueMs(long dueMs, long fireTimeMs) =>
+    public static long GetDisplayDueMs(long dueMs, long fireTimeMs) =>
         fireTimeMs - dueMs <= PingQueue.Early.TotalMilliseconds ? Math.Max(dueMs, fireTimeMs) : dueMs;
 
-    public static DaySummary Of(ScheduleDay day) => new()
+    public static DaySummary ToMessage(ScheduleDay day) => new()
     {
-        Date = DateOnly.FromDateTime(DateTime.UnixEpoch).AddDays(day.Day)
+        Date = DateOnly.FromDateTime(DateTime.UnixEpoch).AddDays(day.EpochDay)
             .ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
         Worst = (WorstOutcome)day.Outcome,
         Runs = day.Runs,
-        LongestRun = day.LongestMs == 0 ? null : Times.ToDuration(day.LongestMs),
+        LongestRun = day.LongestRunMs == 0 ? null : Times.ToDuration(day.LongestRunMs),
     };
 
-    public static ScheduleState StateOf(ScheduleView view, bool isManual) =>
+    public static ScheduleState GetScheduleState(ScheduleView view, bool isManual) =>
         view.IsPaused ? ScheduleState.Paused
-        : !isManual && view is { IsExhausted: true, Armed.Count: 0, Waiting: 0, Runs.Count: 0 }
+        : !isManual && view is { IsExhausted: true, UpcomingOccurrences.Count: 0, WaitingOccurrenceCount: 0, LiveRunSeqs.Count: 0 }
             ? ScheduleState.Completed
         : ScheduleState.Active;
 
-    private UpcomingOccurrence Of(in Explanation row, IReadOnlyList<PlannedOccurrence> armed)
+    private UpcomingOccurrence ToMessage(in Explanation row, IReadOnlyList<PlannedOccurrence> planned)
     {
         var fireTimeMs = row.FireTimeMs!.Value;
-        var known = armed.FirstOrDefault(occurrence => epochUnixMs + occurrence.FireTimeMs == fireTimeMs);
+        var known = planned.FirstOrDefault(occurrence => epochUnixMs + occurrence.FireTimeMs == fireTimeMs);
         var local = DateTimeOffset.FromUnixTimeMilliseconds(fireTimeMs)
             .ToOffset(TimeSpan.FromMinutes(row.OffsetSeconds / 60));
         return new UpcomingOccurrence
@@ -164,25 +164,25 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
             Due = Times.FromUnixMs(
                 known == default
                     ? row.MovedToMs ?? fireTimeMs
-                    : epochUnixMs + ShownDueMs(known.DueMs, known.FireTimeMs)),
+                    : epochUnixMs + GetDisplayDueMs(known.DueMs, known.FireTimeMs)),
             Local = local.ToString("yyyy-MM-dd'T'HH:mm:sszzz", CultureInfo.InvariantCulture),
-            Reason = WordOf(row.Reason),
+            Reason = FormatReason(row.Reason),
         };
     }
 
-    private OccurrenceRecord Of(OccurrenceEntry line) => new()
+    private OccurrenceRecord ToMessage(OccurrenceEntry entry) => new()
     {
-        Outcome = (OccurrenceOutcome)line.Outcome,
-        First = Times.ToTimestamp(epochUnixMs, line.FirstMs),
-        Last = Times.ToTimestamp(epochUnixMs, line.LastMs),
-        Count = line.Count,
-        IsAtLeast = line.IsAtLeast,
-        JobId = line.Run == 0 ? "" : JobIds.FromSeq(line.Run).ToString(),
-        State = (JobState)line.State,
-        RunTime = line.RunMs == 0 ? null : Times.ToDuration(line.RunMs),
+        Outcome = (OccurrenceOutcome)entry.Outcome,
+        First = Times.ToTimestamp(epochUnixMs, entry.FirstFireTimeMs),
+        Last = Times.ToTimestamp(epochUnixMs, entry.LastFireTimeMs),
+        Count = entry.Count,
+        IsAtLeast = entry.IsCountLowerBound,
+        JobId = entry.RunSeq == 0 ? "" : JobIds.FromSeq(entry.RunSeq).ToString(),
+        State = (JobState)entry.FinalRunState,
+        RunTime = entry.RunDurationMs == 0 ? null : Times.ToDuration(entry.RunDurationMs),
     };
 
-    private static string WordOf(Reason reason) => reason switch
+    private static string FormatReason(Reason reason) => reason switch
     {
         Reason.Match => "match",
         Reason.GapNextValid => "gap_next_valid",

@@ -10,7 +10,7 @@ namespace Sched.Server.Schedules;
 /// <summary>Applies partial schedule updates that use a field mask.</summary>
 internal static class ScheduleMask
 {
-    public static ApiError? ErrorOf(PutSchedule put, string field)
+    public static ApiError? ValidateUpdateMask(PutSchedule put, string field)
     {
         if (put.Schedule is null)
         {
@@ -19,24 +19,24 @@ internal static class ScheduleMask
 
         var isKnown = put.UpdateMask.Paths.Count > 0 && FieldMask.IsValid<ScheduleSpec>(put.UpdateMask)
             && !put.UpdateMask.Paths.Any(static path => path is "name" or "paused");
-        return ScheduleRequests.NameError($"{field}.schedule.name", put.Schedule.Name)
+        return ScheduleRequestConverter.ValidateName($"{field}.schedule.name", put.Schedule.Name)
             ?? (isKnown ? null : ApiErrors.InvalidField(
                 $"{field}.update_mask",
                 "it must name fields of the schedule, such as times.cron, but not the name or 'paused'."));
     }
 
     /// <summary>Copies the masked fields. A field that is absent in the source is cleared.</summary>
-    public static void Merge(FieldMask mask, ScheduleSpec from, ScheduleSpec into)
+    public static void MergeMaskedFields(FieldMask mask, ScheduleSpec from, ScheduleSpec into)
     {
         foreach (var path in mask.Paths)
         {
-            Copy(path.Split('.'), from, into);
+            CopyField(path.Split('.'), from, into);
         }
     }
 
     // Copies the field at one mask path. FieldMask.Merge is not used because it fails on maps and absent messages, and
     // turns an absent priority into 0, the most urgent.
-    private static void Copy(ReadOnlySpan<string> path, IMessage? from, IMessage into)
+    private static void CopyField(ReadOnlySpan<string> path, IMessage? from, IMessage into)
     {
         var field = into.Descriptor.FindFieldByName(path[0]);
         var accessor = field.Accessor;
@@ -45,7 +45,7 @@ internal static class ScheduleMask
         {
             if (value is not null || accessor.HasValue(into))
             {
-                Copy(path[1..], (IMessage?)value, JsonField.GetOrAdd(into, field));
+                CopyField(path[1..], (IMessage?)value, JsonField.GetOrAdd(into, field));
             }
 
             return;

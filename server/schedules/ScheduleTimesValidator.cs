@@ -10,40 +10,40 @@ namespace Sched.Server.Schedules;
 /// </summary>
 /// <param name="space">The namespace of the schedules.</param>
 /// <param name="zones">The time zone data to use.</param>
-/// <param name="intervalMsMin">
+/// <param name="minIntervalMs">
 /// The shortest allowed time between two occurrences of a schedule, in milliseconds.
 /// </param>
 /// <param name="calendarOf">Finds one of the namespace's calendars by name; null if it does not exist.</param>
 internal sealed class ScheduleTimesValidator(
-    string space, ZoneData zones, long intervalMsMin, Func<string, BusinessCalendar?> calendarOf)
+    string space, ZoneData zones, long minIntervalMs, Func<string, BusinessCalendar?> calendarOf)
 {
     /// <summary>
     /// The maximum number of calendar steps to validate the schedules in one request: at most two seconds of work. A
     /// cron pattern takes one step, most recurrence rules a few hundred.
     /// </summary>
-    public const long StepsMax = 2_000_000;
+    public const long MaxCalendarSteps = 2_000_000;
 
-    private const int TimesBytesMax = 16 * 1024;
+    private const int MaxTimesBytes = 16 * 1024;
 
-    private static readonly (string Field, Func<ScheduleTimes, RepeatedField<string>> In)[] Lists =
+    private static readonly (string Field, Func<ScheduleTimes, RepeatedField<string>> In)[] TimingRuleFields =
     [
         ("cron", static times => times.Cron), ("every", static times => times.Every),
         ("rrule", static times => times.Rrule), ("at", static times => times.At),
     ];
 
-    private readonly StepBudget _budget = new(StepsMax);
-    private string? _spentBy;
+    private readonly StepBudget _stepBudget = new(MaxCalendarSteps);
+    private string? _fieldThatExhaustedBudget;
 
-    public ApiError? ErrorOf(string field, ScheduleSpec schedule)
+    public ApiError? Validate(string field, ScheduleSpec schedule)
     {
         if (schedule.Times is not { } times)
         {
             return ApiErrors.InvalidField(field, "it is missing. Specify when the schedule fires, or set manual.");
         }
 
-        if (times.CalculateSize() > TimesBytesMax)
+        if (times.CalculateSize() > MaxTimesBytes)
         {
-            return ApiErrors.InvalidField(field, $"it exceeds {TimesBytesMax} bytes.");
+            return ApiErrors.InvalidField(field, $"it exceeds {MaxTimesBytes} bytes.");
         }
 
         foreach (var (name, time) in new[] { ("start", times.Start), ("end", times.End), ("phase", times.Phase) })
@@ -75,93 +75,93 @@ internal sealed class ScheduleTimesValidator(
                 "a schedule with jitter cannot move its runs. To spread them, use H in the cron expression instead.");
         }
 
-        if (times.Calendar.Length > 0 && ScheduleRequests.NameError($"{field}.calendar", times.Calendar) is { } error)
+        if (times.Calendar.Length > 0 && ScheduleRequestConverter.ValidateName($"{field}.calendar", times.Calendar) is { } error)
         {
             return error;
         }
 
-        return _spentBy is null ? Ask(field, times, schedule.Name) : ApiErrors.InvalidField(
-            field, $"{_spentBy} has exhausted this request's computation budget. Send this schedule in a separate "
+        return _fieldThatExhaustedBudget is null ? ValidateByCompiling(field, times, schedule.Name) : ApiErrors.InvalidField(
+            field, $"{_fieldThatExhaustedBudget} has exhausted this request's computation budget. Send this schedule in a separate "
                 + "request.");
     }
 
-    private ApiError TooOften(string field, long gapMs) => ApiErrors.InvalidField(
-        field, $"it fires again after {gapMs} ms, and namespace '{space}' requires at least {intervalMsMin} ms. "
+    private ApiError FiresTooOftenError(string field, long gapMs) => ApiErrors.InvalidField(
+        field, $"it fires again after {gapMs} ms, and namespace '{space}' requires at least {minIntervalMs} ms. "
         + "Use a longer interval ('1m' is a minute, '1ms' is not), or change the namespace's min_schedule_interval.");
 
-    private ApiError? Ask(string field, ScheduleTimes times, string name)
+    private ApiError? ValidateByCompiling(string field, ScheduleTimes times, string name)
     {
-        var owner = ScheduleTimesReader.OwnerOf(space, name);
+        var qualifiedName = ScheduleTimesCompiler.GetQualifiedName(space, name);
         try
         {
             var calendar = times.Calendar.Length == 0 ? null : calendarOf(times.Calendar);
-            var compiled = ScheduleTimesReader.Read(times, owner, zones, _budget, calendar);
-            return !times.Manual && !compiled.TryNext(-1, out _)
-                ? ApiErrors.NeverFires(
+            var compiled = ScheduleTimesCompiler.Compile(times, qualifiedName, zones, _stepBudget, calendar);
+            return !times.Manual && !compiled.TryGetNext(-1, out _)
+                ? ApiErrors.ScheduleNeverFires(
                     field, "nothing between 1970 and 2199 matches. Check start, end, exclusions and the calendar.")
-                : compiled.FindGapShorterThan(intervalMsMin) is { } gapMs ? TooOften(field, gapMs)
+                : compiled.FindGapShorterThan(minIntervalMs) is { } gapMs ? FiresTooOftenError(field, gapMs)
                 : null;
         }
-        catch (CalendarException) when (_budget.Left == 0)
+        catch (CalendarException) when (_stepBudget.RemainingSteps == 0)
         {
-            _spentBy = field;
+            _fieldThatExhaustedBudget = field;
             return ApiErrors.InvalidField(
-                field, $"finding its next fire time exceeds the request's budget of {StepsMax} steps. Simplify the "
+                field, $"finding its next fire time exceeds the request's budget of {MaxCalendarSteps} steps. Simplify the "
                     + "recurrence rules, or put fewer such schedules in one request.");
         }
         catch (CalendarException e)
         {
             return e.Error switch
             {
-                CalendarError.NeverFires => ApiErrors.NeverFires(field, e.Line),
+                CalendarError.NeverFires => ApiErrors.ScheduleNeverFires(field, e.OneLineMessage),
                 CalendarError.UnknownZone => ApiErrors.InvalidField($"{field}.time_zone", e.Message)
-                    | AskWithout(static rest => rest.TimeZone = "UTC"),
+                    | ValidateWithout(static rest => rest.TimeZone = "UTC"),
                 _ when e.Field == "fixed-delay" || (e.Field == "duration" && times.Every.Count == 0) =>
                     ApiErrors.InvalidField($"{field}.fixed_delay", e.Message),
                 _ when e.Field == "non-business-day" => ApiErrors.InvalidField($"{field}.non_business_day", e.Message),
                 _ when e.Field == "exclude" => ApiErrors.InvalidField($"{field}.exclude", e.Message)
-                    | AskWithout(static rest => rest.Exclude.Clear()),
-                _ => AskEach(field, times, owner) ?? ApiErrors.InvalidField(field, e.Line),
+                    | ValidateWithout(static rest => rest.Exclude.Clear()),
+                _ => ValidateEachRule(field, times, qualifiedName) ?? ApiErrors.InvalidField(field, e.OneLineMessage),
             };
         }
 
         // Removes the invalid field and validates the remaining fields.
-        ApiError? AskWithout(Action<ScheduleTimes> remove)
+        ApiError? ValidateWithout(Action<ScheduleTimes> remove)
         {
             var rest = times.Clone();
             remove(rest);
-            return Ask(field, rest, name);
+            return ValidateByCompiling(field, rest, name);
         }
     }
 
     // Validates each timing rule separately, so that the error names every invalid one. Returns null if there is only
     // one rule.
-    private ApiError? AskEach(string field, ScheduleTimes times, string owner)
+    private ApiError? ValidateEachRule(string field, ScheduleTimes times, string qualifiedName)
     {
-        ApiError? faults = null;
-        if (Lists.Sum(list => list.In(times).Count) == 1)
+        ApiError? errors = null;
+        if (TimingRuleFields.Sum(list => list.In(times).Count) == 1)
         {
-            return faults;
+            return errors;
         }
 
-        foreach (var list in Lists)
+        foreach (var list in TimingRuleFields)
         {
             var items = list.In(times);
             for (var i = 0; i < items.Count; i++)
             {
-                var alone = new ScheduleTimes { Phase = times.Phase };
-                list.In(alone).Add(items[i]);
+                var singleRule = new ScheduleTimes { Phase = times.Phase };
+                list.In(singleRule).Add(items[i]);
                 try
                 {
-                    ScheduleTimesReader.Read(alone, owner, zones, _budget);
+                    ScheduleTimesCompiler.Compile(singleRule, qualifiedName, zones, _stepBudget);
                 }
                 catch (CalendarException e)
                 {
-                    faults |= ApiErrors.InvalidField($"{field}.{list.Field}[{i}]", e.Line);
+                    errors |= ApiErrors.InvalidField($"{field}.{list.Field}[{i}]", e.OneLineMessage);
                 }
             }
         }
 
-        return faults;
+        return errors;
     }
 }

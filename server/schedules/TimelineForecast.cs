@@ -15,135 +15,135 @@ namespace Sched.Server.Schedules;
 internal sealed class TimelineForecast(Replica node, string space, ScheduleGroups groups, long fromMs, long toMs)
 {
     /// <summary>The shortest run or wait that counts as significant on the timeline.</summary>
-    public const long LongMs = 60_000;
+    public const long MinSignificantMs = 60_000;
 
     /// <summary>
     /// The maximum number of runs to forecast beyond the planned occurrences, shared equally by the schedules. Limited
     /// because the runs are sorted and grouped on the leader's scheduler.
     /// </summary>
-    public const int ForecastRunsMax = 50_000;
+    public const int MaxForecastRuns = 50_000;
 
     // The number of schedules scanned each time the engine lock is taken, which is about a millisecond of work.
-    private const int LookedAtTogether = 500;
+    private const int SchedulesPerLock = 500;
 
-    private const int ReadTogether = 1_000;
-    private const int PlannedTogether = 1_000;
+    private const int RunsPerRead = 1_000;
+    private const int RunsPlannedPerYield = 1_000;
 
     // The maximum number of schedules to forecast beyond their two planned occurrences, because computing more fire
     // times can be slow.
-    private const int AskedMax = 1_000;
+    private const int MaxForecastSchedules = 1_000;
 
     private readonly long _nowMs = node.Runtime.NowMs;
-    private readonly TimelinePlanner _plan = new();
-    private readonly Dictionary<uint, (long RunMs, string Reason)> _queues = [];
-    private readonly List<TimelineRun> _running = [];
-    private readonly List<TimelineRun> _coming = [];
-    private readonly List<(TimelineSchedule Schedule, OccurrenceEntry Line)> _ended = [];
-    private readonly List<(TimelineSchedule Schedule, long AfterMs, CalendarView? Calendar)> _asked = [];
+    private readonly TimelinePlanner _planner = new();
+    private readonly Dictionary<uint, (long RunMs, string Reason)> _queueInfoById = [];
+    private readonly List<TimelineRun> _leasedRuns = [];
+    private readonly List<TimelineRun> _upcomingRuns = [];
+    private readonly List<(TimelineSchedule Schedule, OccurrenceEntry Line)> _finishedOccurrences = [];
+    private readonly List<(TimelineSchedule Schedule, long AfterMs, CalendarView? Calendar)> _schedulesToForecast = [];
 
-    /// <param name="askCalendar">Runs one calendar query, scheduled fairly with other callers.</param>
+    /// <param name="runCalendarQuery">Runs one calendar query, scheduled fairly with other callers.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
-    public async Task<ScheduleTimeline> ReadAsync(
-        Func<Func<List<TimelineRun>>, Task<List<TimelineRun>>> askCalendar, long epochUnixMs)
+    public async Task<ScheduleTimeline> BuildTimelineAsync(
+        Func<Func<List<TimelineRun>>, Task<List<TimelineRun>>> runCalendarQuery, long epochUnixMs)
     {
-        for (var place = 0; (place = node.Host.Read(engine => Collect(engine, place))) != 0;)
+        for (var position = 0; (position = node.Host.Read(engine => ScanScheduleChunk(engine, position))) != 0;)
         {
             await Task.Yield();
         }
 
-        var definitions = await node.Readers.ReadJobsAsync(
-            [.. _asked.Take(AskedMax).Select(static each => each.Schedule.Revision)]);
-        var zones = node.Zones;
-        _coming.AddRange(await askCalendar(() => FindTimes(definitions, zones, epochUnixMs)));
-        await PlanAsync();
-        var runs = await ReadEndedAsync();
-        runs.AddRange(_running.Concat(_coming).Where(run => run.DueMs >= fromMs && run.DueMs < toMs));
-        return await new TimelineMapper(node, epochUnixMs, _nowMs).OfAsync(runs);
+        var definitions = await node.RecordReader.ReadJobsAsync(
+            [.. _schedulesToForecast.Take(MaxForecastSchedules).Select(static each => each.Schedule.Revision)]);
+        var zones = node.TimeZones;
+        _upcomingRuns.AddRange(await runCalendarQuery(() => ForecastFireTimes(definitions, zones, epochUnixMs)));
+        await PredictStartTimesAsync();
+        var runs = await ReadFinishedRunsAsync();
+        runs.AddRange(_leasedRuns.Concat(_upcomingRuns).Where(run => run.DueMs >= fromMs && run.DueMs < toMs));
+        return await new TimelineMapper(node, epochUnixMs, _nowMs).ToTimelineAsync(runs);
     }
 
     /// <summary>Scans the next chunk of schedules.</summary>
     /// <returns>The position to continue from; 0 at the end.</returns>
-    private int Collect(JobEngine engine, int place)
+    private int ScanScheduleChunk(JobEngine engine, int position)
     {
         var views = new List<ScheduleView>();
         var next = engine.Schedules.List(
-            RequestDefaults.NumberOf(engine, space), ScheduleFilter.All, place, LookedAtTogether, views);
+            RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position, SchedulesPerLock, views);
         foreach (var view in views)
         {
-            if (!_queues.TryGetValue(view.Queue, out var queue))
+            if (!_queueInfoById.TryGetValue(view.QueueNumber, out var queue))
             {
-                var found = engine.Queues.Get(view.Queue);
-                _queues[view.Queue] = queue = (
-                    engine.Queues.StatsOf(PeriodOwner.Queue, view.Queue).TypicalRunUs / 1_000,
-                    found.IsPaused ? Paused($"queue {found.Name}", found.Note) : "");
-                if (found.Limits.All.MaxConcurrency > 0)
+                var found = engine.Queues.GetView(view.QueueNumber);
+                _queueInfoById[view.QueueNumber] = queue = (
+                    engine.Queues.GetStats(PeriodOwner.Queue, view.QueueNumber).MeanRunUs / 1_000,
+                    found.IsPaused ? FormatPauseReason($"queue {found.Name}", found.PauseNote) : "");
+                if (found.Limits.WholeQueue.MaxConcurrency > 0)
                 {
-                    _plan.Limit(view.Queue, found.Limits.All.MaxConcurrency);
+                    _planner.SetQueueConcurrency(view.QueueNumber, found.Limits.WholeQueue.MaxConcurrency);
                 }
             }
 
             var runMs = view.TypicalRunMs > 0 ? view.TypicalRunMs : queue.RunMs;
-            var schedule = new TimelineSchedule(view.Revision, view.Queue, runMs)
+            var schedule = new TimelineSchedule(view.Revision, view.QueueNumber, runMs)
             {
-                Group = groups.Types.GetValueOrDefault(view.Revision),
+                GroupJobType = groups.JobTypeByRevision.GetValueOrDefault(view.Revision),
                 IsPaused = view.IsPaused,
-                Reason = view.IsPaused ? Paused("it", view.Note) : queue.Reason,
+                BlockedReason = view.IsPaused ? FormatPauseReason("it", view.PauseNote) : queue.Reason,
             };
 
             // A calendar may have moved a run into the window. Only the run's record has its due time.
-            _ended.AddRange(view.RecentRuns
-                .Where(line => line.State != RunState.None
-                    && (view.MovesOccurrences || (line.FirstMs >= fromMs && line.FirstMs < toMs)))
-                .Select(line => (schedule, line)));
-            foreach (var seq in view.Runs)
+            _finishedOccurrences.AddRange(view.RecentRuns
+                .Where(entry => entry.FinalRunState != RunState.None
+                    && (view.MovesOccurrences || (entry.FirstFireTimeMs >= fromMs && entry.FirstFireTimeMs < toMs)))
+                .Select(entry => (schedule, entry)));
+            foreach (var seq in view.LiveRunSeqs)
             {
-                AddLive(schedule, seq, engine.Runs.Find(seq) ?? default);
+                AddUnfinishedRun(schedule, seq, engine.Runs.Find(seq) ?? default);
             }
 
-            AddNext(schedule, view);
+            AddUpcomingOccurrences(schedule, view);
         }
 
         return next;
     }
 
-    private static string Paused(string what, string note) =>
+    private static string FormatPauseReason(string what, string note) =>
         note.Length == 0 ? $"{what} is paused" : $"{what} is paused: {note}";
 
-    private void AddLive(TimelineSchedule schedule, long seq, in RunView run)
+    private void AddUnfinishedRun(TimelineSchedule schedule, long seq, in RunView run)
     {
         if (run.State == RunState.Leased)
         {
-            _running.Add(new TimelineRun(schedule, run.DueMs)
+            _leasedRuns.Add(new TimelineRun(schedule, run.DueMs)
             {
-                Job = seq,
-                Session = run.Session,
-                StartMs = run.LeasedMs,
-                EndMs = Math.Max(_nowMs, run.LeasedMs + schedule.RunMs),
+                JobSeq = seq,
+                WorkerSession = run.SessionNumber,
+                StartMs = run.LeasedAtMs,
+                EndMs = Math.Max(_nowMs, run.LeasedAtMs + schedule.TypicalRunMs),
             });
         }
         else if (run.State is RunState.Scheduled or RunState.Ready)
         {
-            _coming.Add(new TimelineRun(schedule, Math.Max(_nowMs, run.DueMs)) { Job = seq });
+            _upcomingRuns.Add(new TimelineRun(schedule, Math.Max(_nowMs, run.DueMs)) { JobSeq = seq });
         }
     }
 
-    private void AddNext(TimelineSchedule schedule, ScheduleView view)
+    private void AddUpcomingOccurrences(TimelineSchedule schedule, ScheduleView view)
     {
-        foreach (var next in view.Armed)
+        foreach (var next in view.UpcomingOccurrences)
         {
-            _coming.Add(new TimelineRun(schedule, ScheduleMapper.ShownDueMs(next.DueMs, next.FireTimeMs)));
+            _upcomingRuns.Add(new TimelineRun(schedule, ScheduleMapper.GetDisplayDueMs(next.DueMs, next.FireTimeMs)));
         }
 
         // Compute more fire times only if the schedule's runs take long enough to delay other runs. A schedule with a
         // fixed delay has at most one planned occurrence, and none while a run is live, so it never overlaps itself.
-        var comesOften = schedule.RunMs >= LongMs && view.Armed.Count > (view.MovesOccurrences ? 0 : 1)
-            && view.Armed[^1].DueMs < toMs;
-        if (toMs > _nowMs && (view.IsPaused || comesOften))
+        var needsMoreFireTimes = schedule.TypicalRunMs >= MinSignificantMs && view.UpcomingOccurrences.Count > (view.MovesOccurrences ? 0 : 1)
+            && view.UpcomingOccurrences[^1].DueMs < toMs;
+        if (toMs > _nowMs && (view.IsPaused || needsMoreFireTimes))
         {
-            var afterMs = view.Armed.Count == 0 ? _nowMs
-                : view.MovesOccurrences ? view.Armed[^1].DueMs
-                : view.Armed[^1].FireTimeMs;
-            _asked.Add((schedule, afterMs, view.Calendar));
+            var afterMs = view.UpcomingOccurrences.Count == 0 ? _nowMs
+                : view.MovesOccurrences ? view.UpcomingOccurrences[^1].DueMs
+                : view.UpcomingOccurrences[^1].FireTimeMs;
+            _schedulesToForecast.Add((schedule, afterMs, view.Calendar));
         }
     }
 
@@ -151,35 +151,35 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
     /// Computes the window's fire times, except those already planned by the engine. For a paused schedule, one fire
     /// time is enough to show that it will not run.
     /// </summary>
-    private List<TimelineRun> FindTimes(JobRecord[] definitions, ZoneData zones, long epochUnixMs)
+    private List<TimelineRun> ForecastFireTimes(JobRecord[] definitions, ZoneData zones, long epochUnixMs)
     {
-        var (found, budget) = (new List<TimelineRun>(), new StepBudget(ScheduleTimesValidator.StepsMax));
+        var (found, budget) = (new List<TimelineRun>(), new StepBudget(ScheduleTimesValidator.MaxCalendarSteps));
         try
         {
-            foreach (var ((schedule, afterMs, calendar), record) in _asked.Zip(definitions))
+            foreach (var ((schedule, afterMs, calendar), record) in _schedulesToForecast.Zip(definitions))
             {
-                if (record.Template is not { } template)
+                if (record.ScheduleTemplate is not { } template)
                 {
                     continue;
                 }
 
-                schedule.Overlap = template.Rules.Overlap;
-                var times = ScheduleTimesReader.Read(
+                schedule.OverlapPolicy = template.Policy.Overlap;
+                var times = ScheduleTimesCompiler.Compile(
                     ScheduleSpec.Parser.ParseFrom(template.Definition.Span), zones, budget,
                     CalendarCodec.Compile(calendar));
-                var countMax = found.Count + (ForecastRunsMax / definitions.Length);
+                var maxCount = found.Count + (MaxForecastRuns / definitions.Length);
                 for (var unixMs = epochUnixMs + afterMs;
-                    found.Count < countMax && times.TryNextMoved(unixMs, out unixMs) && unixMs < epochUnixMs + toMs;)
+                    found.Count < maxCount && times.TryGetNextMoved(unixMs, out unixMs) && unixMs < epochUnixMs + toMs;)
                 {
                     found.Add(new TimelineRun(schedule, unixMs - epochUnixMs));
-                    if (schedule.Reason.Length > 0 && unixMs >= epochUnixMs + fromMs)
+                    if (schedule.BlockedReason.Length > 0 && unixMs >= epochUnixMs + fromMs)
                     {
                         break;
                     }
                 }
             }
         }
-        catch (CalendarException) when (budget.Left == 0)
+        catch (CalendarException) when (budget.RemainingSteps == 0)
         {
             // The step budget ran out. Return the runs found so far.
         }
@@ -187,47 +187,47 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
         return found;
     }
 
-    private async Task PlanAsync()
+    private async Task PredictStartTimesAsync()
     {
-        foreach (var workers in node.Host.Read(static engine => engine.Sessions.List(0, Limits.SessionsMax))
-            .Where(session => session.Queues.Any(_queues.ContainsKey))
-            .GroupBy(static session => string.Join(' ', session.Queues.Order())))
+        foreach (var workers in node.Host.Read(static engine => engine.Sessions.List(0, Limits.MaxSessions))
+            .Where(session => session.QueueNumbers.Any(_queueInfoById.ContainsKey))
+            .GroupBy(static session => string.Join(' ', session.QueueNumbers.Order())))
         {
-            var able = workers.Select(session => node.Runtime.FindWorker(session.Number))
+            var accepting = workers.Select(session => node.Runtime.FindWorker(session.Number))
                 .Where(static worker => worker is { Slots: > 0, UnresponsiveSinceMs: null });
-            _plan.AddWorkers(workers.First().Queues, able.Sum(static worker => worker!.Slots));
+            _planner.AddWorkerGroup(workers.First().QueueNumbers, accepting.Sum(static worker => worker!.Slots));
         }
 
-        _running.ForEach(_plan.AddRunning);
-        _coming.Sort(static (one, other) => one.DueMs.CompareTo(other.DueMs));
-        foreach (var some in _coming.Where(static run => run.Schedule.Reason.Length == 0).Chunk(PlannedTogether))
+        _leasedRuns.ForEach(_planner.AddLeasedRun);
+        _upcomingRuns.Sort(static (one, other) => one.DueMs.CompareTo(other.DueMs));
+        foreach (var chunk in _upcomingRuns.Where(static run => run.Schedule.BlockedReason.Length == 0).Chunk(RunsPlannedPerYield))
         {
-            Array.ForEach(some, _plan.Add);
+            Array.ForEach(chunk, _planner.PlanRun);
             await Task.Yield();
         }
     }
 
-    private async Task<List<TimelineRun>> ReadEndedAsync()
+    private async Task<List<TimelineRun>> ReadFinishedRunsAsync()
     {
         var runs = new List<TimelineRun>();
-        foreach (var some in _ended.Chunk(ReadTogether))
+        foreach (var chunk in _finishedOccurrences.Chunk(RunsPerRead))
         {
-            long[] seqs = Array.ConvertAll(some, static each => each.Line.Run);
-            var ends = await node.Readers.ReadOutcomesAsync(seqs);
-            var jobs = await node.Readers.ReadJobsAsync(seqs);
-            for (var i = 0; i < some.Length; i++)
+            long[] seqs = Array.ConvertAll(chunk, static each => each.Line.RunSeq);
+            var outcomes = await node.RecordReader.ReadOutcomesAsync(seqs);
+            var jobs = await node.RecordReader.ReadJobsAsync(seqs);
+            for (var i = 0; i < chunk.Length; i++)
             {
                 // Show a retried run as starting at its due time, because the time spent on earlier attempts would
                 // otherwise look like a wait.
-                var dueMs = jobs[i].Seq == 0 ? some[i].Line.FirstMs : jobs[i].DueMs;
-                var startMs = ends[i].LeasedMs == 0 || ends[i].Attempts > 1 ? dueMs : ends[i].LeasedMs;
-                runs.Add(new TimelineRun(some[i].Schedule, dueMs)
+                var dueMs = jobs[i].Seq == 0 ? chunk[i].Line.FirstFireTimeMs : jobs[i].DueMs;
+                var startMs = outcomes[i].LeasedMs == 0 || outcomes[i].AttemptCount > 1 ? dueMs : outcomes[i].LeasedMs;
+                runs.Add(new TimelineRun(chunk[i].Schedule, dueMs)
                 {
-                    Job = some[i].Line.Run,
-                    State = some[i].Line.State,
-                    Session = ends[i].Session,
+                    JobSeq = chunk[i].Line.RunSeq,
+                    State = chunk[i].Line.FinalRunState,
+                    WorkerSession = outcomes[i].Session,
                     StartMs = startMs,
-                    EndMs = ends[i].Seq == 0 ? startMs + some[i].Line.RunMs : ends[i].FinishedMs,
+                    EndMs = outcomes[i].Seq == 0 ? startMs + chunk[i].Line.RunDurationMs : outcomes[i].FinishedMs,
                 });
             }
         }

@@ -9,30 +9,30 @@ namespace Sched.Server.Schedules;
 /// <summary>Selects the significant runs for the timeline, and explains why they wait or do not start.</summary>
 internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
 {
-    private const int ShownMax = 40;
+    private const int MaxRunsShown = 40;
 
     // Tolerance for the time between a worker finishing one run and starting the next.
-    private const long DispatchDelayMs = 5_000;
+    private const long DispatchToleranceMs = 5_000;
 
-    private const long Wrong = 1L << 50;
-    private const long Waits = 1L << 45;
-    private const long Grouped = 1L << 40;
+    private const long FailedOrBlockedRank = 1L << 50;
+    private const long DelayedBaseRank = 1L << 45;
+    private const long GroupedBaseRank = 1L << 40;
 
-    public async Task<ScheduleTimeline> OfAsync(List<TimelineRun> runs)
+    public async Task<ScheduleTimeline> ToTimelineAsync(List<TimelineRun> runs)
     {
-        var shown = Join(runs).OrderByDescending(RankOf).Take(ShownMax).OrderBy(static run => run.DueMs).ToArray();
-        foreach (var run in shown.Where(static run => run is { Session: > 0, WaitMs: >= TimelineForecast.LongMs }))
+        var shown = CollapseSimilarRuns(runs).OrderByDescending(GetSignificanceRank).Take(MaxRunsShown).OrderBy(static run => run.DueMs).ToArray();
+        foreach (var run in shown.Where(static run => run is { WorkerSession: > 0, StartDelayMs: >= TimelineForecast.MinSignificantMs }))
         {
-            run.Before = FindBefore(run, runs);
+            run.BlockingRun = FindBlockingRun(run, runs);
         }
 
-        var names = await ReadNamesAsync(shown);
+        var names = await ReadScheduleNamesAsync(shown);
         var last = runs.Where(static run => run.StartMs is not null).Select(static run => run.EndMs)
             .DefaultIfEmpty().Max();
         return new ScheduleTimeline
         {
-            Runs = { shown.Select(run => Of(run, names)) },
-            Others = runs.Count - shown.Sum(static run => 1 + run.Alike),
+            Runs = { shown.Select(run => ToMessage(run, names)) },
+            Others = runs.Count - shown.Sum(static run => 1 + run.SimilarCount),
             Ends = last == 0 ? null : Times.ToTimestamp(epochUnixMs, last),
         };
     }
@@ -41,35 +41,35 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     /// Collapses into one row: runs that are blocked for the same reason, a schedule group's runs with the same
     /// outcome, and any other schedule's short, healthy runs. The row shows the longest wait, or else the next run.
     /// </summary>
-    private IEnumerable<TimelineRun> Join(List<TimelineRun> runs)
+    private IEnumerable<TimelineRun> CollapseSimilarRuns(List<TimelineRun> runs)
     {
-        foreach (var alike in runs.Index().GroupBy(each => RowOf(each.Item, each.Index), static each => each.Item))
+        foreach (var similar in runs.Index().GroupBy(each => GetRowKey(each.Item, each.Index), static each => each.Item))
         {
-            var first = alike.MinBy(run =>
-                (IsDelayed(run) ? -run.WaitMs : 0, run.State != RunState.None || run.EndMs < nowMs, run.DueMs))!;
-            first.Alike = alike.Count() - 1;
-            first.Group = GroupOf(alike);
+            var first = similar.MinBy(run =>
+                (IsDelayed(run) ? -run.StartDelayMs : 0, run.State != RunState.None || run.EndMs < nowMs, run.DueMs))!;
+            first.SimilarCount = similar.Count() - 1;
+            first.Group = CreateGroupSummary(similar);
             yield return first;
         }
     }
 
     // Runs with equal results share a row.
-    private (string Kind, string Name, long Number) RowOf(TimelineRun run, int index) => run switch
+    private (string Kind, string Name, long Number) GetRowKey(TimelineRun run, int index) => run switch
     {
-        { StartMs: null, IsSkipped: false, Schedule.IsPaused: false } => ("blocked", run.Schedule.Reason, 0),
-        { StartMs: null, Schedule.Group: { } type } => (run.IsSkipped ? "skipped" : "paused", type, 0),
+        { StartMs: null, IsSkipped: false, Schedule.IsPaused: false } => ("blocked", run.Schedule.BlockedReason, 0),
+        { StartMs: null, Schedule.GroupJobType: { } type } => (run.IsSkipped ? "skipped" : "paused", type, 0),
         { StartMs: null } => ("stopped", "", run.Schedule.Revision),
-        { Schedule.Group: { } type } when IsWrong(run) => (run.State == RunState.Expired ? "expired" : "dead", type, 0),
-        { Schedule.Group: { } type } when IsDelayed(run) => (run.StartMs > nowMs ? "will wait" : "waited", type, 0),
-        { Schedule.Group: { } type } => ("healthy", type, 0),
-        _ => RankOf(run) < TimelineForecast.LongMs ? ("short", "", run.Schedule.Revision) : ("single", "", index),
+        { Schedule.GroupJobType: { } type } when IsFailedOrBlocked(run) => (run.State == RunState.Expired ? "expired" : "dead", type, 0),
+        { Schedule.GroupJobType: { } type } when IsDelayed(run) => (run.StartMs > nowMs ? "will wait" : "waited", type, 0),
+        { Schedule.GroupJobType: { } type } => ("healthy", type, 0),
+        _ => GetSignificanceRank(run) < TimelineForecast.MinSignificantMs ? ("short", "", run.Schedule.Revision) : ("single", "", index),
     };
 
-    private TimelineGroup? GroupOf(IEnumerable<TimelineRun> group)
+    private TimelineGroup? CreateGroupSummary(IEnumerable<TimelineRun> group)
     {
         TimelineRun[] runs = [.. group];
-        var type = runs[0].Schedule.Group;
-        var schedules = type is not null && runs.All(run => run.Schedule.Group == type)
+        var type = runs[0].Schedule.GroupJobType;
+        var schedules = type is not null && runs.All(run => run.Schedule.GroupJobType == type)
             ? runs.DistinctBy(static run => run.Schedule.Revision).Count()
             : 0;
         return schedules < 2 ? null : new TimelineGroup
@@ -81,90 +81,90 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         };
     }
 
-    private static bool IsWrong(TimelineRun run) =>
+    private static bool IsFailedOrBlocked(TimelineRun run) =>
         run.StartMs is null || run.State.IsFinalFailureOrExpired();
 
-    private static bool IsDelayed(TimelineRun run) => run.WaitMs >= TimelineForecast.LongMs;
+    private static bool IsDelayed(TimelineRun run) => run.StartDelayMs >= TimelineForecast.MinSignificantMs;
 
-    private static long RankOf(TimelineRun run) =>
-        IsWrong(run) ? Wrong
-        : IsDelayed(run) ? Waits + run.WaitMs
-        : run.Group is not null ? Grouped + run.Alike
+    private static long GetSignificanceRank(TimelineRun run) =>
+        IsFailedOrBlocked(run) ? FailedOrBlockedRank
+        : IsDelayed(run) ? DelayedBaseRank + run.StartDelayMs
+        : run.Group is not null ? GroupedBaseRank + run.SimilarCount
         : run.EndMs - run.StartMs!.Value;
 
     /// <summary>
     /// Finds the run that delayed the given run: the last to finish on the same worker or queue while the given run was
     /// waiting.
     /// </summary>
-    private static TimelineRun? FindBefore(TimelineRun run, List<TimelineRun> runs) => runs
-        .Where(other => (other.Session == run.Session || other.Schedule.Queue == run.Schedule.Queue)
-            && other.StartMs < run.StartMs && other.EndMs > run.DueMs && other.EndMs <= run.StartMs + DispatchDelayMs)
+    private static TimelineRun? FindBlockingRun(TimelineRun run, List<TimelineRun> runs) => runs
+        .Where(other => (other.WorkerSession == run.WorkerSession || other.Schedule.QueueId == run.Schedule.QueueId)
+            && other.StartMs < run.StartMs && other.EndMs > run.DueMs && other.EndMs <= run.StartMs + DispatchToleranceMs)
         .MaxBy(static other => other.EndMs);
 
-    private async Task<Dictionary<long, string>> ReadNamesAsync(TimelineRun[] shown)
+    private async Task<Dictionary<long, string>> ReadScheduleNamesAsync(TimelineRun[] shown)
     {
         long[] revisions =
         [
-            .. shown.Concat(shown.Select(static run => run.Before).OfType<TimelineRun>())
+            .. shown.Concat(shown.Select(static run => run.BlockingRun).OfType<TimelineRun>())
                 .Select(static run => run.Schedule.Revision).Distinct(),
         ];
-        var records = await node.Readers.ReadJobsAsync(revisions);
+        var records = await node.RecordReader.ReadJobsAsync(revisions);
         return revisions.Zip(records).ToDictionary(
             static each => each.First, static each => Encoding.UTF8.GetString(each.Second.Id.Span));
     }
 
-    private V1.TimelineRun Of(TimelineRun run, Dictionary<long, string> names)
+    private V1.TimelineRun ToMessage(TimelineRun run, Dictionary<long, string> names)
     {
-        var before = run.Before is null ? "" : names[run.Before.Schedule.Revision];
+        var blockedBy = run.BlockingRun is null ? "" : names[run.BlockingRun.Schedule.Revision];
         return new V1.TimelineRun
         {
             Schedule = names[run.Schedule.Revision],
-            Queue = QueueOf(run),
+            Queue = GetQueueName(run),
             Due = Times.ToTimestamp(epochUnixMs, run.DueMs),
             Start = run.StartMs is { } startMs ? Times.ToTimestamp(epochUnixMs, startMs) : null,
             End = run.StartMs is null ? null : Times.ToTimestamp(epochUnixMs, run.EndMs),
-            BlockedBy = before,
-            JobId = run.Job == 0 ? "" : JobIds.FromSeq(run.Job).ToString(),
+            BlockedBy = blockedBy,
+            JobId = run.JobSeq == 0 ? "" : JobIds.FromSeq(run.JobSeq).ToString(),
             State = (JobState)run.State,
-            SimilarCount = run.Alike,
+            SimilarCount = run.SimilarCount,
             Group = run.Group,
-            Text = TextOf(run, names[run.Schedule.Revision], before),
+            Text = DescribeRun(run, names[run.Schedule.Revision], blockedBy),
         };
     }
 
-    private string TextOf(TimelineRun run, string name, string before)
+    private string DescribeRun(TimelineRun run, string name, string blockedBy)
     {
-        var subject = run.Group is { } group ? $"{NumberText.Count(1 + run.Alike)} runs of {group.Type}"
-            : run.Alike > 0 ? $"{name} and {NumberText.Count(run.Alike, "more run")}"
+        var subject = run.Group is { } group ? $"{NumberText.Count(1 + run.SimilarCount)} runs of {group.Type}"
+            : run.SimilarCount > 0 ? $"{name} and {NumberText.Count(run.SimilarCount, "more run")}"
             : name;
         if (run.StartMs is null)
         {
-            return $"{subject} will not start: {ReasonOf(run)}";
+            return $"{subject} will not start: {ExplainWhyNotStarting(run)}";
         }
 
-        if (!IsDelayed(run) || (IsWrong(run) && run.Alike > 0))
+        if (!IsDelayed(run) || (IsFailedOrBlocked(run) && run.SimilarCount > 0))
         {
             return run.State.IsFinalFailure() ? $"{subject} failed."
                 : run.State == RunState.Expired ? $"{subject} could not start in time."
                 : "";
         }
 
-        var minutes = (run.WaitMs + (TimelineForecast.LongMs / 2)) / TimelineForecast.LongMs;
+        var minutes = (run.StartDelayMs + (TimelineForecast.MinSignificantMs / 2)) / TimelineForecast.MinSignificantMs;
         var wait = minutes < 120
             ? NumberText.Count(minutes, "minute")
             : DurationFormat.Short(TimeSpan.FromMinutes(minutes));
         var verb = run.StartMs > nowMs ? "will wait" : "waited";
-        return run.Alike > 0
+        return run.SimilarCount > 0
             ? $"{subject} {verb} up to {wait}."
-            : $"{subject} {verb} {wait}{(before.Length == 0 ? "" : $" for {before}")}.";
+            : $"{subject} {verb} {wait}{(blockedBy.Length == 0 ? "" : $" for {blockedBy}")}.";
     }
 
-    private string ReasonOf(TimelineRun run) =>
+    private string ExplainWhyNotStarting(TimelineRun run) =>
         run is { Group: not null, Schedule.IsPaused: true } ? "their schedules are paused."
-        : run.Schedule.Reason.Length > 0 ? $"{run.Schedule.Reason.TrimEnd('.')}."
+        : run.Schedule.BlockedReason.Length > 0 ? $"{run.Schedule.BlockedReason.TrimEnd('.')}."
         : run.IsSkipped ? "the previous run is still active."
-        : run.Alike > 0 ? "No worker is serving their queues."
-        : WaitReasons.NoWorker(QueueOf(run));
+        : run.SimilarCount > 0 ? "No worker is serving their queues."
+        : WaitReasons.NoWorker(GetQueueName(run));
 
-    private string QueueOf(TimelineRun run) => node.Host.Read(engine => engine.Queues.Get(run.Schedule.Queue)).Name;
+    private string GetQueueName(TimelineRun run) => node.Host.Read(engine => engine.Queues.GetView(run.Schedule.QueueId)).Name;
 }

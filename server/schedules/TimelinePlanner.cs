@@ -4,24 +4,24 @@ namespace Sched.Server.Schedules;
 
 /// <summary>A schedule whose runs are predicted.</summary>
 /// <param name="Revision">The sequence number of its definition record.</param>
-/// <param name="Queue">The queue of its runs.</param>
-/// <param name="RunMs">How long a run usually takes.</param>
-internal sealed record TimelineSchedule(long Revision, uint Queue, long RunMs)
+/// <param name="QueueId">The queue of its runs.</param>
+/// <param name="TypicalRunMs">How long a run usually takes.</param>
+internal sealed record TimelineSchedule(long Revision, uint QueueId, long TypicalRunMs)
 {
     /// <summary>The job type of the schedule's group; null if it is not in a group.</summary>
-    public string? Group { get; init; }
+    public string? GroupJobType { get; init; }
 
     /// <summary>Why the schedule will not start runs; empty if it will.</summary>
-    public string Reason { get; init; } = "";
+    public string BlockedReason { get; init; } = "";
 
     /// <summary>Whether the schedule itself is paused, as opposed to its queue.</summary>
     public bool IsPaused { get; init; }
 
     /// <summary>What happens to a run that is due while an earlier one is active.</summary>
-    public ScheduleOverlap Overlap { get; set; }
+    public ScheduleOverlap OverlapPolicy { get; set; }
 
     /// <summary>When the schedule's last planned run finishes.</summary>
-    public long EndMs { get; set; }
+    public long LastRunEndMs { get; set; }
 }
 
 /// <summary>A past or predicted run of a schedule.</summary>
@@ -38,24 +38,24 @@ internal sealed record TimelineRun(TimelineSchedule Schedule, long DueMs)
     public bool IsSkipped { get; set; }
 
     /// <summary>The run that blocks this one by holding a worker slot or a queue concurrency slot.</summary>
-    public TimelineRun? Before { get; set; }
+    public TimelineRun? BlockingRun { get; set; }
 
     /// <summary>The job's sequence number; 0 for a predicted run.</summary>
-    public long Job { get; init; }
+    public long JobSeq { get; init; }
 
     /// <summary>The final state; None if it has not finished.</summary>
     public RunState State { get; init; }
 
     /// <summary>Its worker's session; 0 for a predicted run.</summary>
-    public uint Session { get; init; }
+    public uint WorkerSession { get; init; }
 
     /// <summary>The number of similar runs collapsed into this run.</summary>
-    public int Alike { get; set; }
+    public int SimilarCount { get; set; }
 
     /// <summary>Describes the collapsed runs if they are of several schedules of one group; otherwise null.</summary>
     public V1.TimelineGroup? Group { get; set; }
 
-    public long WaitMs => (StartMs ?? DueMs) - DueMs;
+    public long StartDelayMs => (StartMs ?? DueMs) - DueMs;
 }
 
 /// <summary>
@@ -64,69 +64,69 @@ internal sealed record TimelineRun(TimelineSchedule Schedule, long DueMs)
 /// </summary>
 internal sealed class TimelinePlanner
 {
-    private readonly List<(uint[] Queues, TimelineSlots Slots)> _workers = [];
-    private readonly Dictionary<uint, TimelineSlots> _limits = [];
+    private readonly List<(uint[] Queues, TimelineSlots Slots)> _workerGroups = [];
+    private readonly Dictionary<uint, TimelineSlots> _concurrencySlotsByQueue = [];
 
     /// <summary>
     /// Adds a group of workers that serve the same queues. A group with no available slots is ignored.
     /// </summary>
-    public void AddWorkers(uint[] queues, int slots)
+    public void AddWorkerGroup(uint[] queues, int slots)
     {
         if (slots > 0)
         {
-            _workers.Add((queues, new TimelineSlots(slots)));
+            _workerGroups.Add((queues, new TimelineSlots(slots)));
         }
     }
 
     /// <summary>Sets a queue's concurrency limit.</summary>
-    public void Limit(uint queue, int count) => _limits[queue] = new TimelineSlots(count);
+    public void SetQueueConcurrency(uint queue, int count) => _concurrencySlotsByQueue[queue] = new TimelineSlots(count);
 
     /// <summary>Adds a run that is currently leased.</summary>
-    public void AddRunning(TimelineRun run)
+    public void AddLeasedRun(TimelineRun run)
     {
-        if (FindSlots(run.Schedule.Queue, run.DueMs) is { } slots)
+        if (FindEarliestFreeSlots(run.Schedule.QueueId, run.DueMs) is { } slots)
         {
-            Take(run, slots);
+            OccupySlots(run, slots);
         }
     }
 
     /// <summary>Plans a run. Runs must be added in order of due time.</summary>
-    public void Add(TimelineRun run)
+    public void PlanRun(TimelineRun run)
     {
         var schedule = run.Schedule;
-        run.IsSkipped = run.DueMs < schedule.EndMs && schedule.Overlap == ScheduleOverlap.Skip;
-        if (run.IsSkipped || FindSlots(schedule.Queue, run.DueMs) is not { } slots)
+        run.IsSkipped = run.DueMs < schedule.LastRunEndMs && schedule.OverlapPolicy == ScheduleOverlap.Skip;
+        if (run.IsSkipped || FindEarliestFreeSlots(schedule.QueueId, run.DueMs) is not { } slots)
         {
             return;
         }
 
-        var (startMs, before) = slots.FindFree(run.DueMs);
-        if (_limits.TryGetValue(schedule.Queue, out var limit) && limit.FindFree(run.DueMs) is var (freeMs, last)
+        var (startMs, blockingRun) = slots.FindEarliestStart(run.DueMs);
+        if (_concurrencySlotsByQueue.TryGetValue(schedule.QueueId, out var limit) && limit.FindEarliestStart(run.DueMs) is var (freeMs, last)
             && freeMs > startMs)
         {
-            (startMs, before) = (freeMs, last);
+            (startMs, blockingRun) = (freeMs, last);
         }
 
         // A backlog of long runs can add up to millennia, so predictions end at the latest possible due time.
-        var endMs = Math.Max(startMs, Math.Min(startMs + schedule.RunMs, Limits.DueMsMax));
-        (run.StartMs, run.EndMs, run.Before) = (startMs, endMs, before);
-        Take(run, slots);
+        var endMs = Math.Max(startMs, Math.Min(startMs + schedule.TypicalRunMs, Limits.MaxDueMs));
+        (run.StartMs, run.EndMs, run.BlockingRun) = (startMs, endMs, blockingRun);
+        OccupySlots(run, slots);
     }
 
-    private void Take(TimelineRun run, TimelineSlots slots)
+    private void OccupySlots(TimelineRun run, TimelineSlots slots)
     {
-        slots.Take(run);
-        _limits.GetValueOrDefault(run.Schedule.Queue)?.Take(run);
-        run.Schedule.EndMs = Math.Max(run.Schedule.EndMs, run.EndMs);
+        slots.OccupySlot(run);
+        _concurrencySlotsByQueue.GetValueOrDefault(run.Schedule.QueueId)?.OccupySlot(run);
+        run.Schedule.LastRunEndMs = Math.Max(run.Schedule.LastRunEndMs, run.EndMs);
     }
 
     /// <summary>
     /// Among the worker groups that serve the queue, returns the slots of the one that is free first. Ties go to the
     /// group that serves fewer queues, because it is in less demand.
     /// </summary>
-    private TimelineSlots? FindSlots(uint queue, long dueMs) => _workers
+    private TimelineSlots? FindEarliestFreeSlots(uint queue, long dueMs) => _workerGroups
         .Where(workers => workers.Queues.Contains(queue))
-        .OrderBy(workers => workers.Slots.FindFree(dueMs).FreeMs)
+        .OrderBy(workers => workers.Slots.FindEarliestStart(dueMs).FreeMs)
         .ThenBy(static workers => workers.Queues.Length)
         .FirstOrDefault().Slots;
 }
@@ -134,28 +134,28 @@ internal sealed class TimelinePlanner
 /// <summary>A fixed number of slots for concurrent runs.</summary>
 internal sealed class TimelineSlots(int count)
 {
-    private readonly PriorityQueue<TimelineRun, long> _taken = new();
+    private readonly PriorityQueue<TimelineRun, long> _occupyingRuns = new();
 
     /// <summary>When a run with this due time can start, and which run it has to wait for.</summary>
-    public (long FreeMs, TimelineRun? Before) FindFree(long dueMs)
+    public (long FreeMs, TimelineRun? Before) FindEarliestStart(long dueMs)
     {
-        while (_taken.TryPeek(out _, out var endMs) && endMs <= dueMs)
+        while (_occupyingRuns.TryPeek(out _, out var endMs) && endMs <= dueMs)
         {
-            _taken.Dequeue();
+            _occupyingRuns.Dequeue();
         }
 
-        return _taken.Count >= count && _taken.TryPeek(out var before, out var freeMs)
+        return _occupyingRuns.Count >= count && _occupyingRuns.TryPeek(out var before, out var freeMs)
             ? (freeMs, before)
             : (dueMs, null);
     }
 
-    public void Take(TimelineRun run)
+    public void OccupySlot(TimelineRun run)
     {
-        if (_taken.Count >= count)
+        if (_occupyingRuns.Count >= count)
         {
-            _taken.Dequeue();
+            _occupyingRuns.Dequeue();
         }
 
-        _taken.Enqueue(run, run.EndMs);
+        _occupyingRuns.Enqueue(run, run.EndMs);
     }
 }

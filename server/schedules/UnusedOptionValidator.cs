@@ -9,7 +9,7 @@ namespace Sched.Server.Schedules;
 /// </summary>
 internal static class UnusedOptionValidator
 {
-    public static ApiError? ErrorOf(string field, ScheduleSpec schedule)
+    public static ApiError? Validate(string field, ScheduleSpec schedule)
     {
         if (schedule.Times is not (({ FixedDelay.Length: > 0 } or { Manual: true }) and var times))
         {
@@ -21,14 +21,14 @@ internal static class UnusedOptionValidator
             ? "it does not apply to a manual schedule, which has no times. Remove it, or remove manual."
             : "it does not apply to a schedule with a fixed delay, whose runs have no fixed times, never overlap and "
                 + "are never missed. Remove it, or use 'every'.";
-        return OfFixedTimes(times, policy, schedule.Job)
-            .Concat(times.Manual ? OfOccurrences(times, policy) : OfOverlap(policy))
+        return ListFixedTimeOptions(times, policy, schedule.Job)
+            .Concat(times.Manual ? ListOccurrenceOptions(times, policy) : ListOverlapOptions(policy))
             .Where(static option => option.IsSet)
             .Aggregate(
                 (ApiError?)null, (errors, option) => errors | ApiErrors.InvalidField($"{field}.{option.Field}", why));
     }
 
-    private static (string Field, bool IsSet)[] OfFixedTimes(
+    private static (string Field, bool IsSet)[] ListFixedTimeOptions(
         ScheduleTimes times, SchedulePolicy policy, JobSpec? job) =>
     [
         ("policy.misfire", policy.Misfire > Misfire.Latest),
@@ -44,10 +44,10 @@ internal static class UnusedOptionValidator
         ("job.queue", PingQueue.ScheduleOf(job?.Queue ?? "") is not null),
     ];
 
-    private static (string Field, bool IsSet)[] OfOverlap(SchedulePolicy policy) =>
+    private static (string Field, bool IsSet)[] ListOverlapOptions(SchedulePolicy policy) =>
         [("policy.overlap", policy.Overlap > Overlap.Skip), ("policy.max_concurrency", policy.MaxConcurrency > 1)];
 
-    private static (string Field, bool IsSet)[] OfOccurrences(ScheduleTimes times, SchedulePolicy policy) =>
+    private static (string Field, bool IsSet)[] ListOccurrenceOptions(ScheduleTimes times, SchedulePolicy policy) =>
     [
         ("times.cron", times.Cron.Count > 0), ("times.every", times.Every.Count > 0),
         ("times.every_days", times.EveryDays is not null), ("times.rrule", times.Rrule.Count > 0),

@@ -5,62 +5,62 @@ using Sched.Server.Platform;
 namespace Sched.Server.Settings;
 
 /// <summary>The files of a certificate and its private key.</summary>
-/// <param name="CertificateSetting">The setting that names the certificate.</param>
-/// <param name="Certificate">The certificate's file. It may also contain the intermediate certificates.</param>
-/// <param name="KeySetting">The setting that names the key.</param>
-/// <param name="Key">The key's file.</param>
-internal sealed record CertificateFiles(string CertificateSetting, string Certificate, string KeySetting, string Key)
+/// <param name="CertificateSettingName">The setting that names the certificate.</param>
+/// <param name="CertificatePath">The certificate's file. It may also contain the intermediate certificates.</param>
+/// <param name="KeySettingName">The setting that names the key.</param>
+/// <param name="KeyPath">The key's file.</param>
+internal sealed record CertificateFiles(string CertificateSettingName, string CertificatePath, string KeySettingName, string KeyPath)
 {
     /// <summary>The files of the API certificate that a node issues for itself.</summary>
-    public static CertificateFiles SelfIssuedIn(string dataDirectory) => new(
+    public static CertificateFiles ForSelfIssued(string dataDirectory) => new(
         SettingKeys.TlsCert, Path.Combine(dataDirectory, "api.pem"),
         SettingKeys.TlsKey, Path.Combine(dataDirectory, "api.key"));
 
     /// <summary>Validates the files. Returns an error message, or null if they are usable.</summary>
     public string? FindError()
     {
-        if (PrivateFile.IsContent(Key))
+        if (PrivateFile.LooksLikeSecret(KeyPath))
         {
-            return $"--{KeySetting} {PrivateFile.NameWanted}";
+            return $"--{KeySettingName} {PrivateFile.FileNameRequiredMessage}";
         }
 
-        if (!TryRead(Certificate, out var certificate))
+        if (!TryRead(CertificatePath, out var certificate))
         {
-            return $"--{CertificateSetting}: {certificate}";
+            return $"--{CertificateSettingName}: {certificate}";
         }
 
-        if (!TryRead(Key, out var key))
+        if (!TryRead(KeyPath, out var key))
         {
-            return $"--{KeySetting}: {key}";
+            return $"--{KeySettingName}: {key}";
         }
 
-        if (!IsUsable(() => X509Certificate2.CreateFromPem(certificate)))
+        if (!CanLoadCertificate(() => X509Certificate2.CreateFromPem(certificate)))
         {
-            return $"--{CertificateSetting}: '{Certificate}' contains no PEM certificate "
+            return $"--{CertificateSettingName}: '{CertificatePath}' contains no PEM certificate "
                 + "(-----BEGIN CERTIFICATE-----).";
         }
 
         if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
         {
-            return $"--{KeySetting}: '{Key}' contains no PEM private key (-----BEGIN PRIVATE KEY-----).";
+            return $"--{KeySettingName}: '{KeyPath}' contains no PEM private key (-----BEGIN PRIVATE KEY-----).";
         }
 
         if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
-            return $"--{KeySetting}: the key in '{Key}' is encrypted. Provide it without a passphrase, in a file "
+            return $"--{KeySettingName}: the key in '{KeyPath}' is encrypted. Provide it without a passphrase, in a file "
                 + "that only schedd can read.";
         }
 
-        return IsUsable(() => X509Certificate2.CreateFromPem(certificate, key))
+        return CanLoadCertificate(() => X509Certificate2.CreateFromPem(certificate, key))
             ? null
-            : $"--{KeySetting}: the key in '{Key}' is corrupt, or it does not belong to the certificate in "
-                + $"'{Certificate}'.";
+            : $"--{KeySettingName}: the key in '{KeyPath}' is corrupt, or it does not belong to the certificate in "
+                + $"'{CertificatePath}'.";
     }
 
     /// <summary>Starts watching the files for changes.</summary>
-    public FileChangeDetector Watch() => new([Certificate, Key]);
+    public FileChangeDetector CreateChangeDetector() => new([CertificatePath, KeyPath]);
 
-    public X509Certificate2 Load() => X509Certificate2.CreateFromPemFile(Certificate, Key);
+    public X509Certificate2 Load() => X509Certificate2.CreateFromPemFile(CertificatePath, KeyPath);
 
     /// <summary>
     /// The intermediate certificates in the file, needed by clients that have only the root certificate.
@@ -68,7 +68,7 @@ internal sealed record CertificateFiles(string CertificateSetting, string Certif
     public X509Certificate2Collection LoadChain()
     {
         var chain = new X509Certificate2Collection();
-        chain.ImportFromPemFile(Certificate);
+        chain.ImportFromPemFile(CertificatePath);
         return chain;
     }
 
@@ -86,7 +86,7 @@ internal sealed record CertificateFiles(string CertificateSetting, string Certif
         }
     }
 
-    private static bool IsUsable(Func<X509Certificate2> load)
+    private static bool CanLoadCertificate(Func<X509Certificate2> load)
     {
         try
         {

@@ -12,12 +12,12 @@ internal static class DevSettings
     private const long DiskReserveBytes = 64L << 20;
 
     /// <param name="level">The log level.</param>
-    /// <param name="wanted">
+    /// <param name="preferred">
     /// Where the API listens. Null: on the default port, or on any free port if that is in use.
     /// </param>
     /// <param name="data">The data directory. Null: a temporary directory, deleted on exit.</param>
-    public static NodeSettings Make(LogLevel level, IPEndPoint? wanted, string? data) => Create(
-        level, wanted, data ?? Directory.CreateTempSubdirectory("schedd-dev-").FullName, isTemporary: data is null,
+    public static NodeSettings Make(LogLevel level, IPEndPoint? preferred, string? data) => Create(
+        level, preferred, data ?? Directory.CreateTempSubdirectory("schedd-dev-").FullName, isTemporary: data is null,
         prefersDefaultPorts: true);
 
     /// <summary>
@@ -25,16 +25,16 @@ internal static class DevSettings
     /// otherwise compete for the same preferred ports at every attempt.
     /// </summary>
     /// <param name="settings">The settings of the failed start.</param>
-    /// <param name="wanted">Where the API must listen, or null.</param>
-    public static NodeSettings OnOtherPorts(NodeSettings settings, IPEndPoint? wanted) =>
-        Create(settings.LogLevel, wanted, settings.DataDirectory, settings.IsTemporary, prefersDefaultPorts: false);
+    /// <param name="preferred">Where the API must listen, or null.</param>
+    public static NodeSettings WithRandomPorts(NodeSettings settings, IPEndPoint? preferred) =>
+        Create(settings.LogLevel, preferred, settings.DataDirectory, settings.IsDataTemporary, prefersDefaultPorts: false);
 
     /// <summary>
     /// Reads the --api flag given with --dev. Development nodes ignore the environment and the configuration file.
     /// </summary>
-    public static IPEndPoint? ReadApi(RawSettings raw)
+    public static IPEndPoint? ReadApiEndPoint(RawSettings raw)
     {
-        if (raw.DevApi is not { } text)
+        if (raw.DevApiAddress is not { } text)
         {
             return null;
         }
@@ -44,61 +44,61 @@ internal static class DevSettings
             return api;
         }
 
-        raw.Errors.Add($"--{SettingKeys.Api}: '{text}' is not a loopback HOST:PORT, which --dev requires. "
+        raw.Errors.Add($"--{SettingKeys.ApiListener}: '{text}' is not a loopback HOST:PORT, which --dev requires. "
             + "Use 127.0.0.1:PORT.");
         return null;
     }
 
     private static NodeSettings Create(
-        LogLevel level, IPEndPoint? wanted, string directory, bool isTemporary, bool prefersDefaultPorts)
+        LogLevel level, IPEndPoint? preferred, string directory, bool isTemporary, bool prefersDefaultPorts)
     {
-        var taken = new List<int> { wanted?.Port ?? 0 };
-        var api = wanted ?? PickPort(DefaultPort);
+        var usedPorts = new List<int> { preferred?.Port ?? 0 };
+        var api = preferred ?? PickPort(DefaultPort);
         var raft = PickPort(DefaultPort + 1);
         var peer = PickPort(DefaultPort + 2);
         return new NodeSettings
         {
             Name = "dev",
-            Cluster = "dev",
+            ClusterName = "dev",
             DataDirectory = directory,
-            IsTemporary = isTemporary,
-            Api = api,
-            ApiAddress = api.ToString(),
-            Http = prefersDefaultPorts ? NextPort(DefaultPort + 3) : FreePort(0, taken),
-            Raft = raft,
-            Peer = peer,
+            IsDataTemporary = isTemporary,
+            ApiEndPoint = api,
+            AdvertisedAddress = api.ToString(),
+            HttpEndPoint = prefersDefaultPorts ? FindFreeEndPointFrom(DefaultPort + 3) : PickFreeEndPoint(0, usedPorts),
+            RaftEndPoint = raft,
+            PeerEndPoint = peer,
             Members = [new MemberAddress("dev", raft, peer)],
             Bootstrap = true,
-            NeedsTokens = false,
+            RequiresApiTokens = false,
             ExpectedJobs = 100_000,
             DiskReserveBytes = DiskReserveBytes,
             LogLevel = level,
             IsDev = true,
         };
 
-        IPEndPoint PickPort(int defaultPort) => FreePort(prefersDefaultPorts ? defaultPort : 0, taken);
+        IPEndPoint PickPort(int defaultPort) => PickFreeEndPoint(prefersDefaultPorts ? defaultPort : 0, usedPorts);
     }
 
     // Returns the preferred port if it is free, otherwise any free port. Another process can still take it before
     // startup, which then fails with an error.
-    private static IPEndPoint FreePort(int wanted, List<int> taken)
+    private static IPEndPoint PickFreeEndPoint(int preferred, List<int> usedPorts)
     {
-        var port = TryPort(wanted) ?? TryPort(0)!.Value;
-        while (taken.Contains(port))
+        var port = TryBindPort(preferred) ?? TryBindPort(0)!.Value;
+        while (usedPorts.Contains(port))
         {
-            port = TryPort(0)!.Value;
+            port = TryBindPort(0)!.Value;
         }
 
-        taken.Add(port);
+        usedPorts.Add(port);
         return new IPEndPoint(IPAddress.Loopback, port);
     }
 
     // Returns the first free port at or shortly after the preferred one, so that the dashboard URL stays easy to type.
-    private static IPEndPoint NextPort(int wanted) =>
-        new(IPAddress.Loopback, Enumerable.Range(wanted, 20).Select(TryPort).FirstOrDefault(static port => port > 0)
-            ?? TryPort(0)!.Value);
+    private static IPEndPoint FindFreeEndPointFrom(int preferred) =>
+        new(IPAddress.Loopback, Enumerable.Range(preferred, 20).Select(TryBindPort).FirstOrDefault(static port => port > 0)
+            ?? TryBindPort(0)!.Value);
 
-    private static int? TryPort(int port)
+    private static int? TryBindPort(int port)
     {
         using var listener = new TcpListener(IPAddress.Loopback, port);
         try

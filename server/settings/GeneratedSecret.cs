@@ -11,27 +11,27 @@ namespace Sched.Server.Settings;
 /// </summary>
 internal static class GeneratedSecret
 {
-    public static string PathIn(string dataDirectory) => Path.Combine(dataDirectory, "secret");
+    public static string GetPath(string dataDirectory) => Path.Combine(dataDirectory, "secret");
 
     /// <summary>Generates the secret on first startup.</summary>
     /// <exception cref="InvalidDataException">The existing file is unusable.</exception>
-    public static void MakeIn(string dataDirectory)
+    public static void CreateIfMissing(string dataDirectory)
     {
-        var path = PathIn(dataDirectory);
+        var path = GetPath(dataDirectory);
         if (!File.Exists(path))
         {
             var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes));
-            CheckedFile.Replace(path, Encoding.ASCII.GetBytes($"{secret}\n"));
+            CheckedFile.WriteAtomically(path, Encoding.ASCII.GetBytes($"{secret}\n"));
         }
 
-        Check(dataDirectory);
+        ValidateFile(dataDirectory);
     }
 
     /// <summary>Checks the file, if there is one. It is not replaced, because clients and settings need it.</summary>
     /// <exception cref="InvalidDataException">The file is unusable. The message says what to do.</exception>
-    public static void Check(string dataDirectory)
+    public static void ValidateFile(string dataDirectory)
     {
-        var path = PathIn(dataDirectory);
+        var path = GetPath(dataDirectory);
         if (File.Exists(path) && SecretAuthority.ParseSecrets(PrivateFile.Read(SettingKeys.SecretFile, path)) is null)
         {
             throw new InvalidDataException(

@@ -4,9 +4,9 @@ namespace Sched.Server.Settings;
 internal static class LogLevels
 {
     /// <summary>Returns the configured level. If it is invalid, adds to <see cref="RawSettings.Errors"/>.</summary>
-    public static LogLevel Read(RawSettings raw)
+    public static LogLevel FromSettings(RawSettings raw)
     {
-        switch (raw.Get(SettingKeys.LogLevel) ?? SettingKeys.Find(SettingKeys.LogLevel).Default)
+        switch (raw.GetValue(SettingKeys.LogLevel) ?? SettingKeys.Find(SettingKeys.LogLevel).Default)
         {
             case "debug":
                 return LogLevel.Debug;

@@ -7,31 +7,31 @@ using Sched.V1;
 namespace Sched.Server.Settings;
 
 /// <summary>The name of a member and the addresses at which the other nodes reach it.</summary>
-internal sealed record MemberAddress(string Name, IPEndPoint Raft, IPEndPoint Peer)
+internal sealed record MemberAddress(string Name, IPEndPoint RaftEndPoint, IPEndPoint PeerEndPoint)
 {
-    public const string Form = "NAME=HOST:RAFT-PORT:PEER-PORT";
+    public const string SyntaxHint = "NAME=HOST:RAFT-PORT:PEER-PORT";
 
-    private static readonly TimeSpan LookUpMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DnsTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The member's node ID; empty until this node has the member list.</summary>
     public string NodeId { get; init; } = "";
 
     /// <summary>False while the member's host name does not resolve.</summary>
-    public bool IsKnown => !Raft.Address.Equals(IPAddress.None);
+    public bool IsResolved => !RaftEndPoint.Address.Equals(IPAddress.None);
 
     /// <summary>The address of a member in the cluster's list.</summary>
-    public static MemberAddress Of(ClusterMember member) =>
-        new(member.Name, member.Raft, member.Peer) { NodeId = member.NodeId };
+    public static MemberAddress From(ClusterMember member) =>
+        new(member.Name, member.RaftEndPoint, member.PeerEndPoint) { NodeId = member.NodeId };
 
     /// <summary>The address that a node reports for itself.</summary>
-    public static MemberAddress Of(NodeReport report) =>
+    public static MemberAddress From(NodeReport report) =>
         new(report.Name, IPEndPoint.Parse(report.RaftAddress), IPEndPoint.Parse(report.PeerAddress))
         {
             NodeId = report.NodeId,
         };
 
     /// <summary>Converts the address to an entry for the Raft member list.</summary>
-    public ClusterMember ToMember(string nodeId) => new(Name, nodeId, Raft, Peer);
+    public ClusterMember ToMember(string nodeId) => new(Name, nodeId, RaftEndPoint, PeerEndPoint);
 
     /// <summary>Parses a member address. Succeeds even if the host name does not resolve yet.</summary>
     public static bool TryParse(string text, out MemberAddress member)
@@ -60,11 +60,11 @@ internal sealed record MemberAddress(string Name, IPEndPoint Raft, IPEndPoint Pe
     /// </summary>
     /// <param name="text">The string to parse.</param>
     /// <param name="lookUp">Resolves a host name, as <see cref="Dns"/> does.</param>
-    public static async Task<IPEndPoint?> FindEndPointAsync(
+    public static async Task<IPEndPoint?> ResolveEndPointAsync(
         string text, Func<string, CancellationToken, Task<IPAddress[]>> lookUp, TimeProvider time,
         CancellationToken token)
     {
-        if (!TrySplit(text, out var host, out var port))
+        if (!TrySplitHostPort(text, out var host, out var port))
         {
             return null;
         }
@@ -76,7 +76,7 @@ internal sealed record MemberAddress(string Name, IPEndPoint Raft, IPEndPoint Pe
 
         try
         {
-            return Choose(await lookUp(host, token).WaitAsync(LookUpMax, time, token)) is { } found
+            return PreferIPv4(await lookUp(host, token).WaitAsync(DnsTimeout, time, token)) is { } found
                 ? new IPEndPoint(found, port)
                 : null;
         }
@@ -90,12 +90,12 @@ internal sealed record MemberAddress(string Name, IPEndPoint Raft, IPEndPoint Pe
     public static bool TryParseEndPoint(string text, out IPEndPoint endPoint)
     {
         endPoint = null!;
-        if (!TrySplit(text, out var host, out var port))
+        if (!TrySplitHostPort(text, out var host, out var port))
         {
             return false;
         }
 
-        if (!IPAddress.TryParse(host.Trim('[', ']'), out var address) && !TryLookUp(host, out address))
+        if (!IPAddress.TryParse(host.Trim('[', ']'), out var address) && !TryResolveHost(host, out address))
         {
             return false;
         }
@@ -113,24 +113,24 @@ internal sealed record MemberAddress(string Name, IPEndPoint Raft, IPEndPoint Pe
             && TryParsePort(text[(portStart + 1)..], out _);
     }
 
-    private static bool TrySplit(string text, out string host, out int port)
+    private static bool TrySplitHostPort(string text, out string host, out int port)
     {
         var portStart = text.LastIndexOf(':');
         (host, port) = (portStart < 1 ? "" : text[..portStart], 0);
         return portStart >= 1 && TryParsePort(text[(portStart + 1)..], out port);
     }
 
-    private static IPAddress? Choose(IPAddress[] found) =>
+    private static IPAddress? PreferIPv4(IPAddress[] found) =>
         found.FirstOrDefault(static each => each.AddressFamily == AddressFamily.InterNetwork) ?? found.FirstOrDefault();
 
     private static bool TryParsePort(string text, out int port) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port is > 0 and <= 65_535;
 
-    private static bool TryLookUp(string host, out IPAddress address)
+    private static bool TryResolveHost(string host, out IPAddress address)
     {
         try
         {
-            var found = Choose(Dns.GetHostAddresses(host));
+            var found = PreferIPv4(Dns.GetHostAddresses(host));
             address = found ?? IPAddress.None;
             return found is not null;
         }

@@ -9,65 +9,65 @@ namespace Sched.Server.Settings;
 /// <summary>The peer authentication files: either the cluster secret, or a CA, certificate and key.</summary>
 internal sealed record NodeKeyFiles
 {
-    public string? Secret { get; init; }
+    public string? SecretPath { get; init; }
 
     /// <summary>The CA certificates that sign node certificates.</summary>
-    public string? Authority { get; init; }
+    public string? CaPath { get; init; }
 
-    public string? Certificate { get; init; }
+    public string? CertificatePath { get; init; }
 
-    public string? Key { get; init; }
+    public string? KeyPath { get; init; }
 
     /// <summary>Whether any key file is configured. If none is, nodes communicate on loopback only.</summary>
-    public bool AreNamed => Named.Any();
+    public bool IsConfigured => ConfiguredPaths.Any();
 
     /// <summary>True if the secret is generated in the data directory on first startup.</summary>
-    public bool IsOwn { get; init; }
+    public bool IsSecretGenerated { get; init; }
 
-    private IEnumerable<string> Named => new[] { Secret, Authority, Certificate, Key }.OfType<string>();
+    private IEnumerable<string> ConfiguredPaths => new[] { SecretPath, CaPath, CertificatePath, KeyPath }.OfType<string>();
 
     /// <summary>Loads this node's keys from the current file contents.</summary>
     /// <exception cref="InvalidDataException">
     /// The files cannot be used. The message says why and what to do.
     /// </exception>
     [SuppressMessage("Reliability", "CA2000", Justification = "The keys hold the certificate as long as it is used.")]
-    public PeerKeys Load(string nodeId)
+    public PeerKeys LoadPeerKeys(string nodeId)
     {
-        if (Secret is not null)
+        if (SecretPath is not null)
         {
-            return Named.Count() == 1
-                ? PeerKeys.FromSecrets(ReadSecrets(Secret), nodeId)
+            return ConfiguredPaths.Count() == 1
+                ? PeerKeys.FromSecrets(ReadSecrets(SecretPath), nodeId)
                 : throw new InvalidDataException(
                     $"--{SettingKeys.SecretFile} generates its own certificates: omit --{SettingKeys.NodeCa}, "
                     + $"--{SettingKeys.NodeCert} and --{SettingKeys.NodeKey}.");
         }
 
-        if (Authority is null || Certificate is null || Key is null)
+        if (CaPath is null || CertificatePath is null || KeyPath is null)
         {
             throw new InvalidDataException(
                 $"--{SettingKeys.NodeCa}, --{SettingKeys.NodeCert} and --{SettingKeys.NodeKey} must be "
                 + "given together.");
         }
 
-        PrivateFile.Read(SettingKeys.NodeKey, Key);
-        var own = new CertificateFiles(SettingKeys.NodeCert, Certificate, SettingKeys.NodeKey, Key);
+        PrivateFile.Read(SettingKeys.NodeKey, KeyPath);
+        var own = new CertificateFiles(SettingKeys.NodeCert, CertificatePath, SettingKeys.NodeKey, KeyPath);
         return own.FindError() is { } error
             ? throw new InvalidDataException(error)
-            : PeerKeys.FromCertificates(own.Load(), own.LoadChain(), ReadAuthorities(Authority));
+            : PeerKeys.FromCertificates(own.Load(), own.LoadChain(), ReadCaCertificates(CaPath));
     }
 
     /// <summary>The cluster secrets, current secret first.</summary>
-    public byte[][] ReadSecrets() => ReadSecrets(Secret!);
+    public byte[][] ReadSecrets() => ReadSecrets(SecretPath!);
 
     /// <summary>Starts watching the files for changes.</summary>
-    public FileChangeDetector Watch() => new([.. Named]);
+    public FileChangeDetector CreateChangeDetector() => new([.. ConfiguredPaths]);
 
     private static byte[][] ReadSecrets(string path) =>
         SecretAuthority.ParseSecrets(PrivateFile.Read(SettingKeys.SecretFile, path)) ?? throw new InvalidDataException(
             $"--{SettingKeys.SecretFile}: '{path}' must contain one or two secrets, one per line. "
             + "Generate one with: schedctl cluster secret");
 
-    private static X509Certificate2Collection ReadAuthorities(string path)
+    private static X509Certificate2Collection ReadCaCertificates(string path)
     {
         var authorities = new X509Certificate2Collection();
         try

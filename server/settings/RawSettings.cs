@@ -10,25 +10,25 @@ namespace Sched.Server.Settings;
 /// </summary>
 internal sealed class RawSettings
 {
-    private readonly Dictionary<string, string[]> _values = new(StringComparer.Ordinal);
-    private readonly IReadOnlyDictionary<string, string[]> _flags;
+    private readonly Dictionary<string, string[]> _valuesByName = new(StringComparer.Ordinal);
+    private readonly IReadOnlyDictionary<string, string[]> _commandLineOptions;
     private readonly IDictionary _environment;
 
     private RawSettings(IReadOnlyDictionary<string, string[]> flags, IList<string> errors, IDictionary environment) =>
-        (_flags, Errors, _environment) = (flags, errors, environment);
+        (_commandLineOptions, Errors, _environment) = (flags, errors, environment);
 
     public IList<string> Errors { get; }
 
     public bool IsDev { get; private set; }
 
     /// <summary>The value of --api with --dev; null if not given.</summary>
-    public string? DevApi { get; private set; }
+    public string? DevApiAddress { get; private set; }
 
     /// <summary>The value of --data-dir with --dev; null if not given.</summary>
-    public string? DevData { get; private set; }
+    public string? DevDataDirectory { get; private set; }
 
     /// <summary>Whether this process exits with its parent process.</summary>
-    public bool IsChild => Get(SettingKeys.ExitOnStdinClose) == "true";
+    public bool ExitsWithParent => GetValue(SettingKeys.ExitOnStdinClose) == "true";
 
     /// <param name="flags">The options on the command line, by name without dashes.</param>
     /// <param name="errors">The usage errors on the command line. Errors in the settings are added to them.</param>
@@ -39,74 +39,74 @@ internal sealed class RawSettings
         var raw = new RawSettings(flags, errors, environment);
         if (flags.GetValueOrDefault(SettingKeys.Dev) is ["true"])
         {
-            raw.ReadDev(flags);
+            raw.ReadDevOptions(flags);
         }
 
-        if (flags.GetValueOrDefault(SettingKeys.Config) is [.., var file])
+        if (flags.GetValueOrDefault(SettingKeys.ConfigFile) is [.., var file])
         {
-            raw.ReadFile(file);
+            raw.ReadConfigFile(file);
         }
 
         raw.ReadEnvironment(environment);
         foreach (var (name, values) in flags)
         {
-            raw._values[name] = values;
+            raw._valuesByName[name] = values;
         }
 
         return raw;
     }
 
     /// <summary>Reads the configuration file again. The same flags and environment variables override it.</summary>
-    public RawSettings Reread() => Read(_flags, [], _environment);
+    public RawSettings Reread() => Read(_commandLineOptions, [], _environment);
 
-    public string? Get(string name) => _values.TryGetValue(name, out var values) ? values[^1] : null;
+    public string? GetValue(string name) => _valuesByName.TryGetValue(name, out var values) ? values[^1] : null;
 
-    public IReadOnlyList<string> GetAll(string name) => _values.GetValueOrDefault(name) ?? [];
+    public IReadOnlyList<string> GetValues(string name) => _valuesByName.GetValueOrDefault(name) ?? [];
 
-    public bool IsOn(string name)
+    public bool IsSwitchOn(string name)
     {
-        switch (Get(name))
+        switch (GetValue(name))
         {
             case null or "false":
                 return false;
             case "true":
                 return true;
             default:
-                Errors.Add($"{name}: '{Get(name)}' must be true or false.");
+                Errors.Add($"{name}: '{GetValue(name)}' must be true or false.");
                 return false;
         }
     }
 
-    private void ReadDev(IReadOnlyDictionary<string, string[]> flags)
+    private void ReadDevOptions(IReadOnlyDictionary<string, string[]> flags)
     {
         string[] others =
-            [.. flags.Keys.Except([SettingKeys.Dev, SettingKeys.ExitOnStdinClose, SettingKeys.Api, SettingKeys.Data])];
+            [.. flags.Keys.Except([SettingKeys.Dev, SettingKeys.ExitOnStdinClose, SettingKeys.ApiListener, SettingKeys.DataDir])];
         if (others.Length > 0)
         {
             Errors.Add($"With --dev only --api and --data-dir can be set. Remove --{string.Join(", --", others)}.");
         }
 
         IsDev = true;
-        DevApi = flags.GetValueOrDefault(SettingKeys.Api)?[^1];
-        DevData = flags.GetValueOrDefault(SettingKeys.Data)?[^1];
+        DevApiAddress = flags.GetValueOrDefault(SettingKeys.ApiListener)?[^1];
+        DevDataDirectory = flags.GetValueOrDefault(SettingKeys.DataDir)?[^1];
     }
 
     private void ReadEnvironment(IDictionary environment)
     {
         foreach (var key in SettingKeys.All)
         {
-            if (environment[key.Variable] is string { Length: > 0 } value)
+            if (environment[key.EnvironmentVariable] is string { Length: > 0 } value)
             {
                 const StringSplitOptions Clean =
                     StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries;
-                _values[key.Name] = key.Name is SettingKeys.Member or SettingKeys.TlsSan
+                _valuesByName[key.Name] = key.Name is SettingKeys.Member or SettingKeys.TlsSan
                     ? value.Split(',', Clean)
                     : [value];
             }
         }
     }
 
-    private void ReadFile(string path)
+    private void ReadConfigFile(string path)
     {
         try
         {
@@ -145,17 +145,17 @@ internal sealed class RawSettings
 
         string[] values = property.Value.ValueKind switch
         {
-            JsonValueKind.Array => [.. property.Value.EnumerateArray().Select(TextOf)],
+            JsonValueKind.Array => [.. property.Value.EnumerateArray().Select(JsonValueToString)],
             JsonValueKind.Null => [],
-            _ => [TextOf(property.Value)],
+            _ => [JsonValueToString(property.Value)],
         };
         if (values.Length > 0)
         {
-            _values[property.Name] = values;
+            _valuesByName[property.Name] = values;
         }
     }
 
-    private static string TextOf(JsonElement value) => value.ValueKind switch
+    private static string JsonValueToString(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.String => value.GetString()!,
         JsonValueKind.True => "true",

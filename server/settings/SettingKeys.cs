@@ -4,12 +4,12 @@ namespace Sched.Server.Settings;
 /// A setting: its name on the command line and in the file, its default, and its description. Its environment variable
 /// is the upper-case name prefixed with SCHED_.
 /// </summary>
-internal sealed record SettingKey(string Name, string Value, string? Default, string Meaning)
+internal sealed record SettingKey(string Name, string ValuePlaceholder, string? Default, string Description)
 {
     /// <summary>True for flags without a value.</summary>
-    public bool IsSwitch => Value.Length == 0;
+    public bool IsSwitch => ValuePlaceholder.Length == 0;
 
-    public string Variable => "SCHED_" + Name.Replace('-', '_').ToUpperInvariant();
+    public string EnvironmentVariable => "SCHED_" + Name.Replace('-', '_').ToUpperInvariant();
 }
 
 /// <summary>
@@ -26,41 +26,41 @@ internal static class SettingKeys
     /// Up to 64 letters, digits, <c>-</c>, <c>_</c> and <c>.</c>. The name is stored at the first start, so a node
     /// never opens another node's data directory.
     /// </summary>
-    public const string Name = "name";
+    public const string NodeName = "name";
 
     /// <summary>
     /// Required, except with <c>--dev</c>. It is created if missing. Only one process can use it at a time.
     /// </summary>
-    public const string Data = "data-dir";
+    public const string DataDir = "data-dir";
 
     /// <summary>Serves gRPC and HTTP/1.1, with or without TLS.</summary>
-    public const string Api = "api";
+    public const string ApiListener = "api";
 
     /// <summary>
     /// Other nodes redirect workers to this address. Required in a multi-node cluster if <c>--api</c> has no usable
     /// host, such as <c>0.0.0.0</c>.
     /// </summary>
-    public const string ApiAddress = "advertise-address";
+    public const string AdvertiseAddress = "advertise-address";
 
     /// <summary>
     /// Serves <c>/health/live</c>, <c>/health/ready</c>, <c>/health/leader</c> and <c>/metrics</c>. If the default port
     /// is in use, the node logs that and starts without this listener. A port that you set must be free.
     /// </summary>
-    public const string Http = "http";
+    public const string HttpListener = "http";
 
     /// <summary>
     /// On loopback, <c>--http</c> always serves everything except gRPC. Metrics require an API token with the read
     /// role, except on loopback with a value other than <c>all</c>.
     /// </summary>
-    public const string HttpServes = "http-expose";
+    public const string HttpExpose = "http-expose";
 
     /// <summary>
     /// The port must match this node's <c>--member</c> entry. A single node does not need this listener.
     /// </summary>
-    public const string Raft = "raft";
+    public const string RaftListener = "raft";
 
     /// <summary>Carries status reports, checkpoints and requests that are forwarded to the leader.</summary>
-    public const string Peer = "peer";
+    public const string PeerListener = "peer";
 
     /// <summary>
     /// Use the same names on all nodes. In the file the value is a list; in the environment variable, separate members
@@ -105,13 +105,13 @@ internal static class SettingKeys
     public const string ClusterName = "cluster-name";
 
     /// <summary>Set it on all nodes or on none. It cannot be changed after the first start.</summary>
-    public const string NoTokens = "no-auth";
+    public const string NoAuth = "no-auth";
 
     /// <summary>
     /// Use it with <c>schedctl --socket PATH</c>. Only the process's owner and root can open it. The path is limited to
     /// 107 bytes.
     /// </summary>
-    public const string Socket = "socket";
+    public const string AdminSocketPath = "socket";
 
     /// <summary>
     /// Append any intermediate certificates. The node reloads the certificate and key when they change. Without this
@@ -187,10 +187,10 @@ internal static class SettingKeys
     public const string CheckpointEntries = "checkpoint-entries";
 
     /// <summary>Range: 0 to 3,600,000.</summary>
-    public const string CheckpointPause = "checkpoint-min-interval-ms";
+    public const string CheckpointMinInterval = "checkpoint-min-interval-ms";
 
     /// <summary>Range: 1 to 1,000,000, and less than <c>--log-max-entries</c>.</summary>
-    public const string LogAlarmEntries = "log-lag-alert-entries";
+    public const string LogLagAlertEntries = "log-lag-alert-entries";
 
     /// <summary>
     /// The error is <c>LOG_FULL</c>; acks and reads still work. The value must be more than twice
@@ -207,7 +207,7 @@ internal static class SettingKeys
     /// <summary>
     /// The log shares the disk, so an unthrottled transfer could cost the leader its leadership. Range: 1 to 10,000.
     /// </summary>
-    public const string CopyRate = "copy-rate-mb";
+    public const string CheckpointCopyRate = "copy-rate-mb";
 
     /// <summary>
     /// Only <c>debug</c> logs individual jobs. A change in the <c>--config</c> file takes effect within seconds,
@@ -228,21 +228,21 @@ internal static class SettingKeys
     public const string TraceLink = "trace-link";
 
     // These exist only on the command line.
-    public const string Config = "config";
+    public const string ConfigFile = "config";
     public const string CheckConfig = "check-config";
     public const string Dev = "dev";
     public const string ExitOnStdinClose = "exit-on-stdin-close";
 
-    public static IReadOnlyList<SettingKey> Usual { get; } =
+    public static IReadOnlyList<SettingKey> CommonSettings { get; } =
     [
-        new(Name, "NAME", "n1", "This node's name. Required with --member, and must match one of its entries."),
-        new(Data, "DIR", null, "This node's data directory."),
-        new(Api, "HOST:PORT", "127.0.0.1:7070", "Listener for clients and workers."),
-        new(ApiAddress, "HOST:PORT", null, "The address at which clients reach the API, if it is not --api."),
-        new(Http, "HOST:PORT", "127.0.0.1:7073", "Plain HTTP/1.1 for health checks and metrics."),
-        new(HttpServes, "WHAT", "health", "What --http serves to remote hosts: health, metrics, or all. Use 'all' only "
+        new(NodeName, "NAME", "n1", "This node's name. Required with --member, and must match one of its entries."),
+        new(DataDir, "DIR", null, "This node's data directory."),
+        new(ApiListener, "HOST:PORT", "127.0.0.1:7070", "Listener for clients and workers."),
+        new(AdvertiseAddress, "HOST:PORT", null, "The address at which clients reach the API, if it is not --api."),
+        new(HttpListener, "HOST:PORT", "127.0.0.1:7073", "Plain HTTP/1.1 for health checks and metrics."),
+        new(HttpExpose, "WHAT", "health", "What --http serves to remote hosts: health, metrics, or all. Use 'all' only "
             + "behind a TLS proxy, because --http is unencrypted."),
-        new(Member, MemberAddress.Form, null, "A cluster member. Repeat it for each member, including this node."),
+        new(Member, MemberAddress.SyntaxHint, null, "A cluster member. Repeat it for each member, including this node."),
         new(Bootstrap, "", null, "Bootstraps a new cluster from the given members, if all of them are empty."),
         new(BootstrapTokenFile, "FILE", null, "File with the first admin token of a new cluster."),
         new(Join, "HOST:PEER-PORT", null, "A member of the cluster to join if the data directory is empty."),
@@ -251,8 +251,8 @@ internal static class SettingKeys
             + "of exiting."),
         new(ManualFinalize, "", null, "Finalizes an upgrade only on 'schedctl cluster finalize', not after 24 hours."),
         new(ClusterName, "NAME", "sched", "The cluster's name. Nodes of other clusters are rejected."),
-        new(NoTokens, "", null, "Bootstraps a cluster without authentication, for demos and tests. Loopback only."),
-        new(Socket, "PATH", "DATA/admin.sock", "A Unix socket for local administrators. It needs no API token."),
+        new(NoAuth, "", null, "Bootstraps a cluster without authentication, for demos and tests. Loopback only."),
+        new(AdminSocketPath, "PATH", "DATA/admin.sock", "A Unix socket for local administrators. It needs no API token."),
         new(TlsCert, "FILE", null, "Certificate (PEM) for the API listener."),
         new(TlsKey, "FILE", null, "Its private key (PEM)."),
         new(TlsSan, "HOST", null, "Another name or IP address for the certificate that the node issues. Repeatable."),
@@ -271,23 +271,23 @@ internal static class SettingKeys
     ];
 
     /// <summary>Advanced settings. The defaults rarely need changing.</summary>
-    public static IReadOnlyList<SettingKey> Seldom { get; } =
+    public static IReadOnlyList<SettingKey> AdvancedSettings { get; } =
     [
-        new(Raft, "HOST:PORT", "127.0.0.1:7071", "Listener for the replicated log. With --member it defaults to "
+        new(RaftListener, "HOST:PORT", "127.0.0.1:7071", "Listener for the replicated log. With --member it defaults to "
             + "this node's member address; set it to bind elsewhere, such as 0.0.0.0:7071."),
-        new(Peer, "HOST:PORT", "127.0.0.1:7072", "Listener for peer RPCs. Follows --member like --raft."),
+        new(PeerListener, "HOST:PORT", "127.0.0.1:7072", "Listener for peer RPCs. Follows --member like --raft."),
         new(ExpectedJobs, "NUMBER", "1000000", "Expected number of stored jobs. Sets the index size."),
         new(MaxWaiters, "NUMBER", "50000", "Maximum number of open waits and watches for jobs and batches."),
         new(CheckpointEntries, "NUMBER", "250000", "Number of log entries between checkpoints."),
-        new(CheckpointPause, "NUMBER", "30000", "Minimum interval between checkpoints, in milliseconds."),
-        new(LogAlarmEntries, "NUMBER", "300000", "Alerts when a member is this many log entries behind."),
+        new(CheckpointMinInterval, "NUMBER", "30000", "Minimum interval between checkpoints, in milliseconds."),
+        new(LogLagAlertEntries, "NUMBER", "300000", "Alerts when a member is this many log entries behind."),
         new(LogMaxEntries, "NUMBER", "800000", "Rejects submissions when failing checkpoints let the log grow to "
             + "this many entries."),
-        new(CopyRate, "NUMBER", "100", "Rate limit for sending a checkpoint to another node, in megabytes per "
+        new(CheckpointCopyRate, "NUMBER", "100", "Rate limit for sending a checkpoint to another node, in megabytes per "
             + "second."),
     ];
 
-    public static IReadOnlyList<SettingKey> All { get; } = [.. Usual, .. Seldom];
+    public static IReadOnlyList<SettingKey> All { get; } = [.. CommonSettings, .. AdvancedSettings];
 
     public static SettingKey Find(string name) => All.First(key => key.Name == name);
 }

@@ -9,106 +9,106 @@ namespace Sched.Server.Settings;
 internal sealed class SettingsValidator(RawSettings raw)
 {
     // The default admin socket name, relative to the data directory.
-    private const string SocketName = "admin.sock";
+    private const string DefaultAdminSocketName = "admin.sock";
 
-    private static readonly IPEndPoint Nowhere = new(IPAddress.None, 0);
+    private static readonly IPEndPoint InvalidEndPoint = new(IPAddress.None, 0);
 
     private readonly IList<string> _errors = raw.Errors;
 
     // A node with no name, members or peer addresses configured runs as a single-node cluster.
-    private readonly bool _isSingle = new[] { SettingKeys.Name, SettingKeys.Member, SettingKeys.Raft, SettingKeys.Peer }
-        .All(key => raw.GetAll(key).Count == 0);
+    private readonly bool _isSingleNode = new[] { SettingKeys.NodeName, SettingKeys.Member, SettingKeys.RaftListener, SettingKeys.PeerListener }
+        .All(key => raw.GetValues(key).Count == 0);
 
     /// <summary>Returns the settings, or null if there are errors in <see cref="RawSettings.Errors"/>.</summary>
-    public NodeSettings? Check()
+    public NodeSettings? Validate()
     {
-        var (name, data) = (Required(SettingKeys.Name), Required(SettingKeys.Data));
-        var api = EndPoint(SettingKeys.Api, Text(SettingKeys.Api));
-        var raft = Listener(SettingKeys.Raft, name, static own => own.Raft);
-        var peer = Listener(SettingKeys.Peer, name, static own => own.Peer);
-        var members = Members(name, raft, peer);
-        var (lower, upper) = ElectionTimeout();
-        var checkpoints = Checkpoints();
+        var (name, data) = (ReadRequired(SettingKeys.NodeName), ReadRequired(SettingKeys.DataDir));
+        var api = ParseEndPoint(SettingKeys.ApiListener, GetValueOrDefault(SettingKeys.ApiListener));
+        var raft = ReadListenEndPoint(SettingKeys.RaftListener, name, static own => own.RaftEndPoint);
+        var peer = ReadListenEndPoint(SettingKeys.PeerListener, name, static own => own.PeerEndPoint);
+        var members = ReadAndValidateMembers(name, raft, peer);
+        var (lower, upper) = ReadElectionTimeout();
+        var checkpoints = ReadCheckpointBounds();
         var access = new AccessSettingsValidator(raw);
-        var nodeKeys = NodeKeys(members.Count);
-        var makesCertificate = raw.Get(SettingKeys.TlsCert) is null && raw.Get(SettingKeys.TlsKey) is null
-            && nodeKeys.Secret is not null && api != Nowhere && !raw.IsOn(SettingKeys.InsecureListen)
-            && (!IPAddress.IsLoopback(api.Address) || raw.GetAll(SettingKeys.TlsSan).Count > 0);
+        var nodeKeys = ReadNodeKeyFiles(members.Count);
+        var makesCertificate = raw.GetValue(SettingKeys.TlsCert) is null && raw.GetValue(SettingKeys.TlsKey) is null
+            && nodeKeys.SecretPath is not null && api != InvalidEndPoint && !raw.IsSwitchOn(SettingKeys.InsecureListen)
+            && (!IPAddress.IsLoopback(api.Address) || raw.GetValues(SettingKeys.TlsSan).Count > 0);
         var settings = new NodeSettings
         {
             Name = name,
-            Cluster = Text(SettingKeys.ClusterName),
+            ClusterName = GetValueOrDefault(SettingKeys.ClusterName),
             DataDirectory = data,
-            Api = api,
-            ApiAddress = ApiAddress(api),
-            Http = EndPoint(SettingKeys.Http, Text(SettingKeys.Http)),
-            HttpExposure = WhatHttpServes(),
-            IsHttpRequired = raw.Get(SettingKeys.Http) is not null,
-            Raft = members.FirstOrDefault(member => member.Name == name)?.Raft ?? raft,
-            RaftListener = raft,
-            Peer = peer,
-            IsSingle = _isSingle,
+            ApiEndPoint = api,
+            AdvertisedAddress = ReadAdvertisedAddress(api),
+            HttpEndPoint = ParseEndPoint(SettingKeys.HttpListener, GetValueOrDefault(SettingKeys.HttpListener)),
+            HttpExposure = ReadHttpExposure(),
+            IsHttpRequired = raw.GetValue(SettingKeys.HttpListener) is not null,
+            RaftEndPoint = members.FirstOrDefault(member => member.Name == name)?.RaftEndPoint ?? raft,
+            RaftListenEndPoint = raft,
+            PeerEndPoint = peer,
+            IsSingleNode = _isSingleNode,
             Members = members,
-            ReadMembers = raw.GetAll(SettingKeys.Member).Count == 0 ? null : ReadMembers,
-            Bootstrap = raw.IsOn(SettingKeys.Bootstrap),
-            Join = Join(),
-            AutoReplace = raw.IsOn(SettingKeys.AutoReplace),
-            ResetWhenRemoved = raw.IsOn(SettingKeys.ResetWhenRemoved),
-            ManualFinalize = raw.IsOn(SettingKeys.ManualFinalize),
-            ApiCertificate = makesCertificate ? CertificateFiles.SelfIssuedIn(data) : ApiCertificate(),
-            MakesCertificate = makesCertificate,
-            CertificateNames = access.CertificateNames(),
-            BootstrapTokenHash = access.BootstrapTokenHash(),
-            AsksForCertificates = raw.IsOn(SettingKeys.ClientCertificates),
-            NeedsTokens = !raw.IsOn(SettingKeys.NoTokens),
-            Socket = Path.GetFullPath(raw.Get(SettingKeys.Socket) is { Length: > 0 } path
+            MemberResolver = raw.GetValues(SettingKeys.Member).Count == 0 ? null : ParseMemberOptions,
+            Bootstrap = raw.IsSwitchOn(SettingKeys.Bootstrap),
+            JoinAddress = ReadJoinAddress(),
+            AutoReplaceMembers = raw.IsSwitchOn(SettingKeys.AutoReplace),
+            ResetWhenRemoved = raw.IsSwitchOn(SettingKeys.ResetWhenRemoved),
+            ManualFinalize = raw.IsSwitchOn(SettingKeys.ManualFinalize),
+            ApiCertificate = makesCertificate ? CertificateFiles.ForSelfIssued(data) : ReadApiCertificate(),
+            IssuesOwnCertificate = makesCertificate,
+            ExtraCertificateNames = access.ReadCertificateNames(),
+            BootstrapTokenHash = access.ReadBootstrapTokenHash(),
+            RequestsClientCertificates = raw.IsSwitchOn(SettingKeys.ClientCertificates),
+            RequiresApiTokens = !raw.IsSwitchOn(SettingKeys.NoAuth),
+            AdminSocketPath = Path.GetFullPath(raw.GetValue(SettingKeys.AdminSocketPath) is { Length: > 0 } path
                 ? path
-                : Path.Combine(data, SocketName)),
+                : Path.Combine(data, DefaultAdminSocketName)),
             NodeKeys = nodeKeys,
             ElectionTimeoutLowerMs = lower,
             ElectionTimeoutUpperMs = upper,
-            ExpectedJobs = Number(SettingKeys.ExpectedJobs, 1_000, 1_000_000_000),
-            MaxWaiters = Number(SettingKeys.MaxWaiters, 4, 1_000_000),
-            Checkpoints = checkpoints,
-            LogBounds = LogLimits(checkpoints),
-            DiskReserveBytes = Number(SettingKeys.DiskReserve, 0, 1 << 20) << 20,
-            CopyBytesPerSecond = Number(SettingKeys.CopyRate, 1, 10_000) << 20,
-            LogLevel = LogLevels.Read(raw),
-            LogFormat = Format(),
-            TraceLink = TraceLink(),
+            ExpectedJobs = ReadNumber(SettingKeys.ExpectedJobs, 1_000, 1_000_000_000),
+            MaxWaiters = ReadNumber(SettingKeys.MaxWaiters, 4, 1_000_000),
+            CheckpointBounds = checkpoints,
+            LogBounds = ReadLogBounds(checkpoints),
+            DiskReserveBytes = ReadNumber(SettingKeys.DiskReserve, 0, 1 << 20) << 20,
+            CheckpointCopyBytesPerSecond = ReadNumber(SettingKeys.CheckpointCopyRate, 1, 10_000) << 20,
+            LogLevel = LogLevels.FromSettings(raw),
+            LogFormat = ReadLogFormat(),
+            TraceLink = ReadTraceLink(),
         };
-        CheckName(SettingKeys.Name, settings.Name);
-        CheckName(SettingKeys.ClusterName, settings.Cluster);
+        CheckName(SettingKeys.NodeName, settings.Name);
+        CheckName(SettingKeys.ClusterName, settings.ClusterName);
         CheckListeners(settings, raft);
         return _errors.Count == 0 ? settings : null;
     }
 
-    private string Required(string key)
+    private string ReadRequired(string key)
     {
-        var hasDefault = _isSingle || (key == SettingKeys.Name && raw.GetAll(SettingKeys.Member).Count == 0);
-        if ((hasDefault ? raw.Get(key) ?? SettingKeys.Find(key).Default : raw.Get(key)) is { Length: > 0 } value)
+        var hasDefault = _isSingleNode || (key == SettingKeys.NodeName && raw.GetValues(SettingKeys.Member).Count == 0);
+        if ((hasDefault ? raw.GetValue(key) ?? SettingKeys.Find(key).Default : raw.GetValue(key)) is { Length: > 0 } value)
         {
             return value;
         }
 
-        _errors.Add($"--{key} is missing: {SettingKeys.Find(key).Meaning}");
+        _errors.Add($"--{key} is missing: {SettingKeys.Find(key).Description}");
         return "";
     }
 
     // By default a node listens on its member address.
-    private IPEndPoint Listener(string key, string name, Func<MemberAddress, IPEndPoint> addressOf) =>
-        raw.Get(key) is null
-        && raw.GetAll(SettingKeys.Member).FirstOrDefault(text => text.StartsWith($"{name}=", StringComparison.Ordinal))
+    private IPEndPoint ReadListenEndPoint(string key, string name, Func<MemberAddress, IPEndPoint> addressOf) =>
+        raw.GetValue(key) is null
+        && raw.GetValues(SettingKeys.Member).FirstOrDefault(text => text.StartsWith($"{name}=", StringComparison.Ordinal))
             is { } text
-        && MemberAddress.TryParse(text, out var own) && own.IsKnown
+        && MemberAddress.TryParse(text, out var own) && own.IsResolved
             ? addressOf(own)
-            : EndPoint(key, Required(key));
+            : ParseEndPoint(key, ReadRequired(key));
 
-    private IPEndPoint EndPoint(string key, string text)
+    private IPEndPoint ParseEndPoint(string key, string text)
     {
         if (text.Length == 0)
         {
-            return Nowhere;
+            return InvalidEndPoint;
         }
 
         if (MemberAddress.TryParseEndPoint(text, out var endPoint))
@@ -117,22 +117,22 @@ internal sealed class SettingsValidator(RawSettings raw)
         }
 
         _errors.Add($"--{key}: '{text}' is not a valid HOST:PORT, or the host cannot be resolved.");
-        return Nowhere;
+        return InvalidEndPoint;
     }
 
     // The advertised address. Its host name is not resolved here, because only clients use it.
-    private string ApiAddress(IPEndPoint api)
+    private string ReadAdvertisedAddress(IPEndPoint api)
     {
-        if (raw.Get(SettingKeys.ApiAddress) is not { } text)
+        if (raw.GetValue(SettingKeys.AdvertiseAddress) is not { } text)
         {
             if (!api.Address.Equals(IPAddress.Any) && !api.Address.Equals(IPAddress.IPv6Any))
             {
                 return api.ToString();
             }
 
-            if (raw.GetAll(SettingKeys.Member).Count > 1)
+            if (raw.GetValues(SettingKeys.Member).Count > 1)
             {
-                _errors.Add($"--{SettingKeys.ApiAddress} is missing: --{SettingKeys.Api} {api} is not an address to "
+                _errors.Add($"--{SettingKeys.AdvertiseAddress} is missing: --{SettingKeys.ApiListener} {api} is not an address to "
                     + "which other members can redirect a worker.");
             }
 
@@ -141,7 +141,7 @@ internal sealed class SettingsValidator(RawSettings raw)
 
         if (!MemberAddress.IsHostAndPort(text))
         {
-            _errors.Add($"--{SettingKeys.ApiAddress}: '{text}' is not a valid HOST:PORT.");
+            _errors.Add($"--{SettingKeys.AdvertiseAddress}: '{text}' is not a valid HOST:PORT.");
         }
 
         return text;
@@ -149,22 +149,22 @@ internal sealed class SettingsValidator(RawSettings raw)
 
     // Validates the --join address without resolving its host, because a node that has already joined must be able to
     // start after that host is gone.
-    private string? Join()
+    private string? ReadJoinAddress()
     {
-        var text = raw.Get(SettingKeys.Join);
+        var text = raw.GetValue(SettingKeys.Join);
         if (text is not null && !MemberAddress.IsHostAndPort(text))
         {
             _errors.Add($"--{SettingKeys.Join}: '{text}' is not a valid HOST:PEER-PORT.");
         }
 
-        if (text is not null && raw.IsOn(SettingKeys.Bootstrap))
+        if (text is not null && raw.IsSwitchOn(SettingKeys.Bootstrap))
         {
             _errors.Add(
                 $"--{SettingKeys.Join} joins a cluster, and --{SettingKeys.Bootstrap} creates one. Use only one "
                 + "of them.");
         }
 
-        if (text is not null && raw.IsOn(SettingKeys.ResetWhenRemoved))
+        if (text is not null && raw.IsSwitchOn(SettingKeys.ResetWhenRemoved))
         {
             _errors.Add(
                 $"With --{SettingKeys.Join} and --{SettingKeys.ResetWhenRemoved}, a removed node would add itself "
@@ -174,10 +174,10 @@ internal sealed class SettingsValidator(RawSettings raw)
         return text;
     }
 
-    private List<MemberAddress> ReadMembers()
+    private List<MemberAddress> ParseMemberOptions()
     {
         var members = new List<MemberAddress>();
-        foreach (var text in raw.GetAll(SettingKeys.Member))
+        foreach (var text in raw.GetValues(SettingKeys.Member))
         {
             if (MemberAddress.TryParse(text, out var member))
             {
@@ -185,23 +185,23 @@ internal sealed class SettingsValidator(RawSettings raw)
             }
             else
             {
-                _errors.Add($"--member: '{text}' is not in the form {MemberAddress.Form}.");
+                _errors.Add($"--member: '{text}' is not in the form {MemberAddress.SyntaxHint}.");
             }
         }
 
         return members;
     }
 
-    private List<MemberAddress> Members(string name, IPEndPoint raft, IPEndPoint peer)
+    private List<MemberAddress> ReadAndValidateMembers(string name, IPEndPoint raft, IPEndPoint peer)
     {
-        var members = ReadMembers();
+        var members = ParseMemberOptions();
 
-        if (raw.GetAll(SettingKeys.Member).Count == 0)
+        if (raw.GetValues(SettingKeys.Member).Count == 0)
         {
             if (raft.Address.Equals(IPAddress.Any) || raft.Address.Equals(IPAddress.IPv6Any))
             {
                 _errors.Add($"--raft: {raft} is not an address at which other members could reach this node. Specify "
-                    + $"that address with --member {MemberAddress.Form}.");
+                    + $"that address with --member {MemberAddress.SyntaxHint}.");
             }
 
             // A cluster with a single member.
@@ -210,7 +210,7 @@ internal sealed class SettingsValidator(RawSettings raw)
 
         // Skip these checks if a member failed to parse, to avoid also reporting that this node is missing from the
         // list.
-        if (members.Count == raw.GetAll(SettingKeys.Member).Count)
+        if (members.Count == raw.GetValues(SettingKeys.Member).Count)
         {
             CheckMembers(members, name, raft, peer);
         }
@@ -220,18 +220,18 @@ internal sealed class SettingsValidator(RawSettings raw)
 
     private void CheckMembers(List<MemberAddress> members, string name, IPEndPoint raft, IPEndPoint peer)
     {
-        foreach (var twice in members.GroupBy(member => member.Name).Where(group => group.Count() > 1))
+        foreach (var duplicates in members.GroupBy(member => member.Name).Where(group => group.Count() > 1))
         {
-            _errors.Add($"--member: '{twice.Key}' is listed {twice.Count()} times.");
+            _errors.Add($"--member: '{duplicates.Key}' is listed {duplicates.Count()} times.");
         }
 
         // Compare the hosts as written. Two names resolve to one address while a DNS cache is out of date.
-        var hosts = raw.GetAll(SettingKeys.Member)
+        var hosts = raw.GetValues(SettingKeys.Member)
             .Select(static text => text[(text.IndexOf('=', StringComparison.Ordinal) + 1)..text.LastIndexOf(':')]);
-        foreach (var twice in members.Zip(hosts).GroupBy(pair => pair.Second, pair => pair.First)
+        foreach (var duplicates in members.Zip(hosts).GroupBy(pair => pair.Second, pair => pair.First)
             .Where(group => group.Count() > 1))
         {
-            _errors.Add($"--member: {string.Join(" and ", twice.Select(each => each.Name))} share {twice.Key}.");
+            _errors.Add($"--member: {string.Join(" and ", duplicates.Select(each => each.Name))} share {duplicates.Key}.");
         }
 
         var own = members.FirstOrDefault(member => member.Name == name);
@@ -241,26 +241,26 @@ internal sealed class SettingsValidator(RawSettings raw)
             return;
         }
 
-        if (!own.IsKnown)
+        if (!own.IsResolved)
         {
             _errors.Add($"--member: the host of this node, '{name}', cannot be resolved.");
             return;
         }
 
-        if (raft != Nowhere && own.Raft.Port != raft.Port)
+        if (raft != InvalidEndPoint && own.RaftEndPoint.Port != raft.Port)
         {
-            _errors.Add($"--raft has port {raft.Port}, but --member specifies port {own.Raft.Port} for '{name}'.");
+            _errors.Add($"--raft has port {raft.Port}, but --member specifies port {own.RaftEndPoint.Port} for '{name}'.");
         }
 
-        if (peer != Nowhere && own.Peer.Port != peer.Port)
+        if (peer != InvalidEndPoint && own.PeerEndPoint.Port != peer.Port)
         {
-            _errors.Add($"--peer has port {peer.Port}, but --member specifies port {own.Peer.Port} for '{name}'.");
+            _errors.Add($"--peer has port {peer.Port}, but --member specifies port {own.PeerEndPoint.Port} for '{name}'.");
         }
     }
 
-    private (int Lower, int Upper) ElectionTimeout()
+    private (int Lower, int Upper) ReadElectionTimeout()
     {
-        var text = Text(SettingKeys.ElectionTimeout);
+        var text = GetValueOrDefault(SettingKeys.ElectionTimeout);
         var parts = text.Split('-');
         if (parts.Length == 2
             && int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var lower)
@@ -278,9 +278,9 @@ internal sealed class SettingsValidator(RawSettings raw)
         return default;
     }
 
-    private TraceLinkTemplate? TraceLink()
+    private TraceLinkTemplate? ReadTraceLink()
     {
-        var text = raw.Get(SettingKeys.TraceLink) ?? "";
+        var text = raw.GetValue(SettingKeys.TraceLink) ?? "";
         var template = TraceLinkTemplate.Parse(text);
         if (template is null && text.Length > 0)
         {
@@ -290,21 +290,21 @@ internal sealed class SettingsValidator(RawSettings raw)
         return template;
     }
 
-    private LogBounds LogLimits(CheckpointBounds checkpoints)
+    private LogBounds ReadLogBounds(CheckpointBounds checkpoints)
     {
-        var alert = AtLeast(checkpoints.Entries * 6 / 5, SettingKeys.LogAlarmEntries);
-        var max = AtLeast(checkpoints.Entries * 16 / 5, SettingKeys.LogMaxEntries);
+        var alert = ReadLogEntryLimit(checkpoints.EntriesPerCheckpoint * 6 / 5, SettingKeys.LogLagAlertEntries);
+        var max = ReadLogEntryLimit(checkpoints.EntriesPerCheckpoint * 16 / 5, SettingKeys.LogMaxEntries);
         if (alert >= max)
         {
-            _errors.Add($"--{SettingKeys.LogAlarmEntries}: {alert} must be less than --{SettingKeys.LogMaxEntries}, "
+            _errors.Add($"--{SettingKeys.LogLagAlertEntries}: {alert} must be less than --{SettingKeys.LogMaxEntries}, "
                 + $"{max}: the alert must fire before submissions are rejected.");
         }
 
         // The log always retains the entries since the previous checkpoint, which is up to two checkpoint intervals.
-        if (max <= 2 * checkpoints.Entries)
+        if (max <= 2 * checkpoints.EntriesPerCheckpoint)
         {
             _errors.Add($"--{SettingKeys.LogMaxEntries}: {max} must be more than twice "
-                + $"--{SettingKeys.CheckpointEntries}, {checkpoints.Entries}: the log normally has that many "
+                + $"--{SettingKeys.CheckpointEntries}, {checkpoints.EntriesPerCheckpoint}: the log normally has that many "
                 + "entries.");
         }
 
@@ -313,20 +313,20 @@ internal sealed class SettingsValidator(RawSettings raw)
 
     // Reads a log length setting. The default is raised to at least the given number of entries, because less frequent
     // checkpoints mean a longer log.
-    private long AtLeast(long entries, string key)
+    private long ReadLogEntryLimit(long entries, string key)
     {
         const long EntriesMax = 1_000_000;
-        var number = Number(key, 1, EntriesMax);
-        return raw.Get(key) is null ? Math.Clamp(entries, number, EntriesMax) : number;
+        var number = ReadNumber(key, 1, EntriesMax);
+        return raw.GetValue(key) is null ? Math.Clamp(entries, number, EntriesMax) : number;
     }
 
-    private CheckpointBounds Checkpoints() => new(
-        Number(SettingKeys.CheckpointEntries, 1, 499_999),
-        TimeSpan.FromMilliseconds(Number(SettingKeys.CheckpointPause, 0, 3_600_000)));
+    private CheckpointBounds ReadCheckpointBounds() => new(
+        ReadNumber(SettingKeys.CheckpointEntries, 1, 499_999),
+        TimeSpan.FromMilliseconds(ReadNumber(SettingKeys.CheckpointMinInterval, 0, 3_600_000)));
 
-    private long Number(string key, long min, long max)
+    private long ReadNumber(string key, long min, long max)
     {
-        var text = Text(key);
+        var text = GetValueOrDefault(key);
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             && number >= min && number <= max)
         {
@@ -338,11 +338,11 @@ internal sealed class SettingsValidator(RawSettings raw)
     }
 
     // The configured value of a setting, or its default.
-    private string Text(string key) => raw.Get(key) ?? SettingKeys.Find(key).Default!;
+    private string GetValueOrDefault(string key) => raw.GetValue(key) ?? SettingKeys.Find(key).Default!;
 
-    private LogFormat Format()
+    private LogFormat ReadLogFormat()
     {
-        var text = Text(SettingKeys.LogFormat);
+        var text = GetValueOrDefault(SettingKeys.LogFormat);
         if (text is not ("text" or "json"))
         {
             _errors.Add($"--{SettingKeys.LogFormat}: '{text}' is not one of text, json.");
@@ -353,11 +353,11 @@ internal sealed class SettingsValidator(RawSettings raw)
 
     private void CheckName(string key, string name)
     {
-        if (!ClusterMember.IsName(name))
+        if (!ClusterMember.IsValidName(name))
         {
             _errors.Add(
                 $"--{key}: '{name}' may contain only letters, digits, '-', '_' and '.', at most "
-                + $"{ClusterMember.NameCharsMax} characters.");
+                + $"{ClusterMember.MaxNameLength} characters.");
         }
     }
 
@@ -365,37 +365,37 @@ internal sealed class SettingsValidator(RawSettings raw)
     {
         var listeners = new[]
         {
-            (Key: SettingKeys.Api, At: settings.Api),
-            (Key: SettingKeys.Raft, At: raft),
-            (Key: SettingKeys.Peer, At: settings.Peer),
-            (Key: SettingKeys.Http, At: settings.Http),
+            (Key: SettingKeys.ApiListener, At: settings.ApiEndPoint),
+            (Key: SettingKeys.RaftListener, At: raft),
+            (Key: SettingKeys.PeerListener, At: settings.PeerEndPoint),
+            (Key: SettingKeys.HttpListener, At: settings.HttpEndPoint),
         };
-        foreach (var twice in listeners.Where(each => each.At != Nowhere).GroupBy(each => each.At)
+        foreach (var duplicates in listeners.Where(each => each.At != InvalidEndPoint).GroupBy(each => each.At)
             .Where(group => group.Count() > 1))
         {
-            _errors.Add($"{string.Join(" and ", twice.Select(each => "--" + each.Key))} share {twice.Key}.");
+            _errors.Add($"{string.Join(" and ", duplicates.Select(each => "--" + each.Key))} share {duplicates.Key}.");
         }
 
-        foreach (var (key, at) in listeners.Where(each => !settings.NeedsTokens
-            && each.Key is SettingKeys.Api or SettingKeys.Http
-            && each.At != Nowhere && !IPAddress.IsLoopback(each.At.Address)))
+        foreach (var (key, at) in listeners.Where(each => !settings.RequiresApiTokens
+            && each.Key is SettingKeys.ApiListener or SettingKeys.HttpListener
+            && each.At != InvalidEndPoint && !IPAddress.IsLoopback(each.At.Address)))
         {
             _errors.Add($"--{key}: {at} is not a loopback address, which requires authentication. Remove "
-                + $"--{SettingKeys.NoTokens}.");
+                + $"--{SettingKeys.NoAuth}.");
         }
 
         // Skip --http. It may be unencrypted on any address, because by default remote hosts can reach only its health
         // checks.
         foreach (var (key, at) in listeners[..3]
-            .Where(each => each.At != Nowhere && !IPAddress.IsLoopback(each.At.Address)))
+            .Where(each => each.At != InvalidEndPoint && !IPAddress.IsLoopback(each.At.Address)))
         {
-            if (key != SettingKeys.Api && !settings.NodeKeys.AreNamed)
+            if (key != SettingKeys.ApiListener && !settings.NodeKeys.IsConfigured)
             {
                 _errors.Add($"--{key}: {at} is not a loopback address, which requires a cluster secret. Generate one "
                     + $"with 'schedctl cluster secret', and copy the file to each node: --{SettingKeys.SecretFile}.");
             }
-            else if (key == SettingKeys.Api && settings.ApiCertificate is null
-                && !raw.IsOn(SettingKeys.InsecureListen))
+            else if (key == SettingKeys.ApiListener && settings.ApiCertificate is null
+                && !raw.IsSwitchOn(SettingKeys.InsecureListen))
             {
                 _errors.Add($"--{key}: {at} is not a loopback address. Set --{SettingKeys.TlsCert} and "
                     + $"--{SettingKeys.TlsKey}, or allow it without encryption: --{SettingKeys.InsecureListen}.");
@@ -403,9 +403,9 @@ internal sealed class SettingsValidator(RawSettings raw)
         }
     }
 
-    private CertificateFiles? ApiCertificate()
+    private CertificateFiles? ReadApiCertificate()
     {
-        var (certificate, key) = (raw.Get(SettingKeys.TlsCert), raw.Get(SettingKeys.TlsKey));
+        var (certificate, key) = (raw.GetValue(SettingKeys.TlsCert), raw.GetValue(SettingKeys.TlsKey));
         if (certificate is null || key is null)
         {
             if (certificate != key)
@@ -425,33 +425,33 @@ internal sealed class SettingsValidator(RawSettings raw)
         return files;
     }
 
-    private HttpExposure WhatHttpServes()
+    private HttpExposure ReadHttpExposure()
     {
-        var text = Text(SettingKeys.HttpServes);
+        var text = GetValueOrDefault(SettingKeys.HttpExpose);
         if (Enum.TryParse<HttpExposure>(text, ignoreCase: true, out var serves) && !char.IsAsciiDigit(text[0]))
         {
             return serves;
         }
 
-        _errors.Add($"--{SettingKeys.HttpServes}: '{text}' is not one of health, metrics, all.");
+        _errors.Add($"--{SettingKeys.HttpExpose}: '{text}' is not one of health, metrics, all.");
         return HttpExposure.Health;
     }
 
-    private NodeKeyFiles NodeKeys(int members)
+    private NodeKeyFiles ReadNodeKeyFiles(int members)
     {
         var files = new NodeKeyFiles
         {
-            Secret = raw.Get(SettingKeys.SecretFile),
-            Authority = raw.Get(SettingKeys.NodeCa),
-            Certificate = raw.Get(SettingKeys.NodeCert),
-            Key = raw.Get(SettingKeys.NodeKey),
+            SecretPath = raw.GetValue(SettingKeys.SecretFile),
+            CaPath = raw.GetValue(SettingKeys.NodeCa),
+            CertificatePath = raw.GetValue(SettingKeys.NodeCert),
+            KeyPath = raw.GetValue(SettingKeys.NodeKey),
         };
-        if (!files.AreNamed && !raw.IsOn(SettingKeys.NoTokens) && raw.Get(SettingKeys.Data) is { Length: > 0 } data)
+        if (!files.IsConfigured && !raw.IsSwitchOn(SettingKeys.NoAuth) && raw.GetValue(SettingKeys.DataDir) is { Length: > 0 } data)
         {
-            var own = GeneratedSecret.PathIn(data);
-            if ((members == 1 && raw.Get(SettingKeys.Join) is null) || File.Exists(own))
+            var own = GeneratedSecret.GetPath(data);
+            if ((members == 1 && raw.GetValue(SettingKeys.Join) is null) || File.Exists(own))
             {
-                return new NodeKeyFiles { Secret = own, IsOwn = true };
+                return new NodeKeyFiles { SecretPath = own, IsSecretGenerated = true };
             }
 
             _errors.Add(
@@ -461,11 +461,11 @@ internal sealed class SettingsValidator(RawSettings raw)
 
         try
         {
-            if (files.AreNamed)
+            if (files.IsConfigured)
             {
                 // Load the files only to validate them. An empty node ID is used because the real one is unknown until
                 // the data directory is open.
-                files.Load(nodeId: "");
+                files.LoadPeerKeys(nodeId: "");
             }
         }
         catch (InvalidDataException e)

@@ -14,8 +14,8 @@ namespace Sched.Server.Storage;
 internal static class BackupFile
 {
     // Tolerance for a backup whose cluster time is slightly ahead of this machine's clock.
-    private static readonly TimeSpan ClockErrorMax = TimeSpan.FromMinutes(1);
-    private const int YearMax = 2100;
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
+    private const int MaxPlausibleYear = 2100;
 
     /// <summary>
     /// Restores a backup into an empty directory, from which the node bootstraps a new, paused cluster. On failure the
@@ -26,32 +26,32 @@ internal static class BackupFile
     /// <exception cref="InvalidDataException">The backup cannot be used.</exception>
     /// <exception cref="DataDirectoryException">The directory cannot be used.</exception>
     public static (string Summary, IReadOnlyList<Token> Tokens) Restore(
-        string file, string path, DateTimeOffset now, Action<JobEngine> inspect, bool isOpen = false)
+        string file, string path, DateTimeOffset now, Action<JobEngine> inspect, bool disableAuth = false)
     {
         using var backup = new BackupReader(file);
-        ThrowIfUnfit(file, backup, now);
+        ThrowIfNotRestorable(file, backup, now);
         using var directory = DataDirectory.OpenNew(path);
         IReadOnlyList<Token> tokens = [];
         try
         {
             CopyFiles(backup, directory);
             directory.RecordPreviousCluster(Guid.Parse(backup.Head.ClusterId));
-            ClusterSeeder.Begin(directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.Change(
+            ClusterSeeder.SeedFromCheckpoint(directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.ModifyOffline(
                 directory.Path, part, engine =>
                 {
                     engine.RestoreAsNewCluster(
-                        directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, isOpen);
-                    tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
+                        directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, disableAuth);
+                    tokens = engine.RequiresApiTokens ? engine.Cluster.ApiTokens : [];
                     inspect(engine);
                 }));
 
             // A backup that is opened for inspection runs no jobs, so it may run beside its cluster.
-            directory.RecordOldMembers(isOpen ? [] : ClusterSeeder.MembersOf(backup.Head.Manifest.Span));
-            directory.Restored(directory.ClusterId!.Value);
+            directory.RecordOldMembers(disableAuth ? [] : ClusterSeeder.GetCheckpointMembers(backup.Head.Manifest.Span));
+            directory.MarkReadyToBootstrap(directory.ClusterId!.Value);
         }
         catch
         {
-            directory.Empty();
+            directory.DeleteContents();
             throw;
         }
 
@@ -64,7 +64,7 @@ internal static class BackupFile
         return (summary, tokens);
     }
 
-    private static void ThrowIfUnfit(string file, BackupReader backup, DateTimeOffset now)
+    private static void ThrowIfNotRestorable(string file, BackupReader backup, DateTimeOffset now)
     {
         var head = backup.Head;
         if (head.Format != FormatVersion.Current)
@@ -74,18 +74,18 @@ internal static class BackupFile
                 + $"but this build uses format {FormatVersion.Current}. Restore it with schedd {head.Version}.");
         }
 
-        if (head.FeatureLevel > FeatureLevels.Newest)
+        if (head.FeatureLevel > FeatureLevels.MaxSupported)
         {
             throw new InvalidDataException(
                 $"'{file}' was created at feature level {head.FeatureLevel}, but this build only supports "
-                + $"up to level {FeatureLevels.Newest}. Restore it with schedd {head.Version} or later.");
+                + $"up to level {FeatureLevels.MaxSupported}. Restore it with schedd {head.Version} or later.");
         }
 
         // The restored cluster's fencing tokens are derived from the current time, so a wrong clock could make them
         // lower than the old cluster's.
-        if (head.Clock.ToDateTimeOffset() is var made && (made > now + ClockErrorMax || now.Year > YearMax))
+        if (head.Clock.ToDateTimeOffset() is var createdAt && (createdAt > now + MaxClockSkew || now.Year > MaxPlausibleYear))
         {
-            throw new InvalidDataException($"This machine's clock shows {now:u}, but the backup is from {made:u}. Set "
+            throw new InvalidDataException($"This machine's clock shows {now:u}, but the backup is from {createdAt:u}. Set "
                 + "the clock, for example with NTP, and try again.");
         }
     }
@@ -95,7 +95,7 @@ internal static class BackupFile
     {
         using var host = new EngineHost(new UnopenedStore());
         using var store = new StoreCheckpointPart(directory.Path, new JobStoreOptions(), host, static _ => { });
-        var files = ClusterSeeder.FilesOf(
+        var files = ClusterSeeder.GetCheckpointFiles(
             backup.Head.Manifest.Span, [store, new EngineCheckpointPart(directory, host)]);
         foreach (var file in files)
         {

@@ -15,28 +15,28 @@ namespace Sched.Server.Storage;
 /// </summary>
 internal sealed class DataDirectory : IDisposable
 {
-    public const string MarkName = "node.json";
+    public const string MarkerFileName = "node.json";
 
     /// <summary>An empty file that is written after this node has sent a complete backup.</summary>
-    public const string BackupMarkerName = "last-backup";
+    public const string BackupMarkerFileName = "last-backup";
 
-    private const string LockName = "lock";
-    private const string Unfinished = "The restore of a backup into this directory was interrupted. Run the "
+    private const string LockFileName = "lock";
+    private const string InterruptedRestoreMessage = "The restore of a backup into this directory was interrupted. Run the "
         + "restore again.";
 
     // JSON options for node.json. Unknown fields are ignored for forward compatibility. Missing fields are errors, to
     // catch corrupt field names, so any new field in FirstStartMarker needs a default value.
-    private static readonly JsonSerializerOptions Whole = new() { RespectRequiredConstructorParameters = true };
+    private static readonly JsonSerializerOptions MarkerJsonOptions = new() { RespectRequiredConstructorParameters = true };
 
-    private readonly FileStream _lock;
+    private readonly FileStream _lockFile;
 
-    private FirstStartMarker _firstStartMarker;
+    private NodeMarker _marker;
 
     /// <param name="IsRestored">
     /// True if the directory was prepared by a restore or by schedd setup and the node has not been started yet. Such a
     /// node has no name or member list.
     /// </param>
-    private sealed record FirstStartMarker(
+    private sealed record NodeMarker(
         string NodeId, string Cluster, string Name, Guid? ClusterId, int Format, string? Retired, bool IsRestored)
     {
         /// <summary>True if the directory was retired because its node was removed from the cluster.</summary>
@@ -51,47 +51,47 @@ internal sealed class DataDirectory : IDisposable
         public string ComputeChecksum() => Convert.ToHexStringLower(
             SHA256.HashData(Encoding.UTF8.GetBytes($"{NodeId} {Cluster} {Name} {ClusterId}")).AsSpan(0, sizeof(long)));
 
-        /// <summary>See <see cref="DataDirectory.OldMembers"/>. Each has the form of the member setting.</summary>
+        /// <summary>See <see cref="DataDirectory.PreviousClusterMembers"/>. Each has the form of the member setting.</summary>
         public string[] OldMembers { get; init; } = [];
 
         /// <inheritdoc cref="DataDirectory.PreviousClusterId"/>
         public Guid? PreviousClusterId { get; init; }
     }
 
-    private DataDirectory(string path, FirstStartMarker firstStartMarker, FileStream taken)
+    private DataDirectory(string path, NodeMarker firstStartMarker, FileStream lockFile)
     {
         Path = path;
-        _firstStartMarker = firstStartMarker;
-        _lock = taken;
+        _marker = firstStartMarker;
+        _lockFile = lockFile;
     }
 
     public string Path { get; }
 
     /// <summary>A random ID, generated on first startup.</summary>
-    public string NodeId => _firstStartMarker.NodeId;
+    public string NodeId => _marker.NodeId;
 
     /// <summary>The cluster that this node belongs to; null when it belongs to none yet.</summary>
-    public Guid? ClusterId => Volatile.Read(ref _firstStartMarker).ClusterId;
+    public Guid? ClusterId => Volatile.Read(ref _marker).ClusterId;
 
     /// <summary>
     /// True if the directory was prepared by a restore or by schedd setup and the node has not yet bootstrapped its
     /// cluster.
     /// </summary>
-    public bool IsRestored => _firstStartMarker.IsRestored;
+    public bool IsBootstrapPending => _marker.IsRestored;
 
     /// <summary>
     /// True if this node has found a cluster that it does not belong to, or was removed from one. It must not bootstrap
     /// another, even while that cluster is unreachable.
     /// </summary>
-    public bool HasFoundCluster => _firstStartMarker.HasFoundCluster;
+    public bool HasFoundCluster => _marker.HasFoundCluster;
 
     /// <summary>
     /// The members of the cluster from which this node's cluster was restored or forced. Empty once the cluster has its
     /// redundancy back.
     /// </summary>
-    public IReadOnlyList<MemberAddress> OldMembers =>
+    public IReadOnlyList<MemberAddress> PreviousClusterMembers =>
     [
-        .. Volatile.Read(ref _firstStartMarker).OldMembers
+        .. Volatile.Read(ref _marker).OldMembers
             .Select(static text => MemberAddress.TryParse(text, out var member) ? member : null)
             .OfType<MemberAddress>(),
     ];
@@ -99,54 +99,54 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>
     /// The cluster whose state a restore or force-quorum has put into this directory; null if neither has run here.
     /// </summary>
-    public Guid? PreviousClusterId => _firstStartMarker.PreviousClusterId;
+    public Guid? PreviousClusterId => _marker.PreviousClusterId;
 
     /// <summary>True if a node has joined or formed a cluster in this directory. The node may be running.</summary>
     public static bool HasCluster(string path) =>
-        System.IO.Path.Combine(path, MarkName) is var mark && File.Exists(mark) && Read(mark).ClusterId is not null;
+        System.IO.Path.Combine(path, MarkerFileName) is var markerPath && File.Exists(markerPath) && ReadMarker(markerPath).ClusterId is not null;
 
     /// <summary>Checks, without a lock or a change, that a node with these names may use the directory.</summary>
     /// <exception cref="DataDirectoryException">The directory belongs to another node.</exception>
-    public static void CheckOwner(string path, string cluster, string name)
+    public static void EnsureOwnedByNode(string path, string cluster, string name)
     {
-        if (System.IO.Path.Combine(path, MarkName) is var mark && File.Exists(mark)
-            && Read(mark) is { Retired: null, IsRestored: false } marker)
+        if (System.IO.Path.Combine(path, MarkerFileName) is var markerPath && File.Exists(markerPath)
+            && ReadMarker(markerPath) is { Retired: null, IsRestored: false } marker)
         {
             ThrowIfOtherNode(marker, path, cluster, name);
         }
     }
 
     /// <summary>Creates a directory for a node. If it exists, it must be empty.</summary>
-    public static string MakeNew(string path)
+    public static string CreateEmpty(string path)
     {
-        var full = System.IO.Path.GetFullPath(path);
-        Directory.CreateDirectory(full);
-        return NamesIn(full).Any()
+        var fullPath = System.IO.Path.GetFullPath(path);
+        Directory.CreateDirectory(fullPath);
+        return ListEntryNames(fullPath).Any()
             ? throw new DataDirectoryException(
-                $"The directory '{full}' is not empty. Choose another one, or empty it if you do not need its jobs: "
-                + $"rm -r {full}/*")
-            : full;
+                $"The directory '{fullPath}' is not empty. Choose another one, or empty it if you do not need its jobs: "
+                + $"rm -r {fullPath}/*")
+            : fullPath;
     }
 
     /// <summary>
-    /// Locks an empty directory for the first node of a new or restored cluster. Call <see cref="Restored"/> before
+    /// Locks an empty directory for the first node of a new or restored cluster. Call <see cref="MarkReadyToBootstrap"/> before
     /// starting the node. What a waiting node or an interrupted restore has left counts as empty, because a container
     /// may have no other way to delete it.
     /// </summary>
     [SuppressMessage("Reliability", "CA2000", Justification = "The caller disposes the directory.")]
     public static DataDirectory OpenNew(string path)
     {
-        var full = System.IO.Path.GetFullPath(path);
-        if (File.Exists(System.IO.Path.Combine(full, MarkName)) && TryOpenUnused(full) is { } unused)
+        var fullPath = System.IO.Path.GetFullPath(path);
+        if (File.Exists(System.IO.Path.Combine(fullPath, MarkerFileName)) && TryOpenUnused(fullPath) is { } unused)
         {
-            unused.Change(NewRestoreMarker());
-            Clear(full);
+            unused.UpdateMarker(CreateRestoreMarker());
+            DeleteNodeState(fullPath);
             return unused;
         }
 
-        var marker = NewRestoreMarker();
-        var directory = new DataDirectory(MakeNew(full), marker, Take(full));
-        Write(System.IO.Path.Combine(full, MarkName), marker);
+        var marker = CreateRestoreMarker();
+        var directory = new DataDirectory(CreateEmpty(fullPath), marker, AcquireLock(fullPath));
+        WriteMarker(System.IO.Path.Combine(fullPath, MarkerFileName), marker);
         return directory;
     }
 
@@ -154,139 +154,139 @@ internal sealed class DataDirectory : IDisposable
     /// Marks the directory as fully prepared, so that the node bootstraps a new cluster with the given ID on its next
     /// startup.
     /// </summary>
-    public void Restored(Guid clusterId) => Change(
-        _firstStartMarker with { ClusterId = clusterId, Retired = null, IsRemoved = false, IsRestored = true });
+    public void MarkReadyToBootstrap(Guid clusterId) => UpdateMarker(
+        _marker with { ClusterId = clusterId, Retired = null, IsRemoved = false, IsRestored = true });
 
     /// <summary>Deletes everything, so that the directory can be used for another attempt.</summary>
-    public void Empty() => Delete(Path, NamesIn(Path));
+    public void DeleteContents() => DeleteEntries(Path, ListEntryNames(Path));
 
     /// <summary>Records that this node has bootstrapped the restored cluster.</summary>
-    public void Begun() => Change(_firstStartMarker with { IsRestored = false });
+    public void MarkBootstrapped() => UpdateMarker(_marker with { IsRestored = false });
 
     /// <summary>Opens the directory of a node that is not running.</summary>
-    public static DataDirectory OpenStopped(string path)
+    public static DataDirectory OpenOffline(string path)
     {
-        var full = System.IO.Path.GetFullPath(path);
-        var mark = System.IO.Path.Combine(full, MarkName);
-        if (!File.Exists(mark))
+        var fullPath = System.IO.Path.GetFullPath(path);
+        var markerPath = System.IO.Path.Combine(fullPath, MarkerFileName);
+        if (!File.Exists(markerPath))
         {
-            throw new DataDirectoryException($"'{full}' is not a data directory: it has no {MarkName}.");
+            throw new DataDirectoryException($"'{fullPath}' is not a data directory: it has no {MarkerFileName}.");
         }
 
-        return new DataDirectory(full, Read(mark), Take(full));
+        return new DataDirectory(fullPath, ReadMarker(markerPath), AcquireLock(fullPath));
     }
 
     /// <summary>Opens a node's directory, and creates it if it is missing.</summary>
     /// <param name="resetsRemoved">Whether to empty the directory of a removed node, which gets a new node ID.</param>
     public static DataDirectory Open(string path, string cluster, string name, bool resetsRemoved = false)
     {
-        var full = System.IO.Path.GetFullPath(path);
-        FileStream? taken = null;
+        var fullPath = System.IO.Path.GetFullPath(path);
+        FileStream? lockFile = null;
         try
         {
-            Directory.CreateDirectory(full);
-            taken = Take(full);
+            Directory.CreateDirectory(fullPath);
+            lockFile = AcquireLock(fullPath);
             if (resetsRemoved)
             {
-                ResetIfRemoved(full, cluster, name);
+                ResetIfRemoved(fullPath, cluster, name);
             }
 
             // Ignore files left by a process that was killed before it wrote node.json.
-            var isEmpty = NamesIn(full).All(static name => name is LockName or (MarkName + ".tmp"));
-            var directory = new DataDirectory(full, ReadOrWriteMark(full, cluster, name, isEmpty), taken);
-            taken = null;
+            var isEmpty = ListEntryNames(fullPath).All(static name => name is LockFileName or (MarkerFileName + ".tmp"));
+            var directory = new DataDirectory(fullPath, ReadOrCreateMarker(fullPath, cluster, name, isEmpty), lockFile);
+            lockFile = null;
             return directory;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new DataDirectoryException($"The data directory '{full}' cannot be used: {e.Message}", e);
+            throw new DataDirectoryException($"The data directory '{fullPath}' cannot be used: {e.Message}", e);
         }
         finally
         {
-            taken?.Dispose();
+            lockFile?.Dispose();
         }
     }
 
     /// <summary>Records the cluster to which this node belongs.</summary>
-    public void Form(Guid clusterId) => Change(_firstStartMarker with { ClusterId = clusterId });
+    public void RecordClusterId(Guid clusterId) => UpdateMarker(_marker with { ClusterId = clusterId });
 
     /// <summary>Records why this directory must never be opened again.</summary>
     public void Retire(string why, bool isRemoved = false) =>
-        Change(_firstStartMarker with { Retired = why, IsRemoved = isRemoved });
+        UpdateMarker(_marker with { Retired = why, IsRemoved = isRemoved });
 
-    /// <summary>Sets <see cref="OldMembers"/>.</summary>
-    public void RecordOldMembers(IEnumerable<ClusterMember> members) => Change(_firstStartMarker with
+    /// <summary>Sets <see cref="PreviousClusterMembers"/>.</summary>
+    public void RecordOldMembers(IEnumerable<ClusterMember> members) => UpdateMarker(_marker with
     {
-        OldMembers = [.. members.Select(static member => $"{member.Name}={member.Raft}:{member.Peer.Port}")],
+        OldMembers = [.. members.Select(static member => $"{member.Name}={member.RaftEndPoint}:{member.PeerEndPoint.Port}")],
     });
 
     /// <summary>Sets <see cref="PreviousClusterId"/>.</summary>
     public void RecordPreviousCluster(Guid clusterId) =>
-        Change(_firstStartMarker with { PreviousClusterId = clusterId });
+        UpdateMarker(_marker with { PreviousClusterId = clusterId });
 
     /// <summary>Sets <see cref="HasFoundCluster"/>.</summary>
-    public void RecordFoundCluster() => Change(_firstStartMarker with { HasFoundCluster = true });
+    public void RecordFoundCluster() => UpdateMarker(_marker with { HasFoundCluster = true });
 
     /// <summary>
     /// Throws if the state belongs to another cluster, which can happen if files were copied from another node.
     /// </summary>
-    public void MustBelongTo(Guid clusterId)
+    public void EnsureClusterIdMatches(Guid clusterId)
     {
         // Skip the check for a retired directory. Restore and force-quorum mark the directory as retired while they
         // change its cluster ID, so the IDs may differ until they finish.
-        if (ClusterId != clusterId && _firstStartMarker.Retired is null)
+        if (ClusterId != clusterId && _marker.Retired is null)
         {
             throw new DataDirectoryException(
-                $"The state in '{Path}' belongs to cluster {clusterId}, but {MarkName} says that "
+                $"The state in '{Path}' belongs to cluster {clusterId}, but {MarkerFileName} says that "
                 + $"this node belongs to {ClusterId?.ToString() ?? "none"}. It mixes two nodes' files: replace this "
                 + "node.");
         }
     }
 
     /// <summary>Throws if no node may start in this directory.</summary>
-    public void ThrowIfRetired() => ThrowIfRetired(Path, _firstStartMarker);
+    public void ThrowIfRetired() => ThrowIfRetired(Path, _marker);
 
-    public void Dispose() => _lock.Dispose();
+    public void Dispose() => _lockFile.Dispose();
 
-    private void Change(FirstStartMarker firstStartMarker)
+    private void UpdateMarker(NodeMarker firstStartMarker)
     {
-        Write(System.IO.Path.Combine(Path, MarkName), firstStartMarker);
-        Volatile.Write(ref _firstStartMarker, firstStartMarker);
+        WriteMarker(System.IO.Path.Combine(Path, MarkerFileName), firstStartMarker);
+        Volatile.Write(ref _marker, firstStartMarker);
     }
 
-    private static FirstStartMarker NewRestoreMarker() => new(
-        Guid.NewGuid().ToString(), "", "", Guid.NewGuid(), FormatVersion.Current, Unfinished, IsRestored: false);
+    private static NodeMarker CreateRestoreMarker() => new(
+        Guid.NewGuid().ToString(), "", "", Guid.NewGuid(), FormatVersion.Current, InterruptedRestoreMessage, IsRestored: false);
 
     // Returns null if the directory holds a cluster's state.
     private static DataDirectory? TryOpenUnused(string path)
     {
-        var taken = Take(path);
+        var lockFile = AcquireLock(path);
         try
         {
-            var marker = Read(System.IO.Path.Combine(path, MarkName));
-            if (marker is not ({ ClusterId: null } or { Retired: Unfinished }))
+            var marker = ReadMarker(System.IO.Path.Combine(path, MarkerFileName));
+            if (marker is not ({ ClusterId: null } or { Retired: InterruptedRestoreMessage }))
             {
                 return null;
             }
 
-            var directory = new DataDirectory(path, marker, taken);
-            taken = null;
+            var directory = new DataDirectory(path, marker, lockFile);
+            lockFile = null;
             return directory;
         }
         finally
         {
-            taken?.Dispose();
+            lockFile?.Dispose();
         }
     }
 
     // Replaces node.json last. Until then it marks the directory as removed, so an interrupted reset is repeated.
     private static void ResetIfRemoved(string directory, string cluster, string name)
     {
-        var path = System.IO.Path.Combine(directory, MarkName);
-        if (File.Exists(path) && Read(path) is { IsRemoved: true } old && old.Cluster == cluster && old.Name == name)
+        var path = System.IO.Path.Combine(directory, MarkerFileName);
+        if (File.Exists(path) && ReadMarker(path) is { IsRemoved: true } old && old.Cluster == cluster && old.Name == name)
         {
-            Clear(directory);
-            Write(path, old with
+            DeleteNodeState(directory);
+            WriteMarker(path, old with
             {
                 NodeId = Guid.NewGuid().ToString(),
                 ClusterId = null,
@@ -299,14 +299,14 @@ internal sealed class DataDirectory : IDisposable
     }
 
     // Deletes a node's state. Keeps a generated cluster secret, which the node needs to join again.
-    private static void Clear(string directory)
+    private static void DeleteNodeState(string directory)
     {
-        var secret = System.IO.Path.GetFileName(GeneratedSecret.PathIn(directory));
-        Delete(directory, NamesIn(directory).Except([MarkName, LockName, secret]));
+        var secret = System.IO.Path.GetFileName(GeneratedSecret.GetPath(directory));
+        DeleteEntries(directory, ListEntryNames(directory).Except([MarkerFileName, LockFileName, secret]));
         CheckedFile.FsyncPath(directory);
     }
 
-    private static void Delete(string directory, IEnumerable<string> names)
+    private static void DeleteEntries(string directory, IEnumerable<string> names)
     {
         foreach (var path in names.Select(name => System.IO.Path.Combine(directory, name)).ToArray())
         {
@@ -322,16 +322,16 @@ internal sealed class DataDirectory : IDisposable
     }
 
     // Ignores lost+found, because the data directory may be a mount point.
-    private static IEnumerable<string> NamesIn(string directory) =>
+    private static IEnumerable<string> ListEntryNames(string directory) =>
         new DirectoryInfo(directory).EnumerateFileSystemInfos().Select(static entry => entry.Name)
             .Where(static name => name != "lost+found");
 
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The lock file has no content.")]
-    private static FileStream Take(string directory)
+    private static FileStream AcquireLock(string directory)
     {
         try
         {
-            var path = System.IO.Path.Combine(directory, LockName);
+            var path = System.IO.Path.Combine(directory, LockFileName);
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException e) when (HostSystem.Current.IsLockConflict(e))
@@ -342,26 +342,26 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    private static FirstStartMarker ReadOrWriteMark(string directory, string cluster, string name, bool isEmpty)
+    private static NodeMarker ReadOrCreateMarker(string directory, string cluster, string name, bool isEmpty)
     {
-        var path = System.IO.Path.Combine(directory, MarkName);
+        var path = System.IO.Path.Combine(directory, MarkerFileName);
         if (!File.Exists(path))
         {
             return isEmpty
-                ? WriteMark(path, cluster, name)
+                ? CreateMarker(path, cluster, name)
                 : throw new DataDirectoryException(
-                    $"The data directory '{directory}' has files but no {MarkName}: it does "
+                    $"The data directory '{directory}' has files but no {MarkerFileName}: it does "
                     + "not belong to a node. Choose an empty or new directory.");
         }
 
-        var marker = Read(path);
+        var marker = ReadMarker(path);
         ThrowIfRetired(directory, marker);
         marker = marker.IsRestored ? marker with { Cluster = cluster, Name = name } : marker;
         ThrowIfOtherNode(marker, directory, cluster, name);
         return marker;
     }
 
-    private static void ThrowIfOtherNode(FirstStartMarker marker, string directory, string cluster, string name)
+    private static void ThrowIfOtherNode(NodeMarker marker, string directory, string cluster, string name)
     {
         if (marker.Cluster != cluster || marker.Name != name)
         {
@@ -371,7 +371,7 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    private static void ThrowIfRetired(string directory, FirstStartMarker marker)
+    private static void ThrowIfRetired(string directory, NodeMarker marker)
     {
         if (marker.Retired is not null)
         {
@@ -384,11 +384,11 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    private static FirstStartMarker Read(string path)
+    private static NodeMarker ReadMarker(string path)
     {
         try
         {
-            if (JsonSerializer.Deserialize<FirstStartMarker>(File.ReadAllBytes(path), Whole) is { } marker
+            if (JsonSerializer.Deserialize<NodeMarker>(File.ReadAllBytes(path), MarkerJsonOptions) is { } marker
                 && (marker.Checksum is null || marker.Checksum == marker.ComputeChecksum()))
             {
                 return marker.Format == FormatVersion.Current
@@ -407,15 +407,15 @@ internal sealed class DataDirectory : IDisposable
             + "Replace this node.");
     }
 
-    private static FirstStartMarker WriteMark(string path, string cluster, string name)
+    private static NodeMarker CreateMarker(string path, string cluster, string name)
     {
-        var marker = new FirstStartMarker(
+        var marker = new NodeMarker(
             Guid.NewGuid().ToString(), cluster, name, ClusterId: null, FormatVersion.Current, Retired: null,
             IsRestored: false);
-        Write(path, marker);
+        WriteMarker(path, marker);
         return marker;
     }
 
-    private static void Write(string path, FirstStartMarker marker) => CheckedFile.Replace(
+    private static void WriteMarker(string path, NodeMarker marker) => CheckedFile.WriteAtomically(
         path, JsonSerializer.SerializeToUtf8Bytes(marker with { Checksum = marker.ComputeChecksum() }));
 }

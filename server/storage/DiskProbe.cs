@@ -10,16 +10,16 @@ namespace Sched.Server.Storage;
 /// </summary>
 internal sealed class DiskProbe : IDisposable
 {
-    private const string FileName = "pulse";
-    private const int BlockBytes = 512;
-    private const int LooksPerWrite = 5;
-    private const int LooksPerMeasure = 50;
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    private const string ProbeFileName = "pulse";
+    private const int ProbeWriteBytes = 512;
+    private const int ProbesPerWrite = 5;
+    private const int ProbesPerLogMeasurement = 50;
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
 
-    private readonly string _directory;
+    private readonly string _dataDirectory;
     private readonly RaftNode _raft;
-    private readonly DiskState _state;
-    private readonly ManualResetEventSlim _stopped = new();
+    private readonly DiskState _diskState;
+    private readonly ManualResetEventSlim _stopSignal = new();
     private readonly Thread _thread;
 
     /// <param name="directory">The data directory.</param>
@@ -27,40 +27,40 @@ internal sealed class DiskProbe : IDisposable
     /// <param name="state">Receives the results.</param>
     public DiskProbe(string directory, RaftNode raft, DiskState state)
     {
-        (_directory, _raft, _state) = (directory, raft, state);
-        state.FreeBytes = FindFreeBytes();
-        _thread = new Thread(Run) { IsBackground = true, Name = "disk pulse" };
+        (_dataDirectory, _raft, _diskState) = (directory, raft, state);
+        state.FreeBytes = GetFreeBytes();
+        _thread = new Thread(RunProbeLoop) { IsBackground = true, Name = "disk pulse" };
         _thread.Start();
     }
 
     public void Dispose()
     {
-        _stopped.Set();
-        if (_thread.Join(Interval * LooksPerWrite))
+        _stopSignal.Set();
+        if (_thread.Join(ProbeInterval * ProbesPerWrite))
         {
-            _stopped.Dispose();
+            _stopSignal.Dispose();
         }
     }
 
-    private void Run()
+    private void RunProbeLoop()
     {
-        for (var look = 0; !_stopped.Wait(Interval); look++)
+        for (var probeCount = 0; !_stopSignal.Wait(ProbeInterval); probeCount++)
         {
-            var isWriteDue = look % LooksPerWrite == 0;
-            _state.Ask();
+            var isWriteDue = probeCount % ProbesPerWrite == 0;
+            _diskState.BeginProbe();
             try
             {
-                _state.FreeBytes = FindFreeBytes();
-                if (look % LooksPerMeasure == 0 || _state.LogBytes == 0)
+                _diskState.FreeBytes = GetFreeBytes();
+                if (probeCount % ProbesPerLogMeasurement == 0 || _diskState.LogBytes == 0)
                 {
-                    _state.LogBytes = _raft.MeasureLogBytes();
+                    _diskState.LogBytes = _raft.MeasureLogBytes();
                 }
 
                 if (isWriteDue)
                 {
-                    _state.CheckpointAt = WriteTimeOf(_raft.CheckpointMarkerPath);
-                    _state.BackupAt = WriteTimeOf(Path.Combine(_directory, DataDirectory.BackupMarkerName));
-                    Write(Path.Combine(_directory, FileName));
+                    _diskState.LastCheckpointAt = GetLastWriteTime(_raft.CheckpointMarkerPath);
+                    _diskState.LastBackupAt = GetLastWriteTime(Path.Combine(_dataDirectory, DataDirectory.BackupMarkerFileName));
+                    WriteAndSyncBlock(Path.Combine(_dataDirectory, ProbeFileName));
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
@@ -69,28 +69,28 @@ internal sealed class DiskProbe : IDisposable
                 // and terminate the process. ArgumentOutOfRangeException means that the file size limit was exceeded.
             }
 
-            _state.CompleteProbe(isWriteDue);
+            _diskState.CompleteProbe(isWriteDue);
         }
     }
 
     // Overwrites the same block each time, so that the sync does not also have to write file system metadata.
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The file is never read.")]
-    private static void Write(string path)
+    private static void WriteAndSyncBlock(string path)
     {
         using var file = new FileStream(
             path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
-        file.Write(stackalloc byte[BlockBytes]);
+        file.Write(stackalloc byte[ProbeWriteBytes]);
         CheckedFile.Fdatasync(file.SafeFileHandle, path);
     }
 
-    private static DateTimeOffset? WriteTimeOf(string path) =>
+    private static DateTimeOffset? GetLastWriteTime(string path) =>
         new FileInfo(path) is { Exists: true } file ? file.LastWriteTimeUtc : null;
 
-    private long? FindFreeBytes()
+    private long? GetFreeBytes()
     {
         try
         {
-            return new DriveInfo(Path.GetFullPath(_directory)).AvailableFreeSpace;
+            return new DriveInfo(Path.GetFullPath(_dataDirectory)).AvailableFreeSpace;
         }
         catch (Exception e) when (e is IOException or ArgumentException)
         {

@@ -4,27 +4,27 @@ namespace Sched.Server.Storage;
 internal sealed class DiskState(TimeProvider time)
 {
     /// <summary>The disk counts as hung when this many consecutive checks find the same request pending.</summary>
-    public const int LooksMax = 5;
+    public const int PendingChecksUntilHung = 5;
 
-    private const long Never = long.MinValue;
+    private const long NeverWritten = long.MinValue;
 
     // Incremented before and after each disk request, so it is odd while a request is pending.
-    private long _requests;
-    private long _hungRequest = -1;
-    private long _seenRequest;
-    private int _looks;
-    private long _writtenAt = Never;
+    private long _probeSequence;
+    private long _hungProbeSequence = -1;
+    private long _lastCheckedSequence;
+    private int _pendingCheckCount;
+    private long _lastWriteTimestamp = NeverWritten;
     private long _freeBytes = -1;
     private long _logBytes;
-    private volatile object? _checkpointAt;
-    private volatile object? _backupAt;
+    private volatile object? _lastCheckpointAt;
+    private volatile object? _lastBackupAt;
 
     /// <summary>True when the disk has not responded for over a second.</summary>
-    public bool IsHung => Volatile.Read(ref _requests) == Volatile.Read(ref _hungRequest);
+    public bool IsHung => Volatile.Read(ref _probeSequence) == Volatile.Read(ref _hungProbeSequence);
 
     /// <summary>The time since the last write reached the disk; zero when nothing is being written.</summary>
-    public TimeSpan SilentFor =>
-        Volatile.Read(ref _writtenAt) is not Never and var at ? time.GetElapsedTime(at) : TimeSpan.Zero;
+    public TimeSpan TimeSinceLastWrite =>
+        Volatile.Read(ref _lastWriteTimestamp) is not NeverWritten and var at ? time.GetElapsedTime(at) : TimeSpan.Zero;
 
     /// <summary>The free space in bytes; null when it is unknown.</summary>
     public long? FreeBytes
@@ -34,7 +34,7 @@ internal sealed class DiskState(TimeProvider time)
     }
 
     /// <summary>True when free space is below the reserve. Set by <c>DiskMonitor</c>.</summary>
-    public bool IsLow { get; set; }
+    public bool IsLowOnSpace { get; set; }
 
     /// <summary>
     /// True while this node has suspended replication because its disk is almost full. It still responds to requests.
@@ -50,21 +50,21 @@ internal sealed class DiskState(TimeProvider time)
     }
 
     /// <summary>When the latest checkpoint was completed; null if there is none.</summary>
-    public DateTimeOffset? CheckpointAt
+    public DateTimeOffset? LastCheckpointAt
     {
-        get => (DateTimeOffset?)_checkpointAt;
-        set => _checkpointAt = value;
+        get => (DateTimeOffset?)_lastCheckpointAt;
+        set => _lastCheckpointAt = value;
     }
 
     /// <summary>When this node last sent a complete backup; null if it never has.</summary>
-    public DateTimeOffset? BackupAt
+    public DateTimeOffset? LastBackupAt
     {
-        get => (DateTimeOffset?)_backupAt;
-        set => _backupAt = value;
+        get => (DateTimeOffset?)_lastBackupAt;
+        set => _lastBackupAt = value;
     }
 
     /// <summary>Call this before a request to the disk.</summary>
-    public void Ask() => Interlocked.Increment(ref _requests);
+    public void BeginProbe() => Interlocked.Increment(ref _probeSequence);
 
     /// <summary>Call this when the disk has responded.</summary>
     /// <param name="hasWritten">True if the completed disk operation was a write.</param>
@@ -72,24 +72,24 @@ internal sealed class DiskState(TimeProvider time)
     {
         if (hasWritten)
         {
-            Volatile.Write(ref _writtenAt, time.GetTimestamp());
+            Volatile.Write(ref _lastWriteTimestamp, time.GetTimestamp());
         }
 
-        Interlocked.Increment(ref _requests);
+        Interlocked.Increment(ref _probeSequence);
     }
 
     /// <summary>
     /// Detects a hung disk request. Call this five times a second. It counts calls rather than elapsed time, so that a
     /// suspended or CPU-starved process is not mistaken for a hung disk.
     /// </summary>
-    public void Look()
+    public void CheckForHang()
     {
-        var request = Volatile.Read(ref _requests);
-        _looks = request == _seenRequest && (request & 1) == 1 ? _looks + 1 : 0;
-        _seenRequest = request;
-        if (_looks == LooksMax)
+        var request = Volatile.Read(ref _probeSequence);
+        _pendingCheckCount = request == _lastCheckedSequence && (request & 1) == 1 ? _pendingCheckCount + 1 : 0;
+        _lastCheckedSequence = request;
+        if (_pendingCheckCount == PendingChecksUntilHung)
         {
-            Volatile.Write(ref _hungRequest, request);
+            Volatile.Write(ref _hungProbeSequence, request);
         }
     }
 }

@@ -15,19 +15,19 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
 
     // Snapshot writes are throttled because the Raft log shares the disk. Throttling stops once the snapshot's
     // copy-on-write pages exceed this size.
-    private const long CopiedBytesMax = 256L << 20;
-    private const long BytesPerSecond = 50L << 20;
-    private const long BytesPerSecondOfLarge = 200L << 20;
-    private const long LargeBytes = 1L << 30;
+    private const long MaxCopyOnWriteBytes = 256L << 20;
+    private const long WriteBytesPerSecond = 50L << 20;
+    private const long LargeWriteBytesPerSecond = 200L << 20;
+    private const long LargeSnapshotBytes = 1L << 30;
 
     private HostSnapshot? _snapshot;
 
     // Loads the engine's file in the background while the store is being opened, which takes longer.
-    private Task<LoadedState>? _loading;
+    private Task<LoadedState>? _loadTask;
 
     public string Name => PartName;
 
-    public MemoryBudget Budget { get; init; } = new(limitBytes: 0);
+    public MemoryBudget MemoryBudget { get; init; } = new(limitBytes: 0);
 
     /// <summary>
     /// Snapshots an empty state to warm up the JIT. Otherwise compiling the snapshot code would delay applying log
@@ -44,7 +44,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     /// returned unchanged.
     /// </summary>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The directory is retired until it is complete.")]
-    public static PartManifest Change(string dataDirectory, PartManifest saved, Action<JobEngine> change)
+    public static PartManifest ModifyOffline(string dataDirectory, PartManifest saved, Action<JobEngine> change)
     {
         if (saved.Name != PartName)
         {
@@ -55,10 +55,10 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
         using var host = new EngineHost(new UnopenedStore());
         using (var old = File.OpenRead(path))
         {
-            host.ReadSnapshot(old);
+            host.RestoreSnapshot(old);
         }
 
-        host.Locked(change);
+        host.RunLocked(change);
         using (var changed = File.Create(path))
         {
             host.WriteSnapshot(changed);
@@ -66,52 +66,52 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
             CheckedFile.Fsync(changed.SafeFileHandle, path);
         }
 
-        return saved with { Files = [HashedFile.Measure(dataDirectory, path)] };
+        return saved with { Files = [HashedFile.FromFile(dataDirectory, path)] };
     }
 
     // Called between entries, so the snapshot holds exactly the state at this index.
-    public void BeginAt(long index) => _snapshot = host.TakeSnapshot();
+    public void CaptureState(long index) => _snapshot = host.TakeSnapshot();
 
-    public Task<PartManifest> CompleteAsync(string checkpointDirectory, CancellationToken token)
+    public Task<PartManifest> WriteStateAsync(string checkpointDirectory, CancellationToken token)
     {
         var path = Path.Combine(checkpointDirectory, FileName);
-        var bytesPerSecond = Write(path, token);
-        Check(path, bytesPerSecond, token);
-        return Task.FromResult(new PartManifest(Name, default, [HashedFile.Measure(directory.Path, path)]));
+        var bytesPerSecond = WriteSnapshotFile(path, token);
+        VerifySnapshotFile(path, bytesPerSecond, token);
+        return Task.FromResult(new PartManifest(Name, default, [HashedFile.FromFile(directory.Path, path)]));
     }
 
     // Releases the snapshot, which ends copy-on-write in the engine.
-    public void Abort()
+    public void DiscardCapturedState()
     {
         _snapshot?.Dispose();
         _snapshot = null;
     }
 
-    public void Prepare(PartManifest manifest, string checkpointDirectory)
+    public void PrefetchState(PartManifest manifest, string checkpointDirectory)
     {
-        GiveUpLoading();
-        _loading = Task.Run(() =>
+        DiscardLoadedState();
+        _loadTask = Task.Run(() =>
         {
             using var file = File.OpenRead(Path.Combine(checkpointDirectory, FileName));
-            return host.Load(file);
+            return host.LoadState(file);
         });
     }
 
-    public void Open(PartManifest? manifest, string? checkpointDirectory)
+    public void LoadState(PartManifest? manifest, string? checkpointDirectory)
     {
         // Without a checkpoint there is nothing to load. Opening the store has already reset the engine.
         if (manifest is not null)
         {
-            var loading = _loading ?? throw new InvalidOperationException("The checkpoint is not being read.");
-            _loading = null;
-            host.Use(loading.GetAwaiter().GetResult());
-            directory.MustBelongTo(host.Read(static engine => engine.ClusterId));
+            var loading = _loadTask ?? throw new InvalidOperationException("The checkpoint is not being read.");
+            _loadTask = null;
+            host.SwapInState(loading.GetAwaiter().GetResult());
+            directory.EnsureClusterIdMatches(host.Read(static engine => engine.ClusterId));
         }
     }
 
-    public PartManifest AfterOpening(PartManifest manifest, PartManifest opened) => manifest;
+    public PartManifest UpdateManifestAfterLoad(PartManifest manifest, PartManifest opened) => manifest;
 
-    public void Verify(PartManifest manifest, string checkpointDirectory)
+    public void VerifyFiles(PartManifest manifest, string checkpointDirectory)
     {
         foreach (var file in manifest.Files)
         {
@@ -119,24 +119,24 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
         }
     }
 
-    public IReadOnlyList<HashedFile> FilesOf(PartManifest manifest) => manifest.Files;
+    public IReadOnlyList<HashedFile> GetFiles(PartManifest manifest) => manifest.Files;
 
-    public void Close()
+    public void CloseState()
     {
         // Nothing to do: the engine is reset when the store's checkpoint part is closed.
     }
 
-    public void Release(IReadOnlyList<PartManifest> kept)
+    public void DeleteUnreferencedFiles(IReadOnlyList<PartManifest> kept)
     {
         // The file is deleted together with the checkpoint's directory.
     }
 
     // Frees the loaded engine state after a checkpoint's store fails to open. Otherwise there may not be enough memory
     // to load another checkpoint.
-    private void GiveUpLoading()
+    private void DiscardLoadedState()
     {
-        var loading = _loading;
-        _loading = null;
+        var loading = _loadTask;
+        _loadTask = null;
         try
         {
             loading?.GetAwaiter().GetResult().Dispose();
@@ -148,25 +148,25 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     }
 
     // Writes the snapshot and returns the rate limit that was used.
-    private long Write(string path, CancellationToken token)
+    private long WriteSnapshotFile(string path, CancellationToken token)
     {
         using var snapshot = _snapshot ?? throw new InvalidOperationException("No checkpoint has been started.");
         _snapshot = null;
-        var bytesPerSecond = snapshot.Length > LargeBytes ? BytesPerSecondOfLarge : BytesPerSecond;
+        var bytesPerSecond = snapshot.SizeBytes > LargeSnapshotBytes ? LargeWriteBytesPerSecond : WriteBytesPerSecond;
         using var file = ThrottledStream.Create(
-            path, bytesPerSecond, () => snapshot.CopiedBytes > Budget.Scale(CopiedBytesMax), token);
+            path, bytesPerSecond, () => snapshot.CopiedBytes > MemoryBudget.ScaleToLimit(MaxCopyOnWriteBytes), token);
         snapshot.WriteTo(file);
         file.Flush();
         return bytesPerSecond;
     }
 
     // Verifies that the new snapshot can be read back, because committing this checkpoint deletes an older one.
-    private void Check(string path, long bytesPerSecond, CancellationToken token)
+    private void VerifySnapshotFile(string path, long bytesPerSecond, CancellationToken token)
     {
         try
         {
             using var file = ThrottledStream.OpenRead(path, bytesPerSecond, token);
-            host.CheckSnapshot(file);
+            host.VerifySnapshot(file);
         }
         catch (InvalidDataException e)
         {

@@ -35,12 +35,12 @@ internal interface IRecordReader : IPayloadReader
     Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs);
 
     /// <summary>Returns outcome pages. A page's outcomes are null if the page does not exist.</summary>
-    Task<OutcomePage[]> ReadEndsAsync(long[] pages);
+    Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages);
 
     /// <summary>
     /// Returns the stats for the given completed periods, or a default record for a period with no stats.
     /// </summary>
-    Task<PeriodRecord[]> ReadPeriodsAsync(PeriodKey[] keys);
+    Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys);
 
     /// <summary>Reads an attempt; a default record if it does not exist.</summary>
     Task<AttemptRecord> ReadAttemptAsync(FencingToken token);

@@ -21,7 +21,7 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
     /// <remarks><see href="docs/operate/high-availability.md">Replace the node</see>, starting it empty.</remarks>
     public const int RetiredCode = 71;
 
-    private int _isRemoved;
+    private int _hasHandledRemoval;
 
     public void FailStop(string why) => exit(why, FailStopCode);
 
@@ -38,7 +38,7 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
         }
     }
 
-    public void Retire(string why)
+    public void RetireAndExit(string why)
     {
         directory.Retire(why);
         exit(why, RetiredCode);
@@ -47,9 +47,9 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
     /// <summary>Retires the directory of a node that was removed from its cluster. Further calls do nothing.</summary>
     /// <param name="why">The reason to record.</param>
     /// <param name="restart">Restarts the node in this process, which resets it; null to exit instead.</param>
-    public void RetireRemoved(string why, Action? restart)
+    public void RetireAfterRemoval(string why, Action? restart)
     {
-        if (Interlocked.Exchange(ref _isRemoved, 1) == 0)
+        if (Interlocked.Exchange(ref _hasHandledRemoval, 1) == 0)
         {
             directory.Retire(why, isRemoved: true);
             if (restart is null)
@@ -65,16 +65,16 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
     /// Reverts to the last state on which this node agreed with its peers and exits, so that a different server version
     /// can replay the log from there.
     /// </summary>
-    public void StopForUpgrade(string why, RaftNode raft, long equalUntil)
+    public void RevertAndExitForUpgrade(string why, RaftNode raft, long lastMatchingIndex)
     {
         try
         {
-            raft.RevertTo(equalUntil);
+            raft.RevertOnNextStartup(lastMatchingIndex);
             exit(why, UnsupportedFeatureLevelException.ExitCode);
         }
         catch (InvalidDataException e)
         {
-            Retire($"{why} {e.Message}");
+            RetireAndExit($"{why} {e.Message}");
         }
     }
 
@@ -88,7 +88,7 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
         {
             try
             {
-                directory.MustBelongTo(host.Read(static engine => engine.ClusterId));
+                directory.EnsureClusterIdMatches(host.Read(static engine => engine.ClusterId));
             }
             catch (DataDirectoryException e)
             {

@@ -11,63 +11,63 @@ namespace Sched.Server.Storage;
 internal sealed class StoreReaders(StoreCheckpointPart part) : IRecordReader, IDisposable
 {
     // Most reads find their record in memory. More readers would only compete for the cores.
-    public const int ReadersMax = 8;
+    public const int MaxReaders = 8;
 
-    private readonly ConcurrentBag<JobReader> _free = [];
-    private readonly SemaphoreSlim _permits = new(ReadersMax, ReadersMax);
+    private readonly ConcurrentBag<JobReader> _idleReaders = [];
+    private readonly SemaphoreSlim _readerPermits = new(MaxReaders, MaxReaders);
 
-    public Task<JobRecord[]> ReadJobsAsync(long[] seqs) => UseAsync(reader =>
+    public Task<JobRecord[]> ReadJobsAsync(long[] seqs) => WithPooledReaderAsync(reader =>
     {
         var found = new JobRecord[seqs.Length];
         reader.ReadJobs(seqs, found);
         return found;
     });
 
-    public Task<BlockRecord[]?> ReadSlicesAsync(long[] seqs) => UseAsync(reader => reader.ReadSlices(seqs));
+    public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) => WithPooledReaderAsync(reader => reader.ReadBlockSlices(seqs));
 
-    public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => UseAsync(reader =>
+    public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => WithPooledReaderAsync(reader =>
     {
         var found = new OutcomeRecord[1];
         reader.ReadOutcomes([seq], found);
         return found[0];
     });
 
-    public Task<NameRecord> ReadNameAsync(NameKey key) => UseAsync(reader =>
+    public Task<NameRecord> ReadNameAsync(NameKey key) => WithPooledReaderAsync(reader =>
     {
         var found = new NameRecord[1];
         reader.ReadNames([key], found);
         return found[0];
     });
 
-    public Task<AttemptRecord> ReadAttemptAsync(FencingToken token) => UseAsync(reader =>
+    public Task<AttemptRecord> ReadAttemptAsync(FencingToken token) => WithPooledReaderAsync(reader =>
     {
         var found = new AttemptRecord[1];
         reader.ReadAttempts([token], found);
         return found[0];
     });
 
-    public Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) => UseAsync(reader =>
+    public Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) => WithPooledReaderAsync(reader =>
     {
         var found = new OutcomeRecord[seqs.Length];
         reader.ReadOutcomes(seqs, found);
         return found;
     });
 
-    public Task<OutcomePage[]> ReadEndsAsync(long[] pages) => UseAsync(reader =>
+    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => WithPooledReaderAsync(reader =>
     {
         var found = new OutcomePage[pages.Length];
-        reader.ReadEnds(pages, found);
+        reader.ReadOutcomePages(pages, found);
         return found;
     });
 
-    public Task<PeriodRecord[]> ReadPeriodsAsync(PeriodKey[] keys) => UseAsync(reader =>
+    public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) => WithPooledReaderAsync(reader =>
     {
         var found = new PeriodRecord[keys.Length];
         reader.ReadPeriods(keys, found);
         return found;
     });
 
-    public Task<SessionRecord> ReadSessionAsync(uint number) => UseAsync(reader =>
+    public Task<SessionRecord> ReadSessionAsync(uint number) => WithPooledReaderAsync(reader =>
     {
         var found = new SessionRecord[1];
         reader.ReadSessions([number], found);
@@ -77,52 +77,52 @@ internal sealed class StoreReaders(StoreCheckpointPart part) : IRecordReader, ID
     /// <summary>Waits for running reads to finish and blocks new ones until <see cref="Resume"/>.</summary>
     public void Suspend()
     {
-        for (var i = 0; i < ReadersMax; i++)
+        for (var i = 0; i < MaxReaders; i++)
         {
-            _permits.Wait();
+            _readerPermits.Wait();
         }
 
-        Forget();
+        DisposeIdleReaders();
     }
 
-    public void Resume() => _permits.Release(ReadersMax);
+    public void Resume() => _readerPermits.Release(MaxReaders);
 
     public void Dispose()
     {
-        Forget();
-        _permits.Dispose();
+        DisposeIdleReaders();
+        _readerPermits.Dispose();
     }
 
-    private void Forget()
+    private void DisposeIdleReaders()
     {
-        while (_free.TryTake(out var reader))
+        while (_idleReaders.TryTake(out var reader))
         {
             reader.Dispose();
         }
     }
 
     // Use the thread pool: a read may wait for the disk, and the caller's scheduler has other work.
-    private Task<T> UseAsync<T>(Func<JobReader, T> read) => Task.Run(async () =>
+    private Task<T> WithPooledReaderAsync<T>(Func<JobReader, T> read) => Task.Run(async () =>
     {
-        await _permits.WaitAsync();
+        await _readerPermits.WaitAsync();
         JobReader? reader = null;
         try
         {
-            reader = _free.TryTake(out var free) ? free : part.Store.OpenReader();
+            reader = _idleReaders.TryTake(out var free) ? free : part.Store.OpenReader();
             var result = read(reader);
 
             // Not in the finally block: a reader must not be reused after an unexpected exception.
-            _free.Add(reader);
+            _idleReaders.Add(reader);
             return result;
         }
         catch (CorruptRecordException)
         {
-            _free.Add(reader!);
+            _idleReaders.Add(reader!);
             throw;
         }
         finally
         {
-            _permits.Release();
+            _readerPermits.Release();
         }
     });
 }

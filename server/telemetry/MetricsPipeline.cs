@@ -16,60 +16,60 @@ internal sealed class MetricsPipeline : IDisposable
 
     // The SDK preallocates this many label combinations for each instrument, and merges all further ones into a single
     // series with the label otel.metric.overflow.
-    private const int SeriesMax = 64;
-    private const int RequestSeriesMax = 512;
-    private const int ClusterSeriesMax = 16_384;
+    private const int MaxSeriesPerInstrument = 64;
+    private const int MaxRequestSeries = 512;
+    private const int MaxClusterSeries = 16_384;
 
-    private readonly ScrapeExporter _scrapes = new();
-    private readonly MeterProvider _scraped;
-    private readonly SampledInstruments? _cluster;
-    private readonly MeterProvider? _exported;
+    private readonly ScrapeExporter _scrapeExporter = new();
+    private readonly MeterProvider _scrapeProvider;
+    private readonly SampledInstruments? _clusterInstruments;
+    private readonly MeterProvider? _otlpProvider;
 
     /// <param name="writeClusterMetrics">Writes the metrics of the replicated state.</param>
     public MetricsPipeline(NodeSettings settings, Func<IMetricWriter, Task> writeClusterMetrics)
     {
-        _scraped = NewBuilder().AddReader(new BaseExportingMetricReader(_scrapes)).Build();
-        if (OtlpSettings.IsEnabled("METRICS"))
+        _scrapeProvider = CreateProviderBuilder().AddReader(new BaseExportingMetricReader(_scrapeExporter)).Build();
+        if (OtlpSettings.IsSignalEnabled("METRICS"))
         {
-            _cluster = new SampledInstruments(writeClusterMetrics);
-            _exported = NewBuilder().AddMeter(SampledInstruments.MeterName)
-                .SetResourceBuilder(OtlpSettings.Resource(settings))
-                .AddOtlpExporter(static exporter => OtlpSettings.Override("METRICS", exporter)).Build();
+            _clusterInstruments = new SampledInstruments(writeClusterMetrics);
+            _otlpProvider = CreateProviderBuilder().AddMeter(SampledInstruments.MeterName)
+                .SetResourceBuilder(OtlpSettings.CreateResourceBuilder(settings))
+                .AddOtlpExporter(static exporter => OtlpSettings.ApplySignalOverrides("METRICS", exporter)).Build();
         }
 
-        RequestMetrics.StartAtZero();
+        RequestMetrics.InitializeSeriesToZero();
     }
 
     /// <summary>The upper bounds of the latency histograms' buckets, in seconds.</summary>
-    public static IReadOnlyList<double> LatencyBounds { get; } =
+    public static IReadOnlyList<double> LatencyBucketSeconds { get; } =
         [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
     /// <inheritdoc cref="ScrapeExporter.WriteTo"/>
-    public void WriteTo(IMetricWriter writer) => _scrapes.WriteTo(writer);
+    public void WriteTo(IMetricWriter writer) => _scrapeExporter.WriteTo(writer);
 
     public void Dispose()
     {
-        _exported?.Dispose();
-        _cluster?.Dispose();
-        _scraped.Dispose();
+        _otlpProvider?.Dispose();
+        _clusterInstruments?.Dispose();
+        _scrapeProvider.Dispose();
     }
 
-    private static MeterProviderBuilder NewBuilder() => OpenTelemetry.Sdk.CreateMeterProviderBuilder()
+    private static MeterProviderBuilder CreateProviderBuilder() => OpenTelemetry.Sdk.CreateMeterProviderBuilder()
         .AddMeter(MeterName, RaftMetrics.MeterName, "System.Runtime")
         .AddView(static instrument => instrument switch
         {
             // .NET 10 declares these two gauges as counters. ProcessMetrics reports them instead.
-            ObservableCounter<long> { Name: ProcessMetrics.ThreadCount or ProcessMetrics.QueueLength } =>
+            ObservableCounter<long> { Name: ProcessMetrics.ThreadCountMetricName or ProcessMetrics.QueueLengthMetricName } =>
                 MetricStreamConfiguration.Drop,
             Histogram<double> => new ExplicitBucketHistogramConfiguration
             {
-                Boundaries = [.. LatencyBounds],
+                Boundaries = [.. LatencyBucketSeconds],
                 RecordMinMax = false,
-                CardinalityLimit = instrument.Meter.Name == MeterName ? RequestSeriesMax : SeriesMax,
+                CardinalityLimit = instrument.Meter.Name == MeterName ? MaxRequestSeries : MaxSeriesPerInstrument,
             },
             _ => new MetricStreamConfiguration
             {
-                CardinalityLimit = instrument.Meter.Name == SampledInstruments.MeterName ? ClusterSeriesMax : SeriesMax,
+                CardinalityLimit = instrument.Meter.Name == SampledInstruments.MeterName ? MaxClusterSeries : MaxSeriesPerInstrument,
             },
         });
 }

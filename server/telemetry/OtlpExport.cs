@@ -8,17 +8,17 @@ namespace Sched.Server.Telemetry;
 internal static class OtlpExport
 {
     /// <summary>Exports spans until the result is disposed.</summary>
-    public static IDisposable StartTraces(NodeSettings settings) => OpenTelemetry.Sdk.CreateTracerProviderBuilder()
-        .SetResourceBuilder(OtlpSettings.Resource(settings))
-        .AddSource(NodeTracing.SourceName)
-        .AddOtlpExporter(static exporter => OtlpSettings.Override("TRACES", exporter))
+    public static IDisposable StartTraceExport(NodeSettings settings) => OpenTelemetry.Sdk.CreateTracerProviderBuilder()
+        .SetResourceBuilder(OtlpSettings.CreateResourceBuilder(settings))
+        .AddSource(NodeTracing.ActivitySourceName)
+        .AddOtlpExporter(static exporter => OtlpSettings.ApplySignalOverrides("TRACES", exporter))
         .Build();
 
     /// <summary>Exports log messages without their scopes, which could contain the path of a ping URL.</summary>
-    public static void AddLogs(ILoggingBuilder logging, NodeSettings settings) => logging.AddOpenTelemetry(options =>
+    public static void AddLogExport(ILoggingBuilder logging, NodeSettings settings) => logging.AddOpenTelemetry(options =>
     {
         options.IncludeFormattedMessage = true;
-        options.SetResourceBuilder(OtlpSettings.Resource(settings))
-            .AddOtlpExporter(static exporter => OtlpSettings.Override("LOGS", exporter));
+        options.SetResourceBuilder(OtlpSettings.CreateResourceBuilder(settings))
+            .AddOtlpExporter(static exporter => OtlpSettings.ApplySignalOverrides("LOGS", exporter));
     });
 }

@@ -17,12 +17,12 @@ internal static class OtlpSettings
     /// <c>otlp</c>.
     /// </summary>
     /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
-    public static bool IsEnabled(string signal) => IsEnabled(signal, Environment.GetEnvironmentVariable);
+    public static bool IsSignalEnabled(string signal) => IsSignalEnabled(signal, Environment.GetEnvironmentVariable);
 
-    /// <inheritdoc cref="IsEnabled(string)"/>
+    /// <inheritdoc cref="IsSignalEnabled(string)"/>
     /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
-    public static bool IsEnabled(string signal, Func<string, string?> variable)
+    public static bool IsSignalEnabled(string signal, Func<string, string?> variable)
     {
         if (string.Equals(variable("OTEL_SDK_DISABLED"), "true", StringComparison.OrdinalIgnoreCase))
         {
@@ -41,7 +41,7 @@ internal static class OtlpSettings
     /// </summary>
     /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
     /// <param name="exporter">The options to change.</param>
-    public static void Override(string signal, OtlpExporterOptions exporter)
+    public static void ApplySignalOverrides(string signal, OtlpExporterOptions exporter)
     {
         if (Uri.TryCreate(Variable("ENDPOINT"), UriKind.Absolute, out var endpoint))
         {
@@ -68,8 +68,8 @@ internal static class OtlpSettings
     /// Identifies the node in exported telemetry. <c>OTEL_SERVICE_NAME</c> and <c>OTEL_RESOURCE_ATTRIBUTES</c> override
     /// these attributes.
     /// </summary>
-    public static ResourceBuilder Resource(NodeSettings settings) => ResourceBuilder.CreateEmpty()
-        .AddService("schedd", settings.Cluster, BuildInfo.Version, serviceInstanceId: settings.Name)
+    public static ResourceBuilder CreateResourceBuilder(NodeSettings settings) => ResourceBuilder.CreateEmpty()
+        .AddService("schedd", settings.ClusterName, BuildInfo.Version, serviceInstanceId: settings.Name)
         .AddTelemetrySdk()
         .AddEnvironmentVariableDetector();
 }

@@ -11,28 +11,28 @@ namespace Sched.Server.Telemetry;
 /// </remarks>
 internal static class ProcessMetrics
 {
-    public const string ThreadCount = "dotnet.thread_pool.thread.count";
-    public const string QueueLength = "dotnet.thread_pool.queue.length";
+    public const string ThreadCountMetricName = "dotnet.thread_pool.thread.count";
+    public const string QueueLengthMetricName = "dotnet.thread_pool.queue.length";
 
-    public static void AddTo(Meter meter)
+    public static void RegisterInstruments(Meter meter)
     {
-        meter.CreateObservableCounter("process.cpu.time", CpuTime, "s", "CPU time, by mode.");
+        meter.CreateObservableCounter("process.cpu.time", MeasureCpuTime, "s", "CPU time, by mode.");
         meter.CreateObservableUpDownCounter(
             "process.memory.usage", static () => Environment.WorkingSet, "By", "Resident memory.");
         meter.CreateObservableUpDownCounter(
-            "process.unix.file_descriptor.count", static () => Read(static process => process.HandleCount),
+            "process.unix.file_descriptor.count", static () => ReadFromCurrentProcess(static process => process.HandleCount),
             "{file_descriptor}", "Open files and sockets.");
         meter.CreateObservableUpDownCounter(
-            ThreadCount, static () => ThreadPool.ThreadCount, "{thread}", "Threads in the thread pool.");
+            ThreadCountMetricName, static () => ThreadPool.ThreadCount, "{thread}", "Threads in the thread pool.");
         meter.CreateObservableUpDownCounter(
-            QueueLength, static () => ThreadPool.PendingWorkItemCount, "{work_item}", "Work waiting for a thread.");
-        var startedAt = Read(static process => process.StartTime.ToUniversalTime());
+            QueueLengthMetricName, static () => ThreadPool.PendingWorkItemCount, "{work_item}", "Work waiting for a thread.");
+        var startedAt = ReadFromCurrentProcess(static process => process.StartTime.ToUniversalTime());
         meter.CreateObservableGauge(
             "process.uptime", () => (TimeProvider.System.GetUtcNow().UtcDateTime - startedAt).TotalSeconds, "s",
             "Time since the process started.");
     }
 
-    private static Measurement<double>[] CpuTime()
+    private static Measurement<double>[] MeasureCpuTime()
     {
         var usage = Environment.CpuUsage;
         return
@@ -42,7 +42,7 @@ internal static class ProcessMetrics
         ];
     }
 
-    private static T Read<T>(Func<Process, T> read)
+    private static T ReadFromCurrentProcess<T>(Func<Process, T> read)
     {
         using var process = Process.GetCurrentProcess();
         return read(process);

@@ -9,30 +9,30 @@ namespace Sched.Server.Telemetry;
 internal sealed class PrometheusWriter(
     PipeWriter output, KeyValuePair<string, object?>[] commonLabels, CancellationToken stop) : IMetricWriter
 {
-    private readonly StringBuilder _line = new();
-    private string _name = "";
+    private readonly StringBuilder _lineBuilder = new();
+    private string _currentMetricName = "";
 
     /// <summary>
     /// Translates an instrument's name as the OpenTelemetry specification for Prometheus compatibility does: the unit
     /// becomes a suffix, and a counter ends in <c>_total</c>.
     /// </summary>
-    public static string NameOf(string instrument, string? unit, bool isCounter) =>
+    public static string ToPrometheusName(string instrument, string? unit, bool isCounter) =>
         instrument.Replace('.', '_') + unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" }
         + (isCounter ? "_total" : "");
 
-    public void Begin(string name, string type, string help)
+    public void BeginMetric(string name, string type, string help)
     {
-        _name = name;
+        _currentMetricName = name;
         Encoding.UTF8.GetBytes($"# HELP {name} {help}\n# TYPE {name} {type}\n", output);
     }
 
-    public void Add(ReadOnlySpan<KeyValuePair<string, object?>> labels, double value, string suffix = "")
+    public void WriteSample(ReadOnlySpan<KeyValuePair<string, object?>> labels, double value, string suffix = "")
     {
-        _line.Clear().Append(_name).Append(suffix).Append('{');
+        _lineBuilder.Clear().Append(_currentMetricName).Append(suffix).Append('{');
         AppendLabels(labels);
         AppendLabels(commonLabels);
-        _line.Length -= _line[^1] == ',' ? 1 : 0;
-        Encoding.UTF8.GetBytes(_line.Append(CultureInfo.InvariantCulture, $"}} {value}\n").ToString(), output);
+        _lineBuilder.Length -= _lineBuilder[^1] == ',' ? 1 : 0;
+        Encoding.UTF8.GetBytes(_lineBuilder.Append(CultureInfo.InvariantCulture, $"}} {value}\n").ToString(), output);
     }
 
     public async Task FlushAsync() => await output.FlushAsync(stop);
@@ -41,11 +41,11 @@ internal sealed class PrometheusWriter(
     {
         foreach (var (name, value) in labels)
         {
-            _line.Append(name.Replace('.', '_')).Append("=\"").Append(Escape(value)).Append("\",");
+            _lineBuilder.Append(name.Replace('.', '_')).Append("=\"").Append(EscapeLabelValue(value)).Append("\",");
         }
     }
 
-    private static string Escape(object? value) => (Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")
+    private static string EscapeLabelValue(object? value) => (Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")
         .Replace("\\", "\\\\", StringComparison.Ordinal)
         .Replace("\"", "\\\"", StringComparison.Ordinal)
         .Replace("\n", "\\n", StringComparison.Ordinal);

@@ -16,54 +16,54 @@ namespace Sched.Server.Telemetry;
 internal static class RequestMetrics
 {
     /// <summary>Stands for all methods that do not exist, so that clients cannot create time series.</summary>
-    public const string UnknownMethod = "_OTHER";
+    public const string UnknownMethodLabel = "_OTHER";
 
     private static readonly Meter Meter = new(MetricsPipeline.MeterName);
 
-    private static readonly Histogram<double> Calls = Meter.CreateHistogram<double>(
+    private static readonly Histogram<double> CallDurationHistogram = Meter.CreateHistogram<double>(
         "rpc.server.call.duration", "s", "Time from receiving a request until the response is complete.");
 
-    private static readonly Counter<long> Waits = Meter.CreateCounter<long>(
+    private static readonly Counter<long> WaitCounter = Meter.CreateCounter<long>(
         "sched.waits", "{request}", "Long polls and watch streams that have ended, by method and status code.");
 
-    private static readonly Counter<long> Submissions = Meter.CreateCounter<long>(
+    private static readonly Counter<long> SubmittedJobsCounter = Meter.CreateCounter<long>(
         "sched.jobs.submitted", "{job}", "Jobs that clients have submitted, by outcome.");
 
-    private static readonly KeyValuePair<string, object?> Created = new("outcome", "created");
-    private static readonly KeyValuePair<string, object?> Duplicate = new("outcome", "duplicate");
-    private static readonly KeyValuePair<string, object?> Rejected = new("outcome", "rejected");
+    private static readonly KeyValuePair<string, object?> CreatedTag = new("outcome", "created");
+    private static readonly KeyValuePair<string, object?> DuplicateTag = new("outcome", "duplicate");
+    private static readonly KeyValuePair<string, object?> RejectedTag = new("outcome", "rejected");
 
-    private static readonly string[] CodeNames = Array.ConvertAll(
+    private static readonly string[] StatusCodeNames = Array.ConvertAll(
         Enum.GetNames<StatusCode>(), JsonNamingPolicy.SnakeCaseUpper.ConvertName);
 
     /// <summary>Creates the series of each outcome, because Prometheus sees no increase in a first sample.</summary>
-    public static void StartAtZero() =>
-        Array.ForEach([Created, Duplicate, Rejected], static tag => Submissions.Add(0, tag));
+    public static void InitializeSeriesToZero() =>
+        Array.ForEach([CreatedTag, DuplicateTag, RejectedTag], static tag => SubmittedJobsCounter.Add(0, tag));
 
-    public static void RecordCall(string method, StatusCode code, TimeSpan duration) => Calls.Record(
+    public static void RecordCall(string method, StatusCode code, TimeSpan duration) => CallDurationHistogram.Record(
         duration.TotalSeconds,
         new("rpc.method", method),
-        TagOf(code),
+        CreateStatusTag(code),
         new("rpc.system.name", "grpc"));
 
     public static void CountWait(string method, StatusCode code) =>
-        Waits.Add(1, new("rpc.method", method), TagOf(code));
+        WaitCounter.Add(1, new("rpc.method", method), CreateStatusTag(code));
 
     public static void CountSubmissions(int created, int duplicate, int rejected)
     {
-        Add(created, Created);
-        Add(duplicate, Duplicate);
-        Add(rejected, Rejected);
+        Add(created, CreatedTag);
+        Add(duplicate, DuplicateTag);
+        Add(rejected, RejectedTag);
 
         static void Add(int jobs, KeyValuePair<string, object?> outcome)
         {
             if (jobs > 0)
             {
-                Submissions.Add(jobs, outcome);
+                SubmittedJobsCounter.Add(jobs, outcome);
             }
         }
     }
 
-    private static KeyValuePair<string, object?> TagOf(StatusCode code) =>
-        new("rpc.response.status_code", CodeNames[(uint)code < CodeNames.Length ? (int)code : (int)StatusCode.Unknown]);
+    private static KeyValuePair<string, object?> CreateStatusTag(StatusCode code) =>
+        new("rpc.response.status_code", StatusCodeNames[(uint)code < StatusCodeNames.Length ? (int)code : (int)StatusCode.Unknown]);
 }

@@ -11,8 +11,8 @@ internal sealed class SampledInstruments : IMetricWriter, IDisposable
     public const string MeterName = "Sched.Cluster";
 
     private readonly Meter _meter = new(MeterName);
-    private readonly Dictionary<string, List<Measurement<double>>> _samples = new(StringComparer.Ordinal);
-    private (string Name, string Type, string Help) _metric;
+    private readonly Dictionary<string, List<Measurement<double>>> _samplesByMetric = new(StringComparer.Ordinal);
+    private (string Name, string Type, string Help) _currentMetric;
 
     /// <param name="write">Writes the current values. It is called once for each export.</param>
     public SampledInstruments(Func<IMetricWriter, Task> write) =>
@@ -21,7 +21,7 @@ internal sealed class SampledInstruments : IMetricWriter, IDisposable
         // and takes the samples for all later ones.
         _meter.CreateObservableGauge("sched.sampling", () =>
         {
-            foreach (var samples in _samples.Values)
+            foreach (var samples in _samplesByMetric.Values)
             {
                 samples.Clear();
             }
@@ -30,17 +30,17 @@ internal sealed class SampledInstruments : IMetricWriter, IDisposable
             return Array.Empty<Measurement<double>>();
         });
 
-    public void Begin(string name, string type, string help) => _metric = (name, type, help);
+    public void BeginMetric(string name, string type, string help) => _currentMetric = (name, type, help);
 
-    public void Add(ReadOnlySpan<KeyValuePair<string, object?>> labels, double value, string suffix = "")
+    public void WriteSample(ReadOnlySpan<KeyValuePair<string, object?>> labels, double value, string suffix = "")
     {
-        var name = _metric.Name + suffix;
-        if (!_samples.TryGetValue(name, out var samples))
+        var name = _currentMetric.Name + suffix;
+        if (!_samplesByMetric.TryGetValue(name, out var samples))
         {
-            _samples[name] = samples = [];
-            _ = _metric.Type == "counter"
-                ? (Instrument)_meter.CreateObservableCounter(name, () => samples, description: _metric.Help)
-                : _meter.CreateObservableGauge(name, () => samples, description: _metric.Help);
+            _samplesByMetric[name] = samples = [];
+            _ = _currentMetric.Type == "counter"
+                ? (Instrument)_meter.CreateObservableCounter(name, () => samples, description: _currentMetric.Help)
+                : _meter.CreateObservableGauge(name, () => samples, description: _currentMetric.Help);
         }
 
         samples.Add(new Measurement<double>(value, labels));

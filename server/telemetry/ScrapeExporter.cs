@@ -34,14 +34,14 @@ internal sealed class ScrapeExporter : BaseExporter<Metric>, IPullMetricExporter
         {
             foreach (var metric in batch)
             {
-                Write(metric, writer);
+                WriteMetric(metric, writer);
             }
         }
 
         return ExportResult.Success;
     }
 
-    private static void Write(Metric metric, IMetricWriter writer)
+    private static void WriteMetric(Metric metric, IMetricWriter writer)
     {
         var type = metric.MetricType switch
         {
@@ -49,7 +49,7 @@ internal sealed class ScrapeExporter : BaseExporter<Metric>, IPullMetricExporter
             MetricType.LongSum or MetricType.DoubleSum => "counter",
             _ => "gauge",
         };
-        writer.Begin(PrometheusWriter.NameOf(metric.Name, metric.Unit, type == "counter"), type, metric.Description);
+        writer.BeginMetric(PrometheusWriter.ToPrometheusName(metric.Name, metric.Unit, type == "counter"), type, metric.Description);
         foreach (ref readonly var point in metric.GetMetricPoints())
         {
             KeyValuePair<string, object?>[] labels = [.. point.Tags];
@@ -59,7 +59,7 @@ internal sealed class ScrapeExporter : BaseExporter<Metric>, IPullMetricExporter
                 continue;
             }
 
-            writer.Add(labels, metric.MetricType switch
+            writer.WriteSample(labels, metric.MetricType switch
             {
                 MetricType.LongGauge => point.GetGaugeLastValueLong(),
                 MetricType.DoubleGauge => point.GetGaugeLastValueDouble(),
@@ -77,10 +77,10 @@ internal sealed class ScrapeExporter : BaseExporter<Metric>, IPullMetricExporter
         {
             count += bucket.BucketCount;
             object bound = double.IsFinite(bucket.ExplicitBound) ? bucket.ExplicitBound : "+Inf";
-            writer.Add([.. labels, new("le", bound)], count, "_bucket");
+            writer.WriteSample([.. labels, new("le", bound)], count, "_bucket");
         }
 
-        writer.Add(labels, point.GetHistogramSum(), "_sum");
-        writer.Add(labels, count, "_count");
+        writer.WriteSample(labels, point.GetHistogramSum(), "_sum");
+        writer.WriteSample(labels, count, "_count");
     }
 }

@@ -13,14 +13,14 @@ internal static class TraceHeaders
     public static ActivityContext Parse(string? traceParent, string? traceState = null) =>
         ActivityContext.TryParse(traceParent, traceState, isRemote: true, out var context) ? context : default;
 
-    public static ActivityContext Read(HttpRequest request) =>
+    public static ActivityContext ReadContext(HttpRequest request) =>
         Parse(request.Headers.TraceParent, request.Headers.TraceState);
 
-    public static ActivityContext Read(JobSpec job) =>
+    public static ActivityContext ReadContext(JobSpec job) =>
         Parse(job.Headers.GetValueOrDefault(TraceParent), job.Headers.GetValueOrDefault(TraceState));
 
     /// <summary>The jobs that a request submits. A block counts as one job, because its jobs share headers.</summary>
-    public static IEnumerable<JobSpec> JobsOf(object request) => request switch
+    public static IEnumerable<JobSpec> GetSubmittedJobs(object request) => request switch
     {
         SubmitJobRequest { Job: { } job } => [job],
         SetJobRequest { Job: { } job } => [job],
@@ -35,28 +35,28 @@ internal static class TraceHeaders
     /// </summary>
     public static void CopyToJobs(HttpRequest http, object request)
     {
-        if (Read(http) == default)
+        if (ReadContext(http) == default)
         {
             return;
         }
 
-        foreach (var job in JobsOf(request))
+        foreach (var job in GetSubmittedJobs(request))
         {
-            if (TryAdd(job, TraceParent, http.Headers.TraceParent.ToString()) && http.Headers.TraceState.Count > 0)
+            if (TryAddJobHeader(job, TraceParent, http.Headers.TraceParent.ToString()) && http.Headers.TraceState.Count > 0)
             {
-                TryAdd(job, TraceState, http.Headers.TraceState.ToString());
+                TryAddJobHeader(job, TraceState, http.Headers.TraceState.ToString());
             }
         }
     }
 
-    private static bool TryAdd(JobSpec job, string name, string value)
+    private static bool TryAddJobHeader(JobSpec job, string name, string value)
     {
         if (!job.Headers.TryAdd(name, value))
         {
             return false;
         }
 
-        var fits = FieldValidator.Map("headers", job.Headers) is null;
+        var fits = FieldValidator.ValidateMap("headers", job.Headers) is null;
         if (!fits)
         {
             job.Headers.Remove(name);

@@ -14,45 +14,45 @@ namespace Sched.Server.Tls;
 /// </summary>
 internal sealed partial class CertificateMonitor : IAsyncDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
-    private readonly CertificateFiles _files;
-    private readonly CertificateAlert _end;
+    private readonly CertificateFiles _certificateFiles;
+    private readonly CertificateExpiryAlert _expiryAlert;
     private readonly ILogger _logger;
     private readonly PeriodicTask _loop;
-    private readonly FileChangeDetector _changes;
-    private string? _error;
+    private readonly FileChangeDetector _fileChangeDetector;
+    private string? _reloadError;
     private volatile SslStreamCertificateContext _certificate;
 
     public CertificateMonitor(CertificateFiles files, TimeProvider time, NodeAlerts alerts, ILogger logger)
     {
-        (_files, _logger) = (files, logger);
-        _end = new CertificateAlert(
+        (_certificateFiles, _logger) = (files, logger);
+        _expiryAlert = new CertificateExpiryAlert(
             NodeAlerts.ApiCertExpiring,
             "The API certificate",
             "clients reject it",
             time,
             alerts,
             logger);
-        _changes = files.Watch();
-        _certificate = Load();
-        _loop = new PeriodicTask(Interval, LookAsync, logger);
+        _fileChangeDetector = files.CreateChangeDetector();
+        _certificate = LoadCertificate();
+        _loop = new PeriodicTask(CheckInterval, CheckCertificateAsync, logger);
     }
 
     /// <summary>Loads the API certificate, after issuing it if necessary. Null if the API is unencrypted.</summary>
-    public static CertificateMonitor? Open(LocalNode node, string directory, NodeAlerts alerts)
+    public static CertificateMonitor? CreateIfTlsEnabled(LocalNode node, string directory, NodeAlerts alerts)
     {
         if (node.Settings.ApiCertificate is not { } files)
         {
             return null;
         }
 
-        var own = node.Settings.MakesCertificate
+        var selfIssued = node.Settings.IssuesOwnCertificate
             ? new SelfIssuedCertificate(directory, node.Settings, node.Time)
             : null;
         try
         {
-            own?.Make();
+            selfIssued?.Issue();
         }
         catch (IOException) when (files.FindError() is null)
         {
@@ -61,63 +61,63 @@ internal sealed partial class CertificateMonitor : IAsyncDisposable
 
         return new CertificateMonitor(files, node.Time, alerts, node.Loggers.CreateLogger<CertificateMonitor>())
         {
-            Renew = own is null ? null : own.Renew,
+            RenewCallback = selfIssued is null ? null : selfIssued.RenewIfNeeded,
         };
     }
 
     /// <summary>Serves the current certificate on each new connection.</summary>
-    /// <param name="asksClients">
+    /// <param name="requestClientCertificate">
     /// Whether to request a client certificate. Any certificate passes here; it is later matched against the API
     /// tokens.
     /// </param>
     [SuppressMessage("Security", "CA5359", Justification = "The certificate's hash must be that of a token.")]
-    public TlsHandshakeCallbackOptions Handshake(bool asksClients) => new()
+    public TlsHandshakeCallbackOptions CreateHandshakeOptions(bool requestClientCertificate) => new()
     {
         OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions
         {
             ServerCertificateContext = _certificate,
-            ClientCertificateRequired = asksClients,
+            ClientCertificateRequired = requestClientCertificate,
             RemoteCertificateValidationCallback = static (_, _, _, _) => true,
             ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
         }),
     };
 
     /// <summary>Reissues the certificate when needed; null if it is managed externally.</summary>
-    public Action<X509Certificate2>? Renew { get; init; }
+    public Action<X509Certificate2>? RenewCallback { get; init; }
 
     public void Start() => _loop.Start();
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
-    private Task LookAsync(CancellationToken token)
+    private Task CheckCertificateAsync(CancellationToken token)
     {
-        Renew?.Invoke(_certificate.TargetCertificate);
-        if (_changes.AreNew())
+        RenewCallback?.Invoke(_certificate.TargetCertificate);
+        if (_fileChangeDetector.HasChanged())
         {
-            Take();
+            ReloadCertificate();
         }
 
         var certificate = _certificate.TargetCertificate;
-        _end.Update(certificate.NotBefore, certificate.NotAfter, _files.Certificate, _error);
+        _expiryAlert.Update(certificate.NotBefore, certificate.NotAfter, _certificateFiles.CertificatePath, _reloadError);
         return Task.CompletedTask;
     }
 
-    private void Take()
+    private void ReloadCertificate()
     {
-        if (_files.FindError() is { } error)
+        if (_certificateFiles.FindError() is { } error)
         {
-            _error = $"{error} The node will keep using its old certificate.";
+            _reloadError = $"{error} The node will keep using its old certificate.";
             return;
         }
 
-        _error = null;
-        _certificate = Load();
+        _reloadError = null;
+        _certificate = LoadCertificate();
         Log.Changed(_logger, _certificate.TargetCertificate.NotAfter);
     }
 
     [SuppressMessage("Reliability", "CA2000", Justification = "Open connections use the certificate.")]
-    private SslStreamCertificateContext Load() =>
-        SslStreamCertificateContext.Create(_files.Load(), _files.LoadChain(), offline: true);
+    private SslStreamCertificateContext LoadCertificate() =>
+        SslStreamCertificateContext.Create(_certificateFiles.Load(), _certificateFiles.LoadChain(), offline: true);
 
     private static partial class Log
     {

@@ -12,35 +12,35 @@ namespace Sched.Server.Tls;
 /// </summary>
 internal sealed partial class KeyMonitor : IAsyncDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
-    private readonly NodeKeyFiles _files;
+    private readonly NodeKeyFiles _keyFiles;
     private readonly string _nodeId;
     private readonly TimeProvider _time;
     private readonly NodeAlerts _alerts;
     private readonly ILogger _logger;
     private readonly PeriodicTask _loop;
-    private readonly FileChangeDetector _changes;
-    private readonly CertificateAlert _end;
+    private readonly FileChangeDetector _fileChangeDetector;
+    private readonly CertificateExpiryAlert _expiryAlert;
 
     public KeyMonitor(LocalNode node, NodeAlerts alerts)
     {
         var (files, nodeId, time) = (node.Settings.NodeKeys, node.NodeId, node.Time);
         var logger = node.Loggers.CreateLogger<KeyMonitor>();
-        (_files, _nodeId, _time, _alerts, _logger) = (files, nodeId, time, alerts, logger);
-        _changes = files.Watch();
-        _end = new CertificateAlert(
+        (_keyFiles, _nodeId, _time, _alerts, _logger) = (files, nodeId, time, alerts, logger);
+        _fileChangeDetector = files.CreateChangeDetector();
+        _expiryAlert = new CertificateExpiryAlert(
             NodeAlerts.NodeCertExpiring,
             "This node's peer certificate",
             "the other nodes reject it",
             time,
             alerts,
             logger);
-        Tls = files.AreNamed ? new PeerTls(files.Load(nodeId), time) : null;
+        PeerTls = files.IsConfigured ? new PeerTls(files.LoadPeerKeys(nodeId), time) : null;
         Keyring = new Keyring(new AuxiliaryFile(
-            node.Settings.DataDirectory, AuxiliaryFile.Keyring, node.Loggers.CreateLogger<AuxiliaryFile>()));
-        Keyring.Update(Tls?.Keys.SettingsKeys ?? []);
-        _loop = new PeriodicTask(Interval, LookAsync, logger);
+            node.Settings.DataDirectory, AuxiliaryFile.KeyringFileName, node.Loggers.CreateLogger<AuxiliaryFile>()));
+        Keyring.SetCurrentKeys(PeerTls?.Keys.SettingsKeys ?? []);
+        _loop = new PeriodicTask(CheckInterval, CheckKeysAsync, logger);
     }
 
     public Keyring Keyring { get; }
@@ -49,19 +49,19 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
     /// The TLS configuration for peer connections; null if no key files are configured, in which case nodes use
     /// plaintext on loopback.
     /// </summary>
-    public PeerTls? Tls { get; }
+    public PeerTls? PeerTls { get; }
 
     /// <summary>True when the node's certificate or its CA certificate has expired.</summary>
-    public bool HaveEnded => Tls?.Keys.End is { } end && end.At <= _time.GetUtcNow();
+    public bool IsCertificateExpired => PeerTls?.Keys.Expiry is { } end && end.ExpiresAt <= _time.GetUtcNow();
 
     /// <summary>
     /// Called repeatedly once the certificate has expired, which prevents other nodes from connecting.
     /// </summary>
-    public Func<CancellationToken, Task> WhenEnded { get; set; } = static _ => Task.CompletedTask;
+    public Func<CancellationToken, Task> OnCertificateExpired { get; set; } = static _ => Task.CompletedTask;
 
     public void Start()
     {
-        if (Tls is not null)
+        if (PeerTls is not null)
         {
             _loop.Start();
         }
@@ -69,37 +69,37 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
-    private async Task LookAsync(CancellationToken token)
+    private async Task CheckKeysAsync(CancellationToken token)
     {
-        Keyring.Save();
-        if (_changes.AreNew())
+        Keyring.SaveIfDirty();
+        if (_fileChangeDetector.HasChanged())
         {
-            Take();
+            ReloadKeys();
         }
 
-        if (Tls!.Keys.End is { } end)
+        if (PeerTls!.Keys.Expiry is { } end)
         {
-            _end.Update(end.From, end.At, end.IsAuthority ? _files.Authority! : _files.Certificate!);
+            _expiryAlert.Update(end.ValidFrom, end.ExpiresAt, end.IsCaCertificate ? _keyFiles.CaPath! : _keyFiles.CertificatePath!);
         }
 
-        if (HaveEnded)
+        if (IsCertificateExpired)
         {
-            await WhenEnded(token);
+            await OnCertificateExpired(token);
         }
     }
 
-    private void Take()
+    private void ReloadKeys()
     {
         try
         {
-            Tls!.Keys = _files.Load(_nodeId);
-            Keyring.Update(Tls.Keys.SettingsKeys);
-            _alerts.End(NodeAlerts.CredentialReloadFailed);
+            PeerTls!.Keys = _keyFiles.LoadPeerKeys(_nodeId);
+            Keyring.SetCurrentKeys(PeerTls.Keys.SettingsKeys);
+            _alerts.Resolve(NodeAlerts.CredentialReloadFailed);
             Log.Changed(_logger);
         }
         catch (Exception e) when (e is InvalidDataException or CryptographicException or IOException)
         {
-            _alerts.Set(NodeAlerts.CredentialReloadFailed, $"{e.Message} This node will keep using its old keys.");
+            _alerts.RaiseOrResolve(NodeAlerts.CredentialReloadFailed, $"{e.Message} This node will keep using its old keys.");
         }
     }
 

@@ -13,16 +13,16 @@ namespace Sched.Server.Tls;
 internal sealed class Keyring(AuxiliaryFile file)
 {
     // A key is needed only until the cluster next has a leader, which is far fewer rotations than this.
-    private const int KeysMax = 100;
+    private const int MaxKeys = 100;
 
     private volatile SecretEncryptor _encryptor = new([]);
-    private byte[][]? _unsaved;
+    private byte[][]? _unsavedEncryptedKeys;
 
     /// <summary>Encrypts with the current secret, and decrypts with all keys.</summary>
     public SecretEncryptor Encryptor => _encryptor;
 
     /// <summary>Takes the keys of the secrets that the node has now, current secret first.</summary>
-    public void Update(IReadOnlyList<SettingsKey> current)
+    public void SetCurrentKeys(IReadOnlyList<SettingsKey> current)
     {
         if (current.Count == 0)
         {
@@ -32,21 +32,21 @@ internal sealed class Keyring(AuxiliaryFile file)
         var known = new SecretEncryptor([.. current, .. _encryptor.Keys]);
         var saved = (file.Read<byte[][]>() ?? []).Select(copy => known.Decrypt(copy)).OfType<byte[]>()
             .SelectMany(static json => JsonSerializer.Deserialize<SettingsKey[]>(json)!);
-        SettingsKey[] all = [.. known.Keys.Concat(saved).DistinctBy(static key => key.Fingerprint).Take(KeysMax)];
+        SettingsKey[] all = [.. known.Keys.Concat(saved).DistinctBy(static key => key.Fingerprint).Take(MaxKeys)];
         _encryptor = new SecretEncryptor(all);
 
         // With a single key there is nothing to save, and a start with a wrong secret must not overwrite the file.
         var text = JsonSerializer.SerializeToUtf8Bytes(all);
-        _unsaved = all.Length == 1 ? null : [.. current.Select(key => new SecretEncryptor([key]).Encrypt(text))];
-        Save();
+        _unsavedEncryptedKeys = all.Length == 1 ? null : [.. current.Select(key => new SecretEncryptor([key]).Encrypt(text))];
+        SaveIfDirty();
     }
 
     /// <summary>Writes the file if it is out of date. Call this regularly, because the disk may be full.</summary>
-    public void Save()
+    public void SaveIfDirty()
     {
-        if (_unsaved is not null && file.Write(_unsaved))
+        if (_unsavedEncryptedKeys is not null && file.TryWrite(_unsavedEncryptedKeys))
         {
-            _unsaved = null;
+            _unsavedEncryptedKeys = null;
         }
     }
 }

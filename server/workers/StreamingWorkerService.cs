@@ -13,16 +13,16 @@ namespace Sched.Server.Workers;
 [BindServiceMethod(typeof(StreamingWorkerService), nameof(Bind))]
 internal abstract class StreamingWorkerService
 {
-    public const string WorkPath = "/sched.v1.WorkerService/Work";
+    public const string WorkRpcPath = "/sched.v1.WorkerService/Work";
 
-    private static readonly Method<WorkerMessage, Action<ProtobufOutput>> Method = new(
+    private static readonly Method<WorkerMessage, Action<ProtobufOutput>> WorkRpcMethod = new(
         MethodType.DuplexStreaming,
         WorkerService.Descriptor.FullName,
         nameof(Work),
         Marshallers.Create(
             static (message, context) => context.Complete(message.ToByteArray()),
             static context => WorkerMessage.Parser.ParseFrom(context.PayloadAsReadOnlySequence())),
-        Marshallers.Create<Action<ProtobufOutput>>(Serialize, static _ => throw new NotSupportedException()));
+        Marshallers.Create<Action<ProtobufOutput>>(SerializeResponse, static _ => throw new NotSupportedException()));
 
     /// <param name="responses">Each item writes one <see cref="ServerMessage"/>.</param>
     public abstract Task Work(
@@ -46,37 +46,37 @@ internal abstract class StreamingWorkerService
     public static void Bind(ServiceBinderBase binder, StreamingWorkerService? service)
     {
         binder.AddMethod(
-            Method,
+            WorkRpcMethod,
             service is null
                 ? null
                 : new DuplexStreamingServerMethod<WorkerMessage, Action<ProtobufOutput>>(service.Work));
-        BindUnary(binder, service);
+        BindUnaryMethods(binder, service);
     }
 
     /// <summary>Registers the unary methods.</summary>
-    public static void BindUnary(ServiceBinderBase binder, StreamingWorkerService? service)
+    public static void BindUnaryMethods(ServiceBinderBase binder, StreamingWorkerService? service)
     {
-        Add<PollJobsRequest, PollJobsResponse>(binder, nameof(PollJobs), service is null ? null : service.PollJobs);
-        Add<AckLeaseRequest, AckLeaseResponse>(
+        AddUnaryMethod<PollJobsRequest, PollJobsResponse>(binder, nameof(PollJobs), service is null ? null : service.PollJobs);
+        AddUnaryMethod<AckLeaseRequest, AckLeaseResponse>(
             binder, nameof(AckLease), service is null ? null : service.AckLease);
-        Add<RenewSessionRequest, RenewSessionResponse>(
+        AddUnaryMethod<RenewSessionRequest, RenewSessionResponse>(
             binder, nameof(RenewSession), service is null ? null : service.RenewSession);
-        Add<SendOutputRequest, SendOutputResponse>(
+        AddUnaryMethod<SendOutputRequest, SendOutputResponse>(
             binder, nameof(SendOutput), service is null ? null : service.SendOutput);
-        Add<ListWorkersRequest, ListWorkersResponse>(
+        AddUnaryMethod<ListWorkersRequest, ListWorkersResponse>(
             binder, nameof(ListWorkers), service is null ? null : service.ListWorkers);
-        Add<DrainWorkerRequest, DrainWorkerResponse>(
+        AddUnaryMethod<DrainWorkerRequest, DrainWorkerResponse>(
             binder, nameof(DrainWorker), service is null ? null : service.DrainWorker);
     }
 
-    private static void Add<TRequest, TResponse>(
+    private static void AddUnaryMethod<TRequest, TResponse>(
         ServiceBinderBase binder, string name, UnaryServerMethod<TRequest, TResponse>? method)
         where TRequest : class
         where TResponse : class =>
         binder.AddMethod(
-            ProtobufMethod<TRequest, TResponse>.Of($"/{WorkerService.Descriptor.FullName}/{name}"), method);
+            ProtobufMethod<TRequest, TResponse>.Create($"/{WorkerService.Descriptor.FullName}/{name}"), method);
 
-    private static void Serialize(Action<ProtobufOutput> write, SerializationContext context)
+    private static void SerializeResponse(Action<ProtobufOutput> write, SerializationContext context)
     {
         using var output = new ProtobufOutput();
         write(output);

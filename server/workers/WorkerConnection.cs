@@ -16,150 +16,150 @@ namespace Sched.Server.Workers;
 internal sealed partial class WorkerConnection(
     Replica node,
     NodeStatus status,
-    LeaderRoute route,
+    LeaderRouter route,
     ILoggerFactory loggers,
     IAsyncStreamReader<WorkerMessage> requests,
     IServerStreamWriter<Action<ProtobufOutput>> responses,
     ServerCallContext context,
-    Func<long, bool> tryHold) : IWorkerSink
+    Func<long, bool> tryReserveBytes) : IWorkerSink
 {
     // The maximum number of queued outgoing messages. Only a worker that sends requests without reading the responses
     // can reach this limit.
-    private const int OutgoingMax = 4 * Limits.LeasesPerSession;
+    private const int MaxOutgoingMessages = 4 * Limits.MaxLeasesPerSession;
 
     // The number of bytes of unfinished requests that a stream may hold before they count against its client's memory
     // quota.
-    private const int FreeBytes = 64 * 1024;
+    private const int QuotaExemptBytes = 64 * 1024;
 
     // The estimated memory overhead of each request, and of each ack in it, in bytes.
-    private const int BytesPerRequest = 256;
+    private const int RequestOverheadBytes = 256;
 
     // The node stops reading from the stream while more than this many acks are pending, so that a flood of invalid
     // acks cannot stall other workers. A well-behaved worker never reaches this limit.
-    private const int AcksMax = 2 * Limits.LeasesPerSession;
+    private const int MaxPendingAcks = 2 * Limits.MaxLeasesPerSession;
 
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CloseFlushTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = loggers.CreateLogger<WorkerConnection>();
 
-    private readonly CancellationToken _cancelled = context.CancellationToken;
+    private readonly CancellationToken _callCancellation = context.CancellationToken;
 
     // The messages waiting to be written, each with the size of its request. That size counts against the client's
     // quota until the message is written.
-    private readonly Queue<(Action<ProtobufOutput> Write, long Request)> _outgoing = new();
-    private readonly TaskCompletionSource _ended = new();
-    private Task _writing = Task.CompletedTask;
+    private readonly Queue<(Action<ProtobufOutput> Write, long Request)> _outgoingMessages = new();
+    private readonly TaskCompletionSource _streamEnded = new();
+    private Task _writeLoopTask = Task.CompletedTask;
     private SessionConnection? _session;
     private long _epochUnixMs;
-    private bool _readsColumns;
-    private long _waiting;
-    private long _unread;
-    private int _acks;
-    private TaskCompletionSource _hasCapacity = new();
-    private bool _isWelcomed;
-    private bool _isOver;
+    private bool _supportsColumnarLeases;
+    private long _pendingRequestBytes;
+    private long _unreadResponseBytes;
+    private int _pendingAckCount;
+    private TaskCompletionSource _ackCapacitySignal = new();
+    private bool _isWelcomeQueued;
+    private bool _isClosed;
 
     public async Task ServeAsync()
     {
-        _session = await OpenAsync();
+        _session = await OpenSessionAsync();
         try
         {
-            Welcome(_session);
-            _ = ReadAllAsync(_session);
-            await _ended.Task;
+            SendWelcome(_session);
+            _ = ReadMessagesAsync(_session);
+            await _streamEnded.Task;
         }
         finally
         {
-            _session.Disconnected();
-            await Task.WhenAny(_writing, Task.Delay(DrainTimeout, node.Time));
-            _isOver = true;
-            _outgoing.Clear();
-            TryHold(unread: -_unread);
+            _session.OnDisconnected();
+            await Task.WhenAny(_writeLoopTask, Task.Delay(CloseFlushTimeout, node.Time));
+            _isClosed = true;
+            _outgoingMessages.Clear();
+            TryAdjustMemoryCharge(unread: -_unreadResponseBytes);
         }
     }
 
     /// <summary>Closes the stream because the node is shutting down. The session continues on another node.</summary>
-    public void Stop() => _ended.TrySetException(ApiErrors.Stopping().ToException());
+    public void CloseForShutdown() => _streamEnded.TrySetException(ApiErrors.NodeStopping().ToException());
 
-    public void Deliver(DeliveredBlock block) =>
-        Send(output => LeaseMessage.Write(output, block, _epochUnixMs, node.Zones, _readsColumns));
+    public void SendLeases(DeliveredBlock block) =>
+        EnqueueMessage(output => LeaseMessageWriter.Write(output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases));
 
-    public void Notify(IReadOnlyList<Engine.LeaseNotice> notices) => Send(WorkerMapper.Of(notices));
+    public void SendLeaseNotices(IReadOnlyList<Engine.LeaseNotice> notices) => EnqueueMessage(WorkerMapper.MapMessage(notices));
 
-    public void Recall(IReadOnlyList<string> queues) =>
-        Send(new ServerMessage { Recall = new Recall { Queues = { queues } } });
+    public void SendRecall(IReadOnlyList<string> queues) =>
+        EnqueueMessage(new ServerMessage { Recall = new Recall { Queues = { queues } } });
 
-    public void Drain() => Send(new ServerMessage { Drain = new Drain() });
+    public void SendDrain() => EnqueueMessage(new ServerMessage { Drain = new Drain() });
 
     public void OnClosed(string reason)
     {
         switch (reason)
         {
             case DisconnectReason.SessionExpired:
-                Send(new ServerMessage { Ended = new SessionEnded { Reason = reason } });
-                _ended.TrySetResult();
+                EnqueueMessage(new ServerMessage { Ended = new SessionEnded { Reason = reason } });
+                _streamEnded.TrySetResult();
                 break;
             case DisconnectReason.NotLeader:
-                _ended.TrySetException(route.NotLeader().ToException());
+                _streamEnded.TrySetException(route.CreateNotLeaderError().ToException());
                 break;
             default:
-                _ended.TrySetResult();
+                _streamEnded.TrySetResult();
                 break;
         }
     }
 
-    private async Task<SessionConnection> OpenAsync()
+    private async Task<SessionConnection> OpenSessionAsync()
     {
-        var hello = await HelloAsync();
-        if (WorkerMapper.ErrorOf(hello) is { } error)
+        var hello = await ReadHelloAsync();
+        if (WorkerMapper.Validate(hello) is { } error)
         {
             throw error.ToException();
         }
 
-        ApiErrors.ThrowIf(ErrorOf(hello));
-        _readsColumns = hello.ReadsColumns;
+        ApiErrors.ThrowIf(AuthorizeHello(hello));
+        _supportsColumnarLeases = hello.ReadsColumns;
 
         // During an election, wait for the result. That is faster than having the worker try the other nodes.
-        if (!route.IsLocal && (await route.WaitAsync(_cancelled) is not null || !route.IsLocal))
+        if (!route.IsLocalLeader && (await route.WaitForLeaderAsync(_callCancellation) is not null || !route.IsLocalLeader))
         {
-            throw route.NotLeader().ToException();
+            throw route.CreateNotLeaderError().ToException();
         }
 
-        _epochUnixMs = await node.EpochUnixMsAsync(_cancelled);
+        _epochUnixMs = await node.GetEpochUnixMsAsync(_callCancellation);
         try
         {
             var http = context.GetHttpContext();
-            var known = WorkerMapper.Of(hello) with { Address = CallerHeaders.NameOf(http.Connection.RemoteIpAddress) };
-            return await node.Runtime.OpenWorkerAsync(CallerHeaders.ClientOf(http), known, this);
+            var workerHello = WorkerMapper.MapMessage(hello) with { Address = CallerHeaders.FormatAddress(http.Connection.RemoteIpAddress) };
+            return await node.Runtime.OpenWorkerSessionAsync(CallerHeaders.GetQuotaKey(http), workerHello, this);
         }
         catch (SessionRejectedException e)
         {
-            throw node.ErrorOf(e, RequestDefaults.Namespace(hello.Namespace), string.Join(", ", hello.Queues))
+            throw node.ToSessionError(e, RequestDefaults.NamespaceOrDefault(hello.Namespace), string.Join(", ", hello.Queues))
                 .ToException();
         }
     }
 
-    private ApiError? ErrorOf(Hello hello)
+    private ApiError? AuthorizeHello(Hello hello)
     {
-        var caller = Caller.Of(context);
-        var (space, principal) = (MethodPermissions.NamespaceOf(hello, caller.Principal), caller.Principal);
-        return MethodPermissions.Check(MethodPermissions.Working, principal, space)
-            ?? hello.Queues.Select(queue => (Space: space, Queue: queue)).Concat(QueuesOf(hello.ResumeSession))
-                .Where(wanted => !principal.MayTakeFrom(wanted.Space, wanted.Queue))
-                .Select(wanted => AuthErrors.NotYourQueue(principal.Name, wanted.Space, wanted.Queue)).FirstOrDefault();
+        var caller = Caller.FromContext(context);
+        var (space, principal) = (MethodPermissions.ResolveNamespace(hello, caller.Principal), caller.Principal);
+        return MethodPermissions.Authorize(MethodPermissions.WorkerStreamAccess, principal, space)
+            ?? hello.Queues.Select(queue => (Space: space, Queue: queue)).Concat(GetResumedSessionQueues(hello.ResumeSession))
+                .Where(wanted => !principal.CanLeaseFromQueue(wanted.Space, wanted.Queue))
+                .Select(wanted => AuthErrors.QueueNotPermitted(principal.Name, wanted.Space, wanted.Queue)).FirstOrDefault();
     }
 
     // Returns the queues of the session being resumed. They must be authorized too, because a resumed session keeps its
     // queues whatever the hello message says.
-    private (string Space, string Queue)[] QueuesOf(string session) =>
-        SessionIds.TryParse(session, out var id) ? node.QueuesOf(id) : [];
+    private (string Space, string Queue)[] GetResumedSessionQueues(string session) =>
+        SessionIds.TryParse(session, out var id) ? node.GetSessionQueues(id) : [];
 
-    private async Task<Hello> HelloAsync()
+    private async Task<Hello> ReadHelloAsync()
     {
         try
         {
-            if (await requests.MoveNext(_cancelled).WaitAsync(HelloTimeout, node.Time)
+            if (await requests.MoveNext(_callCancellation).WaitAsync(HelloTimeout, node.Time)
                 && requests.Current.Hello is { } hello)
             {
                 return hello;
@@ -169,82 +169,82 @@ internal sealed partial class WorkerConnection(
         {
             // Return a retryable error, because the worker may have been suspended. An invalid-message error would make
             // it exit.
-            throw ApiErrors.NotReading($"No hello received within {HelloTimeout.TotalSeconds} s.").ToException();
+            throw ApiErrors.ClientNotReading($"No hello received within {HelloTimeout.TotalSeconds} s.").ToException();
         }
 
         throw ApiErrors.InvalidField("kind", "the first message must be a hello.").ToException();
     }
 
     // Leases may have been queued while the session was opened, but the welcome message must come first.
-    private void Welcome(SessionConnection session)
+    private void SendWelcome(SessionConnection session)
     {
-        var waiting = _outgoing.ToArray();
-        _outgoing.Clear();
+        var waiting = _outgoingMessages.ToArray();
+        _outgoingMessages.Clear();
         var welcome = new ServerMessage
         {
             Welcome = new Welcome
             {
-                Session = session.Id,
+                Session = session.SessionIdText,
                 TtlMs = session.TtlMs,
-                Resumed = session.Resumed,
-                LostTokens = { session.LostTokens },
+                Resumed = session.IsResumed,
+                LostTokens = { session.LostLeaseTokens },
             },
         };
-        _outgoing.Enqueue((output => output.Write(welcome), 0));
+        _outgoingMessages.Enqueue((output => output.Write(welcome), 0));
         foreach (var message in waiting)
         {
-            _outgoing.Enqueue(message);
+            _outgoingMessages.Enqueue(message);
         }
 
-        _isWelcomed = true;
-        _writing = WriteAllAsync();
+        _isWelcomeQueued = true;
+        _writeLoopTask = WriteQueuedMessagesAsync();
     }
 
-    private void Send(ServerMessage message, long request = 0) => Send(output => output.Write(message), request);
+    private void EnqueueMessage(ServerMessage message, long requestBytes = 0) => EnqueueMessage(output => output.Write(message), requestBytes);
 
-    private void Send(Action<ProtobufOutput> message, long request = 0)
+    private void EnqueueMessage(Action<ProtobufOutput> message, long requestBytes = 0)
     {
-        if (_outgoing.Count >= OutgoingMax)
+        if (_outgoingMessages.Count >= MaxOutgoingMessages)
         {
-            Drop($"{_outgoing.Count} messages are waiting for the worker to read them.");
+            AbortStream($"{_outgoingMessages.Count} messages are waiting for the worker to read them.");
             return;
         }
 
-        _outgoing.Enqueue((message, request));
-        TryHold(unread: request);
-        if (_isWelcomed && _writing.IsCompleted)
+        _outgoingMessages.Enqueue((message, requestBytes));
+        TryAdjustMemoryCharge(unread: requestBytes);
+        if (_isWelcomeQueued && _writeLoopTask.IsCompleted)
         {
-            _writing = WriteAllAsync();
+            _writeLoopTask = WriteQueuedMessagesAsync();
         }
     }
 
-    private async Task WriteAllAsync()
+    private async Task WriteQueuedMessagesAsync()
     {
         try
         {
-            while (_outgoing.TryDequeue(out var message))
+            while (_outgoingMessages.TryDequeue(out var message))
             {
-                await WriteAsync(message.Write);
-                TryHold(unread: _isOver ? 0 : -message.Request);
+                await WriteMessageAsync(message.Write);
+                TryAdjustMemoryCharge(unread: _isClosed ? 0 : -message.Request);
             }
         }
         catch (TimeoutException)
         {
-            Drop($"The worker has not read any messages for {_session!.TtlMs} ms.");
+            AbortStream($"The worker has not read any messages for {_session!.TtlMs} ms.");
         }
         catch (Exception e)
         {
             // The connection is gone. The session waits for a reconnect.
-            _outgoing.Clear();
-            _ended.TrySetException(e);
+            _outgoingMessages.Clear();
+            _streamEnded.TrySetException(e);
         }
     }
 
     // Writes a message. Times out after the session TTL, because a worker that has read nothing for that long considers
     // its leases lost.
-    private async Task WriteAsync(Action<ProtobufOutput> message)
+    private async Task WriteMessageAsync(Action<ProtobufOutput> message)
     {
-        var write = responses.WriteAsync(message, _cancelled);
+        var write = responses.WriteAsync(message, _callCancellation);
         if (!write.IsCompleted)
         {
             write = write.WaitAsync(TimeSpan.FromMilliseconds(_session!.TtlMs), node.Time);
@@ -255,108 +255,108 @@ internal sealed partial class WorkerConnection(
 
     // Closes the stream of a worker that is not reading or has too many pending requests. The stream is also aborted,
     // because the error status would be stuck behind the queued messages.
-    private void Drop(string why)
+    private void AbortStream(string why)
     {
-        if (_ended.TrySetException(ApiErrors.NotReading(why).ToException()))
+        if (_streamEnded.TrySetException(ApiErrors.ClientNotReading(why).ToException()))
         {
             Log.Dropped(_logger, _session!.DisplayId, why);
-            _outgoing.Clear();
+            _outgoingMessages.Clear();
             Streams.Abort(context);
         }
     }
 
-    private async Task ReadAllAsync(SessionConnection session)
+    private async Task ReadMessagesAsync(SessionConnection session)
     {
         try
         {
-            while (await requests.MoveNext(_cancelled))
+            while (await requests.MoveNext(_callCancellation))
             {
-                Take(session, requests.Current);
-                while (_acks > AcksMax)
+                HandleMessage(session, requests.Current);
+                while (_pendingAckCount > MaxPendingAcks)
                 {
-                    await (_hasCapacity = new TaskCompletionSource()).Task.WaitAsync(_cancelled);
+                    await (_ackCapacitySignal = new TaskCompletionSource()).Task.WaitAsync(_callCancellation);
                 }
             }
 
-            _ended.TrySetResult();
+            _streamEnded.TrySetResult();
         }
         catch (Exception e)
         {
-            _ended.TrySetException(e);
+            _streamEnded.TrySetException(e);
         }
     }
 
-    private void Take(SessionConnection session, WorkerMessage message)
+    private void HandleMessage(SessionConnection session, WorkerMessage message)
     {
         switch (message.KindCase)
         {
             case WorkerMessage.KindOneofCase.Credit:
-                Take(session, message.Credit);
+                HandleMessage(session, message.Credit);
                 break;
             case WorkerMessage.KindOneofCase.KeepAlive:
-                _ = RunAsync(message, bytes => KeepAliveAsync(session, message.KeepAlive, bytes));
+                _ = ProcessRequestAsync(message, bytes => HandleKeepAliveAsync(session, message.KeepAlive, bytes));
                 break;
             case WorkerMessage.KindOneofCase.Started:
-                Take(session, message.Started);
+                HandleMessage(session, message.Started);
                 break;
             case WorkerMessage.KindOneofCase.Ack:
-                _ = RunAsync(message, bytes => AckAsync(session, message.Ack, bytes));
+                _ = ProcessRequestAsync(message, bytes => HandleAckAsync(session, message.Ack, bytes));
                 break;
             case WorkerMessage.KindOneofCase.Release:
-                _ = RunAsync(message, _ => ReleaseAsync(session, message.Release));
+                _ = ProcessRequestAsync(message, _ => HandleReleaseAsync(session, message.Release));
                 break;
             case WorkerMessage.KindOneofCase.Progress:
-                Take(session, message.Progress);
+                HandleMessage(session, message.Progress);
                 break;
             case WorkerMessage.KindOneofCase.Goodbye:
-                _ = RunAsync(message, _ => session.GoodbyeAsync());
+                _ = ProcessRequestAsync(message, _ => session.CloseSessionAsync());
                 break;
             default:
                 throw ApiErrors.InvalidField("kind", "unknown message kind, or a second hello.").ToException();
         }
     }
 
-    private static void Take(SessionConnection session, Credit credit)
+    private static void HandleMessage(SessionConnection session, Credit credit)
     {
-        if (WorkerMapper.ErrorOf(credit) is { } error)
+        if (WorkerMapper.Validate(credit) is { } error)
         {
             throw error.ToException();
         }
 
-        session.Credit(credit.Slots, credit.Prefetch, WorkerMapper.BytesOf(credit));
+        session.SetCredit(credit.Slots, credit.Prefetch, WorkerMapper.GetCreditBytes(credit));
     }
 
-    private static void Take(SessionConnection session, Started started)
+    private static void HandleMessage(SessionConnection session, Started started)
     {
-        if (WorkerMapper.ErrorOf(started) is { } error)
+        if (WorkerMapper.Validate(started) is { } error)
         {
             throw error.ToException();
         }
 
-        session.Started(started.Tokens);
+        session.ReportStarted(started.Tokens);
     }
 
-    private static void Take(SessionConnection session, Progress progress)
+    private static void HandleMessage(SessionConnection session, Progress progress)
     {
-        if (WorkerMapper.ErrorOf(progress) is { } error)
+        if (WorkerMapper.Validate(progress) is { } error)
         {
             throw error.ToException();
         }
 
-        session.Report(new FencingToken(progress.FencingToken), progress.Percent, progress.Note);
+        session.ReportProgress(new FencingToken(progress.FencingToken), progress.Percent, progress.Note);
     }
 
     // Processes a worker's request. Any error closes the stream, after which the worker reconnects and resends its
     // unacknowledged requests.
-    private async Task RunAsync(WorkerMessage request, Func<long, Task> work)
+    private async Task ProcessRequestAsync(WorkerMessage request, Func<long, Task> work)
     {
         var items = 1 + (request.Ack?.Items.Count ?? 0) + (request.Release?.Items.Count ?? 0);
-        var bytes = request.CalculateSize() + ((long)BytesPerRequest * items);
-        _acks += items;
-        if (!TryHold(waiting: bytes))
+        var bytes = request.CalculateSize() + ((long)RequestOverheadBytes * items);
+        _pendingAckCount += items;
+        if (!TryAdjustMemoryCharge(waiting: bytes))
         {
-            TryHold(waiting: -bytes);
-            Drop("This client's workers have too many pending requests.");
+            TryAdjustMemoryCharge(waiting: -bytes);
+            AbortStream("This client's workers have too many pending requests.");
             return;
         }
 
@@ -366,53 +366,53 @@ internal sealed partial class WorkerConnection(
         }
         catch (NotLeaderException)
         {
-            _ended.TrySetException(route.NotLeader().ToException());
+            _streamEnded.TrySetException(route.CreateNotLeaderError().ToException());
         }
         catch (Exception e)
         {
-            _ended.TrySetException(e);
+            _streamEnded.TrySetException(e);
         }
         finally
         {
-            TryHold(waiting: -bytes);
-            _acks -= items;
-            _hasCapacity.TrySetResult();
+            TryAdjustMemoryCharge(waiting: -bytes);
+            _pendingAckCount -= items;
+            _ackCapacitySignal.TrySetResult();
         }
     }
 
     // Adjusts the memory charged to the client for uncommitted requests and unread responses. Returns false if the
     // client exceeds its quota. Uncommitted requests stay charged after the stream closes, so reconnecting does not
     // evade the quota.
-    private bool TryHold(long waiting = 0, long unread = 0)
+    private bool TryAdjustMemoryCharge(long waiting = 0, long unread = 0)
     {
-        (_waiting, _unread) = (_waiting + waiting, _unread + unread);
-        var all = _waiting + _unread;
-        return tryHold(_isOver || all > FreeBytes ? all : 0);
+        (_pendingRequestBytes, _unreadResponseBytes) = (_pendingRequestBytes + waiting, _unreadResponseBytes + unread);
+        var all = _pendingRequestBytes + _unreadResponseBytes;
+        return tryReserveBytes(_isClosed || all > QuotaExemptBytes ? all : 0);
     }
 
-    private async Task KeepAliveAsync(SessionConnection session, KeepAlive keepAlive, long bytes)
+    private async Task HandleKeepAliveAsync(SessionConnection session, KeepAlive keepAlive, long bytes)
     {
-        await session.KeepAlive();
-        Send(new ServerMessage { KeepAlive = new KeepAliveAck { Sequence = keepAlive.Sequence } }, bytes);
+        await session.KeepAliveAsync();
+        EnqueueMessage(new ServerMessage { KeepAlive = new KeepAliveAck { Sequence = keepAlive.Sequence } }, bytes);
     }
 
-    private static async Task ReleaseAsync(SessionConnection session, Release release)
+    private static async Task HandleReleaseAsync(SessionConnection session, Release release)
     {
-        ApiErrors.ThrowIf(WorkerMapper.ErrorOf(release));
+        ApiErrors.ThrowIf(WorkerMapper.Validate(release));
         long[] started = [.. release.Items.Where(static item => item.Started).Select(static item => item.FencingToken)];
-        await session.ReleaseAsync(WorkerMapper.RunsOf(release), started, release.Prefetched);
+        await session.ReleaseLeasesAsync(WorkerMapper.ToRunRefs(release), started, release.Prefetched);
     }
 
-    private async Task AckAsync(SessionConnection session, AckBlock ack, long bytes)
+    private async Task HandleAckAsync(SessionConnection session, AckBlock ack, long bytes)
     {
-        ApiErrors.ThrowIf(WorkerMapper.ErrorOf(ack));
-        var items = WorkerMapper.ItemsOf(ack, node.Runtime.NumberOf);
+        ApiErrors.ThrowIf(WorkerMapper.Validate(ack));
+        var items = WorkerMapper.ToAckItems(ack, node.Runtime.FindSessionNumber);
         var outcome = await session.AckAsync(
             new FencingToken((long)ack.FirstToken), ack.Count, ack.Succeeded.Memory, items, ack.MeanRunUs);
-        var rejected = outcome.Rejected.Select(static each => each.Token).ToHashSet();
-        node.Returned.Record([.. items.Where(item => !rejected.Contains(item.Token))]);
-        status.CountLostLeases(outcome.Rejected.Count(static rejection => rejection.Code == ResultCode.LeaseLost));
-        Send(WorkerMapper.Of(outcome, ack.Sequence), bytes);
+        var rejected = outcome.RejectedTokens.Select(static each => each.Token).ToHashSet();
+        node.ReleasedJobs.RecordAcks([.. items.Where(item => !rejected.Contains(item.Token))]);
+        status.AddLostLeases(outcome.RejectedTokens.Count(static rejection => rejection.Code == ResultCode.LeaseLost));
+        EnqueueMessage(WorkerMapper.MapMessage(outcome, ack.Sequence), bytes);
     }
 
     private static partial class Log

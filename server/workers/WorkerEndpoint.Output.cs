@@ -9,28 +9,28 @@ namespace Sched.Server.Workers;
 /// </content>
 internal sealed partial class WorkerEndpoint
 {
-    private const long NotLeased = -1;
+    private const long NotLeasedOutputLength = -1;
 
     public override async Task<SendOutputResponse> SendOutput(SendOutputRequest request, ServerCallContext context)
     {
-        ApiErrors.ThrowIf(WorkerMapper.ErrorOf(request));
-        ApiErrors.ThrowIf(node.Runtime.IsLeading ? null : route.NoLeader());
-        var isLeased = FindLeases(request, RequestDefaults.Namespace(request.Namespace));
+        ApiErrors.ThrowIf(WorkerMapper.Validate(request));
+        ApiErrors.ThrowIf(node.Runtime.IsLeading ? null : route.CreateNoLeaderError());
+        var isLeased = CheckOutputLeases(request, RequestDefaults.NamespaceOrDefault(request.Namespace));
         var pieces = request.Pieces.Where((_, i) => isLeased[i]).ToArray();
         var lengths = new Queue<long>(await outputs.AppendAsync(pieces));
         return new SendOutputResponse
         {
-            Lengths = { isLeased.Select(isMine => isMine ? lengths.Dequeue() : NotLeased) },
+            Lengths = { isLeased.Select(isMine => isMine ? lengths.Dequeue() : NotLeasedOutputLength) },
         };
     }
 
     // Checks that the session holds each piece's lease, so that a worker cannot write to another worker's output.
-    private bool[] FindLeases(SendOutputRequest request, string space)
+    private bool[] CheckOutputLeases(SendOutputRequest request, string space)
     {
-        var session = node.Runtime.NumberOf(request.Session);
+        var session = node.Runtime.FindSessionNumber(request.Session);
         return node.Host.Read(engine => request.Pieces.Select(piece =>
             engine.Runs.FindStarted(piece.JobSeq) is { State: RunState.Leased } run
-            && run.Token.Value == piece.FencingToken && run.Session == session
-            && engine.Namespaces.NameOf(engine.Queues.NamespaceOf(run.Queue)) == space).ToArray());
+            && run.LeaseToken.Value == piece.FencingToken && run.SessionNumber == session
+            && engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(run.QueueNumber)) == space).ToArray());
     }
 }

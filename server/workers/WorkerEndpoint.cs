@@ -10,24 +10,24 @@ namespace Sched.Server.Workers;
 
 /// <summary>Serves worker streams on the leader. Other nodes redirect or relay workers to it.</summary>
 internal sealed partial class WorkerEndpoint(
-    Replica node, NodeStatus status, LeaderRoute route, OutputReplicator outputs, ILoggerFactory loggers)
+    Replica node, NodeStatus status, LeaderRouter route, OutputReplicator outputs, ILoggerFactory loggers)
     : StreamingWorkerService
 {
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopFlushTimeout = TimeSpan.FromSeconds(1);
 
     // The maximum total size of worker requests that are still being processed or whose responses have not been read.
-    private const long PendingBytesMax = 512L << 20;
+    private const long MaxPendingBytes = 512L << 20;
 
-    private readonly PerClientQuota _streams = new(Limits.SessionsMax);
-    private readonly PerClientQuota _pendingBytes = new(PendingBytesMax);
+    private readonly PerClientQuota _streamQuota = new(Limits.MaxSessions);
+    private readonly PerClientQuota _pendingBytesQuota = new(MaxPendingBytes);
 
     // The open worker streams and the tasks that serve them. Used only on the scheduler.
-    private readonly Dictionary<WorkerConnection, Task> _connections = [];
+    private readonly Dictionary<WorkerConnection, Task> _serveTaskByConnection = [];
 
-    private readonly WorkerRelay _relay = new(route, node.Time);
+    private readonly WorkerRelay _leaderRelay = new(route, node.Time);
 
     /// <summary>The number of open worker streams. Any thread may read it.</summary>
-    public int ConnectionCount => _connections.Count;
+    public int ConnectionCount => _serveTaskByConnection.Count;
 
     public override Task Work(
         IAsyncStreamReader<WorkerMessage> requests,
@@ -35,21 +35,21 @@ internal sealed partial class WorkerEndpoint(
         ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var client = CallerHeaders.ClientOf(context.GetHttpContext());
-            if (!_streams.TryTake(client, 1))
+            var client = CallerHeaders.GetQuotaKey(context.GetHttpContext());
+            if (!_streamQuota.TryAcquire(client, 1))
             {
-                throw ApiErrors.TooManyStreams(client, _streams.PerClient).ToException();
+                throw ApiErrors.TooManyStreams(client, _streamQuota.MaxPerClient).ToException();
             }
 
             try
             {
-                await (_relay.LeaderFor(context) is { } leader
-                    ? _relay.RunAsync(client, leader, requests, responses, context)
-                    : ServeAsync(client, requests, responses, context));
+                await (_leaderRelay.FindRelayTarget(context) is { } leader
+                    ? _leaderRelay.RelayStreamAsync(client, leader, requests, responses, context)
+                    : ServeStreamAsync(client, requests, responses, context));
             }
             finally
             {
-                _streams.Return(client, 1);
+                _streamQuota.Release(client, 1);
             }
         });
 
@@ -57,37 +57,37 @@ internal sealed partial class WorkerEndpoint(
     /// Ends all streams with an error status so that workers reconnect to another node. Waits briefly for the statuses
     /// to be sent, because closing the connections first could lose them. Returns the number of streams.
     /// </summary>
-    public Task<int> StopAsync() => node.Scheduler.RunAsync(async () =>
+    public Task<int> CloseAllStreamsAsync() => node.Scheduler.RunAsync(async () =>
     {
-        _relay.Stop();
-        var served = _connections.Values.ToArray();
-        foreach (var connection in _connections.Keys.ToArray())
+        _leaderRelay.CloseAllStreams();
+        var served = _serveTaskByConnection.Values.ToArray();
+        foreach (var connection in _serveTaskByConnection.Keys.ToArray())
         {
-            connection.Stop();
+            connection.CloseForShutdown();
         }
 
-        await Task.WhenAny(Task.WhenAll(served), Task.Delay(ResponseTimeout, node.Time));
+        await Task.WhenAny(Task.WhenAll(served), Task.Delay(StopFlushTimeout, node.Time));
         return served.Length;
     });
 
     [SuppressMessage("Reliability", "CA2000", Justification = "Pending requests hold memory after the stream ends.")]
-    private async Task ServeAsync(
+    private async Task ServeStreamAsync(
         string client, IAsyncStreamReader<WorkerMessage> requests,
         IServerStreamWriter<Action<ProtobufOutput>> responses, ServerCallContext context)
     {
-        var held = new MemoryReservation();
+        var reservation = new MemoryReservation();
         var connection = new WorkerConnection(
             node, status, route, loggers, requests, responses, context,
-            bytes => held.TryHold(_pendingBytes, client, bytes));
+            bytes => reservation.TryReserve(_pendingBytesQuota, client, bytes));
         var served = connection.ServeAsync();
-        _connections.Add(connection, served);
+        _serveTaskByConnection.Add(connection, served);
         try
         {
             await served;
         }
         finally
         {
-            _connections.Remove(connection);
+            _serveTaskByConnection.Remove(connection);
         }
     }
 }

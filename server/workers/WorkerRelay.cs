@@ -12,7 +12,7 @@ namespace Sched.Server.Workers;
 /// Passes a worker's stream to the leader and back. A follower normally redirects a worker, but a worker behind a load
 /// balancer may be unable to reach the leader's own address. The leader authorizes the stream again.
 /// </summary>
-internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
+internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
 {
     // The leader's messages are passed on without being parsed.
     private static readonly Method<WorkerMessage, byte[]> Work = new(
@@ -23,36 +23,36 @@ internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
         Marshallers.Create(static bytes => bytes, static bytes => bytes));
 
     // The leader drops a worker that does not read. A blocked relay would not notice that, so it needs its own limit.
-    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WorkerWriteTimeout = TimeSpan.FromSeconds(30);
 
     // The streams of one client share a connection, so that a fleet does not flood the leader with handshakes, and so
     // that it cannot hold up other clients or the traffic between the nodes. Used only on the scheduler.
-    private readonly Dictionary<(string Client, CancellationToken Left), (PeerLink Link, int Streams)> _links = [];
+    private readonly Dictionary<(string Client, CancellationToken Left), (PeerLink Link, int Streams)> _leaderLinksByClient = [];
 
     // Ends each open stream. Used only on the scheduler.
-    private readonly HashSet<CancellationTokenSource> _open = [];
+    private readonly HashSet<CancellationTokenSource> _streamCancellations = [];
     private bool _isStopping;
 
     /// <summary>Ends all streams with an error status, so that their workers reconnect to another node.</summary>
-    public void Stop()
+    public void CloseAllStreams()
     {
         _isStopping = true;
-        Array.ForEach([.. _open], static stream => stream.Cancel());
+        Array.ForEach([.. _streamCancellations], static stream => stream.Cancel());
     }
 
     /// <summary>
     /// The leader, if the worker has reported that it cannot reach it; otherwise null. A worker that failed to reach an
     /// earlier leader is redirected as usual, because that leader has probably crashed.
     /// </summary>
-    public (PeerLink Leader, CancellationToken Left)? LeaderFor(ServerCallContext context) =>
+    public (PeerLink Leader, CancellationToken Left)? FindRelayTarget(ServerCallContext context) =>
         context.RequestHeaders.GetValue(NodeHeaders.UnreachableLeader) is { } unreachable
-        && !RequestClass.IsFromPeer(context) && !route.IsLocal
-        && route.Resolve() is { } leader && leader.Leader.Report?.ApiAddress == unreachable
+        && !RequestClass.IsFromPeer(context) && !route.IsLocalLeader
+        && route.ResolveRemoteLeader() is { } leader && leader.Leader.LastReport?.ApiAddress == unreachable
             ? leader
             : null;
 
     /// <summary>Relays until either side closes the stream, the leader changes or this node stops.</summary>
-    public async Task RunAsync(
+    public async Task RelayStreamAsync(
         string client,
         (PeerLink Leader, CancellationToken Left) target,
         IAsyncStreamReader<WorkerMessage> requests,
@@ -60,65 +60,65 @@ internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
         ServerCallContext context)
     {
         var key = (client, target.Left);
-        var (link, streams) = _links.TryGetValue(key, out var open) ? open : (route.Connect(target.Leader), 0);
-        _links[key] = (link, streams + 1);
+        var (link, streams) = _leaderLinksByClient.TryGetValue(key, out var open) ? open : (route.ConnectToLeader(target.Leader), 0);
+        _leaderLinksByClient[key] = (link, streams + 1);
         try
         {
-            await RelayAsync(link, requests, responses, context, target.Left);
+            await RelayOverLinkAsync(link, requests, responses, context, target.Left);
         }
         finally
         {
-            _links[key] = (link, _links[key].Streams - 1);
-            if (_links[key].Streams == 0)
+            _leaderLinksByClient[key] = (link, _leaderLinksByClient[key].Streams - 1);
+            if (_leaderLinksByClient[key].Streams == 0)
             {
-                _links.Remove(key);
+                _leaderLinksByClient.Remove(key);
                 link.Dispose();
             }
         }
     }
 
     [SuppressMessage("Reliability", "CA2025", Justification = "Disposing the call is what ends SendAllAsync.")]
-    private async Task RelayAsync(
+    private async Task RelayOverLinkAsync(
         PeerLink link,
         IAsyncStreamReader<WorkerMessage> requests,
         IServerStreamWriter<Action<ProtobufOutput>> responses,
         ServerCallContext context,
-        CancellationToken left)
+        CancellationToken leadershipLost)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, left);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leadershipLost);
         using var call = link.Invoker.AsyncDuplexStreamingCall(
-            Work, host: null, new CallOptions(CallerHeaders.Forward(context), cancellationToken: ended.Token));
-        _open.Add(ended);
+            Work, host: null, new CallOptions(CallerHeaders.CreateForwardingHeaders(context), cancellationToken: ended.Token));
+        _streamCancellations.Add(ended);
         route.BeginForward();
         try
         {
-            _ = SendAllAsync(requests, call, context.CancellationToken);
+            _ = ForwardRequestsAsync(requests, call, context.CancellationToken);
             while (await call.ResponseStream.MoveNext(CancellationToken.None))
             {
                 var message = call.ResponseStream.Current;
                 await responses.WriteAsync(output => output.Append(message), CancellationToken.None)
-                    .WaitAsync(WriteTimeout, time, ended.Token);
+                    .WaitAsync(WorkerWriteTimeout, time, ended.Token);
             }
         }
         catch (TimeoutException)
         {
-            throw ApiErrors.NotReading($"The worker has not read a message for {WriteTimeout.TotalSeconds} s.")
+            throw ApiErrors.ClientNotReading($"The worker has not read a message for {WorkerWriteTimeout.TotalSeconds} s.")
                 .ToException();
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException or ObjectDisposedException)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            throw (e is RpcException failed ? LeaderRoute.ErrorFromLeader(failed) : null)
-                ?? (_isStopping ? ApiErrors.Stopping() : route.NotLeader()).ToException();
+            throw (e is RpcException failed ? LeaderRouter.CopyLeaderError(failed) : null)
+                ?? (_isStopping ? ApiErrors.NodeStopping() : route.CreateNotLeaderError()).ToException();
         }
         finally
         {
             route.EndForward();
-            _open.Remove(ended);
+            _streamCancellations.Remove(ended);
         }
     }
 
-    private static async Task SendAllAsync(
+    private static async Task ForwardRequestsAsync(
         IAsyncStreamReader<WorkerMessage> requests, AsyncDuplexStreamingCall<WorkerMessage, byte[]> call,
         CancellationToken token)
     {

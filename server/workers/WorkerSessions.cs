@@ -8,16 +8,16 @@ namespace Sched.Server.Workers;
 internal static class WorkerSessions
 {
     /// <summary>The queues of an open session. Empty for an unknown one.</summary>
-    public static (string Space, string Queue)[] QueuesOf(this Replica node, SessionId session) =>
+    public static (string Space, string Queue)[] GetSessionQueues(this Replica node, SessionId session) =>
         node.Host.Read(engine =>
-            engine.Sessions.TryFind(session, out var number) && engine.Sessions.Find(number) is { } open
-                ? [.. open.Queues.Select(queue => (
-                    engine.Namespaces.NameOf(engine.Queues.NamespaceOf(queue)), engine.Queues.Get(queue).Name))]
+            engine.Sessions.TryFindNumber(session, out var number) && engine.Sessions.Find(number) is { } open
+                ? [.. open.QueueNumbers.Select(queue => (
+                    engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue)), engine.Queues.GetView(queue).Name))]
                 : ((string, string)[])[]);
 
     /// <summary>The error for a worker whose session for these queues could not be opened.</summary>
-    public static ApiError ErrorOf(this Replica node, SessionRejectedException rejected, string space, string queues) =>
+    public static ApiError ToSessionError(this Replica node, SessionRejectedException rejected, string space, string queues) =>
         rejected.Code == ResultCode.None
             ? ApiErrors.Overloaded(rejected.Message)
-            : node.ErrorsOf(space).Of(rejected.Code, queues, queues)!;
+            : node.CreateNamespaceErrors(space).FromResultCode(rejected.Code, queues, queues)!;
 }

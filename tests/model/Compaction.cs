@@ -9,9 +9,9 @@ namespace Sched.Tests.Model;
 /// </summary>
 internal static class Compaction
 {
-    public static void Forget(this RecordTables tables, JobEngine engine)
+    public static void Forget(this InMemoryRecordTables tables, JobEngine engine)
     {
-        var gone = tables.Jobs.Keys.Where(seq => !engine.History.NeedsJob(seq) && !IsSeen(tables, engine, seq))
+        var gone = tables.Jobs.Keys.Where(seq => !engine.History.MustKeepJobRecord(seq) && !IsSeen(tables, engine, seq))
             .ToHashSet();
         foreach (var seq in gone)
         {
@@ -19,12 +19,12 @@ internal static class Compaction
             tables.Outcomes.Remove(seq);
         }
 
-        Remove(tables.Names, name => gone.Contains(((NameRecord)name).Seq));
-        Remove(tables.Attempts, attempt => gone.Contains(((AttemptRecord)attempt).Seq));
+        Remove(tables.Names, name => gone.Contains(((NameRecord)name).JobSeq));
+        Remove(tables.Attempts, attempt => gone.Contains(((AttemptRecord)attempt).RunSeq));
     }
 
-    private static bool IsSeen(RecordTables tables, JobEngine engine, long seq) =>
-        tables.Outcomes.TryGetValue(seq, out var end) && engine.History.Retains((OutcomeRecord)end);
+    private static bool IsSeen(InMemoryRecordTables tables, JobEngine engine, long seq) =>
+        tables.Outcomes.TryGetValue(seq, out var end) && engine.History.MustKeepFinishedJob((OutcomeRecord)end);
 
     private static void Remove<TKey>(Dictionary<TKey, object> records, Predicate<object> isGone)
         where TKey : notnull

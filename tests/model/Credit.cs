@@ -17,10 +17,10 @@ internal sealed class Credit
     public Credit(GrantLeases grant, ModelSession session)
     {
         var leased = session.Leased.Count;
-        var capacity = Math.Min(Limits.RunsPerGrant, Limits.LeasesPerSession - leased);
+        var capacity = Math.Min(Limits.MaxRunsPerGrant, Limits.MaxLeasesPerSession - leased);
         _jobs = Math.Min(Math.Max(0, grant.WindowJobs) - leased, capacity);
         _slots = Math.Min(Math.Max(0, grant.Slots) - leased, capacity);
-        _bytes = Math.Min(grant.WindowBytes - session.LeasedBytes, Limits.BytesPerGrant);
+        _bytes = Math.Min(grant.WindowBytes - session.LeasedBytes, Limits.MaxBytesPerGrant);
         _hasFreeSlot = _slots > 0;
     }
 
@@ -49,5 +49,5 @@ internal sealed class Credit
     /// </summary>
     public static bool NeedsSlot(ModelRun run) =>
         run.IsAtMostOnce || run.Policy.MaxAttempts == 1
-        || run.Queue.Limits.All.Rate.IsSet || run.Queue.Limits.PerKey.Rate.IsSet;
+        || run.Queue.Limits.WholeQueue.Rate.IsSet || run.Queue.Limits.PerKey.Rate.IsSet;
 }

@@ -12,21 +12,21 @@ internal sealed class EffectsReader(Effects effects)
 
     public LeaseBlock NextBlock()
     {
-        Expect(_blocks < effects.Granted.Count, "The answer counts more grants than there are blocks.");
-        return effects.Granted[_blocks++];
+        Expect(_blocks < effects.GrantedLeases.Count, "The answer counts more grants than there are blocks.");
+        return effects.GrantedLeases[_blocks++];
     }
 
     public void ExpectNotice(LeaseNotice expected)
     {
-        Expect(_notices < effects.Notices.Count, $"Missing notice {expected}.");
-        var notice = effects.Notices[_notices++];
+        Expect(_notices < effects.LeaseNotices.Count, $"Missing notice {expected}.");
+        var notice = effects.LeaseNotices[_notices++];
         Expect(notice == expected, $"Notice {notice} instead of {expected}.");
     }
 
     /// <summary>Checks that the given lease notices are the next ones in the entry's effects, in any order.</summary>
     public void ExpectNotices(IReadOnlyCollection<LeaseNotice> expected)
     {
-        var told = effects.Notices.Skip(_notices).Take(expected.Count).ToList();
+        var told = effects.LeaseNotices.Skip(_notices).Take(expected.Count).ToList();
         Expect(
             told.Count == expected.Count && !told.Except(expected).Any(),
             $"Notices [{string.Join(", ", told)}] instead of [{string.Join(", ", expected)}].");
@@ -35,8 +35,8 @@ internal sealed class EffectsReader(Effects effects)
 
     public void ExpectRecalled(uint? queue)
     {
-        Expect(_recalled < effects.Recalled.Count, "A paused queue's leases are not recalled.");
-        Expect(effects.Recalled[_recalled] == (queue ?? effects.Recalled[_recalled]), "Another queue is recalled.");
+        Expect(_recalled < effects.PausedQueues.Count, "A paused queue's leases are not recalled.");
+        Expect(effects.PausedQueues[_recalled] == (queue ?? effects.PausedQueues[_recalled]), "Another queue is recalled.");
         _recalled++;
     }
 
@@ -46,26 +46,26 @@ internal sealed class EffectsReader(Effects effects)
     /// </summary>
     public void ExpectFollowUps(int count, IEnumerable<FollowUp> last)
     {
-        Expect(effects.FollowUps.Count == count, $"{effects.FollowUps.Count} jobs became owed instead of {count}.");
+        Expect(effects.FollowUpsToSubmit.Count == count, $"{effects.FollowUpsToSubmit.Count} jobs became owed instead of {count}.");
         foreach (var owed in last)
         {
-            Expect(effects.FollowUps.Contains(owed), $"{owed} is missing.");
+            Expect(effects.FollowUpsToSubmit.Contains(owed), $"{owed} is missing.");
         }
     }
 
     public void ExpectClosed(uint session)
     {
-        Expect(_closed < effects.Closed.Count, $"Session {session} is not reported as closed.");
-        Expect(effects.Closed[_closed] == session, $"Session {effects.Closed[_closed]} closed instead of {session}.");
+        Expect(_closed < effects.ClosedSessions.Count, $"Session {session} is not reported as closed.");
+        Expect(effects.ClosedSessions[_closed] == session, $"Session {effects.ClosedSessions[_closed]} closed instead of {session}.");
         _closed++;
     }
 
     public void ExpectEnd()
     {
-        Expect(_blocks == effects.Granted.Count, "There are more blocks than the answers count.");
-        Expect(_notices == effects.Notices.Count, "There are notices that nothing asked for.");
-        Expect(_closed == effects.Closed.Count, "There are closed sessions that nothing ended.");
-        Expect(_recalled == effects.Recalled.Count, "Leases are recalled that nobody wants back.");
+        Expect(_blocks == effects.GrantedLeases.Count, "There are more blocks than the answers count.");
+        Expect(_notices == effects.LeaseNotices.Count, "There are notices that nothing asked for.");
+        Expect(_closed == effects.ClosedSessions.Count, "There are closed sessions that nothing ended.");
+        Expect(_recalled == effects.PausedQueues.Count, "Leases are recalled that nobody wants back.");
     }
 
     private static void Expect(bool condition, string otherwise)

@@ -28,9 +28,9 @@ internal static class Expect
             throw new ModelMismatchException($"{about}: answered {result.Code} instead of {expected}; {run}.");
         }
 
-        if (run is not null && (result.Seq != run.Seq || !run.IsSeenAs(result.State)))
+        if (run is not null && (result.RunSeq != run.Seq || !run.IsSeenAs(result.State)))
         {
-            throw new ModelMismatchException($"{about}: answered {result.Seq} {result.State}, but it is {run}.");
+            throw new ModelMismatchException($"{about}: answered {result.RunSeq} {result.State}, but it is {run}.");
         }
 
         if (run is not null && result.IsCancelling != run.IsCancelling)

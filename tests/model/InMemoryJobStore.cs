@@ -9,7 +9,7 @@ namespace Sched.Tests.Model;
 /// </summary>
 public sealed class InMemoryJobStore : IJobStore
 {
-    private readonly RecordTables _tables = new();
+    private readonly InMemoryRecordTables _tables = new();
     private readonly Dictionary<uint, SessionRecord> _sessions = [];
 
     public int JobsCount => _tables.Jobs.Count;
@@ -39,28 +39,28 @@ public sealed class InMemoryJobStore : IJobStore
             throw new IOException("The store is full.");
         }
 
-        _tables.Jobs[record.Seq] = record.Copy();
+        _tables.Jobs[record.Seq] = record.DeepCopy();
     }
 
     public void Put(in BlockRecord record)
     {
         Blocks++;
-        record.PutEach(this);
+        record.StoreEachJob(this);
     }
 
-    public void Put(in NameRecord record) => _tables.Names[record.Key] = record with { Id = Copy(record.Id) };
+    public void Put(in NameRecord record) => _tables.Names[record.LookupKey] = record with { FullJobId = Copy(record.FullJobId) };
 
     public void Put(in OutcomeRecord record) =>
-        _tables.Outcomes[record.Seq] = record with { Detail = Copy(record.Detail) };
+        _tables.Outcomes[record.Seq] = record with { ResultOrError = Copy(record.ResultOrError) };
 
     public void Put(in AttemptRecord record) =>
-        _tables.Attempts[record.Token] = record with { Detail = Copy(record.Detail) };
+        _tables.Attempts[record.Token] = record with { ErrorMessage = Copy(record.ErrorMessage) };
 
     public void Put(in SessionRecord record) => _sessions[record.Number] = record;
 
     public void Put(in OutcomePage record) => Pages.Add(record);
 
-    public void Put(in PeriodRecord record) => Periods[record.Key] = record with { Data = Copy(record.Data) };
+    public void Put(in PeriodRecord record) => Periods[record.Key] = record with { SerializedStats = Copy(record.SerializedStats) };
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found) => _tables.ReadNames(keys, found);
 

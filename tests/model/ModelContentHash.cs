@@ -52,7 +52,7 @@ public static class ModelContentHash
             writer.Write((byte)(job.Spec.Policy?.Delivery ?? 0));
             writer.Write((byte)(job.Spec.Unique?.Scope ?? 0));
             writer.Write((byte)(job.Spec.Unique?.OnConflict ?? 0));
-            Array.ForEach([.. (job.Spec.Policy?.Delays ?? default).Ms], writer.Write);
+            Array.ForEach([.. (job.Spec.Policy?.Delays ?? default).DelaysMs], writer.Write);
             if (job.Spec.Unique is { Version: not 0 } versioned)
             {
                 writer.Write(-versioned.Version);

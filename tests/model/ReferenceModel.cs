@@ -59,7 +59,7 @@ public sealed class ReferenceModel
         in EngineFacts facts)
     {
         ArgumentNullException.ThrowIfNull(effects);
-        if (header.Rewinds == _state.Rewinds % 256)
+        if (header.ClockRewindCount == _state.Rewinds % 256)
         {
             _state.ClockMs = Math.Min(Math.Max(_state.ClockMs, header.ClockMs), (1L << 40) - 2);
         }

@@ -10,7 +10,7 @@ namespace Sched.Tests.Simulation;
 /// </summary>
 public sealed class SerialSchedulerTests
 {
-    private readonly SerialScheduler _scheduler = new(isPumpedByPool: false);
+    private readonly SerialScheduler _scheduler = new(usesThreadPool: false);
 
     [Fact]
     public void Tasks_run_serially_in_FIFO_order()
@@ -93,9 +93,9 @@ public sealed class SerialSchedulerTests
     [Fact]
     public void Calls_that_wait_for_their_turn_stay_on_the_scheduler()
     {
-        var (limiter, ends) = (new FairLimiter(callsMax: 1), new List<TaskCompletionSource<int>>());
+        var (limiter, ends) = (new FairLimiter(maxCalls: 1), new List<TaskCompletionSource<int>>());
         using var impatient = new CancellationTokenSource();
-        Task<int>[] calls = [.. Enumerable.Range(0, 3).Select(call => _scheduler.RunAsync(() => limiter.TakeAsync(
+        Task<int>[] calls = [.. Enumerable.Range(0, 3).Select(call => _scheduler.RunAsync(() => limiter.RunLimitedAsync(
             "client",
             () =>
             {
@@ -115,17 +115,17 @@ public sealed class SerialSchedulerTests
         Assert.True(calls[0].IsCompletedSuccessfully);
         Assert.True(calls[1].IsCanceled);
         Assert.True(calls[2].IsCompletedSuccessfully);
-        Assert.False(_scheduler.HasForeignTask);
+        Assert.False(_scheduler.HasTaskFromOtherThread);
     }
 
     [Fact]
     public void A_client_with_many_requests_does_not_starve_other_clients()
     {
         var (limiter, end, served) =
-            (new FairLimiter(callsMax: 1), new TaskCompletionSource<int>(), new List<string>());
+            (new FairLimiter(maxCalls: 1), new TaskCompletionSource<int>(), new List<string>());
         foreach (var client in (string[])["busy", "busy", "busy", "calm"])
         {
-            _ = _scheduler.RunAsync(() => limiter.TakeAsync(
+            _ = _scheduler.RunAsync(() => limiter.RunLimitedAsync(
                 client,
                 () =>
                 {
@@ -149,12 +149,12 @@ public sealed class SerialSchedulerTests
         other.Start();
         other.Join();
 
-        Assert.True(_scheduler.HasForeignTask);
+        Assert.True(_scheduler.HasTaskFromOtherThread);
     }
 
     private void RunAll()
     {
-        while (_scheduler.RunOne())
+        while (_scheduler.TryRunNextTask())
         {
         }
     }

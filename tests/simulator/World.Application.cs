@@ -107,7 +107,7 @@ internal sealed partial class World
         try
         {
             await recorder.RecordAsync(
-                PingRecorder.PollOf("default", PingActor.Queue, secretHash: [], runId: "", process.Name),
+                PingRecorder.CreatePollRequest("default", PingActor.Queue, secretHash: [], runId: "", process.Name),
                 isStart ? null : new V1.AckLeaseRequest { Success = ByteString.Empty }, CancellationToken.None);
             return new Reply(new V1.AckLeaseResponse());
         }

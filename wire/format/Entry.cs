@@ -9,6 +9,6 @@ namespace Sched.Wire.Format;
 public sealed record Entry(
     long Term, long ClockMs, int Level, string[] Callers, ulong[] ProposalIds, Command[] Commands)
 {
-    /// <summary>See <see cref="EntryHeader.Rewinds"/>.</summary>
+    /// <summary>See <see cref="EntryHeader.ClockRewindCount"/>.</summary>
     public byte Rewinds { get; init; }
 }

@@ -27,7 +27,7 @@ public sealed class EntryWriter
     /// <param name="term">The term of the leader.</param>
     /// <param name="clockMs">The leader's time.</param>
     /// <param name="level">The cluster's feature level.</param>
-    /// <param name="rewinds">The number of cluster time rewinds so far. See <see cref="EntryHeader.Rewinds"/>.</param>
+    /// <param name="rewinds">The number of cluster time rewinds so far. See <see cref="EntryHeader.ClockRewindCount"/>.</param>
     public void Begin(long term, long clockMs, int level, int rewinds = 0)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)level, ushort.MaxValue, nameof(level));

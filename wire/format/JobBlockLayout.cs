@@ -23,7 +23,7 @@ internal static class JobBlockLayout
     /// <exception cref="ArgumentException">The columns are inconsistent, so no node could read them.</exception>
     public static void Write(IBufferWriter<byte> output, JobBlock block)
     {
-        if (!block.Holds()) { throw new ArgumentException("The block's columns are inconsistent.", nameof(block)); }
+        if (!block.IsWellFormed()) { throw new ArgumentException("The block's columns are inconsistent.", nameof(block)); }
 
         output.WriteUInt64(block.IdHigh);
         output.WriteUInt64(block.IdLow);
@@ -44,7 +44,7 @@ internal static class JobBlockLayout
         if ((flags & ~(DueIsDelay | HasLater)) != 0) { throw input.Corrupt("block flags", $"unknown value {flags}"); }
 
         var (dueMs, spec) = (input.ReadVarint64("due"), JobSpecLayout.Read(ref input));
-        var count = input.ReadCount(JobBlock.HashBytes + JobBlock.LengthBytes, "block job count");
+        var count = input.ReadCount(JobBlock.BytesPerHash + JobBlock.BytesPerLength, "block job count");
         var block = new JobBlock
         {
             IdHigh = idHigh,
@@ -52,13 +52,13 @@ internal static class JobBlockLayout
             DueMs = dueMs,
             DueIsDelay = (flags & DueIsDelay) != 0,
             Spec = spec,
-            Hashes = input.ReadBytes(count * JobBlock.HashBytes, "content hashes"),
+            Hashes = input.ReadBytes(count * JobBlock.BytesPerHash, "content hashes"),
             DueOffsets = (flags & HasLater) != 0
-                ? input.ReadBytes(count * JobBlock.DueOffsetBytes, "later due")
+                ? input.ReadBytes(count * JobBlock.BytesPerDueOffset, "later due")
                 : default,
-            Lengths = input.ReadBytes(count * JobBlock.LengthBytes, "lengths"),
+            Lengths = input.ReadBytes(count * JobBlock.BytesPerLength, "lengths"),
             Bodies = input.ReadBytes("bodies"),
         };
-        return block.Holds() ? block : throw input.Corrupt("block of jobs", "its columns are inconsistent");
+        return block.IsWellFormed() ? block : throw input.Corrupt("block of jobs", "its columns are inconsistent");
     }
 }

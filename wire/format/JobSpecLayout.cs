@@ -18,7 +18,7 @@ internal static class JobSpecLayout
     private const int HasKey = 1 << 1;
     private const int HasRare = 1 << 2;
     private const int PriorityShift = 5;
-    private const int BitsInUse = HasPolicy | HasKey | HasRare | ((Limits.Priorities - 1) << PriorityShift);
+    private const int BitsInUse = HasPolicy | HasKey | HasRare | ((Limits.PriorityCount - 1) << PriorityShift);
 
     // The maximum size without the variable-length data: the head byte, policy, length prefixes, flags, start deadline,
     // and the unique key's scope, conflict policy, version and owner.
@@ -43,7 +43,7 @@ internal static class JobSpecLayout
 
     public static void Write(IBufferWriter<byte> output, in JobSpec job)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(job.Priority, Limits.Priorities, nameof(job.Priority));
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(job.Priority, Limits.PriorityCount, nameof(job.Priority));
 
         var fields = RareOf(in job);
         output.WriteByte((byte)(

@@ -27,13 +27,13 @@ internal sealed record CrontabEntry(int Number, string Text, string Pattern, Imp
     public string Next(DateTimeOffset now, string space)
     {
         var times = TimesIn(space);
-        return times.TryNext(now.ToUnixTimeMilliseconds(), out var nextMs)
-            ? times.LocalTimeOf(nextMs).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)
+        return times.TryGetNext(now.ToUnixTimeMilliseconds(), out var nextMs)
+            ? times.ToLocalTime(nextMs).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)
             : "never";
     }
 
     public bool RunsAt(DateTimeOffset fireTime, string space) =>
-        TimesIn(space).TryNext(fireTime.ToUnixTimeMilliseconds() - 1, out var nextMs)
+        TimesIn(space).TryGetNext(fireTime.ToUnixTimeMilliseconds() - 1, out var nextMs)
             && nextMs == fireTime.ToUnixTimeMilliseconds();
 
     private CompiledSchedule TimesIn(string space) => new(

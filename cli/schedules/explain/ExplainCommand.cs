@@ -186,7 +186,7 @@ internal sealed class ExplainCommand
         if (parsed.GetValue(_diff) is null && parsed.GetValue(_globals.Output) != OutputFormat.Json)
         {
             // Written to standard error, so that piped output contains only the table.
-            _environment.Error.WriteLine($"Fires {ScheduleDescriber.Of(definition)}.\n");
+            _environment.Error.WriteLine($"Fires {ScheduleDescriber.Describe(definition)}.\n");
         }
 
         if (compiled.FixedDelayMs > 0)
@@ -212,7 +212,7 @@ internal sealed class ExplainCommand
 
     private static IEnumerable<(Explanation Row, string? Change)> Changes(
         CompiledSchedule before, CompiledSchedule after, long from, long to) =>
-        ExplainDiff.Of(before.Explain(from, to, all: false), after.Explain(from, to, all: false))
+        ExplainDiff.Of(before.Explain(from, to, includeSkipped: false), after.Explain(from, to, includeSkipped: false))
             .Select(static change => (change.Row, (string?)change.Change));
 
     private ScheduleDefinition Definition(ParseResult parsed)
@@ -284,7 +284,7 @@ internal sealed class ExplainCommand
     private ScheduleDefinition WithOptions(ParseResult parsed, ScheduleDefinition definition) => definition with
     {
         Zone = parsed.GetResult(_zone) is { Implicit: false } ? parsed.GetValue(_zone)! : definition.Zone,
-        Gap = parsed.GetValue(_gap) is { } gap ? PolicyText.Gap(gap) : definition.Gap,
+        DstGap = parsed.GetValue(_gap) is { } gap ? PolicyText.Gap(gap) : definition.DstGap,
         DstRepeat = parsed.GetValue(_overlap) is { } overlap ? PolicyText.Overlap(overlap) : definition.DstRepeat,
         Exclusions = parsed.GetValue(_exclude) is { Length: > 0 } dates
             ? [.. dates.Select(static date => ParseOption("--exclude", () => DateRange.Parse(date)))]
@@ -330,8 +330,8 @@ internal sealed class ExplainCommand
     }
 
     private static long Occurrence(string option, string text, CompiledSchedule compiled) =>
-        ClockText.TryParseInstantMs(text, out var occurrenceMs) ? occurrenceMs
-        : ClockText.TryParseLocalMs(text, out var localMs) ? compiled.InstantOfLocalMs(localMs)
+        DateTimeParser.TryParseInstantMs(text, out var occurrenceMs) ? occurrenceMs
+        : DateTimeParser.TryParseLocalMs(text, out var localMs) ? compiled.LocalToUnixMs(localMs)
         : throw new UsageException(
             $"{option}: '{text}' is not a valid time. Use a format like 2026-03-08T02:30:00 (Z or offset optional).");
 
@@ -345,7 +345,7 @@ internal sealed class ExplainCommand
         catch (CalendarException error)
         {
             throw new UsageException(
-                error.Field == "time_zone" ? $"--timezone: {error.Message}" : $"{option}: {error.Line}");
+                error.Field == "time_zone" ? $"--timezone: {error.Message}" : $"{option}: {error.OneLineMessage}");
         }
     }
 }

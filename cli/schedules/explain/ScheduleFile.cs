@@ -76,7 +76,7 @@ internal static class ScheduleFile
                 Exclusions = [.. times.Exclude.Select(DateRange.Parse)],
                 CalendarName = times.Calendar,
                 NonBusinessDay = PolicyText.NonBusinessDay((int)times.NonBusinessDay),
-                Gap = times.DstGap == 0 ? null : (GapPolicy)times.DstGap,
+                DstGap = times.DstGap == 0 ? null : (GapPolicy)times.DstGap,
                 DstRepeat = times.DstRepeat == 0 ? OverlapPolicy.Auto : (OverlapPolicy)times.DstRepeat,
                 StartMs = times.Start?.ToDateTimeOffset().ToUnixTimeMilliseconds(),
                 EndMs = times.End?.ToDateTimeOffset().ToUnixTimeMilliseconds(),
@@ -84,7 +84,7 @@ internal static class ScheduleFile
         }
         catch (CalendarException error)
         {
-            throw new UsageException($"Line {map.Line}: {error.Line}");
+            throw new UsageException($"Line {map.Line}: {error.OneLineMessage}");
         }
     }
 

@@ -91,7 +91,7 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
         }
         catch (CalendarException error)
         {
-            return error.Line;
+            return error.OneLineMessage;
         }
 
         return IsMixed ? "It has both [Cron] and [FixedDelay]. Remove one."

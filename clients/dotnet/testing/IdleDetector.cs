@@ -9,17 +9,17 @@ internal static class IdleDetector
     /// <param name="nowMs">The time, on the engine's clock.</param>
     /// <param name="waiting">The number of handlers waiting for the clock to advance.</param>
     public static bool HoldsFor(JobEngine engine, long nowMs, int waiting) =>
-        engine.Due.NextMs > nowMs
+        engine.DueRuns.NextDueMs > nowMs
         && engine.Sessions.LeasedCount == waiting
-        && engine.History.ListFollowUps(1).Count == 0
-        && engine.Planning.ListUnplanned(1, except: null, unarmedOnly: false, bytesMax: 1).Count == 0
-        && engine.BulkOperations.Retained.All(static change => change.State != BulkState.Running)
-        && !engine.Sessions.Open.Any(session => GetsJobs(engine, session, nowMs));
+        && engine.History.ListPendingFollowUps(1).Count == 0
+        && engine.SchedulePlanning.ListUnplanned(1, except: null, unarmedOnly: false, maxBytes: 1).Count == 0
+        && engine.BulkOperations.RetainedOperations.All(static change => change.State != BulkState.Running)
+        && !engine.Sessions.OpenSessionNumbers.Any(session => GetsJobs(engine, session, nowMs));
 
     // Whether a job can be dispatched to this session from one of its queues. Ignores jobs held back by a limit or a
     // pause.
     private static bool GetsJobs(JobEngine engine, uint session, long nowMs) =>
-        engine.Sessions.Find(session) is { IsExpiring: false } worker && worker.Queues.Any(
-            queue => engine.Queues.GrantableCount(queue) > 0
-                && engine.Sessions.HasRunsFor(session, queue, more: 0, nowMs));
+        engine.Sessions.Find(session) is { IsExpiring: false } worker && worker.QueueNumbers.Any(
+            queue => engine.Queues.CountLeasableRuns(queue) > 0
+                && engine.Sessions.CanLeaseFromQueue(session, queue, upcomingRunCount: 0, nowMs));
 }

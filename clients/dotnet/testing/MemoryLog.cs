@@ -17,10 +17,10 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
 
     private long _index;
 
-    public event Action<long>? Leading;
+    public event Action<long>? LeadershipAcquired;
 
     // This member never loses leadership.
-    public event Action<long> Stopped
+    public event Action<long> LeadershipLost
     {
         add { }
         remove { }
@@ -31,11 +31,11 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
 
     public long LeaderTerm { get; private set; } = -1;
 
-    public long QuorumContactAt => silence.GetTimestamp();
+    public long LastQuorumTimestamp => silence.GetTimestamp();
 
     public long Term => OnlyTerm;
 
-    public string? Leader => LeaderTerm < 0 ? null : name;
+    public string? LeaderName => LeaderTerm < 0 ? null : name;
 
     public long LastIndex => Volatile.Read(ref _index);
 
@@ -45,22 +45,22 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
 
     public long MembersVersion => 0;
 
-    public ReadOnlyMemory<byte> MemberList => default;
+    public ReadOnlyMemory<byte> EncodedMemberList => default;
 
-    public long RetainedEntries => 0;
+    public long RetainedEntryCount => 0;
 
     public long LatestCheckpointIndex => 0;
 
     public FailedEntry? FailedEntry => null;
 
-    public (long Bytes, long TotalBytes) FetchProgress => default;
+    public (long Bytes, long TotalBytes) CheckpointFetchProgress => default;
 
     public IReadOnlyList<ClusterMember> Members => [];
 
     public void Lead()
     {
         LeaderTerm = OnlyTerm;
-        Leading?.Invoke(OnlyTerm);
+        LeadershipAcquired?.Invoke(OnlyTerm);
     }
 
     /// <summary>
@@ -76,18 +76,18 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
         return ProposalOutcome.Applied;
     }
 
-    public Task<long> BarrierAsync(long term, CancellationToken token) => Task.FromResult(LastIndex);
+    public Task<long> ReadBarrierAsync(long term, CancellationToken token) => Task.FromResult(LastIndex);
 
-    public Task<long> CheckpointAsync(CancellationToken token) => Task.FromResult(LatestCheckpointIndex);
+    public Task<long> TakeCheckpointAsync(CancellationToken token) => Task.FromResult(LatestCheckpointIndex);
 
     // The membership never changes.
-    public bool IsRemoved(string nodeId) => false;
+    public bool IsNodeRemoved(string nodeId) => false;
 
     public bool IsRemovedName(string name) => false;
     public Task<bool> AddMemberAsync(ClusterMember member, CancellationToken token) => Task.FromResult(false);
     public Task<bool> RemoveMemberAsync(ClusterMember member, CancellationToken token) => Task.FromResult(false);
     public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
-    public Task UpdateAddressAsync(ClusterMember member) => throw new NotSupportedException();
+    public Task UpdateMemberAddressAsync(ClusterMember member) => throw new NotSupportedException();
     public Task SuspendCandidacyAsync(CancellationToken token) => throw new NotSupportedException();
     public Task ResumeCandidacyAsync(CancellationToken token) => throw new NotSupportedException();
     public IDisposable PauseProposals() => throw new NotSupportedException();

@@ -8,26 +8,26 @@ namespace Sched.Testing;
 internal sealed class MemoryStore : IJobStore, IRecordReader
 {
     private readonly Lock _tablesLock = new();
-    private readonly RecordTables _tables = new();
+    private readonly InMemoryRecordTables _tables = new();
     private readonly Dictionary<uint, SessionRecord> _sessions = [];
     private readonly Dictionary<long, OutcomePage> _pages = [];
     private readonly Dictionary<PeriodKey, PeriodRecord> _periods = [];
 
-    public void Put(in JobRecord record) => Put(_tables.Jobs, record.Seq, record.Copy());
+    public void Put(in JobRecord record) => Put(_tables.Jobs, record.Seq, record.DeepCopy());
 
-    public void Put(in NameRecord record) => Put(_tables.Names, record.Key, record with { Id = Own(record.Id) });
+    public void Put(in NameRecord record) => Put(_tables.Names, record.LookupKey, record with { FullJobId = Own(record.FullJobId) });
 
     public void Put(in OutcomeRecord record) =>
-        Put(_tables.Outcomes, record.Seq, record with { Detail = Own(record.Detail) });
+        Put(_tables.Outcomes, record.Seq, record with { ResultOrError = Own(record.ResultOrError) });
 
     public void Put(in AttemptRecord record) =>
-        Put(_tables.Attempts, record.Token, record with { Detail = Own(record.Detail) });
+        Put(_tables.Attempts, record.Token, record with { ErrorMessage = Own(record.ErrorMessage) });
 
     public void Put(in SessionRecord record) => Put(_sessions, record.Number, record);
 
-    public void Put(in OutcomePage record) => Put(_pages, record.Number, record);
+    public void Put(in OutcomePage record) => Put(_pages, record.PageNumber, record);
 
-    public void Put(in PeriodRecord record) => Put(_periods, record.Key, record with { Data = Own(record.Data) });
+    public void Put(in PeriodRecord record) => Put(_periods, record.Key, record with { SerializedStats = Own(record.SerializedStats) });
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found)
     {
@@ -73,9 +73,9 @@ internal sealed class MemoryStore : IJobStore, IRecordReader
     public async Task<AttemptRecord> ReadAttemptAsync(FencingToken token) =>
         (await ReadAsync<FencingToken, AttemptRecord>([token], ReadAttempts))[0];
 
-    public Task<OutcomePage[]> ReadEndsAsync(long[] pages) => Task.FromResult(Array.ConvertAll(pages, Find(_pages)));
+    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => Task.FromResult(Array.ConvertAll(pages, Find(_pages)));
 
-    public Task<PeriodRecord[]> ReadPeriodsAsync(PeriodKey[] keys) =>
+    public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) =>
         Task.FromResult(Array.ConvertAll(keys, Find(_periods)));
 
     public Task<SessionRecord> ReadSessionAsync(uint number) => Task.FromResult(Find(_sessions)(number));

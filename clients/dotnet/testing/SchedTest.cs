@@ -240,8 +240,8 @@ public sealed class SchedTest : IAsyncDisposable
             [.. jobs.Where(static job => job.Times is not null).Select(job => Encoding.UTF8.GetBytes(job.Kind.Type))];
         try
         {
-            await Node.WhenAsync(engine => engine.Sessions.Open.Count > 0
-                && engine.Namespaces.TryGet(settings.Namespace, out var space)
+            await Node.WhenAsync(engine => engine.Sessions.OpenSessionNumbers.Count > 0
+                && engine.Namespaces.TryGetNumber(settings.Namespace, out var space)
                 && Array.TrueForAll(schedules, name => engine.Schedules.Find(space, name) is not null));
         }
         catch (TimeoutException e)

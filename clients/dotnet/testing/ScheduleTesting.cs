@@ -38,8 +38,8 @@ public static class ScheduleTesting
 
             try
             {
-                return ScheduleTimesReader.Read(times.Proto, "default/test", ZoneData.Embedded)
-                    .Explain(MsOf(from), MsOf(to), all: false)
+                return ScheduleTimesCompiler.Compile(times.Proto, "default/test", ZoneData.Embedded)
+                    .Explain(MsOf(from), MsOf(to), includeSkipped: false)
                     .Select(static time => DateTimeOffset.FromUnixTimeMilliseconds(time.FireTimeMs!.Value)
                         .ToOffset(TimeSpan.FromSeconds(time.OffsetSeconds)));
             }
@@ -68,7 +68,7 @@ public static class ScheduleTesting
             {
                 var days = BusinessCalendar.Parse(calendar.Dates, calendar.ToProto().Weekend);
                 return DueTimes(
-                    ScheduleTimesReader.Read(times.Proto, "default/test", ZoneData.Embedded, null, days), from, to);
+                    ScheduleTimesCompiler.Compile(times.Proto, "default/test", ZoneData.Embedded, null, days), from, to);
             }
             catch (CalendarException e)
             {
@@ -79,9 +79,9 @@ public static class ScheduleTesting
 
     private static IEnumerable<DateTimeOffset> DueTimes(CompiledSchedule times, DateTimeOffset from, DateTimeOffset to)
     {
-        for (var ms = MsOf(from) - 1; times.TryNextMoved(ms, out ms) && ms < MsOf(to);)
+        for (var ms = MsOf(from) - 1; times.TryGetNextMoved(ms, out ms) && ms < MsOf(to);)
         {
-            yield return times.LocalTimeOf(ms);
+            yield return times.ToLocalTime(ms);
         }
     }
 

@@ -48,8 +48,8 @@ internal sealed class TestNode : IAsyncDisposable
     private readonly NodeStatus _status;
     private readonly PeerTable _peers;
     private readonly Replica _node;
-    private readonly LeaderRoute _route;
-    private readonly MemberChanges _changes;
+    private readonly LeaderRouter _route;
+    private readonly MembershipChanger _changes;
     private readonly WorkerEndpoint _workers;
     private readonly WebApplication _web;
     private readonly GrpcChannel _channel;
@@ -75,15 +75,15 @@ internal sealed class TestNode : IAsyncDisposable
         var self = new LocalNode(NewSettings(needsTokens), Name, clock, loggers);
         var clusterId = Guid.NewGuid();
         _status = new NodeStatus(new NodeAlerts(Name, clock, loggers.CreateLogger<NodeAlerts>()), new DiskState(clock));
-        _peers = new PeerTable(self.Settings, clock, tls: null) { ClusterId = () => clusterId };
+        _peers = new PeerTable(self.Settings, clock, tls: null) { GetClusterId = () => clusterId };
         _node = NewReplica(self, store, silence);
-        _route = new LeaderRoute(_node, _status, _peers, _log);
+        _route = new LeaderRouter(_node, _status, _peers, _log);
         var reports = new NodeReportBuilder(self, _node, _status, _peers, _log);
         var transfer = new LeadershipTransfer(self, _status.Alerts, _peers, _log, reports);
-        _changes = new MemberChanges(self, _node.Runtime, _peers, _log, reports, transfer);
-        var outputs = new OutputReplicator(own: null, _peers, clock);
+        _changes = new MembershipChanger(self, _node.Runtime, _peers, _log, reports, transfer);
+        var outputs = new OutputReplicator(localStore: null, _peers, clock);
         _workers = new WorkerEndpoint(_node, _status, _route, outputs, loggers);
-        _web = WebNode.Build(
+        _web = NodeWebHost.BuildApplication(
             self, _status, _log, static web => web.UseTestServer(),
             [
                 _node, _node.Scheduler, _peers, _route, reports, transfer, _changes, outputs, _workers,
@@ -114,7 +114,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     /// <summary>Returns a call invoker with the permissions of the admin socket.</summary>
     public CallInvoker ConnectAsAdministrator() =>
-        _web.Services.GetRequiredService<InProcessInvoker>().From(address: null, isAdministrator: true);
+        _web.Services.GetRequiredService<InProcessInvoker>().CreateCallInvoker(address: null, isAdministrator: true);
 
     /// <summary>Returns a client for the HTTP API.</summary>
     [SuppressMessage("Reliability", "CA2000", Justification = "The client disposes its handler.")]
@@ -164,9 +164,9 @@ internal sealed class TestNode : IAsyncDisposable
         await WhenAsync(engine =>
         {
             var (waiting, until) = clockMoves ? _clock.Waiting : default;
-            DateTimeOffset? due = engine.Due.NextMs == long.MaxValue
+            DateTimeOffset? due = engine.DueRuns.NextDueMs == long.MaxValue
                 ? null
-                : DateTimeOffset.FromUnixTimeMilliseconds(engine.EpochUnixMs + engine.Due.NextMs);
+                : DateTimeOffset.FromUnixTimeMilliseconds(engine.EpochUnixMs + engine.DueRuns.NextDueMs);
             next = due is null || until < due ? until : due;
             return IdleDetector.HoldsFor(engine, Now.ToUnixTimeMilliseconds() - engine.EpochUnixMs, waiting);
         });
@@ -183,7 +183,7 @@ internal sealed class TestNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _status.BeginStop();
-        await _workers.StopAsync();
+        await _workers.CloseAllStreamsAsync();
         _channel.Dispose();
         await _web.DisposeAsync();
         await _changes.DisposeAsync();
@@ -203,14 +203,14 @@ internal sealed class TestNode : IAsyncDisposable
         var nowhere = new IPEndPoint(IPAddress.None, 0);
         return new NodeSettings
         {
-            NeedsTokens = needsTokens,
+            RequiresApiTokens = needsTokens,
             Name = Name,
-            Cluster = Name,
+            ClusterName = Name,
             DataDirectory = "",
-            Api = nowhere,
-            ApiAddress = "",
-            Raft = nowhere,
-            Peer = nowhere,
+            ApiEndPoint = nowhere,
+            AdvertisedAddress = "",
+            RaftEndPoint = nowhere,
+            PeerEndPoint = nowhere,
             Members = [new MemberAddress(Name, nowhere, nowhere)],
         };
     }
@@ -219,21 +219,21 @@ internal sealed class TestNode : IAsyncDisposable
     {
         var replica = new Replica(self, _status)
         {
-            Scheduler = new SerialScheduler(isPumpedByPool: true),
+            Scheduler = new SerialScheduler(usesThreadPool: true),
             Host = _engine,
-            Readers = store,
+            RecordReader = store,
 
             // Advancing the test's clock must not interrupt long polls.
-            WaitTime = TimeProvider.System,
+            WaitTimeProvider = TimeProvider.System,
         };
         var random = new Random();
         replica.Runtime = new LeaderRuntime(
             _log, _engine, replica.Scheduler, _clock, store, () => (ulong)random.NextInt64(),
             new LeaderOptions
             {
-                NeedsTokens = self.Settings.NeedsTokens,
+                NeedsTokens = self.Settings.RequiresApiTokens,
                 Bootstrap = new ClusterBootstrap(self, _peers),
-                Calendar = new ScheduleCalendar(InstalledZones.Own),
+                Calendar = new ScheduleCalendar(InstalledTimeZones.InstallEmbeddedCommand),
                 BulkSteps = new BulkSearch(replica),
                 SessionClock = silence,
             },

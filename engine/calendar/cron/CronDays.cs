@@ -10,9 +10,9 @@ internal static class CronDays
     private const int Saturday = 6;
 
     // Multiplying a 7-bit weekday mask by this constant repeats it five times, enough to cover a month.
-    private const ulong FiveWeeks = 0x10204081;
+    private const ulong FiveWeekMultiplier = 0x10204081;
 
-    public static uint Of(in CronMasks masks, int year, int month)
+    public static uint GetMatchingDaysMask(in CronMasks masks, int year, int month)
     {
         var length = EpochDays.DaysInMonth(year, month);
         var all = uint.MaxValue >> (31 - length) & ~1u;
@@ -20,39 +20,39 @@ internal static class CronDays
         {
             case DayMatchRule.EveryDay:
                 return all;
-            case DayMatchRule.ByDayOfMonth when (masks.DaysFromLast | masks.NearestWeekday) == 0:
+            case DayMatchRule.ByDayOfMonth when (masks.DaysBeforeMonthEnd | masks.NearestWeekdayTarget) == 0:
                 return masks.DaysOfMonth & all;
         }
 
-        var first = EpochDays.Weekday(EpochDays.ToDays(year, month, 1));
+        var firstWeekday = EpochDays.GetDayOfWeek(EpochDays.FromDate(year, month, 1));
         return all & masks.DayMatchRule switch
         {
-            DayMatchRule.ByDayOfMonth => ByDayOfMonth(in masks, length, first),
-            DayMatchRule.ByWeekday => ByWeekday(in masks, length, first),
-            DayMatchRule.Either => ByDayOfMonth(in masks, length, first) | ByWeekday(in masks, length, first),
-            _ => ByDayOfMonth(in masks, length, first) & ByWeekday(in masks, length, first),
+            DayMatchRule.ByDayOfMonth => MatchDaysOfMonth(in masks, length, firstWeekday),
+            DayMatchRule.ByWeekday => MatchWeekdays(in masks, length, firstWeekday),
+            DayMatchRule.EitherField => MatchDaysOfMonth(in masks, length, firstWeekday) | MatchWeekdays(in masks, length, firstWeekday),
+            _ => MatchDaysOfMonth(in masks, length, firstWeekday) & MatchWeekdays(in masks, length, firstWeekday),
         };
     }
 
-    private static uint ByDayOfMonth(in CronMasks masks, int length, int first)
+    private static uint MatchDaysOfMonth(in CronMasks masks, int length, int firstWeekday)
     {
         var days = masks.DaysOfMonth;
-        for (var rest = masks.DaysFromLast; rest != 0; rest &= rest - 1)
+        for (var rest = masks.DaysBeforeMonthEnd; rest != 0; rest &= rest - 1)
         {
             var day = length - BitOperations.TrailingZeroCount(rest);
             days |= day > 0 ? 1u << day : 0;
         }
 
-        return masks.NearestWeekday == 0 ? days : days | NearestWeekday(masks.NearestWeekday, length, first);
+        return masks.NearestWeekdayTarget == 0 ? days : days | MatchNearestWeekday(masks.NearestWeekdayTarget, length, firstWeekday);
     }
 
     /// <summary>
     /// The weekday nearest to the given day without leaving the month: usually Friday for a Saturday, and Monday for a
     /// Sunday.
     /// </summary>
-    private static uint NearestWeekday(int day, int length, int first)
+    private static uint MatchNearestWeekday(int day, int length, int firstWeekday)
     {
-        if (day == CronMasks.LastOfMonth)
+        if (day == CronMasks.LastDayMarker)
         {
             day = length;
         }
@@ -62,7 +62,7 @@ internal static class CronDays
             return 0;
         }
 
-        var moved = ((first + day - 1) % 7) switch
+        var moved = ((firstWeekday + day - 1) % 7) switch
         {
             Saturday => day > 1 ? day - 1 : day + 2,
             0 => day < length ? day + 1 : day - 2,
@@ -71,16 +71,16 @@ internal static class CronDays
         return 1u << moved;
     }
 
-    private static uint ByWeekday(in CronMasks masks, int length, int first)
+    private static uint MatchWeekdays(in CronMasks masks, int length, int firstWeekday)
     {
         // Rotate the week so that its lowest bit is the weekday of the month's first day.
-        var week = (((uint)masks.Weekdays >> first) | ((uint)masks.Weekdays << (7 - first))) & 0x7f;
-        var days = (uint)((week * FiveWeeks) << 1);
+        var week = (((uint)masks.Weekdays >> firstWeekday) | ((uint)masks.Weekdays << (7 - firstWeekday))) & 0x7f;
+        var days = (uint)((week * FiveWeekMultiplier) << 1);
         for (var rest = masks.NthWeekdays; rest != 0; rest &= rest - 1)
         {
-            var (weekday, nth) = Math.DivRem(BitOperations.TrailingZeroCount(rest), CronMasks.LastWeekday);
-            var day = 1 + ((weekday - first + 7) % 7);
-            day += 7 * (nth + 1 == CronMasks.LastWeekday ? (length - day) / 7 : nth);
+            var (weekday, nth) = Math.DivRem(BitOperations.TrailingZeroCount(rest), CronMasks.LastNthMarker);
+            var day = 1 + ((weekday - firstWeekday + 7) % 7);
+            day += 7 * (nth + 1 == CronMasks.LastNthMarker ? (length - day) / 7 : nth);
             days |= day <= length ? 1u << day : 0;
         }
 

@@ -12,33 +12,33 @@ internal readonly ref struct CronElement(CronField field, ReadOnlySpan<char> tex
     /// <summary>Position of the element in the pattern, counted from 1.</summary>
     public int Position { get; } = position;
 
-    public CalendarException Reject(string problem, string replacement) =>
+    public CalendarException CreateError(string problem, string replacement) =>
         new(CalendarError.Invalid, Field.Name, Position, $"'{Text}' {problem}. Use {replacement}.");
 
     /// <summary>Reads a number or a name such as <c>MON</c>.</summary>
-    public int Value(ReadOnlySpan<char> text)
+    public int ParseValue(ReadOnlySpan<char> text)
     {
-        if (TryValue(text, out var value))
+        if (TryParseValue(text, out var value))
         {
             return value >= Field.Min && value <= Field.Max
                 ? value
-                : throw Reject(
-                    text.Length == Text.Length ? "is out of range" : $"goes out of range with {value}", Field.Values);
+                : throw CreateError(
+                    text.Length == Text.Length ? "is out of range" : $"goes out of range with {value}", Field.AllowedValuesText);
         }
 
-        throw Reject("is not a valid value for this field", Field.Values);
+        throw CreateError("is not a valid value for this field", Field.AllowedValuesText);
     }
 
-    public bool TryValue(ReadOnlySpan<char> text, out int value)
+    public bool TryParseValue(ReadOnlySpan<char> text, out int value)
     {
-        if (TryNumber(text, out value))
+        if (TryParseNumber(text, out value))
         {
             return true;
         }
 
-        for (var i = 0; i < Field.Names.Length; i++)
+        for (var i = 0; i < Field.ValueNames.Length; i++)
         {
-            if (text.Equals(Field.Names[i], StringComparison.OrdinalIgnoreCase))
+            if (text.Equals(Field.ValueNames[i], StringComparison.OrdinalIgnoreCase))
             {
                 value = i + (Field == CronField.Month ? 1 : 0);
                 return true;
@@ -49,7 +49,7 @@ internal readonly ref struct CronElement(CronField field, ReadOnlySpan<char> tex
     }
 
     /// <summary>Reads a number of up to five digits.</summary>
-    public static bool TryNumber(ReadOnlySpan<char> text, out int value)
+    public static bool TryParseNumber(ReadOnlySpan<char> text, out int value)
     {
         value = 0;
         foreach (var digit in text)
@@ -66,13 +66,13 @@ internal readonly ref struct CronElement(CronField field, ReadOnlySpan<char> tex
     }
 
     /// <summary>Reads a step, which is at least 1.</summary>
-    public int Step(ReadOnlySpan<char> text)
+    public int ParseStep(ReadOnlySpan<char> text)
     {
-        if (!TryNumber(text, out var step))
+        if (!TryParseNumber(text, out var step))
         {
-            throw Reject("has a non-numeric step", "a number of at least 1 after the slash");
+            throw CreateError("has a non-numeric step", "a number of at least 1 after the slash");
         }
 
-        return step > 0 ? step : throw Reject("has step 0", "a step of at least 1");
+        return step > 0 ? step : throw CreateError("has step 0", "a step of at least 1");
     }
 }

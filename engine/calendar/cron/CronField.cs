@@ -1,7 +1,7 @@
 namespace Sched.Calendar;
 
 /// <summary>One field of a cron pattern: its name in messages, its range, and the names of its values.</summary>
-internal sealed record CronField(string Name, int Min, int Max, string[] Names)
+internal sealed record CronField(string Name, int Min, int Max, string[] ValueNames)
 {
     public static CronField Second { get; } = new("second", 0, 59, []);
 
@@ -18,7 +18,7 @@ internal sealed record CronField(string Name, int Min, int Max, string[] Names)
     public static CronField DayOfWeek { get; } = new(
         "day of week", 0, 7, ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"]);
 
-    public static CronField Year { get; } = new("year", Limits.YearMin, Limits.YearMax, []);
+    public static CronField Year { get; } = new("year", Limits.MinYear, Limits.MaxYear, []);
 
     /// <summary>
     /// The range of values that <c>H</c> picks from. Days of the month are limited to those that exist in every month,
@@ -28,9 +28,9 @@ internal sealed record CronField(string Name, int Min, int Max, string[] Names)
         this == DayOfMonth ? (1, 28) : this == DayOfWeek ? (0, 6) : (Min, Max);
 
     /// <summary>The allowed values, for messages.</summary>
-    public string Values => Names.Length == 0
+    public string AllowedValuesText => ValueNames.Length == 0
         ? $"{Min}-{Max}"
-        : $"{Min}-{Max} or {Names[0]}-{Names[^1]}";
+        : $"{Min}-{Max} or {ValueNames[0]}-{ValueNames[^1]}";
 
-    public bool IsDay => this == DayOfMonth || this == DayOfWeek;
+    public bool IsDayField => this == DayOfMonth || this == DayOfWeek;
 }

@@ -6,8 +6,8 @@ internal enum DayMatchRule : byte
     EveryDay,
     ByDayOfMonth,
     ByWeekday,
-    Either,
-    Both,
+    EitherField,
+    BothFields,
 }
 
 /// <summary>A parsed cron pattern: one bit per allowed value.</summary>
@@ -21,12 +21,12 @@ internal struct CronMasks
     public uint DaysOfMonth;
 
     /// <summary>Bit n stands for the day n days before the last of the month.</summary>
-    public uint DaysFromLast;
+    public uint DaysBeforeMonthEnd;
 
     /// <summary>
     /// The n of <c>nW</c> (the working day nearest to day n); 32 for the last day of the month, 0 for none.
     /// </summary>
-    public byte NearestWeekday;
+    public byte NearestWeekdayTarget;
 
     /// <summary>Bit m stands for month m, 1 to 12.</summary>
     public ushort Months;
@@ -44,41 +44,41 @@ internal struct CronMasks
     public bool IsIntervalLike;
     public YearMask Years;
 
-    public const int LastOfMonth = 32;
-    public const int LastWeekday = 6;
+    public const int LastDayMarker = 32;
+    public const int LastNthMarker = 6;
 }
 
 /// <summary>One bit per year, from 1970 to 2199.</summary>
 internal struct YearMask
 {
-    private UInt128 _low;
-    private UInt128 _high;
+    private UInt128 _lowBits;
+    private UInt128 _highBits;
 
-    public static YearMask All { get; } = MakeAll();
+    public static YearMask All { get; } = CreateAllYears();
 
-    public readonly bool Has(int year)
+    public readonly bool Contains(int year)
     {
-        var index = year - Limits.YearMin;
-        return index is >= 0 and < 256 && ((index < 128 ? _low >> index : _high >> (index - 128)) & 1) != 0;
+        var index = year - Limits.MinYear;
+        return index is >= 0 and < 256 && ((index < 128 ? _lowBits >> index : _highBits >> (index - 128)) & 1) != 0;
     }
 
     public void Add(int year)
     {
-        var index = year - Limits.YearMin;
+        var index = year - Limits.MinYear;
         if (index < 128)
         {
-            _low |= UInt128.One << index;
+            _lowBits |= UInt128.One << index;
         }
         else
         {
-            _high |= UInt128.One << (index - 128);
+            _highBits |= UInt128.One << (index - 128);
         }
     }
 
-    private static YearMask MakeAll()
+    private static YearMask CreateAllYears()
     {
         var all = default(YearMask);
-        for (var year = Limits.YearMin; year <= Limits.YearMax; year++)
+        for (var year = Limits.MinYear; year <= Limits.MaxYear; year++)
         {
             all.Add(year);
         }

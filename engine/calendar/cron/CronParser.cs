@@ -14,16 +14,16 @@ internal static class CronParser
 
     public static CronMasks Parse(string text, in HashKey key)
     {
-        if (text.Length > Limits.PatternCharactersMax)
+        if (text.Length > Limits.MaxPatternLength)
         {
-            throw Reject(0, $"The pattern has {text.Length} characters. The maximum is {Limits.PatternCharactersMax}.");
+            throw CreateError(0, $"The pattern has {text.Length} characters. The maximum is {Limits.MaxPatternLength}.");
         }
 
-        CheckCharacters(text);
+        ValidateCharacters(text);
         var trimmed = text.AsSpan().Trim(" \t");
         if (trimmed.Length == 0)
         {
-            throw Reject(0, "The pattern is empty. Specify five fields, such as '30 2 * * *'.");
+            throw CreateError(0, "The pattern is empty. Specify five fields, such as '30 2 * * *'.");
         }
 
         return trimmed[0] == '@' ? ParseFields(ExpandNickname(trimmed), in key) : ParseFields(text, in key);
@@ -32,10 +32,10 @@ internal static class CronParser
     private static CronMasks ParseFields(string text, in HashKey key)
     {
         Span<Range> words = stackalloc Range[Fields.Length + 1];
-        var count = Split(text, words);
+        var count = SplitFields(text, words);
         if (count is < 5 or > 7)
         {
-            throw Reject(
+            throw CreateError(
                 0,
                 $"The pattern has {(count > 7 ? "more than 7" : count)} fields. Use 5 (minute hour day month "
                 + "weekday), 6 (second first) or 7 (second first, year last).");
@@ -48,46 +48,46 @@ internal static class CronParser
         {
             var field = Fields[count == 5 ? i + 1 : i];
             var (start, length) = words[i].GetOffsetAndLength(text.Length);
-            new CronFieldReader(field, key).Read(text.AsSpan(start, length), start + 1, ref masks, ref days);
+            new CronFieldReader(field, key).ParseField(text.AsSpan(start, length), start + 1, ref masks, ref days);
         }
 
-        masks.DayMatchRule = days.Rule;
+        masks.DayMatchRule = days.MatchRule;
         return masks;
     }
 
-    private static int Split(string text, Span<Range> words)
+    private static int SplitFields(string text, Span<Range> words)
     {
         var count = 0;
-        var at = 0;
+        var position = 0;
         while (count < words.Length)
         {
-            while (at < text.Length && text[at] is ' ' or '\t')
+            while (position < text.Length && text[position] is ' ' or '\t')
             {
-                at++;
+                position++;
             }
 
-            if (at == text.Length)
+            if (position == text.Length)
             {
                 break;
             }
 
-            var start = at;
-            while (at < text.Length && text[at] is not (' ' or '\t'))
+            var start = position;
+            while (position < text.Length && text[position] is not (' ' or '\t'))
             {
-                at++;
+                position++;
             }
 
-            words[count++] = start..at;
+            words[count++] = start..position;
         }
 
         return count;
     }
 
-    private static void CheckCharacters(string text)
+    private static void ValidateCharacters(string text)
     {
         if (text.StartsWith("CRON_TZ=", StringComparison.Ordinal) || text.StartsWith("TZ=", StringComparison.Ordinal))
         {
-            throw Reject(1, "A pattern cannot contain a time zone. Set the schedule's time zone instead.");
+            throw CreateError(1, "A pattern cannot contain a time zone. Set the schedule's time zone instead.");
         }
 
         for (var i = 0; i < text.Length; i++)
@@ -96,14 +96,14 @@ internal static class CronParser
             {
                 var shown = text[i] is > ' ' and <= '~' ? $"'{text[i]}'" : $"U+{(int)text[i]:X4}";
                 var instead = text[i] == '~' ? "H(a-b) for a~b" : "digits, names and * , - / ? # + L W H";
-                throw Reject(i + 1, $"{shown} is not allowed in a pattern. Use {instead}.");
+                throw CreateError(i + 1, $"{shown} is not allowed in a pattern. Use {instead}.");
             }
         }
     }
 
     private static string ExpandNickname(ReadOnlySpan<char> text)
     {
-        var pattern = Equivalent(text);
+        var pattern = GetNicknamePattern(text);
         if (pattern.Length > 0)
         {
             return pattern;
@@ -113,17 +113,17 @@ internal static class CronParser
         text.ToLowerInvariant(lower);
         throw lower switch
         {
-            "@reboot" => Reject(1, "'@reboot' is not supported: a schedule has no fixed machine. Specify fire times."),
-            _ when Equivalent(lower).Length > 0 => Reject(1, $"'{text}' must be in lower case. Use {lower}."),
+            "@reboot" => CreateError(1, "'@reboot' is not supported: a schedule has no fixed machine. Specify fire times."),
+            _ when GetNicknamePattern(lower).Length > 0 => CreateError(1, $"'{text}' must be in lower case. Use {lower}."),
             _ when lower.StartsWith("@every") =>
-                Reject(1, $"'{text}' is not a cron pattern. Set the duration in 'every'."),
-            _ => Reject(
+                CreateError(1, $"'{text}' is not a cron pattern. Set the duration in 'every'."),
+            _ => CreateError(
                 1,
                 $"'{text}' is unknown. Use @yearly, @annually, @monthly, @weekly, @daily, @midnight or @hourly."),
         };
     }
 
-    private static string Equivalent(ReadOnlySpan<char> nickname) => nickname switch
+    private static string GetNicknamePattern(ReadOnlySpan<char> nickname) => nickname switch
     {
         "@yearly" or "@annually" => "0 0 1 1 *",
         "@monthly" => "0 0 1 * *",
@@ -133,7 +133,7 @@ internal static class CronParser
         _ => "",
     };
 
-    private static CalendarException Reject(int position, string message) =>
+    private static CalendarException CreateError(int position, string message) =>
         new(CalendarError.Invalid, "pattern", position, message);
 }
 
@@ -142,13 +142,13 @@ internal struct DayFields
 {
     public bool IsAnyDayOfMonth;
     public bool IsAnyWeekday;
-    public bool HasPlus;
+    public bool RequiresBothFields;
 
-    public readonly DayMatchRule Rule => (IsAnyDayOfMonth, IsAnyWeekday) switch
+    public readonly DayMatchRule MatchRule => (IsAnyDayOfMonth, IsAnyWeekday) switch
     {
         (true, true) => DayMatchRule.EveryDay,
         (false, true) => DayMatchRule.ByDayOfMonth,
         (true, false) => DayMatchRule.ByWeekday,
-        _ => HasPlus ? DayMatchRule.Both : DayMatchRule.Either,
+        _ => RequiresBothFields ? DayMatchRule.BothFields : DayMatchRule.EitherField,
     };
 }

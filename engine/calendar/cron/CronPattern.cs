@@ -15,11 +15,11 @@ internal sealed class CronPattern : LocalTimes
     public CronPattern(in CronMasks masks)
     {
         _masks = masks;
-        _firstSecondOfDay = Seconds(
+        _firstSecondOfDay = ToSecondOfDay(
             BitOperations.TrailingZeroCount(masks.Hours),
             BitOperations.TrailingZeroCount(masks.Minutes),
             BitOperations.TrailingZeroCount(masks.Seconds));
-        _lastSecondOfDay = Seconds(
+        _lastSecondOfDay = ToSecondOfDay(
             BitOperations.Log2(masks.Hours), BitOperations.Log2(masks.Minutes), BitOperations.Log2(masks.Seconds));
     }
 
@@ -30,119 +30,119 @@ internal sealed class CronPattern : LocalTimes
     public static CronPattern Parse(string text, in HashKey key)
     {
         var pattern = new CronPattern(CronParser.Parse(text, in key));
-        return pattern.AtOrAfter(0) != NoneAfter
+        return pattern.FindAtOrAfter(0) != NoNextMatch
             ? pattern
             : throw new CalendarException(
                 CalendarError.NeverFires,
                 "",
                 0,
-                $"'{text}' never fires: no day from {Limits.YearMin} to {Limits.YearMax} matches it. Use a day that "
+                $"'{text}' never fires: no day from {Limits.MinYear} to {Limits.MaxYear} matches it. Use a day that "
                 + "exists in that month.");
     }
 
-    public override long AtOrAfter(long local)
+    public override long FindAtOrAfter(long local)
     {
         if (local < 0)
         {
             local = 0;
         }
 
-        if (local >= Limits.SecondsEnd)
+        if (local >= Limits.EndUnixSeconds)
         {
-            return NoneAfter;
+            return NoNextMatch;
         }
 
-        var day = (int)((ulong)local / EpochDays.DaySeconds);
-        EpochDays.FromDays(day, out var year, out var month, out var dayOfMonth);
-        var days = DaysOf(year, month);
+        var day = (int)((ulong)local / EpochDays.SecondsPerDay);
+        EpochDays.ToDate(day, out var year, out var month, out var dayOfMonth);
+        var days = GetMatchingDaysMask(year, month);
         if ((days >> dayOfMonth & 1) != 0)
         {
-            var second = TimeAtOrAfter((int)(local - ((long)day * EpochDays.DaySeconds)));
+            var second = FindTimeOfDayAtOrAfter((int)(local - ((long)day * EpochDays.SecondsPerDay)));
             if (second >= 0)
             {
-                return ((long)day * EpochDays.DaySeconds) + second;
+                return ((long)day * EpochDays.SecondsPerDay) + second;
             }
         }
 
         days &= (uint)(ulong.MaxValue << (dayOfMonth + 1));
         while (days == 0)
         {
-            if (!TryMonthAfter(ref year, ref month))
+            if (!TryMoveToNextMonth(ref year, ref month))
             {
-                return NoneAfter;
+                return NoNextMatch;
             }
 
-            days = CronDays.Of(in _masks, year, month);
+            days = CronDays.GetMatchingDaysMask(in _masks, year, month);
         }
 
-        var found = EpochDays.ToDays(year, month, BitOperations.TrailingZeroCount(days));
-        return ((long)found * EpochDays.DaySeconds) + _firstSecondOfDay;
+        var found = EpochDays.FromDate(year, month, BitOperations.TrailingZeroCount(days));
+        return ((long)found * EpochDays.SecondsPerDay) + _firstSecondOfDay;
     }
 
-    public override long AtOrBefore(long local)
+    public override long FindAtOrBefore(long local)
     {
         if (local < 0)
         {
-            return NoneBefore;
+            return NoPreviousMatch;
         }
 
-        if (local >= Limits.SecondsEnd)
+        if (local >= Limits.EndUnixSeconds)
         {
-            local = Limits.SecondsEnd - 1;
+            local = Limits.EndUnixSeconds - 1;
         }
 
-        var day = (int)((ulong)local / EpochDays.DaySeconds);
-        EpochDays.FromDays(day, out var year, out var month, out var dayOfMonth);
-        var days = DaysOf(year, month);
+        var day = (int)((ulong)local / EpochDays.SecondsPerDay);
+        EpochDays.ToDate(day, out var year, out var month, out var dayOfMonth);
+        var days = GetMatchingDaysMask(year, month);
         if ((days >> dayOfMonth & 1) != 0)
         {
-            var second = TimeAtOrBefore((int)(local - ((long)day * EpochDays.DaySeconds)));
+            var second = FindTimeOfDayAtOrBefore((int)(local - ((long)day * EpochDays.SecondsPerDay)));
             if (second >= 0)
             {
-                return ((long)day * EpochDays.DaySeconds) + second;
+                return ((long)day * EpochDays.SecondsPerDay) + second;
             }
         }
 
         days &= (1u << dayOfMonth) - 1;
         while (days == 0)
         {
-            if (!TryMonthBefore(ref year, ref month))
+            if (!TryMoveToPreviousMonth(ref year, ref month))
             {
-                return NoneBefore;
+                return NoPreviousMatch;
             }
 
-            days = CronDays.Of(in _masks, year, month);
+            days = CronDays.GetMatchingDaysMask(in _masks, year, month);
         }
 
-        var found = EpochDays.ToDays(year, month, BitOperations.Log2(days));
-        return ((long)found * EpochDays.DaySeconds) + _lastSecondOfDay;
+        var found = EpochDays.FromDate(year, month, BitOperations.Log2(days));
+        return ((long)found * EpochDays.SecondsPerDay) + _lastSecondOfDay;
     }
 
     /// <summary>
     /// Counts the matching local times in an inclusive range without enumerating them: the number of matching days
     /// times the matches per day, adjusted for the partial first and last day.
     /// </summary>
-    public override long? CountWithin(long first, long last)
+    public override long? CountMatches(long first, long last)
     {
-        var (firstDay, lastDay) = (EpochDays.DayOf(first), EpochDays.DayOf(last));
-        var timesOfDay = (long)BitOperations.PopCount(_masks.Hours) * TimesPerHour;
-        return (CountDays(firstDay, lastDay) * timesOfDay)
-            + TimesBefore((int)(last - ((long)lastDay * EpochDays.DaySeconds)))
-            - TimesBefore((int)(first - ((long)firstDay * EpochDays.DaySeconds)))
+        var (firstDay, lastDay) = (EpochDays.FromSeconds(first), EpochDays.FromSeconds(last));
+        var timesOfDay = (long)BitOperations.PopCount(_masks.Hours) * MatchesPerHour;
+        return (CountMatchingDays(firstDay, lastDay) * timesOfDay)
+            + CountTimesOfDayBefore((int)(last - ((long)lastDay * EpochDays.SecondsPerDay)))
+            - CountTimesOfDayBefore((int)(first - ((long)firstDay * EpochDays.SecondsPerDay)))
             + 1;
     }
 
-    private int TimesPerHour => BitOperations.PopCount(_masks.Minutes) * BitOperations.PopCount(_masks.Seconds);
+    private int MatchesPerHour => BitOperations.PopCount(_masks.Minutes) * BitOperations.PopCount(_masks.Seconds);
 
     /// <summary>Number of matching days from the first day (included) to the last (excluded).</summary>
-    private long CountDays(int first, int last)
+    private long CountMatchingDays(int first, int last)
     {
         var count = 0L;
-        EpochDays.FromDays(first, out var year, out var month, out _);
-        for (var begin = EpochDays.ToDays(year, month, 1); begin < last; begin = EpochDays.ToDays(year, month, 1))
+        EpochDays.ToDate(first, out var year, out var month, out _);
+        for (var begin = EpochDays.FromDate(year, month, 1); begin < last; begin = EpochDays.FromDate(year, month, 1))
         {
             // Bit 1 stands for the first day of the month.
-            var days = DaysOf(year, month) & (uint)UpTo(Math.Min(31, last - begin));
+            var days = GetMatchingDaysMask(year, month) & (uint)MaskUpToBit(Math.Min(31, last - begin));
             days &= (uint)(ulong.MaxValue << Math.Max(0, first - begin + 1));
             count += BitOperations.PopCount(days);
             (year, month) = month == 12 ? (year + 1, 1) : (year, month + 1);
@@ -152,56 +152,56 @@ internal sealed class CronPattern : LocalTimes
     }
 
     /// <summary>Counts the matching times of day before the given second.</summary>
-    private long TimesBefore(int secondOfDay)
+    private long CountTimesOfDayBefore(int secondOfDay)
     {
         var (hour, rest) = Math.DivRem(secondOfDay, 3_600);
         var (minute, second) = Math.DivRem(rest, 60);
-        var count = (long)BitOperations.PopCount(_masks.Hours & (uint)UpTo(hour - 1)) * TimesPerHour;
+        var count = (long)BitOperations.PopCount(_masks.Hours & (uint)MaskUpToBit(hour - 1)) * MatchesPerHour;
         if ((_masks.Hours >> hour & 1) != 0)
         {
-            count += BitOperations.PopCount(_masks.Minutes & UpTo(minute - 1)) * BitOperations.PopCount(_masks.Seconds);
+            count += BitOperations.PopCount(_masks.Minutes & MaskUpToBit(minute - 1)) * BitOperations.PopCount(_masks.Seconds);
             count += (_masks.Minutes >> minute & 1) != 0
-                ? BitOperations.PopCount(_masks.Seconds & UpTo(second - 1))
+                ? BitOperations.PopCount(_masks.Seconds & MaskUpToBit(second - 1))
                 : 0;
         }
 
         return count;
     }
 
-    private uint DaysOf(int year, int month) =>
-        (_masks.Months >> month & 1) != 0 && _masks.Years.Has(year) ? CronDays.Of(in _masks, year, month) : 0;
+    private uint GetMatchingDaysMask(int year, int month) =>
+        (_masks.Months >> month & 1) != 0 && _masks.Years.Contains(year) ? CronDays.GetMatchingDaysMask(in _masks, year, month) : 0;
 
     /// <summary>
     /// Moves to the next month that the pattern allows, which may be years later. Returns false after the last year.
     /// </summary>
-    private bool TryMonthAfter(ref int year, ref int month)
+    private bool TryMoveToNextMonth(ref int year, ref int month)
     {
-        var months = _masks.Years.Has(year) ? _masks.Months & (uint)(ulong.MaxValue << (month + 1)) : 0;
+        var months = _masks.Years.Contains(year) ? _masks.Months & (uint)(ulong.MaxValue << (month + 1)) : 0;
         while (months == 0)
         {
-            if (++year > Limits.YearMax)
+            if (++year > Limits.MaxYear)
             {
                 return false;
             }
 
-            months = _masks.Years.Has(year) ? _masks.Months : 0u;
+            months = _masks.Years.Contains(year) ? _masks.Months : 0u;
         }
 
         month = BitOperations.TrailingZeroCount(months);
         return true;
     }
 
-    private bool TryMonthBefore(ref int year, ref int month)
+    private bool TryMoveToPreviousMonth(ref int year, ref int month)
     {
-        var months = _masks.Years.Has(year) ? _masks.Months & ((1u << month) - 1) : 0;
+        var months = _masks.Years.Contains(year) ? _masks.Months & ((1u << month) - 1) : 0;
         while (months == 0)
         {
-            if (--year < Limits.YearMin)
+            if (--year < Limits.MinYear)
             {
                 return false;
             }
 
-            months = _masks.Years.Has(year) ? _masks.Months : 0u;
+            months = _masks.Years.Contains(year) ? _masks.Months : 0u;
         }
 
         month = BitOperations.Log2(months);
@@ -209,7 +209,7 @@ internal sealed class CronPattern : LocalTimes
     }
 
     /// <summary>The first matching second of the day, starting from the given second; -1 if there is none.</summary>
-    private int TimeAtOrAfter(int secondOfDay)
+    private int FindTimeOfDayAtOrAfter(int secondOfDay)
     {
         if (secondOfDay <= _firstSecondOfDay)
         {
@@ -227,25 +227,25 @@ internal sealed class CronPattern : LocalTimes
         {
             if ((_masks.Minutes >> minute & 1) != 0 && _masks.Seconds >> second is > 0 and var seconds)
             {
-                return Seconds(hour, minute, second + BitOperations.TrailingZeroCount(seconds));
+                return ToSecondOfDay(hour, minute, second + BitOperations.TrailingZeroCount(seconds));
             }
 
             // The minute is at most 59, so the shift count stays below 64.
             if (_masks.Minutes >> (minute + 1) is > 0 and var minutes)
             {
                 var next = minute + 1 + BitOperations.TrailingZeroCount(minutes);
-                return Seconds(hour, next, BitOperations.TrailingZeroCount(_masks.Seconds));
+                return ToSecondOfDay(hour, next, BitOperations.TrailingZeroCount(_masks.Seconds));
             }
         }
 
         var later = _masks.Hours >> (hour + 1);
-        return Seconds(
+        return ToSecondOfDay(
             hour + 1 + BitOperations.TrailingZeroCount(later),
             BitOperations.TrailingZeroCount(_masks.Minutes),
             BitOperations.TrailingZeroCount(_masks.Seconds));
     }
 
-    private int TimeAtOrBefore(int secondOfDay)
+    private int FindTimeOfDayAtOrBefore(int secondOfDay)
     {
         if (secondOfDay >= _lastSecondOfDay)
         {
@@ -261,23 +261,23 @@ internal sealed class CronPattern : LocalTimes
         var (minute, second) = Math.DivRem(rest, 60);
         if ((_masks.Hours >> hour & 1) != 0)
         {
-            if ((_masks.Minutes >> minute & 1) != 0 && (_masks.Seconds & UpTo(second)) is > 0 and var seconds)
+            if ((_masks.Minutes >> minute & 1) != 0 && (_masks.Seconds & MaskUpToBit(second)) is > 0 and var seconds)
             {
-                return Seconds(hour, minute, BitOperations.Log2(seconds));
+                return ToSecondOfDay(hour, minute, BitOperations.Log2(seconds));
             }
 
-            if ((_masks.Minutes & UpTo(minute - 1)) is > 0 and var minutes)
+            if ((_masks.Minutes & MaskUpToBit(minute - 1)) is > 0 and var minutes)
             {
-                return Seconds(hour, BitOperations.Log2(minutes), BitOperations.Log2(_masks.Seconds));
+                return ToSecondOfDay(hour, BitOperations.Log2(minutes), BitOperations.Log2(_masks.Seconds));
             }
         }
 
-        var earlier = _masks.Hours & (uint)UpTo(hour - 1);
-        return Seconds(
+        var earlier = _masks.Hours & (uint)MaskUpToBit(hour - 1);
+        return ToSecondOfDay(
             BitOperations.Log2(earlier), BitOperations.Log2(_masks.Minutes), BitOperations.Log2(_masks.Seconds));
     }
 
-    private static ulong UpTo(int bit) => (1ul << (bit + 1)) - 1;
+    private static ulong MaskUpToBit(int bit) => (1ul << (bit + 1)) - 1;
 
-    private static int Seconds(int hour, int minute, int second) => (hour * 3_600) + (minute * 60) + second;
+    private static int ToSecondOfDay(int hour, int minute, int second) => (hour * 3_600) + (minute * 60) + second;
 }

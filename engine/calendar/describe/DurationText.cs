@@ -9,17 +9,17 @@ internal static class DurationText
     {
         if (!DurationFormat.TryParse(text, out var span, hasDays: false))
         {
-            throw Reject(text, DurationFormat.TryParse(text, out _)
+            throw CreateError(text, DurationFormat.TryParse(text, out _)
                 ? "has days, which do not always have 24 hours. For 24 hours use 24h; for a time of day use a pattern "
                     + "such as '0 3 * * *'."
                 : "is not a valid duration. Use a value such as 30s, 15m or 1h30m.");
         }
 
-        return span.TotalMilliseconds is >= 1 and <= Limits.DurationMsMax and var ms
+        return span.TotalMilliseconds is >= 1 and <= Limits.MaxDurationMs and var ms
             ? (long)ms
-            : throw Reject(text, "must be 1ms to 100 years.");
+            : throw CreateError(text, "must be 1ms to 100 years.");
     }
 
-    private static CalendarException Reject(string text, string why) =>
-        new(CalendarError.Invalid, "duration", 0, $"'{text}' {why}");
+    private static CalendarException CreateError(string text, string problem) =>
+        new(CalendarError.Invalid, "duration", 0, $"'{text}' {problem}");
 }

@@ -51,10 +51,10 @@ public readonly record struct Explanation(
     public long? MovedToMs { get; init; }
 
     /// <summary>Sort key: the fire time, or the time of the clock change for a nonexistent local time.</summary>
-    internal long OrderMs { get; init; }
+    internal long SortKeyMs { get; init; }
 
-    internal static Explanation At(long occurrenceMs, int offsetSeconds, Reason reason, bool fires) =>
+    internal static Explanation ForOccurrence(long occurrenceMs, int offsetSeconds, Reason reason, bool fires) =>
         new(occurrenceMs, occurrenceMs + (offsetSeconds * 1_000L), offsetSeconds, reason,
             fires)
-        { OrderMs = occurrenceMs };
+        { SortKeyMs = occurrenceMs };
 }

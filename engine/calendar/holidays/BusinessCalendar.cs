@@ -8,55 +8,55 @@ namespace Sched.Calendar;
 public sealed class BusinessCalendar
 {
     /// <summary>The maximum number of consecutive non-business days. It bounds how far an occurrence moves.</summary>
-    public const int GapDaysMax = 366;
+    public const int MaxConsecutiveDaysOff = 366;
 
     /// <summary>The weekend of a calendar in which every day of the week can be a business day.</summary>
     public const string NoWeekend = "none";
 
     // Indexed by DayOfWeek.
-    private static readonly string[] Days = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
+    private static readonly string[] DayNames = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 
-    private readonly Exclusions _dates;
-    private readonly bool[] _isWeekend = new bool[7];
+    private readonly Exclusions _holidays;
+    private readonly bool[] _isWeekendByDay = new bool[7];
 
     /// <exception cref="CalendarException">There are too many consecutive non-business days.</exception>
     public BusinessCalendar(IReadOnlyCollection<DateRange> dates, IEnumerable<DayOfWeek> weekend)
     {
         ArgumentNullException.ThrowIfNull(dates);
         ArgumentNullException.ThrowIfNull(weekend);
-        _dates = new Exclusions(dates);
+        _holidays = new Exclusions(dates);
         foreach (var day in weekend)
         {
-            _isWeekend[(int)day] = true;
+            _isWeekendByDay[(int)day] = true;
         }
 
-        if (!_isWeekend.Contains(false))
+        if (!_isWeekendByDay.Contains(false))
         {
             throw new CalendarException(
                 CalendarError.Invalid, "weekend", 0, "Every day is a weekend day. Leave at least one business day.");
         }
 
-        LastDay = dates.Select(static range => range.LastDay).DefaultIfEmpty().Max();
+        LastHolidayDay = dates.Select(static range => range.LastDay).DefaultIfEmpty().Max();
         foreach (var (first, _) in dates)
         {
-            if (Next(first) - Previous(first) > GapDaysMax + 1)
+            if (BusinessDayOnOrAfter(first) - BusinessDayOnOrBefore(first) > MaxConsecutiveDaysOff + 1)
             {
                 var date = DateTime.UnixEpoch.AddDays(first).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
                 throw new CalendarException(
                     CalendarError.Invalid, "dates", 0,
-                    $"More than {GapDaysMax} consecutive days around {date} are excluded. Pause schedules instead.");
+                    $"More than {MaxConsecutiveDaysOff} consecutive days around {date} are excluded. Pause schedules instead.");
             }
         }
     }
 
     /// <summary>The last listed date; 0 if there is none.</summary>
-    public int LastDay { get; }
+    public int LastHolidayDay { get; }
 
     /// <summary>Reads dates as <see cref="DateRange.Parse"/> does, and a weekend as in the API.</summary>
     /// <exception cref="CalendarException">The calendar is invalid.</exception>
     public static BusinessCalendar Parse(IEnumerable<string> dates, IReadOnlyList<string> weekend) => new(
         [.. dates.Select(DateRange.Parse)],
-        NormalizeWeekend(weekend).Except([NoWeekend]).Select(static day => (DayOfWeek)Array.IndexOf(Days, day)));
+        NormalizeWeekend(weekend).Except([NoWeekend]).Select(static day => (DayOfWeek)Array.IndexOf(DayNames, day)));
 
     /// <summary>Returns weekend days from MON to SUN, or only <see cref="NoWeekend"/>. Default: SAT and SUN.</summary>
     /// <exception cref="CalendarException">A value is not a day.</exception>
@@ -65,31 +65,31 @@ public sealed class BusinessCalendar
         string[] given = [.. weekend.Select(static day => day.ToUpperInvariant())];
         return given.Length == 0 ? ["SAT", "SUN"]
             : given is [var only] && only.Equals(NoWeekend, StringComparison.OrdinalIgnoreCase) ? [NoWeekend]
-            : given.Except(Days).FirstOrDefault() is not { } unknown ? [.. Days[1..].Append(Days[0]).Intersect(given)]
+            : given.Except(DayNames).FirstOrDefault() is not { } unknown ? [.. DayNames[1..].Append(DayNames[0]).Intersect(given)]
             : throw new CalendarException(
                 CalendarError.Invalid, "weekend", 0, $"'{unknown}' is not a day. Use MON to SUN, or only none.");
     }
 
     /// <summary>Whether a day is neither a weekend day nor a listed date.</summary>
-    public bool IsBusinessDay(int day) => !_isWeekend[EpochDays.Weekday(day)] && !_dates.TryFind(day, out _, out _);
+    public bool IsBusinessDay(int day) => !_isWeekendByDay[EpochDays.GetDayOfWeek(day)] && !_holidays.TryFindRange(day, out _, out _);
 
     /// <summary>The first business day at or after a day.</summary>
-    public int Next(int day)
+    public int BusinessDayOnOrAfter(int day)
     {
         while (!IsBusinessDay(day))
         {
-            day = (_dates.TryFind(day, out _, out var last) ? last : day) + 1;
+            day = (_holidays.TryFindRange(day, out _, out var last) ? last : day) + 1;
         }
 
         return day;
     }
 
     /// <summary>The last business day at or before a day.</summary>
-    public int Previous(int day)
+    public int BusinessDayOnOrBefore(int day)
     {
         while (!IsBusinessDay(day))
         {
-            day = (_dates.TryFind(day, out var first, out _) ? first : day) - 1;
+            day = (_holidays.TryFindRange(day, out var first, out _) ? first : day) - 1;
         }
 
         return day;

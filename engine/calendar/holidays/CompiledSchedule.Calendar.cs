@@ -3,47 +3,47 @@ namespace Sched.Calendar;
 /// <content>Skips or moves the occurrences on non-business days.</content>
 public sealed partial class CompiledSchedule
 {
-    private const long DayMs = EpochDays.DaySeconds * 1_000L;
+    private const long DayMs = EpochDays.SecondsPerDay * 1_000L;
 
     // The number of each rule's first occurrences whose times of day are compared. A rule has the same times on all of
     // its days, so a few are enough.
-    private const int TimesCompared = 8;
+    private const int TimeOfDaySampleCount = 8;
 
-    private readonly BusinessCalendar? _calendar;
-    private readonly NonBusinessDayPolicy _nonBusinessDay;
+    private readonly BusinessCalendar? _businessCalendar;
+    private readonly NonBusinessDayPolicy _nonBusinessDayPolicy;
     private readonly long _timeOfDayMs;
 
     /// <summary>
     /// The time to which the calendar moves an occurrence; its own time if it stays. Except for
-    /// <see cref="TryNextMoved"/>, all other methods take and return unmoved times.
+    /// <see cref="TryGetNextMoved"/>, all other methods take and return unmoved times.
     /// </summary>
-    public long MovedTo(long fireTimeMs)
+    public long GetMovedTimeMs(long fireTimeMs)
     {
-        if (_calendar is null || _nonBusinessDay == NonBusinessDayPolicy.Skip)
+        if (_businessCalendar is null || _nonBusinessDayPolicy == NonBusinessDayPolicy.Skip)
         {
             return fireTimeMs;
         }
 
         // Use the rule's time of day, because a clock change on the non-business day may have shifted the occurrence.
-        var day = DayOf(fireTimeMs);
-        var target = _nonBusinessDay == NonBusinessDayPolicy.Next ? _calendar.Next(day) : _calendar.Previous(day);
-        return target == day || target < 0 ? fireTimeMs : InstantOfLocalMs((target * DayMs) + _timeOfDayMs);
+        var day = GetLocalDay(fireTimeMs);
+        var target = _nonBusinessDayPolicy == NonBusinessDayPolicy.Next ? _businessCalendar.BusinessDayOnOrAfter(day) : _businessCalendar.BusinessDayOnOrBefore(day);
+        return target == day || target < 0 ? fireTimeMs : LocalToUnixMs((target * DayMs) + _timeOfDayMs);
     }
 
     /// <summary>Finds the first time after the given one at which a run is due, once occurrences are moved.</summary>
-    public bool TryNextMoved(long afterMs, out long movedMs)
+    public bool TryGetNextMoved(long afterMs, out long movedMs)
     {
         // Earlier occurrences can be moved past the given time. Moving preserves their order.
         var ms = afterMs;
-        while (_nonBusinessDay == NonBusinessDayPolicy.Next && TryPrevious(ms + 1, out var earlierMs)
-            && MovedTo(earlierMs) > afterMs)
+        while (_nonBusinessDayPolicy == NonBusinessDayPolicy.Next && TryGetPrevious(ms + 1, out var earlierMs)
+            && GetMovedTimeMs(earlierMs) > afterMs)
         {
             ms = earlierMs - 1;
         }
 
-        while (TryNext(ms, out ms))
+        while (TryGetNext(ms, out ms))
         {
-            if ((movedMs = MovedTo(ms)) > afterMs)
+            if ((movedMs = GetMovedTimeMs(ms)) > afterMs)
             {
                 return true;
             }
@@ -55,40 +55,40 @@ public sealed partial class CompiledSchedule
 
     private bool IsSkippedByCalendar(long occurrenceMs, ref int firstDay, ref int lastDay)
     {
-        if (_calendar is null || _nonBusinessDay != NonBusinessDayPolicy.Skip)
+        if (_businessCalendar is null || _nonBusinessDayPolicy != NonBusinessDayPolicy.Skip)
         {
             return false;
         }
 
-        var day = DayOf(occurrenceMs);
-        (firstDay, lastDay) = (_calendar.Previous(day) + 1, _calendar.Next(day) - 1);
+        var day = GetLocalDay(occurrenceMs);
+        (firstDay, lastDay) = (_businessCalendar.BusinessDayOnOrBefore(day) + 1, _businessCalendar.BusinessDayOnOrAfter(day) - 1);
         return firstDay <= lastDay;
     }
 
     // Of the occurrences that land on the same time, the nearest one fires.
-    private Explanation WithMove(Explanation row)
+    private Explanation ApplyCalendarMove(Explanation row)
     {
-        if (row is not { Fires: true, FireTimeMs: { } ms } || (MovedTo(ms) is var movedMs && movedMs == ms))
+        if (row is not { Fires: true, FireTimeMs: { } ms } || (GetMovedTimeMs(ms) is var movedMs && movedMs == ms))
         {
             return row;
         }
 
-        var isMerged = (movedMs > ms ? TryNext(ms, out var nearerMs) : TryPrevious(ms, out nearerMs))
-            && MovedTo(nearerMs) == movedMs;
+        var isMerged = (movedMs > ms ? TryGetNext(ms, out var nearerMs) : TryGetPrevious(ms, out nearerMs))
+            && GetMovedTimeMs(nearerMs) == movedMs;
         return row with { MovedToMs = movedMs, Reason = isMerged ? Reason.Merged : Reason.Moved, Fires = !isMerged };
     }
 
     // With several times of day, moving would change the order of occurrences.
-    private long FindTimeOfDay()
+    private long FindSingleTimeOfDayMs()
     {
         long[] times =
         [
-            .. _specs.SelectMany(static spec => spec.Explain(0, Limits.SecondsEnd * 1_000)
+            .. _rules.SelectMany(static spec => spec.Explain(0, Limits.EndUnixSeconds * 1_000)
                     .Where(static row => row.Reason is not (Reason.GapNextValid or Reason.GapShifted))
-                    .Take(TimesCompared))
+                    .Take(TimeOfDaySampleCount))
                 .Select(static row => row.LocalMs % DayMs).Distinct(),
         ];
-        return times.Length <= 1 && !Array.Exists(_specs, static spec => spec is IntervalTimes)
+        return times.Length <= 1 && !Array.Exists(_rules, static spec => spec is IntervalTimes)
             ? times.FirstOrDefault()
             : throw new CalendarException(
                 CalendarError.Invalid, "non-business-day", 0,

@@ -3,8 +3,8 @@ namespace Sched.Calendar;
 /// <summary>Local dates on which a schedule does not fire, as ranges that neither overlap nor touch.</summary>
 internal sealed class Exclusions
 {
-    private readonly int[] _firstDays;
-    private readonly int[] _lastDays;
+    private readonly int[] _rangeFirstDays;
+    private readonly int[] _rangeLastDays;
 
     public Exclusions(IEnumerable<DateRange> ranges)
     {
@@ -21,18 +21,18 @@ internal sealed class Exclusions
             }
         }
 
-        _firstDays = [.. merged.Select(static range => range.FirstDay)];
-        _lastDays = [.. merged.Select(static range => range.LastDay)];
+        _rangeFirstDays = [.. merged.Select(static range => range.FirstDay)];
+        _rangeLastDays = [.. merged.Select(static range => range.LastDay)];
     }
 
-    public bool IsEmpty => _firstDays.Length == 0;
+    public bool IsEmpty => _rangeFirstDays.Length == 0;
 
     /// <summary>Finds the range that contains a local day.</summary>
-    public bool TryFind(int day, out int firstDay, out int lastDay)
+    public bool TryFindRange(int day, out int firstDay, out int lastDay)
     {
-        var index = Array.BinarySearch(_firstDays, day);
+        var index = Array.BinarySearch(_rangeFirstDays, day);
         index = index < 0 ? ~index - 1 : index;
-        (firstDay, lastDay) = index < 0 ? (0, -1) : (_firstDays[index], _lastDays[index]);
+        (firstDay, lastDay) = index < 0 ? (0, -1) : (_rangeFirstDays[index], _rangeLastDays[index]);
         return index >= 0 && day <= lastDay;
     }
 }

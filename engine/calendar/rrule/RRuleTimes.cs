@@ -10,19 +10,19 @@ namespace Sched.Calendar;
 /// </summary>
 internal sealed class RRuleTimes : LocalTimes
 {
-    private readonly RRuleText _text;
-    private readonly RRuleSteps _steps;
-    private readonly StepBudget? _budget;
-    private readonly int _periodsMax;
-    private readonly bool _coversAllYears;
+    private readonly ParsedRRule _parsedRule;
+    private readonly RRuleCostEstimator _costEstimator;
+    private readonly StepBudget? _stepBudget;
+    private readonly int _maxSearchPeriods;
+    private readonly bool _searchCoversAllYears;
 
     // The cached page of expanded times. Pages are immutable and replaced as a whole, so threads can read it without a
     // lock.
-    private volatile Page _page = new(0, -1, []);
+    private volatile Page _cachedPage = new(0, -1, []);
 
-    private RRuleTimes(RRuleText text, StepBudget? budget)
+    private RRuleTimes(ParsedRRule text, StepBudget? budget)
     {
-        (_text, _steps, _budget) = (text, new RRuleSteps(text), budget);
+        (_parsedRule, _costEstimator, _stepBudget) = (text, new RRuleCostEstimator(text), budget);
 
         // An upper bound on the number of recurrence periods from 1970 to 2199. A rule with no match in that many
         // periods never fires again.
@@ -33,9 +33,9 @@ internal sealed class RRuleTimes : LocalTimes
             RRuleFrequency.Monthly => 3_000,
             _ => 300,
         };
-        var affordable = (int)Math.Max(4, Limits.RRuleStepsMax / text.CandidatesPerPeriod);
-        _coversAllYears = allPeriods <= affordable;
-        _periodsMax = Math.Min(allPeriods, affordable);
+        var affordable = (int)Math.Max(4, Limits.MaxRRuleSearchSteps / text.CandidatesPerPeriod);
+        _searchCoversAllYears = allPeriods <= affordable;
+        _maxSearchPeriods = Math.Min(allPeriods, affordable);
     }
 
     public override bool IsIntervalLike => false;
@@ -44,94 +44,94 @@ internal sealed class RRuleTimes : LocalTimes
     /// <exception cref="CalendarException">The rule is not valid, or never fires.</exception>
     public static LocalTimes Parse(string text, StepBudget? budget = null)
     {
-        var rule = new RRuleTimes(RRuleText.Parse(text), budget);
-        var hasCount = rule._text.HasCount;
-        var first = rule.Expand(0, Limits.SecondsEnd - 1, hasCount ? Limits.RRuleCountMax : 1);
+        var rule = new RRuleTimes(ParsedRRule.Parse(text), budget);
+        var hasCount = rule._parsedRule.HasCount;
+        var first = rule.ExpandOccurrences(0, Limits.EndUnixSeconds - 1, hasCount ? Limits.MaxRRuleCount : 1);
         if (first.Length == 0)
         {
             throw new CalendarException(
                 CalendarError.NeverFires, "RRULE", 0, $"'{text}' never fires from 1970 to 2199. Correct the rule.");
         }
 
-        rule._page = new Page(0, first[0], first);
+        rule._cachedPage = new Page(0, first[0], first);
         return hasCount ? new ListedTimes(first) : rule;
     }
 
-    public override long AtOrAfter(long local)
+    public override long FindAtOrAfter(long local)
     {
         local = Math.Max(local, 0);
-        if (local >= Limits.SecondsEnd)
+        if (local >= Limits.EndUnixSeconds)
         {
-            return NoneAfter;
+            return NoNextMatch;
         }
 
-        var page = _page;
-        if (!page.TryAtOrAfter(local, out var found))
+        var page = _cachedPage;
+        if (!page.TryFindAtOrAfter(local, out var found))
         {
             // Start with a small page, because most callers need only one or two results. Grow it as a caller keeps
             // iterating.
-            var timesMax = Math.Clamp(4 * page.Times.Length, 4, Limits.RRulePageTimes);
-            var times = Expand(local, Limits.SecondsEnd - 1, timesMax);
-            var isLast = times.Length < timesMax;
-            page = new Page(local, isLast ? Limits.SecondsEnd - 1 : times[^1], times);
-            _page = page;
-            found = times.Length > 0 ? times[0] : NoneAfter;
+            var maxTimes = Math.Clamp(4 * page.Times.Length, 4, Limits.RRuleTimesPerPage);
+            var times = ExpandOccurrences(local, Limits.EndUnixSeconds - 1, maxTimes);
+            var isLast = times.Length < maxTimes;
+            page = new Page(local, isLast ? Limits.EndUnixSeconds - 1 : times[^1], times);
+            _cachedPage = page;
+            found = times.Length > 0 ? times[0] : NoNextMatch;
         }
 
         return found;
     }
 
-    public override long AtOrBefore(long local)
+    public override long FindAtOrBefore(long local)
     {
         if (local < 0)
         {
-            return NoneBefore;
+            return NoPreviousMatch;
         }
 
-        local = Math.Min(local, Limits.SecondsEnd - 1);
-        if (_page.TryAtOrBefore(local, out var found))
+        local = Math.Min(local, Limits.EndUnixSeconds - 1);
+        if (_cachedPage.TryFindAtOrBefore(local, out var found))
         {
             return found;
         }
 
         // Ical.Net can only search forwards, so expand the rule over a window that ends at the given time, and enlarge
         // the window until it contains a match.
-        var days = Math.Clamp(Limits.RRulePageTimes / _text.TimesOfDay, 2, 64);
-        for (var span = days * EpochDays.DaySeconds; ; span *= 8)
+        var days = Math.Clamp(Limits.RRuleTimesPerPage / _parsedRule.TimesOfDayCount, 2, 64);
+        for (var span = days * EpochDays.SecondsPerDay; ; span *= 8)
         {
             var from = Math.Max(0, local - span);
-            var times = Expand(from, local, int.MaxValue);
+            var times = ExpandOccurrences(from, local, int.MaxValue);
             if (times.Length > 0)
             {
-                _page = new Page(from, local, times);
+                _cachedPage = new Page(from, local, times);
                 return times[^1];
             }
 
             if (from == 0)
             {
-                return NoneBefore;
+                return NoPreviousMatch;
             }
         }
     }
 
-    /// <summary>The local times in [from, to] in order, at most <paramref name="timesMax"/>.</summary>
-    private long[] Expand(long from, long to, int timesMax)
+    /// <summary>The local times in [from, to] in order, at most <paramref name="maxTimes"/>.</summary>
+    private long[] ExpandOccurrences(long from, long to, int maxTimes)
     {
         var times = new List<long>();
-        _budget?.Spend(_steps.CostToStart(from));
-        var periodsMax = (int)Math.Min(_periodsMax, 1 + ((_budget?.Left ?? long.MaxValue - 1) / _steps.PerPeriod));
+        _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsToFirst(from));
+        var maxPeriods = (int)Math.Min(_maxSearchPeriods, 1 + ((_stepBudget?.RemainingSteps ?? long.MaxValue - 1) / _costEstimator.StepsPerPeriod));
         try
         {
             var begin = ToDateTime(from - 1 < 0 ? 0 : from - 1);
-            var options = new EvaluationOptions { MaxUnmatchedIncrementsLimit = periodsMax };
+            var options = new EvaluationOptions { MaxUnmatchedIncrementsLimit = maxPeriods };
             var last = from;
-            foreach (var occurrence in NewEvent().GetOccurrences(new CalDateTime(begin, null), options))
+            foreach (var occurrence in CreateIcalEvent().GetOccurrences(new CalDateTime(begin, null), options))
             {
                 var local = (occurrence.Period.StartTime.Value.Ticks - DateTime.UnixEpoch.Ticks)
                     / TimeSpan.TicksPerSecond;
-                _budget?.Spend(_steps.CostBetween(Math.Min(last, local), local));
+                _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsBetween(Math.Min(last, local), local));
                 last = local;
-                if (local > to || times.Count == timesMax)
+                if (local > to || times.Count == maxTimes)
                 {
                     break;
                 }
@@ -146,10 +146,10 @@ internal sealed class RRuleTimes : LocalTimes
         {
             // Ical.Net hit the iteration limit. If the search already covered all supported years, the rule never fires
             // again.
-            _budget?.Spend(periodsMax * _steps.PerPeriod);
-            if (!_coversAllYears)
+            _stepBudget?.ConsumeSteps(maxPeriods * _costEstimator.StepsPerPeriod);
+            if (!_searchCoversAllYears)
             {
-                throw TooManySteps();
+                throw TooManyStepsError();
             }
         }
         catch (EvaluationOutOfRangeException)
@@ -160,34 +160,34 @@ internal sealed class RRuleTimes : LocalTimes
         {
             // The library fails on some rules although they are well-formed. Report the rule as not valid.
             throw new CalendarException(
-                CalendarError.Invalid, "RRULE", 0, $"'{_text.Rule}' cannot be expanded: {error.Message}");
+                CalendarError.Invalid, "RRULE", 0, $"'{_parsedRule.NormalizedRule}' cannot be expanded: {error.Message}");
         }
 
         return [.. times];
     }
 
-    private CalendarException TooManySteps() => new(
+    private CalendarException TooManyStepsError() => new(
         CalendarError.BudgetExceeded,
         "RRULE",
         0,
-        $"'{_text.Rule}' checks more than {Limits.RRuleStepsMax} candidates without a match. Simplify the rule.");
+        $"'{_parsedRule.NormalizedRule}' checks more than {Limits.MaxRRuleSearchSteps} candidates without a match. Simplify the rule.");
 
-    private CalendarEvent NewEvent() => new()
+    private CalendarEvent CreateIcalEvent() => new()
     {
-        Start = new CalDateTime(_text.Start, null),
-        RecurrenceRule = new RecurrencePattern(_text.Rule),
+        Start = new CalDateTime(_parsedRule.DtStart, null),
+        RecurrenceRule = new RecurrencePattern(_parsedRule.NormalizedRule),
     };
 
     private static DateTime ToDateTime(long local) =>
         DateTime.SpecifyKind(DateTime.UnixEpoch, DateTimeKind.Unspecified).AddSeconds(local);
 
-    /// <summary>All times of the rule in [<paramref name="From"/>, <paramref name="To"/>].</summary>
-    private sealed record Page(long From, long To, long[] Times)
+    /// <summary>All times of the rule in [<paramref name="FromLocalSeconds"/>, <paramref name="ToLocalSeconds"/>].</summary>
+    private sealed record Page(long FromLocalSeconds, long ToLocalSeconds, long[] Times)
     {
-        public bool TryAtOrAfter(long local, out long found)
+        public bool TryFindAtOrAfter(long local, out long found)
         {
-            found = NoneAfter;
-            if (local < From || local > To)
+            found = NoNextMatch;
+            if (local < FromLocalSeconds || local > ToLocalSeconds)
             {
                 return false;
             }
@@ -200,13 +200,13 @@ internal sealed class RRuleTimes : LocalTimes
                 return true;
             }
 
-            return To == Limits.SecondsEnd - 1;
+            return ToLocalSeconds == Limits.EndUnixSeconds - 1;
         }
 
-        public bool TryAtOrBefore(long local, out long found)
+        public bool TryFindAtOrBefore(long local, out long found)
         {
-            found = NoneBefore;
-            if (local < From || local > To)
+            found = NoPreviousMatch;
+            if (local < FromLocalSeconds || local > ToLocalSeconds)
             {
                 return false;
             }
@@ -219,7 +219,7 @@ internal sealed class RRuleTimes : LocalTimes
                 return true;
             }
 
-            return From == 0;
+            return FromLocalSeconds == 0;
         }
     }
 }

@@ -12,7 +12,7 @@ public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Comma
     public ulong? Replaces { get; init; }
 
     /// <summary>Identifies a setting's value. An absent setting has an empty value.</summary>
-    public static ulong HashOf(ReadOnlyMemory<byte> value) => ContentHash.Hash(value.Span);
+    public static ulong HashOf(ReadOnlyMemory<byte> value) => ContentHash.HashBytes(value.Span);
 
     internal override Result Apply(JobEngine engine) => engine.ClusterSettings.Put(this);
 
@@ -23,43 +23,43 @@ public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Comma
 /// <summary>The cluster settings stored by <see cref="PutSetting"/>.</summary>
 internal sealed class ClusterSettings : ISnapshotPart
 {
-    private readonly SortedDictionary<string, ReadOnlyMemory<byte>> _all = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ReadOnlyMemory<byte>> _valuesByName = new(StringComparer.Ordinal);
 
     /// <summary>Returns an empty value if the setting is absent.</summary>
-    public ReadOnlyMemory<byte> Find(string name) => _all.GetValueOrDefault(name);
+    public ReadOnlyMemory<byte> GetValueOrEmpty(string name) => _valuesByName.GetValueOrDefault(name);
 
     /// <summary>All settings with a given name prefix, sorted by name.</summary>
-    public IReadOnlyList<KeyValuePair<string, ReadOnlyMemory<byte>>> List(string prefix) =>
-        [.. _all.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal))];
+    public IReadOnlyList<KeyValuePair<string, ReadOnlyMemory<byte>>> ListByPrefix(string prefix) =>
+        [.. _valuesByName.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal))];
 
     public Result Put(PutSetting put)
     {
-        var isNew = !put.Value.IsEmpty && !_all.ContainsKey(put.Name);
-        if (!CommandBounds.IsValid(put) || (isNew && _all.Count == Limits.SettingsMax))
+        var isNew = !put.Value.IsEmpty && !_valuesByName.ContainsKey(put.Name);
+        if (!CommandBounds.IsValid(put) || (isNew && _valuesByName.Count == Limits.MaxClusterSettings))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        if (put.Replaces is { } expected && expected != PutSetting.HashOf(Find(put.Name)))
+        if (put.Replaces is { } expected && expected != PutSetting.HashOf(GetValueOrEmpty(put.Name)))
         {
-            return Result.Of(ResultCode.ChangedConcurrently);
+            return Result.FromCode(ResultCode.ChangedConcurrently);
         }
 
         if (put.Value.IsEmpty)
         {
-            _all.Remove(put.Name);
+            _valuesByName.Remove(put.Name);
         }
         else
         {
-            _all[put.Name] = put.Value.ToArray();
+            _valuesByName[put.Name] = put.Value.ToArray();
         }
 
-        return Result.Of(ResultCode.Done);
+        return Result.FromCode(ResultCode.Done);
     }
 
     public void SerializeFields(ref SnapshotFields fields) => fields.SerializeList(
-        _all,
+        _valuesByName,
         new("", default),
         static (ref fields, setting) => new(fields.Serialize(setting.Key), fields.Serialize(setting.Value)),
-        setting => _all.Add(setting.Key, setting.Value));
+        setting => _valuesByName.Add(setting.Key, setting.Value));
 }

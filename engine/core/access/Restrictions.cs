@@ -12,20 +12,20 @@ public readonly record struct Restrictions
     /// need to look. The command does not apply to a job, batch or schedule revision with a higher number. One with a
     /// lower number is the object that the leader saw, because numbers are never reused.
     /// </summary>
-    public long? CheckedSeq { get; init; }
+    public long? MaxAuthorizedSeq { get; init; }
 
     /// <summary>
     /// Whether the caller lacks the role for command jobs. It then cannot change a job that a batch's command follow-up
     /// is waiting for.
     /// </summary>
-    public bool WithoutCommands { get; init; }
+    public bool LacksCommandRole { get; init; }
 
     /// <summary>The ID of a token that must not have been revoked; 0 for none.</summary>
-    public long Token { get; init; }
+    public long ApiTokenId { get; init; }
 
     /// <summary>Whether the object with this sequence number is newer than the leader's check.</summary>
-    internal bool IsUnchecked(long seq) => seq > CheckedSeq;
+    internal bool IsNewerThanAuthorized(long seq) => seq > MaxAuthorizedSeq;
 
     /// <summary>Whether the caller may not change the jobs of this batch.</summary>
-    internal bool Protects(BatchState? batch) => WithoutCommands && batch is { MayStartCommand: true };
+    internal bool ForbidsChangingBatch(BatchState? batch) => LacksCommandRole && batch is { CanStartCommandJob: true };
 }

@@ -3,9 +3,9 @@ namespace Sched.Engine;
 /// <summary>An API token as stored in the cluster.</summary>
 /// <param name="Number">A unique ID that is never reused.</param>
 /// <param name="Name">The name of the token's user.</param>
-/// <param name="Hash">SHA-256 of its secret, or of the client certificate used instead.</param>
+/// <param name="SecretHash">SHA-256 of its secret, or of the client certificate used instead.</param>
 /// <param name="Grants">Its role bindings and expiry. Opaque to the engine.</param>
-public sealed record Token(long Number, string Name, ReadOnlyMemory<byte> Hash, ReadOnlyMemory<byte> Grants)
+public sealed record Token(long Number, string Name, ReadOnlyMemory<byte> SecretHash, ReadOnlyMemory<byte> Grants)
 {
     public const int HashBytes = 32;
 
@@ -13,7 +13,7 @@ public sealed record Token(long Number, string Name, ReadOnlyMemory<byte> Hash, 
     /// For a browser login, the ID of the API token used to log in, or 0 if none was used. Revoking that token also
     /// revokes the login. Null for an ordinary API token.
     /// </summary>
-    public long? OpenedBy { get; init; }
+    public long? LoginParentTokenId { get; init; }
 }
 
 /// <summary>
@@ -22,7 +22,7 @@ public sealed record Token(long Number, string Name, ReadOnlyMemory<byte> Hash, 
 /// </summary>
 public sealed record CreateToken(string Name, ReadOnlyMemory<byte> Hash, ReadOnlyMemory<byte> Grants) : Command
 {
-    /// <summary>See <see cref="Token.OpenedBy"/>.</summary>
+    /// <summary>See <see cref="Token.LoginParentTokenId"/>.</summary>
     public long? OpenedBy { get; init; }
 
     internal override Result Apply(JobEngine engine) => engine.TokenTable.Create(this);

@@ -3,64 +3,64 @@ namespace Sched.Engine;
 /// <summary>The firing alerts of all namespaces.</summary>
 internal sealed class AlertTable : ISnapshotPart
 {
-    private readonly SortedList<AlertKey, Alert> _firing = new(AlertKey.Order);
+    private readonly SortedList<AlertKey, Alert> _firingAlertsByKey = new(AlertKey.OrdinalComparer);
 
     /// <summary>All firing alerts, sorted by namespace.</summary>
-    public IReadOnlyList<Alert> All => [.. _firing.Values];
+    public IReadOnlyList<Alert> FiringAlerts => [.. _firingAlertsByKey.Values];
 
     /// <summary>Applies alert changes. The result contains the number of firing alerts.</summary>
-    public Result Change(ChangeAlerts change)
+    public Result ApplyChanges(ChangeAlerts change)
     {
         if (!Array.TrueForAll(change.Firing, CommandBounds.IsValid)
             || !Array.TrueForAll(change.Notifications, CommandBounds.IsValid))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
         foreach (var key in change.Resolved)
         {
-            _firing.Remove(key);
+            _firingAlertsByKey.Remove(key);
         }
 
         foreach (var alert in change.Firing)
         {
-            if (_firing.TryGetValue(alert.Key, out var existing))
+            if (_firingAlertsByKey.TryGetValue(alert.Key, out var existing))
             {
-                _firing[alert.Key] = alert with { SinceMs = existing.SinceMs, IsSilenced = existing.IsSilenced };
+                _firingAlertsByKey[alert.Key] = alert with { FiringSinceMs = existing.FiringSinceMs, IsSilenced = existing.IsSilenced };
             }
-            else if (_firing.Count < Limits.AlertsMax)
+            else if (_firingAlertsByKey.Count < Limits.MaxFiringAlerts)
             {
-                _firing.Add(alert.Key, alert with { IsSilenced = false });
+                _firingAlertsByKey.Add(alert.Key, alert with { IsSilenced = false });
             }
         }
 
-        return Result.Of(ResultCode.Done, _firing.Count);
+        return Result.FromCode(ResultCode.Done, _firingAlertsByKey.Count);
     }
 
-    public Result Silence(SilenceAlert silence)
+    public Result SetSilenced(SilenceAlert silence)
     {
-        if (!_firing.TryGetValue(silence.Key, out var existing))
+        if (!_firingAlertsByKey.TryGetValue(silence.Key, out var existing))
         {
-            return Result.Of(ResultCode.AlertNotFound);
+            return Result.FromCode(ResultCode.AlertNotFound);
         }
 
-        _firing[silence.Key] = existing with { IsSilenced = silence.IsSilenced };
-        return Result.Of(ResultCode.Done);
+        _firingAlertsByKey[silence.Key] = existing with { IsSilenced = silence.IsSilenced };
+        return Result.FromCode(ResultCode.Done);
     }
 
     public void SerializeFields(ref SnapshotFields fields) => fields.SerializeList(
-        All, new Alert(new AlertKey("", "", ""), 0, 0), SerializeAlert, alert => _firing.Add(alert.Key, alert));
+        FiringAlerts, new Alert(new AlertKey("", "", ""), 0, 0), SerializeAlert, alert => _firingAlertsByKey.Add(alert.Key, alert));
 
     private static Alert SerializeAlert(ref SnapshotFields fields, Alert alert) => new(
         new AlertKey(
             fields.Serialize(alert.Key.Namespace),
-            fields.Serialize(alert.Key.Name),
-            fields.Serialize(alert.Key.Object)),
-        fields.Serialize(alert.SinceMs),
+            fields.Serialize(alert.Key.Kind),
+            fields.Serialize(alert.Key.SubjectName)),
+        fields.Serialize(alert.FiringSinceMs),
         fields.Serialize(alert.Count))
     {
         Cause = fields.Serialize(alert.Cause),
-        UntilMs = fields.Serialize(alert.UntilMs),
+        RetriesEndAtMs = fields.Serialize(alert.RetriesEndAtMs),
         IsSilenced = fields.Serialize(alert.IsSilenced),
     };
 }

@@ -1,31 +1,31 @@
 namespace Sched.Engine;
 
 /// <summary>An alert notification for one channel. The leader creates and sends it; the engine stores it.</summary>
-/// <param name="Target">The name of the notification channel, such as "ops".</param>
+/// <param name="ChannelName">The name of the notification channel, such as "ops".</param>
 /// <param name="Body">The content. Opaque to the engine.</param>
-public readonly record struct NewNotification(string Target, ReadOnlyMemory<byte> Body);
+public readonly record struct NewNotification(string ChannelName, ReadOnlyMemory<byte> Body);
 
 /// <summary>A notification that has not been delivered yet.</summary>
 /// <param name="Number">A unique ID that is never reused, so receivers can deduplicate.</param>
-/// <param name="Target">See <see cref="NewNotification.Target"/>.</param>
-/// <param name="AtMs">When the notification was created.</param>
+/// <param name="ChannelName">See <see cref="NewNotification.ChannelName"/>.</param>
+/// <param name="CreatedAtMs">When the notification was created.</param>
 /// <param name="Body">See <see cref="NewNotification.Body"/>.</param>
-public sealed record Notification(long Number, string Target, long AtMs, ReadOnlyMemory<byte> Body);
+public sealed record Notification(long Number, string ChannelName, long CreatedAtMs, ReadOnlyMemory<byte> Body);
 
 /// <summary>Removes delivered or expired notifications.</summary>
 public sealed record AckNotifications(long[] Numbers) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.NotificationTable.Ack(this);
+    internal override Result Apply(JobEngine engine) => engine.NotificationTable.RemoveAcked(this);
 }
 
 /// <summary>Pending notifications.</summary>
 internal sealed class NotificationTable : ISnapshotPart
 {
-    private readonly Queue<Notification> _pending = [];
-    private long _lastNumber;
+    private readonly Queue<Notification> _pendingNotifications = [];
+    private long _lastNotificationNumber;
 
     /// <summary>All pending notifications, oldest first.</summary>
-    public IReadOnlyList<Notification> All => [.. _pending];
+    public IReadOnlyList<Notification> PendingNotifications => [.. _pendingNotifications];
 
     /// <summary>
     /// When the table is full, the oldest notifications are dropped, because they are the least relevant.
@@ -34,42 +34,42 @@ internal sealed class NotificationTable : ISnapshotPart
     {
         foreach (var notification in notifications)
         {
-            if (_pending.Count == Limits.NotificationsMax)
+            if (_pendingNotifications.Count == Limits.MaxPendingNotifications)
             {
-                _pending.Dequeue();
+                _pendingNotifications.Dequeue();
             }
 
-            _pending.Enqueue(new Notification(++_lastNumber, notification.Target, nowMs, notification.Body.ToArray()));
+            _pendingNotifications.Enqueue(new Notification(++_lastNotificationNumber, notification.ChannelName, nowMs, notification.Body.ToArray()));
         }
     }
 
     /// <summary>Removes acked notifications. The result value is the number still pending.</summary>
-    public Result Ack(AckNotifications ack)
+    public Result RemoveAcked(AckNotifications ack)
     {
         var numbers = ack.Numbers.ToHashSet();
-        for (var left = _pending.Count; left > 0; left--)
+        for (var left = _pendingNotifications.Count; left > 0; left--)
         {
-            var notification = _pending.Dequeue();
+            var notification = _pendingNotifications.Dequeue();
             if (!numbers.Contains(notification.Number))
             {
-                _pending.Enqueue(notification);
+                _pendingNotifications.Enqueue(notification);
             }
         }
 
-        return Result.Of(ResultCode.Done, _pending.Count);
+        return Result.FromCode(ResultCode.Done, _pendingNotifications.Count);
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastNumber = fields.Serialize(_lastNumber);
+        _lastNotificationNumber = fields.Serialize(_lastNotificationNumber);
         fields.SerializeList(
-            _pending,
+            _pendingNotifications,
             new Notification(0, "", 0, default),
             static (ref fields, notification) => new(
                 fields.Serialize(notification.Number),
-                fields.Serialize(notification.Target),
-                fields.Serialize(notification.AtMs),
+                fields.Serialize(notification.ChannelName),
+                fields.Serialize(notification.CreatedAtMs),
                 fields.Serialize(notification.Body)),
-            _pending.Enqueue);
+            _pendingNotifications.Enqueue);
     }
 }

@@ -4,26 +4,26 @@ namespace Sched.Engine;
 /// Audit rows, oldest first. When the list is full, a new row from a caller with at least a quarter of the rows evicts
 /// one of that caller's own, so a busy caller cannot hide other callers' changes.
 /// </summary>
-internal sealed class AuditList(int rowsMax)
+internal sealed class AuditList(int maxRows)
 {
     private const int CallerShareDivisor = 4;
 
     private readonly List<AuditRow> _rows = [];
-    private readonly SortedDictionary<string, int> _counts = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _rowCountsByCaller = new(StringComparer.Ordinal);
 
     public IReadOnlyList<AuditRow> Rows => _rows;
 
     public void Add(AuditRow row)
     {
-        var name = NameOf(row);
-        if (_rows.Count == rowsMax)
+        var name = GetCallerName(row);
+        if (_rows.Count == maxRows)
         {
-            var isOverShare = _counts.GetValueOrDefault(name) >= rowsMax / CallerShareDivisor;
-            RemoveAt(isOverShare ? _rows.FindIndex(old => NameOf(old) == name) : 0);
+            var isOverShare = _rowCountsByCaller.GetValueOrDefault(name) >= maxRows / CallerShareDivisor;
+            RemoveAt(isOverShare ? _rows.FindIndex(old => GetCallerName(old) == name) : 0);
         }
 
         _rows.Add(row);
-        _counts[name] = _counts.GetValueOrDefault(name) + 1;
+        _rowCountsByCaller[name] = _rowCountsByCaller.GetValueOrDefault(name) + 1;
     }
 
     /// <summary>Replaces the newest row after merging in another event from the same caller.</summary>
@@ -33,9 +33,9 @@ internal sealed class AuditList(int rowsMax)
     /// Returns the caller's token name, or its address if it has no token. The suffix in parentheses is removed,
     /// because the client can set it to anything.
     /// </summary>
-    public static string NameOf(AuditRow row) => row.Caller.Split(" (")[0];
+    public static string GetCallerName(AuditRow row) => row.Caller.Split(" (")[0];
 
-    public void RemoveBefore(long steadyMs)
+    public void RemoveOlderThan(long steadyMs)
     {
         while (_rows.Count > 0 && _rows[0].SteadyMs <= steadyMs)
         {
@@ -44,15 +44,15 @@ internal sealed class AuditList(int rowsMax)
     }
 
     public void SerializeFields(ref SnapshotFields fields) =>
-        fields.SerializeDeferred(_rows, AuditFields.Blank, AuditFields.Serialize, Add);
+        fields.SerializeDeferred(_rows, AuditFields.EmptyRow, AuditFields.SerializeRow, Add);
 
     private void RemoveAt(int index)
     {
-        var name = NameOf(_rows[index]);
+        var name = GetCallerName(_rows[index]);
         _rows.RemoveAt(index);
-        if (--_counts[name] == 0)
+        if (--_rowCountsByCaller[name] == 0)
         {
-            _counts.Remove(name);
+            _rowCountsByCaller.Remove(name);
         }
     }
 }

@@ -3,16 +3,16 @@ namespace Sched.Engine;
 /// <summary>A change made by a user or operator.</summary>
 /// <param name="Action">The kind of change.</param>
 /// <param name="Namespace">Empty if the change concerns the whole cluster.</param>
-/// <param name="Names">The names of the changed objects. For jobs, the first few IDs.</param>
-public sealed record AuditRow(AuditAction Action, string Namespace, string[] Names)
+/// <param name="ObjectNames">The names of the changed objects. For jobs, the first few IDs.</param>
+public sealed record AuditRow(AuditAction Action, string Namespace, string[] ObjectNames)
 {
     /// <summary>The event's sequence number, from 1.</summary>
-    public long Number { get; init; }
+    public long EventNumber { get; init; }
 
     public string Caller { get; init; } = "";
 
     /// <summary>The cluster time, for display.</summary>
-    public long AtMs { get; init; }
+    public long OccurredAtMs { get; init; }
 
     /// <summary>The event's time on the <see cref="ApplyContext.SteadyMs"/> clock.</summary>
     public long SteadyMs { get; init; }
@@ -21,16 +21,16 @@ public sealed record AuditRow(AuditAction Action, string Namespace, string[] Nam
     /// The sequence number of the newest run when the event occurred. Used to order events relative to schedule
     /// changes, which take their numbers from the same sequence.
     /// </summary>
-    public long LastSeq { get; init; }
+    public long LastRunSeq { get; init; }
 
     /// <summary>The number of jobs changed, for actions that specify job IDs.</summary>
-    public long Jobs { get; init; }
+    public long ChangedJobCount { get; init; }
 
     /// <summary>Settings that were changed or removed, with their previous values.</summary>
-    public AuditSetting[] Before { get; init; } = [];
+    public AuditSetting[] OldSettings { get; init; } = [];
 
     /// <summary>Settings that were changed or added, with their new values.</summary>
-    public AuditSetting[] After { get; init; } = [];
+    public AuditSetting[] NewSettings { get; init; } = [];
 }
 
 /// <summary>A setting as a string, named after the schedctl option that changes it.</summary>
@@ -87,7 +87,7 @@ public enum AuditAction : byte
 public sealed record RecordAuditEvent(AuditAction Action, string Name) : Command
 {
     internal override Result Apply(JobEngine engine) =>
-        Result.Of(CommandBounds.IsValid(this) ? ResultCode.Done : ResultCode.OutOfBounds);
+        Result.FromCode(CommandBounds.IsValid(this) ? ResultCode.Done : ResultCode.OutOfBounds);
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) => new(Action, "", [Name]);
 }

@@ -46,7 +46,7 @@ public sealed record CloseBatch(string Namespace, string Name) : Command
 /// </summary>
 public sealed record AcceptBatch(string Namespace, string Name) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.BatchHandler.Accept(this);
+    internal override Result Apply(JobEngine engine) => engine.BatchHandler.AcceptFailedBatch(this);
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
         new(AuditAction.AcceptBatch, Namespace, [Name]);

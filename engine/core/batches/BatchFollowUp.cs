@@ -11,7 +11,7 @@ internal struct BatchFollowUp : IRow
     /// </summary>
     public int ReservedBytes;
 
-    public static BatchFollowUp Of(bool exists, int reservedBytes = 0) =>
+    public static BatchFollowUp Create(bool exists, int reservedBytes = 0) =>
         exists ? new BatchFollowUp { Stage = FollowUpStage.Waiting, ReservedBytes = reservedBytes } : default;
 
     public void SerializeFields<TFields>(ref TFields fields)

@@ -5,7 +5,7 @@ namespace Sched.Engine;
 /// <summary>Commands that open, close, cancel and accept batches.</summary>
 internal sealed class BatchHandler(
     ApplyContext entry,
-    EntryReads reads,
+    EntryRecordCache reads,
     RunTable runs,
     QueueTable queues,
     BatchTable batches,
@@ -16,59 +16,59 @@ internal sealed class BatchHandler(
     {
         if (!queues.TryFindNamespace(open.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         if (!CommandBounds.IsValid(open.Batch) || open.Batch.Id.IsEmpty)
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var run = -1;
-        if (open.Run != 0 && !(runs.TryGetOptionSlot(open.Run, out run)
-            && queues[runs.OptionRows.Peek(run).Options.Queue].Namespace == space.Number
-            && (batches.BatchOf(open.Run) is not { } other || other.Number == open.Run)))
+        var optionSlot = -1;
+        if (open.Run != 0 && !(runs.TryGetOptionSlot(open.Run, out optionSlot)
+            && queues[runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId].NamespaceNumber == space.Number
+            && (batches.FindByJob(open.Run) is not { } other || other.Number == open.Run)))
         {
-            return Result.Of(ResultCode.BatchNotFound);
+            return Result.FromCode(ResultCode.BatchNotFound);
         }
 
         var name = Encoding.UTF8.GetString(open.Batch.Id.Span);
-        if ((batches.FindByRun(open.Run) ?? batches.Index.Find(space.Number, open.Batch.Id.Span)) is { } existing)
+        if ((batches.FindByScheduleRun(open.Run) ?? batches.Index.Find(space.Number, open.Batch.Id.Span)) is { } existing)
         {
             var isSame = existing.ContentHash == open.Batch.ContentHash
-                && existing.Name == name && (existing.Run.Exists ? existing.Number : 0) == open.Run;
-            return Result.Of(isSame ? ResultCode.Duplicate : ResultCode.BatchReused, existing.Number);
+                && existing.Name == name && (existing.ScheduleRun.Exists ? existing.Number : 0) == open.Run;
+            return Result.FromCode(isSame ? ResultCode.Duplicate : ResultCode.BatchReused, existing.Number);
         }
 
-        if (run >= 0 && runs.TryGetSlot(open.Run, out var slot) && runs[slot].IsCancelling)
+        if (optionSlot >= 0 && runs.TryGetSlot(open.Run, out var slot) && runs[slot].IsCancelling)
         {
-            return Result.Of(ResultCode.BatchDone);
+            return Result.FromCode(ResultCode.BatchDone);
         }
 
         if (!batches.HasCapacity(space.Number))
         {
-            return Result.Of(ResultCode.TooManyBatches);
+            return Result.FromCode(ResultCode.TooManyBatches);
         }
 
-        return run >= 0 ? OpenForRun(open, space, name, in runs.OptionRows.Peek(run).Options) : Open(open, space, name);
+        return optionSlot >= 0 ? OpenForScheduleRun(open, space, name, in runs.OptionRows.GetReadOnly(optionSlot).Options) : Open(open, space, name);
     }
 
     public Result Close(CloseBatch close)
     {
-        if (Find(close.Namespace, close.Name, out var missing) is not { } batch)
+        if (FindBatch(close.Namespace, close.Name, out var notFoundCode) is not { } batch)
         {
-            return Result.Of(missing);
+            return Result.FromCode(notFoundCode);
         }
 
-        if (close.Cancel is not { } cancel || batch is { Stage: BatchStage.Cancelled, Live: 0 })
+        if (close.Cancel is not { } cancel || batch is { Stage: BatchStage.Cancelled, LiveJobCount: 0 })
         {
             batches.Close(batch);
-            return Result.Of(ResultCode.Done, batch.Number);
+            return Result.FromCode(ResultCode.Done, batch.Number);
         }
 
         if (batch is { IsComplete: true, HasFailed: false })
         {
-            return Result.Of(ResultCode.AlreadyFinished, batch.Number);
+            return Result.FromCode(ResultCode.AlreadyFinished, batch.Number);
         }
 
         var started = bulk.Start(cancel);
@@ -78,29 +78,29 @@ internal sealed class BatchHandler(
         }
 
         batches.Cancel(batch);
-        return Result.Of(ResultCode.Done, batch.Number);
+        return Result.FromCode(ResultCode.Done, batch.Number);
     }
 
-    public Result Accept(AcceptBatch accept)
+    public Result AcceptFailedBatch(AcceptBatch accept)
     {
-        if (Find(accept.Namespace, accept.Name, out var missing) is not { } batch)
+        if (FindBatch(accept.Namespace, accept.Name, out var notFoundCode) is not { } batch)
         {
-            return Result.Of(missing);
+            return Result.FromCode(notFoundCode);
         }
 
-        if (batch.IsAccepted || batch is { IsComplete: true, HasFailed: false })
+        if (batch.IsFailureAccepted || batch is { IsComplete: true, HasFailed: false })
         {
-            return Result.Of(ResultCode.Duplicate, batch.Number);
+            return Result.FromCode(ResultCode.Duplicate, batch.Number);
         }
 
-        if (!batch.IsComplete || batch.Run is { Exists: true, State: not RunState.Succeeded })
+        if (!batch.IsComplete || batch.ScheduleRun is { Exists: true, OwnJobState: not RunState.Succeeded })
         {
-            return Result.Of(ResultCode.InvalidState, batch.Number);
+            return Result.FromCode(ResultCode.InvalidState, batch.Number);
         }
 
-        batches.Accept(batch);
+        batches.AcceptFailedBatch(batch);
         scheduleRuns.RecordFinishedBatches();
-        return Result.Of(ResultCode.Done, batch.Number);
+        return Result.FromCode(ResultCode.Done, batch.Number);
     }
 
     // Opening a batch counts as a submission. Reserve quota for its follow-up jobs now, so that they cannot be rejected
@@ -109,59 +109,59 @@ internal sealed class BatchHandler(
     {
         var request = open.Batch;
         var (onFinishBytes, onSuccessBytes) = (request.Spec.OnDead.Length, request.Spec.OnSuccess.Length);
-        var capacity = space.CapacityForSubmit(
+        var capacity = space.CheckSubmitQuotas(
             Math.Sign(onFinishBytes) + Math.Sign(onSuccessBytes), onFinishBytes + onSuccessBytes, entry.SteadyMs);
         if (capacity != ResultCode.Done)
         {
-            return Result.Of(capacity);
+            return Result.FromCode(capacity);
         }
 
         // From here on the command cannot fail.
-        space.CountSubmits(entry.SteadyMs);
+        space.ChargeSubmitRate(entry.SteadyMs);
         var record = new JobRecord
         {
-            Seq = runs.NextSeq(),
+            Seq = runs.AllocateSeq(),
             Id = request.Id,
-            Namespace = space.Number,
-            SubmittedMs = entry.RequestMs,
+            NamespaceId = space.Number,
+            SubmittedMs = entry.RequestTimeMs,
             Spec = request.Spec,
         };
         reads.Put(in record);
         batches.Add(new BatchState(record.Seq, space.Number, name, request.ContentHash)
         {
-            OpenedBy = entry.Caller,
-            OpenedMs = entry.RequestMs,
-            HasCommand = open.HasCommand,
-            OnFinish = BatchFollowUp.Of(onFinishBytes > 0, onFinishBytes),
-            OnSuccess = BatchFollowUp.Of(onSuccessBytes > 0, onSuccessBytes),
+            OpenedBy = entry.CallerName,
+            OpenedAtMs = entry.RequestTimeMs,
+            HasCommandFollowUp = open.HasCommand,
+            OnFinishFollowUp = BatchFollowUp.Create(onFinishBytes > 0, onFinishBytes),
+            OnSuccessFollowUp = BatchFollowUp.Create(onSuccessBytes > 0, onSuccessBytes),
         });
-        return Result.Of(ResultCode.Done, record.Seq);
+        return Result.FromCode(ResultCode.Done, record.Seq);
     }
 
     // Opens a batch with the run as its first job. The batch takes over the run's follow-ups and is exempt from quotas.
-    private Result OpenForRun(OpenBatch open, NamespaceState space, string name, in RunOptions options)
+    private Result OpenForScheduleRun(OpenBatch open, NamespaceState space, string name, in RunOptions options)
     {
         batches.Add(new BatchState(open.Run, space.Number, name, open.Batch.ContentHash)
         {
-            OpenedBy = entry.Caller,
-            OpenedMs = entry.RequestMs,
-            HasCommand = open.HasCommand,
-            FirstJob = open.Run,
-            FirstQueue = queues[options.Queue].Name,
-            Members = 1,
-            OnFinish = BatchFollowUp.Of(options.HasOnDead),
-            OnSuccess = BatchFollowUp.Of(options.HasOnSuccess),
-            Run = new BatchScheduleRun { Exists = true },
+            OpenedBy = entry.CallerName,
+            OpenedAtMs = entry.RequestTimeMs,
+            HasCommandFollowUp = open.HasCommand,
+            FirstJobSeq = open.Run,
+            FirstJobQueueName = queues[options.OriginalQueueId].Name,
+            JobCount = 1,
+            OnFinishFollowUp = BatchFollowUp.Create(options.HasOnDead),
+            OnSuccessFollowUp = BatchFollowUp.Create(options.HasOnSuccess),
+            ScheduleRun = new BatchScheduleRun { Exists = true },
         });
-        return Result.Of(ResultCode.Done, open.Run);
+        return Result.FromCode(ResultCode.Done, open.Run);
     }
 
-    private BatchState? Find(string spaceName, string name, out ResultCode missing)
+    private BatchState? FindBatch(string spaceName, string name, out ResultCode notFoundCode)
     {
         var hasNamespace = queues.TryFindNamespace(spaceName, out var space);
-        missing = hasNamespace ? ResultCode.BatchNotFound : ResultCode.NamespaceNotFound;
+        notFoundCode = hasNamespace ? ResultCode.BatchNotFound : ResultCode.NamespaceNotFound;
         return hasNamespace && batches.Index.Find(space!.Number, Encoding.UTF8.GetBytes(name)) is { } batch
-            && !entry.Restrictions.IsUnchecked(batch.Number)
+            && !entry.Restrictions.IsNewerThanAuthorized(batch.Number)
             ? batch
             : null;
     }

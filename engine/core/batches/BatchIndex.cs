@@ -6,126 +6,126 @@ namespace Sched.Engine;
 /// <summary>Finds batches by number, name, namespace and expiry, so that no command has to scan them.</summary>
 internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 {
-    private readonly SortedDictionary<long, BatchState> _byNumber = [];
-    private readonly SortedDictionary<long, BatchState> _byName = [];
-    private readonly SortedDictionary<uint, NamespaceBatches> _byNamespace = [];
-    private readonly SortedSet<(long ExpiresMs, long Number)> _byExpiry = [];
+    private readonly SortedDictionary<long, BatchState> _batchesByNumber = [];
+    private readonly SortedDictionary<long, BatchState> _batchesByNameHash = [];
+    private readonly SortedDictionary<uint, NamespaceBatches> _batchesByNamespace = [];
+    private readonly SortedSet<(long ExpiresMs, long Number)> _expiryQueue = [];
 
     // One bit per existing batch number. It is a fast, thread-safe check before the dictionary lookup, because most
     // sequence numbers do not belong to batches.
-    private readonly SeqBits _numbers = new();
+    private readonly SeqBits _batchNumberBits = new();
 
-    public int Count => _byNumber.Count;
+    public int Count => _batchesByNumber.Count;
 
     /// <summary>All batches, oldest first.</summary>
-    public IEnumerable<BatchState> All => _byNumber.Values;
+    public IEnumerable<BatchState> AllBatches => _batchesByNumber.Values;
 
-    public bool ContainsFromAnyThread(long number) => _numbers.TestFromAnyThread(number);
+    public bool ContainsFromAnyThread(long number) => _batchNumberBits.TestFromAnyThread(number);
 
-    public bool Contains(long number) => _numbers[number];
+    public bool Contains(long number) => _batchNumberBits[number];
 
-    public BatchState? Find(long number) => _numbers[number] ? _byNumber[number] : null;
+    public BatchState? Find(long number) => _batchNumberBits[number] ? _batchesByNumber[number] : null;
 
-    public BatchState? Find(uint space, ReadOnlySpan<byte> name) => _byName.GetValueOrDefault(KeyOf(space, name));
+    public BatchState? Find(uint space, ReadOnlySpan<byte> name) => _batchesByNameHash.GetValueOrDefault(ComputeNameHash(space, name));
 
     /// <summary>The batch that expired first; null if none has expired.</summary>
-    public BatchState? FirstExpired() =>
-        _byExpiry.Count > 0 && _byExpiry.Min.ExpiresMs <= entry.SteadyMs ? Find(_byExpiry.Min.Number) : null;
+    public BatchState? FindFirstExpired() =>
+        _expiryQueue.Count > 0 && _expiryQueue.Min.ExpiresMs <= entry.SteadyMs ? Find(_expiryQueue.Min.Number) : null;
 
     /// <summary>Returns the namespace's earliest finalized batch, or null if there is none.</summary>
-    public BatchState? OldestFinal(uint space) => Find(BatchesOf(space)?.Final.Min.Number ?? 0);
+    public BatchState? FindOldestFinal(uint space) => Find(FindNamespaceBatches(space)?.FinalizedByTime.Min.Number ?? 0);
 
-    public int CountAll(uint space) => BatchesOf(space)?.All.Count ?? 0;
+    public int CountInNamespace(uint space) => FindNamespaceBatches(space)?.AllNumbers.Count ?? 0;
 
-    public int CountUnfinished(uint space) => BatchesOf(space)?.Unfinished ?? 0;
+    public int CountUnfinished(uint space) => FindNamespaceBatches(space)?.UnfinishedCount ?? 0;
 
-    public bool HasPendingFollowUp(uint space) => BatchesOf(space)?.WithPendingFollowUps > 0;
+    public bool HasPendingFollowUp(uint space) => FindNamespaceBatches(space)?.PendingFollowUpBatchCount > 0;
 
     /// <summary>A namespace's batches with sequence numbers below <paramref name="before"/>, newest first.</summary>
-    public IEnumerable<BatchState> Newest(uint space, long before = long.MaxValue) =>
-        BatchesOf(space)?.All.GetViewBetween(0, Math.Max(0, before - 1)).Reverse()
-            .Select(number => _byNumber[number]) ?? [];
+    public IEnumerable<BatchState> ListNewestFirst(uint space, long before = long.MaxValue) =>
+        FindNamespaceBatches(space)?.AllNumbers.GetViewBetween(0, Math.Max(0, before - 1)).Reverse()
+            .Select(number => _batchesByNumber[number]) ?? [];
 
     /// <summary>
     /// The oldest open and the oldest failed batches of each namespace. A schedule run's batch is listed only if the
     /// run's own job succeeded but the batch failed.
     /// </summary>
-    public IEnumerable<BatchState> OpenOrFailed(int countMax) => _byNamespace.Values
-        .SelectMany(batches => batches.Open.Take(countMax).Union(batches.Failed.Take(countMax)))
-        .Select(number => _byNumber[number]);
+    public IEnumerable<BatchState> ListOpenOrFailed(int maxCount) => _batchesByNamespace.Values
+        .SelectMany(batches => batches.OpenNumbers.Take(maxCount).Union(batches.FailedNumbers.Take(maxCount)))
+        .Select(number => _batchesByNumber[number]);
 
     public void Add(BatchState batch)
     {
-        _byNumber.Add(batch.Number, batch);
-        _byName[KeyOf(batch)] = batch;
-        _numbers.Set(batch.Number);
-        if (!_byNamespace.TryGetValue(batch.Namespace, out var batches))
+        _batchesByNumber.Add(batch.Number, batch);
+        _batchesByNameHash[ComputeNameHash(batch)] = batch;
+        _batchNumberBits.Set(batch.Number);
+        if (!_batchesByNamespace.TryGetValue(batch.NamespaceNumber, out var batches))
         {
-            _byNamespace.Add(batch.Namespace, batches = new NamespaceBatches());
+            _batchesByNamespace.Add(batch.NamespaceNumber, batches = new NamespaceBatches());
         }
 
-        batches.All.Add(batch.Number);
+        batches.AllNumbers.Add(batch.Number);
         Update(batch);
     }
 
     /// <summary>Updates the indexes. Must be called after every change to a batch.</summary>
     public void Update(BatchState batch) => Reindex(batch, new BatchListing(
         IsUnfinished: !batch.IsFinished,
-        IsOpen: batch is { Stage: BatchStage.Open, Run.Exists: false },
-        HasFailed: batch.HasFailed && batch.Run is { Exists: false } or { State: RunState.Succeeded },
+        IsOpen: batch is { Stage: BatchStage.Open, ScheduleRun.Exists: false },
+        HasFailed: batch.HasFailed && batch.ScheduleRun is { Exists: false } or { OwnJobState: RunState.Succeeded },
         batch.HasPendingFollowUp,
-        FinalSinceMs: batch.IsFinal ? batch.EndedMs : null,
-        batch.ExpiresMs));
+        FinalSinceMs: batch.IsFinal ? batch.LastProgressSteadyMs : null,
+        batch.ExpiresAtMs));
 
     public void Remove(BatchState batch)
     {
         Reindex(batch, default);
-        _byNumber.Remove(batch.Number);
-        _numbers.Clear(batch.Number);
-        if (_byName.GetValueOrDefault(KeyOf(batch)) == batch)
+        _batchesByNumber.Remove(batch.Number);
+        _batchNumberBits.Clear(batch.Number);
+        if (_batchesByNameHash.GetValueOrDefault(ComputeNameHash(batch)) == batch)
         {
-            _byName.Remove(KeyOf(batch));
+            _batchesByNameHash.Remove(ComputeNameHash(batch));
         }
 
-        _byNamespace[batch.Namespace].All.Remove(batch.Number);
-        if (CountAll(batch.Namespace) == 0)
+        _batchesByNamespace[batch.NamespaceNumber].AllNumbers.Remove(batch.Number);
+        if (CountInNamespace(batch.NamespaceNumber) == 0)
         {
-            _byNamespace.Remove(batch.Namespace);
+            _batchesByNamespace.Remove(batch.NamespaceNumber);
         }
     }
 
-    public void Dispose() => _numbers.Dispose();
+    public void Dispose() => _batchNumberBits.Dispose();
 
     private void Reindex(BatchState batch, BatchListing listing)
     {
-        entry.Effects.Changes?.Add(new StateChange(batch.Number, IsBatch: true, IsFinal: !listing.IsUnfinished));
-        if (listing != batch.Listing)
+        entry.Effects.StateChanges?.Add(new StateChange(batch.Number, IsBatch: true, IsFinal: !listing.IsUnfinished));
+        if (listing != batch.IndexListing)
         {
-            UpdateIndexes(batch, change: -1);
-            batch.Listing = listing;
-            UpdateIndexes(batch, change: 1);
+            UpdateIndexes(batch, delta: -1);
+            batch.IndexListing = listing;
+            UpdateIndexes(batch, delta: 1);
         }
     }
 
-    private void UpdateIndexes(BatchState batch, int change)
+    private void UpdateIndexes(BatchState batch, int delta)
     {
-        var (batches, listing) = (_byNamespace[batch.Namespace], batch.Listing);
-        batches.Unfinished += listing.IsUnfinished ? change : 0;
-        batches.WithPendingFollowUps += listing.HasPendingFollowUp ? change : 0;
-        Change(batches.Open, listing.IsOpen, batch.Number);
-        Change(batches.Failed, listing.HasFailed, batch.Number);
-        Change(batches.Final, listing.FinalSinceMs is not null, (listing.FinalSinceMs ?? 0, batch.Number));
-        Change(_byExpiry, listing.ExpiresMs != 0, (listing.ExpiresMs, batch.Number));
+        var (batches, listing) = (_batchesByNamespace[batch.NamespaceNumber], batch.IndexListing);
+        batches.UnfinishedCount += listing.IsUnfinished ? delta : 0;
+        batches.PendingFollowUpBatchCount += listing.HasPendingFollowUp ? delta : 0;
+        Change(batches.OpenNumbers, listing.IsOpen, batch.Number);
+        Change(batches.FailedNumbers, listing.HasFailed, batch.Number);
+        Change(batches.FinalizedByTime, listing.FinalSinceMs is not null, (listing.FinalSinceMs ?? 0, batch.Number));
+        Change(_expiryQueue, listing.ExpiresMs != 0, (listing.ExpiresMs, batch.Number));
 
         void Change<T>(SortedSet<T> set, bool isListed, T item) =>
-            _ = isListed && (change > 0 ? set.Add(item) : set.Remove(item));
+            _ = isListed && (delta > 0 ? set.Add(item) : set.Remove(item));
     }
 
-    private NamespaceBatches? BatchesOf(uint space) => _byNamespace.GetValueOrDefault(space);
+    private NamespaceBatches? FindNamespaceBatches(uint space) => _batchesByNamespace.GetValueOrDefault(space);
 
-    private long KeyOf(BatchState batch) => KeyOf(batch.Namespace, Encoding.UTF8.GetBytes(batch.Name));
+    private long ComputeNameHash(BatchState batch) => ComputeNameHash(batch.NamespaceNumber, Encoding.UTF8.GetBytes(batch.Name));
 
-    private long KeyOf(uint space, ReadOnlySpan<byte> name) => JobIds.KeyNumberOf(entry.HashKey, space, name);
+    private long ComputeNameHash(uint space, ReadOnlySpan<byte> name) => JobIds.ComputeKeyHash(entry.HashKey, space, name);
 
     /// <summary>Records which counters and sets currently include a batch.</summary>
     internal readonly record struct BatchListing(
@@ -133,11 +133,11 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     private sealed class NamespaceBatches
     {
-        public SortedSet<long> All { get; } = [];
-        public SortedSet<long> Open { get; } = [];
-        public SortedSet<long> Failed { get; } = [];
-        public SortedSet<(long SinceMs, long Number)> Final { get; } = [];
-        public int Unfinished { get; set; }
-        public int WithPendingFollowUps { get; set; }
+        public SortedSet<long> AllNumbers { get; } = [];
+        public SortedSet<long> OpenNumbers { get; } = [];
+        public SortedSet<long> FailedNumbers { get; } = [];
+        public SortedSet<(long SinceMs, long Number)> FinalizedByTime { get; } = [];
+        public int UnfinishedCount { get; set; }
+        public int PendingFollowUpBatchCount { get; set; }
     }
 }

@@ -10,35 +10,35 @@ internal struct BatchScheduleRun : IRow
     public bool Exists;
 
     /// <summary>Whether the schedule still counts the run as live, although the run's own job has finished.</summary>
-    public bool IsCounted;
+    public bool IsCountedAsLive;
 
     /// <summary>The final state of the run's own job.</summary>
-    public RunState State;
+    public RunState OwnJobState;
 
     /// <summary>The combined outcome of the run and its batch, as last recorded by the schedule.</summary>
-    public RunState Recorded;
+    public RunState RecordedOutcome;
 
-    /// <summary>See <see cref="RunOptions.Day"/>; 0 once the outcome is recorded.</summary>
-    public int Day;
+    /// <summary>See <see cref="RunOptions.OccurrenceDay"/>; 0 once the outcome is recorded.</summary>
+    public int StatsDay;
 
     /// <summary>The total duration of the run and its batch.</summary>
-    public int RunMs;
+    public int TotalDurationMs;
 
-    public long Schedule;
+    public long ScheduleSeq;
 
     /// <summary>When the last attempt of the run's own job started. Set when that job finishes.</summary>
-    public long StartedMs;
+    public long LastAttemptStartedAtMs;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
         fields.Serialize(ref Exists);
-        fields.Serialize(ref IsCounted);
-        fields.Serialize(ref State);
-        fields.Serialize(ref Recorded);
-        fields.Serialize(ref Day);
-        fields.Serialize(ref RunMs);
-        fields.Serialize(ref Schedule);
-        fields.Serialize(ref StartedMs);
+        fields.Serialize(ref IsCountedAsLive);
+        fields.Serialize(ref OwnJobState);
+        fields.Serialize(ref RecordedOutcome);
+        fields.Serialize(ref StatsDay);
+        fields.Serialize(ref TotalDurationMs);
+        fields.Serialize(ref ScheduleSeq);
+        fields.Serialize(ref LastAttemptStartedAtMs);
     }
 }

@@ -6,18 +6,18 @@ internal sealed partial class BatchTable : ISnapshotPart
     public void SerializeFields(ref SnapshotFields fields)
     {
         fields.SerializeDeferred(
-            Index.All.Select(static batch => batch.Freeze()), new BatchState(0, 0, "", 0), SerializeBatch, Restore);
-        Members.SerializeFields(ref fields);
+            Index.AllBatches.Select(static batch => batch.CloneUnlessFinal()), new BatchState(0, 0, "", 0), SerializeBatch, RestoreBatch);
+        JobMembership.SerializeFields(ref fields);
     }
 
-    private void Restore(BatchState batch)
+    private void RestoreBatch(BatchState batch)
     {
         Index.Add(batch);
         foreach (var kind in (ReadOnlySpan<FollowUpKind>)[FollowUpKind.OnBatchEnd, FollowUpKind.OnBatchSuccess])
         {
-            if (batch.FollowUpOf(kind).Stage == FollowUpStage.Pending)
+            if (batch.GetFollowUp(kind).Stage == FollowUpStage.Pending)
             {
-                _pending.Add((batch.Number, kind));
+                _pendingFollowUps.Add((batch.Number, kind));
             }
         }
     }
@@ -26,32 +26,32 @@ internal sealed partial class BatchTable : ISnapshotPart
     // serialized format.
     private static BatchState SerializeBatch(ref SnapshotFields fields, BatchState batch) => new(
         fields.Serialize(batch.Number),
-        fields.Serialize(batch.Namespace),
+        fields.Serialize(batch.NamespaceNumber),
         fields.Serialize(batch.Name),
         fields.Serialize(batch.ContentHash))
     {
         Stage = fields.Serialize(batch.Stage),
         OpenedBy = fields.Serialize(batch.OpenedBy),
-        OpenedMs = fields.Serialize(batch.OpenedMs),
-        HasCommand = fields.Serialize(batch.HasCommand),
-        AddedMs = fields.Serialize(batch.AddedMs),
-        DoneMs = fields.Serialize(batch.DoneMs),
-        EndedMs = fields.Serialize(batch.EndedMs),
-        OutcomesExpireMs = fields.Serialize(batch.OutcomesExpireMs),
-        DeadExpireMs = fields.Serialize(batch.DeadExpireMs),
-        Blocking = fields.Serialize(batch.Blocking),
-        FirstJob = fields.Serialize(batch.FirstJob),
-        FirstQueue = fields.Serialize(batch.FirstQueue),
-        LastJob = fields.Serialize(batch.LastJob),
-        Members = fields.Serialize(batch.Members),
-        Ended = fields.Serialize(batch.Ended),
-        Dismissed = fields.Serialize(batch.Dismissed),
-        Rejected = fields.Serialize(batch.Rejected),
-        HasSuccess = fields.Serialize(batch.HasSuccess),
-        IsAccepted = fields.Serialize(batch.IsAccepted),
-        Ranges = fields.Serialize(batch.Ranges),
-        OnFinish = fields.SerializeRow(batch.OnFinish),
-        OnSuccess = fields.SerializeRow(batch.OnSuccess),
-        Run = fields.SerializeRow(batch.Run),
+        OpenedAtMs = fields.Serialize(batch.OpenedAtMs),
+        HasCommandFollowUp = fields.Serialize(batch.HasCommandFollowUp),
+        LastJobAddedAtMs = fields.Serialize(batch.LastJobAddedAtMs),
+        CompletedAtMs = fields.Serialize(batch.CompletedAtMs),
+        LastProgressSteadyMs = fields.Serialize(batch.LastProgressSteadyMs),
+        OutcomesExpireAtMs = fields.Serialize(batch.OutcomesExpireAtMs),
+        DeadJobsExpireAtMs = fields.Serialize(batch.DeadJobsExpireAtMs),
+        KeyBlockingJobCount = fields.Serialize(batch.KeyBlockingJobCount),
+        FirstJobSeq = fields.Serialize(batch.FirstJobSeq),
+        FirstJobQueueName = fields.Serialize(batch.FirstJobQueueName),
+        LastJobSeq = fields.Serialize(batch.LastJobSeq),
+        JobCount = fields.Serialize(batch.JobCount),
+        FinishedCountsByState = fields.Serialize(batch.FinishedCountsByState),
+        CancelledDeadJobCount = fields.Serialize(batch.CancelledDeadJobCount),
+        RejectedFollowUpCount = fields.Serialize(batch.RejectedFollowUpCount),
+        HasSucceededJob = fields.Serialize(batch.HasSucceededJob),
+        IsFailureAccepted = fields.Serialize(batch.IsFailureAccepted),
+        JobRangeCount = fields.Serialize(batch.JobRangeCount),
+        OnFinishFollowUp = fields.SerializeRow(batch.OnFinishFollowUp),
+        OnSuccessFollowUp = fields.SerializeRow(batch.OnSuccessFollowUp),
+        ScheduleRun = fields.SerializeRow(batch.ScheduleRun),
     };
 }

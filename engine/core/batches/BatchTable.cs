@@ -7,75 +7,75 @@ internal sealed partial class BatchTable : IDisposable
 {
     // The maximum number of expired batches removed per log entry. It exceeds the number of batches that one entry can
     // open, so expired batches do not accumulate.
-    private const int ExpiredPerEntry = 1_024;
+    private const int MaxExpiredRemovalsPerEntry = 1_024;
 
-    private readonly ApplyContext _entry;
+    private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
-    private readonly SortedSet<(long Batch, FollowUpKind Kind)> _pending = [];
+    private readonly SortedSet<(long Batch, FollowUpKind Kind)> _pendingFollowUps = [];
 
     // Batches of schedule runs that finished during the current command.
-    private readonly Queue<BatchState> _finishedRuns = [];
+    private readonly Queue<BatchState> _finishedScheduleRunBatches = [];
 
     public BatchTable(ApplyContext entry, QueueTable queues)
     {
-        (_entry, _queues) = (entry, queues);
+        (_applyContext, _queues) = (entry, queues);
         Index = new BatchIndex(entry);
-        Members = new BatchJobs(Index);
+        JobMembership = new BatchJobs(Index);
     }
 
     public BatchIndex Index { get; }
 
-    public BatchJobs Members { get; }
+    public BatchJobs JobMembership { get; }
 
     /// <summary>The batch follow-ups that the leader has yet to submit.</summary>
-    public IEnumerable<FollowUp> FollowUps =>
-        _pending.Select(static pending => new FollowUp(pending.Batch, 0, pending.Kind));
+    public IEnumerable<FollowUp> PendingFollowUps =>
+        _pendingFollowUps.Select(static pending => new FollowUp(pending.Batch, 0, pending.Kind));
 
     /// <summary>The batch of a job; null if it has none.</summary>
-    public BatchState? BatchOf(long seq) =>
-        Index.Count == 0 ? null : FindByRun(seq) ?? Index.Find(Members.RangeOf(seq).Batch);
+    public BatchState? FindByJob(long seq) =>
+        Index.Count == 0 ? null : FindByScheduleRun(seq) ?? Index.Find(JobMembership.FindRange(seq).BatchNumber);
 
     /// <summary>The batch that a schedule run opened; null if there is none.</summary>
-    public BatchState? FindByRun(long seq) => Index.Find(seq) is { Run.Exists: true } batch ? batch : null;
+    public BatchState? FindByScheduleRun(long seq) => Index.Find(seq) is { ScheduleRun.Exists: true } batch ? batch : null;
 
-    public bool TryTakeFinishedRun([NotNullWhen(true)] out BatchState? batch) => _finishedRuns.TryDequeue(out batch);
+    public bool TryDequeueFinishedRunBatch([NotNullWhen(true)] out BatchState? batch) => _finishedScheduleRunBatches.TryDequeue(out batch);
 
     /// <summary>Whether the namespace has room for another batch.</summary>
-    public bool HasCapacity(uint space) => Index.CountUnfinished(space) < Limits.BatchesPerNamespace
-        && (Index.CountAll(space) < Limits.BatchesKeptPerNamespace || Evictable(space) is not null);
+    public bool HasCapacity(uint space) => Index.CountUnfinished(space) < Limits.MaxLiveBatchesPerNamespace
+        && (Index.CountInNamespace(space) < Limits.MaxRetainedBatchesPerNamespace || FindEvictableBatch(space) is not null);
 
     public void Add(BatchState batch)
     {
-        Invariant.Holds(HasCapacity(batch.Namespace));
-        if (Index.CountAll(batch.Namespace) >= Limits.BatchesKeptPerNamespace)
+        Invariant.Holds(HasCapacity(batch.NamespaceNumber));
+        if (Index.CountInNamespace(batch.NamespaceNumber) >= Limits.MaxRetainedBatchesPerNamespace)
         {
-            Remove(Evictable(batch.Namespace)!);
+            Remove(FindEvictableBatch(batch.NamespaceNumber)!);
         }
 
         Index.Add(batch);
-        Reserve(batch, batch.OnFinish, 1);
-        Reserve(batch, batch.OnSuccess, 1);
+        AdjustReservedQuota(batch, batch.OnFinishFollowUp, 1);
+        AdjustReservedQuota(batch, batch.OnSuccessFollowUp, 1);
     }
 
     /// <summary>
     /// Counts a job before it is created, so that the batch cannot finish in the meantime. Must be followed by
-    /// <see cref="AddJob"/> or <see cref="Withdraw"/>.
+    /// <see cref="AddJob"/> or <see cref="WithdrawExpectedJob"/>.
     /// </summary>
-    public void Expect(BatchState batch)
+    public void CountExpectedJob(BatchState batch)
     {
-        batch.Members++;
+        batch.JobCount++;
         Index.Update(batch);
     }
 
     /// <summary>Adds a job to a batch. The caller must already have counted the job by calling Expect.</summary>
     public void AddJob(BatchState batch, long seq, string queue, bool isFollowUp)
     {
-        Members.Add(batch, seq, isFollowUp);
-        batch.LastJob = seq;
-        batch.AddedMs = isFollowUp ? batch.AddedMs : _entry.RequestMs;
-        if (batch.FirstJob == 0)
+        JobMembership.AddJob(batch, seq, isFollowUp);
+        batch.LastJobSeq = seq;
+        batch.LastJobAddedAtMs = isFollowUp ? batch.LastJobAddedAtMs : _applyContext.RequestTimeMs;
+        if (batch.FirstJobSeq == 0)
         {
-            (batch.FirstJob, batch.FirstQueue) = (seq, queue);
+            (batch.FirstJobSeq, batch.FirstJobQueueName) = (seq, queue);
         }
     }
 
@@ -83,9 +83,9 @@ internal sealed partial class BatchTable : IDisposable
     /// Called when a follow-up that the batch has already counted will not be created. If it was rejected, it counts as
     /// a failed job; otherwise it is removed from the count.
     /// </summary>
-    public void Withdraw(BatchState batch, bool isRejected)
+    public void WithdrawExpectedJob(BatchState batch, bool isRejected)
     {
-        _ = isRejected ? batch.Rejected++ : batch.Members--;
+        _ = isRejected ? batch.RejectedFollowUpCount++ : batch.JobCount--;
         RecordProgress(batch);
     }
 
@@ -96,33 +96,33 @@ internal sealed partial class BatchTable : IDisposable
     /// <param name="isBlocking">Whether the job blocks its key, and is retained for as long as it does.</param>
     public void RecordOutcome(long seq, RunState state, long expiresMs, bool isBlocking = false)
     {
-        if (BatchOf(seq) is not { } batch)
+        if (FindByJob(seq) is not { } batch)
         {
             return;
         }
 
         if (seq == batch.Number)
         {
-            batch.Run.State = state;
+            batch.ScheduleRun.OwnJobState = state;
             batch.Stage = batch.Stage == BatchStage.Open ? BatchStage.Closed : batch.Stage;
         }
-        else if (state == RunState.Succeeded && !batch.HasSuccess)
+        else if (state == RunState.Succeeded && !batch.HasSucceededJob)
         {
-            batch.HasSuccess = !Members.RangeOf(seq).IsFollowUp;
+            batch.HasSucceededJob = !JobMembership.FindRange(seq).IsFollowUp;
         }
 
         if (state.IsFinalFailure())
         {
-            Members.MarkDead(seq);
-            batch.Blocking += isBlocking ? 1 : 0;
-            batch.DeadExpireMs = Math.Max(batch.DeadExpireMs, expiresMs);
+            JobMembership.MarkDead(seq);
+            batch.KeyBlockingJobCount += isBlocking ? 1 : 0;
+            batch.DeadJobsExpireAtMs = Math.Max(batch.DeadJobsExpireAtMs, expiresMs);
         }
         else
         {
-            batch.OutcomesExpireMs = Math.Max(batch.OutcomesExpireMs, expiresMs);
+            batch.OutcomesExpireAtMs = Math.Max(batch.OutcomesExpireAtMs, expiresMs);
         }
 
-        batch.Count(state, 1);
+        batch.AdjustFinishedCount(state, 1);
         RecordProgress(batch);
     }
 
@@ -135,17 +135,17 @@ internal sealed partial class BatchTable : IDisposable
     /// <param name="wasBlocking">Whether the job blocked its key.</param>
     public void RemoveOutcome(long seq, RunState state, bool isDismissed, bool wasBlocking)
     {
-        if (BatchOf(seq) is not { } batch)
+        if (FindByJob(seq) is not { } batch)
         {
             return;
         }
 
-        batch.Count(state, -1);
-        batch.Blocking -= wasBlocking ? 1 : 0;
-        Members.UnmarkDead(seq);
+        batch.AdjustFinishedCount(state, -1);
+        batch.KeyBlockingJobCount -= wasBlocking ? 1 : 0;
+        JobMembership.UnmarkDead(seq);
         if (seq != batch.Number)
         {
-            batch.Dismissed += isDismissed ? 1 : 0;
+            batch.CancelledDeadJobCount += isDismissed ? 1 : 0;
         }
         else if (batch.Stage != BatchStage.Cancelled)
         {
@@ -167,49 +167,49 @@ internal sealed partial class BatchTable : IDisposable
     }
 
     /// <summary>Treats a failed batch as succeeded.</summary>
-    public void Accept(BatchState batch)
+    public void AcceptFailedBatch(BatchState batch)
     {
         Invariant.Holds(batch.IsComplete);
-        batch.IsAccepted = true;
+        batch.IsFailureAccepted = true;
         RecordProgress(batch);
     }
 
     /// <summary>Drops the follow-ups of a batch. The caller cancels its jobs.</summary>
     public void Cancel(BatchState batch)
     {
-        batch.DoneMs = batch.Stage == BatchStage.Cancelled ? batch.DoneMs : _entry.ClockMs;
-        (batch.Stage, batch.EndedMs) = (BatchStage.Cancelled, _entry.SteadyMs);
+        batch.CompletedAtMs = batch.Stage == BatchStage.Cancelled ? batch.CompletedAtMs : _applyContext.ClockMs;
+        (batch.Stage, batch.LastProgressSteadyMs) = (BatchStage.Cancelled, _applyContext.SteadyMs);
         DropFollowUps(batch);
         Index.Update(batch);
     }
 
     /// <summary>Removes a batch's follow-up from the pending list. Returns false if it was not pending.</summary>
-    public bool TakeFollowUp(long number, FollowUpKind kind)
+    public bool TryRemovePendingFollowUp(long number, FollowUpKind kind)
     {
-        if (Index.Find(number) is not { } batch || batch.FollowUpOf(kind).Stage != FollowUpStage.Pending)
+        if (Index.Find(number) is not { } batch || batch.GetFollowUp(kind).Stage != FollowUpStage.Pending)
         {
             return false;
         }
 
-        Drop(batch, kind);
+        DropFollowUp(batch, kind);
         Index.Update(batch);
         return true;
     }
 
     public void RemoveExpired()
     {
-        for (var left = ExpiredPerEntry; left > 0 && Index.FirstExpired() is { } batch; left--)
+        for (var left = MaxExpiredRemovalsPerEntry; left > 0 && Index.FindFirstExpired() is { } batch; left--)
         {
             Remove(batch);
         }
     }
 
     /// <summary>Removes the batches of a namespace. Returns false if the entry's budget ran out first.</summary>
-    public bool TryRemoveAll(uint space)
+    public bool TryRemoveAllInNamespace(uint space)
     {
-        while (Index.Newest(space).FirstOrDefault() is { } batch)
+        while (Index.ListNewestFirst(space).FirstOrDefault() is { } batch)
         {
-            if (!_entry.TrySpend(Limits.UnitsPerOutcome))
+            if (!_applyContext.TrySpendWorkUnits(Limits.WorkUnitsPerOutcome))
             {
                 return false;
             }
@@ -222,21 +222,21 @@ internal sealed partial class BatchTable : IDisposable
 
     public void Dispose()
     {
-        Members.Dispose();
+        JobMembership.Dispose();
         Index.Dispose();
     }
 
     private void RecordProgress(BatchState batch)
     {
-        batch.EndedMs = _entry.SteadyMs;
-        if (batch is { Live: 0, Stage: BatchStage.Closed or BatchStage.Done })
+        batch.LastProgressSteadyMs = _applyContext.SteadyMs;
+        if (batch is { LiveJobCount: 0, Stage: BatchStage.Closed or BatchStage.Done })
         {
             Complete(batch);
         }
 
-        if (batch is { Live: 0, Run.Exists: true })
+        if (batch is { LiveJobCount: 0, ScheduleRun.Exists: true })
         {
-            _finishedRuns.Enqueue(batch);
+            _finishedScheduleRunBatches.Enqueue(batch);
         }
 
         Index.Update(batch);
@@ -244,62 +244,62 @@ internal sealed partial class BatchTable : IDisposable
 
     private void Complete(BatchState batch)
     {
-        batch.DoneMs = batch.Stage == BatchStage.Done ? batch.DoneMs : _entry.ClockMs;
+        batch.CompletedAtMs = batch.Stage == BatchStage.Done ? batch.CompletedAtMs : _applyContext.ClockMs;
         batch.Stage = BatchStage.Done;
 
         // For a schedule run, the batch-end follow-up is the schedule's on_dead job, so it only runs on failure.
-        if (!batch.Run.Exists || batch.RunOutcome.IsFinalFailure())
+        if (!batch.ScheduleRun.Exists || batch.ScheduleRunOutcome.IsFinalFailure())
         {
-            MarkPending(batch, FollowUpKind.OnBatchEnd);
+            MarkFollowUpPending(batch, FollowUpKind.OnBatchEnd);
         }
 
         if (!batch.HasFailed)
         {
-            MarkPending(batch, FollowUpKind.OnBatchSuccess);
+            MarkFollowUpPending(batch, FollowUpKind.OnBatchSuccess);
         }
     }
 
-    private void MarkPending(BatchState batch, FollowUpKind kind)
+    private void MarkFollowUpPending(BatchState batch, FollowUpKind kind)
     {
-        ref var followUp = ref batch.FollowUpOf(kind);
+        ref var followUp = ref batch.GetFollowUp(kind);
         if (followUp.Stage == FollowUpStage.Waiting)
         {
             followUp.Stage = FollowUpStage.Pending;
-            _pending.Add((batch.Number, kind));
-            _entry.ToggleStateHash(HashOf(batch.Number, kind));
-            _entry.Effects.FollowUps.Add(new FollowUp(batch.Number, 0, kind));
+            _pendingFollowUps.Add((batch.Number, kind));
+            _applyContext.ToggleStateHash(HashFollowUp(batch.Number, kind));
+            _applyContext.Effects.FollowUpsToSubmit.Add(new FollowUp(batch.Number, 0, kind));
         }
     }
 
     private void DropFollowUps(BatchState batch)
     {
-        Drop(batch, FollowUpKind.OnBatchEnd);
-        Drop(batch, FollowUpKind.OnBatchSuccess);
+        DropFollowUp(batch, FollowUpKind.OnBatchEnd);
+        DropFollowUp(batch, FollowUpKind.OnBatchSuccess);
     }
 
-    private void Drop(BatchState batch, FollowUpKind kind)
+    private void DropFollowUp(BatchState batch, FollowUpKind kind)
     {
-        if (_pending.Remove((batch.Number, kind)))
+        if (_pendingFollowUps.Remove((batch.Number, kind)))
         {
-            _entry.ToggleStateHash(HashOf(batch.Number, kind));
+            _applyContext.ToggleStateHash(HashFollowUp(batch.Number, kind));
         }
 
-        Reserve(batch, batch.FollowUpOf(kind), -1);
-        batch.FollowUpOf(kind) = default;
+        AdjustReservedQuota(batch, batch.GetFollowUp(kind), -1);
+        batch.GetFollowUp(kind) = default;
     }
 
-    private void Reserve(BatchState batch, BatchFollowUp followUp, int change)
+    private void AdjustReservedQuota(BatchState batch, BatchFollowUp followUp, int delta)
     {
         if (followUp.ReservedBytes > 0)
         {
-            _queues.Namespace(batch.Namespace).Reserve(followUp.ReservedBytes, change);
+            _queues.GetNamespace(batch.NamespaceNumber).AdjustReservedQuota(followUp.ReservedBytes, delta);
         }
     }
 
     // Returns the oldest final batch if it finished at least an hour ago; otherwise null. Batches are kept that long so
     // that retried requests can still find them.
-    private BatchState? Evictable(uint space) =>
-        Index.OldestFinal(space) is { } batch && _entry.SteadyMs >= batch.EndedMs + Limits.HistoryKeptMsMin
+    private BatchState? FindEvictableBatch(uint space) =>
+        Index.FindOldestFinal(space) is { } batch && _applyContext.SteadyMs >= batch.LastProgressSteadyMs + Limits.MinRetentionMs
             ? batch
             : null;
 
@@ -312,9 +312,9 @@ internal sealed partial class BatchTable : IDisposable
         }
 
         Index.Remove(batch);
-        Members.Remove(batch);
+        JobMembership.RemoveBatch(batch);
     }
 
-    private static ulong HashOf(long batch, FollowUpKind kind) =>
-        HashMixer.Chain(HashMixer.Mix((ulong)batch), (ulong)kind);
+    private static ulong HashFollowUp(long batch, FollowUpKind kind) =>
+        HashMixer.Combine(HashMixer.Mix((ulong)batch), (ulong)kind);
 }

@@ -2,9 +2,9 @@ namespace Sched.Engine;
 
 /// <summary>The current state of a batch.</summary>
 /// <param name="Number">Sequence number of the record that holds the batch's name and follow-ups.</param>
-/// <param name="Namespace">The namespace.</param>
+/// <param name="NamespaceNumber">The namespace.</param>
 /// <param name="Name">The name.</param>
-public sealed record BatchView(long Number, uint Namespace, string Name)
+public sealed record BatchView(long Number, uint NamespaceNumber, string Name)
 {
     public BatchStage Stage { get; init; }
 
@@ -12,30 +12,30 @@ public sealed record BatchView(long Number, uint Namespace, string Name)
     /// Whether a schedule run opened this batch. If so, the run is the batch's first job and shares its sequence
     /// number.
     /// </summary>
-    public bool BelongsToRun { get; init; }
+    public bool BelongsToScheduleRun { get; init; }
 
     /// <summary>Whether the run that opened this batch finished unsuccessfully.</summary>
-    public bool HasRunFailed { get; init; }
+    public bool HasScheduleRunFailed { get; init; }
 
     /// <summary>The caller that opened the batch.</summary>
     public string OpenedBy { get; init; } = "";
 
-    public long OpenedMs { get; init; }
+    public long OpenedAtMs { get; init; }
 
     /// <summary>See <see cref="OpenBatch.HasCommand"/>.</summary>
-    public bool HasCommand { get; init; }
+    public bool HasCommandFollowUp { get; init; }
 
     /// <summary>When the newest job was added; 0 if there is none.</summary>
-    public long AddedMs { get; init; }
+    public long LastJobAddedAtMs { get; init; }
 
     /// <summary>When the batch first completed; 0 if it has not.</summary>
-    public long DoneMs { get; init; }
+    public long CompletedAtMs { get; init; }
 
     /// <summary>The job whose settings the batch's follow-ups inherit; 0 if the batch is empty.</summary>
-    public long FirstJob { get; init; }
+    public long FirstJobSeq { get; init; }
 
-    /// <summary>The queue to which <see cref="FirstJob"/> was submitted.</summary>
-    public string FirstQueue { get; init; } = "";
+    /// <summary>The queue to which <see cref="FirstJobSeq"/> was submitted.</summary>
+    public string FirstJobQueueName { get; init; } = "";
 
     /// <summary>
     /// Whether the batch has failed. <c>on_success</c> is then withheld until the failed jobs are requeued or
@@ -44,26 +44,26 @@ public sealed record BatchView(long Number, uint Namespace, string Name)
     public bool HasFailed { get; init; }
 
     /// <summary>Whether <see cref="AcceptBatch"/> has overridden the batch's failure.</summary>
-    public bool IsAccepted { get; init; }
+    public bool IsFailureAccepted { get; init; }
 
     /// <summary>The number of jobs in the batch, including pending and rejected follow-ups.</summary>
-    public long Members { get; init; }
+    public long JobCount { get; init; }
 
     /// <summary>Finished job counts, indexed by <see cref="RunState"/>.</summary>
-    public required IReadOnlyList<long> Ended { get; init; }
+    public required IReadOnlyList<long> FinishedCountsByState { get; init; }
 
     /// <summary>The number of follow-ups of the batch's jobs that could not be submitted.</summary>
-    public long Rejected { get; init; }
+    public long RejectedFollowUpCount { get; init; }
 
     /// <summary>
     /// The number of jobs that are dead, unknown, expired or rejected, or were cancelled before they finished.
     /// </summary>
-    public long Unsuccessful { get; init; }
+    public long UnsuccessfulJobCount { get; init; }
 
-    public long Live => Members - Rejected - Ended.Sum();
+    public long LiveJobCount => JobCount - RejectedFollowUpCount - FinishedCountsByState.Sum();
 
     /// <summary>The number of jobs in the Dead or Unknown state.</summary>
-    public long Dead => Ended[(int)RunState.Dead] + Ended[(int)RunState.Unknown];
+    public long DeadJobCount => FinishedCountsByState[(int)RunState.Dead] + FinishedCountsByState[(int)RunState.Unknown];
 }
 
 public enum BatchStage : byte

@@ -24,16 +24,16 @@ public sealed record StartBulkOperation(
     /// <summary>Cancels the jobs of a batch.</summary>
     public static StartBulkOperation ForBatchCancellation(string space, BatchView batch, bool isForced = false) => new(
         space, $"{BatchCancellationPrefix}{batch.Number}", new BulkAction(BulkKind.Cancel, IsForced: isForced),
-        new BulkScope("", 0, IsFailed: false, batch.Number), default)
+        new BulkScope("", 0, IsFailedOnly: false, batch.Number), default)
     {
-        Total = batch.Live,
+        Total = batch.LiveJobCount,
     };
 
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Start(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
-    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulk(Namespace, Id);
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulkOperation(Namespace, Id);
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
         new(AuditAction.StartBulkOperation, Namespace, [Id]);
@@ -42,17 +42,17 @@ public sealed record StartBulkOperation(
 /// <summary>Applies a bulk operation to the next chunk of runs that the leader found.</summary>
 /// <param name="Change">The bulk operation's number.</param>
 /// <param name="Step">The step number, starting at 1. Makes the step idempotent.</param>
-/// <param name="Runs">The runs to change; at most <see cref="Limits.RunsPerBulkStep"/>.</param>
+/// <param name="Runs">The runs to change; at most <see cref="Limits.MaxRunsPerBulkStep"/>.</param>
 /// <param name="Cursor">The search cursor; empty when the search is complete. Opaque to the engine.</param>
 public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemory<byte> Cursor) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Step(this);
+    internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.ApplyStep(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
-    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 
-    internal override void PrefetchUniqueKeys(RunLookup lookup) => Array.ForEach(Runs, lookup.WantUniqueKey);
+    internal override void PrefetchUniqueKeys(RunLookup lookup) => Array.ForEach(Runs, lookup.RequestUniqueKey);
 }
 
 /// <summary>Stops a bulk operation. Changes already made are not rolled back.</summary>
@@ -60,7 +60,7 @@ public sealed record StopBulkOperation(string Namespace, string Id) : Command
 {
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Stop(this);
 
-    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulk(Namespace, Id);
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulkOperation(Namespace, Id);
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
         new(AuditAction.StopBulkOperation, Namespace, [Id]);
@@ -89,8 +89,8 @@ public enum BulkKind : byte
 /// <summary>
 /// Conditions that the engine rechecks before it changes a job, because the job may no longer match by then.
 /// </summary>
-/// <param name="Queue">The name of a queue; empty for all.</param>
-/// <param name="States">A bit for each <see cref="RunState"/>; 0 for all.</param>
-/// <param name="IsFailed">Only jobs whose last attempt failed.</param>
-/// <param name="Batch">A batch number, to select that batch's jobs instead of using a filter; 0 for none.</param>
-public sealed record BulkScope(string Queue, ushort States, bool IsFailed, long Batch = 0);
+/// <param name="QueueName">The name of a queue; empty for all.</param>
+/// <param name="StateMask">A bit for each <see cref="RunState"/>; 0 for all.</param>
+/// <param name="IsFailedOnly">Only jobs whose last attempt failed.</param>
+/// <param name="BatchNumber">A batch number, to select that batch's jobs instead of using a filter; 0 for none.</param>
+public sealed record BulkScope(string QueueName, ushort StateMask, bool IsFailedOnly, long BatchNumber = 0);

@@ -11,53 +11,53 @@ internal sealed class BulkOperationHandler(
     LeaseTable leases,
     RunHistory history,
     RunLookup lookup,
-    JobMutationHandler jobs,
+    JobMutationHandler jobMutations,
     BulkTable bulk)
 {
     public Result Start(StartBulkOperation start)
     {
         if (!queues.TryFindNamespace(start.Namespace, out _))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         if (!CommandBounds.IsValid(start))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        if (start.Scope.Batch != 0 && bulk.FindOrReplace(start) is { } running)
+        if (start.Scope.BatchNumber != 0 && bulk.FindOrRemoveCancellation(start) is { } running)
         {
-            return Result.Of(ResultCode.Duplicate, running.Number);
+            return Result.FromCode(ResultCode.Duplicate, running.Number);
         }
 
         if (bulk.Find(start.Namespace, start.Id) is { } existing)
         {
-            var isSame = existing.Command.Change == start.Change && existing.Command.Scope == start.Scope
-                && existing.Command.Filter.Span.SequenceEqual(start.Filter.Span);
-            return Result.Of(isSame ? ResultCode.Duplicate : ResultCode.BulkOperationIdReused, existing.Number);
+            var isSame = existing.StartCommand.Change == start.Change && existing.StartCommand.Scope == start.Scope
+                && existing.StartCommand.Filter.Span.SequenceEqual(start.Filter.Span);
+            return Result.FromCode(isSame ? ResultCode.Duplicate : ResultCode.BulkOperationIdReused, existing.Number);
         }
 
-        bulk.RemoveOld(start.Namespace);
-        if (bulk.IsFull(start))
+        bulk.EvictFinishedInNamespace(start.Namespace);
+        if (bulk.IsAtOperationLimit(start))
         {
-            return Result.Of(ResultCode.TooManyBulkOperations);
+            return Result.FromCode(ResultCode.TooManyBulkOperations);
         }
 
         // From here on the command cannot fail.
-        return Result.Of(ResultCode.Done, bulk.Add(start, runs.LastSeq, history.LastOutcome, leases.NextToken).Number);
+        return Result.FromCode(ResultCode.Done, bulk.Add(start, runs.LastSeq, history.LastOutcomeNumber, leases.NextFencingToken).Number);
     }
 
-    public Result Step(BulkStep step)
+    public Result ApplyStep(BulkStep step)
     {
-        if (bulk.Find(step.Change) is not { State: BulkState.Running } operation || step.Step != operation.Steps + 1)
+        if (bulk.Find(step.Change) is not { State: BulkState.Running } operation || step.Step != operation.AppliedStepCount + 1)
         {
-            return Result.Of(ResultCode.StepRejected);
+            return Result.FromCode(ResultCode.StepRejected);
         }
 
-        if (step.Runs.Length > Limits.RunsPerBulkStep || step.Cursor.Length > Limits.FilterBytesMax)
+        if (step.Runs.Length > Limits.MaxRunsPerBulkStep || step.Cursor.Length > Limits.MaxJobFilterBytes)
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
         var counts = new SortedDictionary<ResultCode, long> { [ResultCode.Done] = 0 };
@@ -68,12 +68,12 @@ internal sealed class BulkOperationHandler(
 
         foreach (var run in step.Runs)
         {
-            entry.Spend(1);
+            entry.SpendWorkUnits(1);
             if (IsInScope(operation, run))
             {
-                var code = operation.Command.Restrictions.Protects(history.Batches.BatchOf(run))
+                var code = operation.StartCommand.Restrictions.ForbidsChangingBatch(history.Batches.FindByJob(run))
                     ? ResultCode.CommandRoleRequired
-                    : Change(operation, run, operation.Changed + counts[ResultCode.Done]);
+                    : ApplyActionToRun(operation, run, operation.ChangedJobCount + counts[ResultCode.Done]);
                 counts[code] = counts.GetValueOrDefault(code) + 1;
             }
         }
@@ -82,95 +82,95 @@ internal sealed class BulkOperationHandler(
 
         operation = operation with
         {
-            Steps = step.Step,
-            Cursor = step.Cursor.ToArray(),
-            Changed = operation.Changed + changed,
+            AppliedStepCount = step.Step,
+            SearchCursor = step.Cursor.ToArray(),
+            ChangedJobCount = operation.ChangedJobCount + changed,
             Rejections = [.. counts.Select(static count => new BulkRejection(count.Key, count.Value))],
         };
-        bulk.Set(operation);
+        bulk.UpdateProgress(operation);
         if (step.Cursor.IsEmpty)
         {
-            bulk.End(operation, BulkState.Done);
+            bulk.FinishOperation(operation, BulkState.Done);
         }
 
-        return Result.Of(ResultCode.Done, changed);
+        return Result.FromCode(ResultCode.Done, changed);
     }
 
     public Result Stop(StopBulkOperation stop)
     {
         if (bulk.Find(stop.Namespace, stop.Id) is not { } operation)
         {
-            return Result.Of(ResultCode.BulkOperationNotFound);
+            return Result.FromCode(ResultCode.BulkOperationNotFound);
         }
 
         if (operation.State == BulkState.Running)
         {
-            bulk.End(operation, BulkState.Stopped);
+            bulk.FinishOperation(operation, BulkState.Stopped);
         }
 
-        return Result.Of(ResultCode.Done, operation.Number);
+        return Result.FromCode(ResultCode.Done, operation.Number);
     }
 
     private bool IsInScope(BulkView operation, long seq)
     {
-        var scope = operation.Command.Scope;
-        return seq <= operation.LastSeq
-            && lookup.TryDescribe(seq, out var run)
-            && queues[run.Queue].Namespace == NamespaceOf(operation).Number
-            && (scope.States == 0 || (scope.States & (1 << (int)run.State)) != 0)
-            && (scope.Queue.Length == 0 || queues[run.Queue].Name == scope.Queue)
-            && (!scope.IsFailed || run.FailedMs > 0)
-            && !HasFinishedSince(operation, in run)
-            && (IsUnrestrictedCancel(operation) || !HasFailedSince(operation, in run))
+        var scope = operation.StartCommand.Scope;
+        return seq <= operation.LastRunSeqAtStart
+            && lookup.TryGetRunInfo(seq, out var run)
+            && queues[run.QueueId].NamespaceNumber == GetNamespace(operation).Number
+            && (scope.StateMask == 0 || (scope.StateMask & (1 << (int)run.State)) != 0)
+            && (scope.QueueName.Length == 0 || queues[run.QueueId].Name == scope.QueueName)
+            && (!scope.IsFailedOnly || run.FailedMs > 0)
+            && !HasFinishedSinceStart(operation, in run)
+            && (IsUnrestrictedCancel(operation) || !HasFailedSinceStart(operation, in run))
             && !IsAlreadyApplied(operation, in run);
     }
 
     // Whether this is a cancel that is not restricted to failed jobs. All other operations skip jobs that failed after
     // the operation started, because the operator has not seen the new error.
     private static bool IsUnrestrictedCancel(BulkView operation) =>
-        operation.Command is { Change.Kind: BulkKind.Cancel, Scope.IsFailed: false };
+        operation.StartCommand is { Change.Kind: BulkKind.Cancel, Scope.IsFailedOnly: false };
 
-    private static bool HasFinishedSince(BulkView operation, in RunInfo run) => run.Outcome > operation.LastOutcome;
+    private static bool HasFinishedSinceStart(BulkView operation, in RunInfo run) => run.OutcomeSeq > operation.LastOutcomeAtStart;
 
     // Whether the run has failed since the operation started. Timestamps alone are not enough, because a requeued job
     // can fail again within the same millisecond, so fencing tokens are compared too.
-    private static bool HasFailedSince(BulkView operation, in RunInfo run) =>
-        run.FailedMs > 0 && (run.FailedMs > operation.StartedMs || run.LastLease >= operation.NextToken);
+    private static bool HasFailedSinceStart(BulkView operation, in RunInfo run) =>
+        run.FailedMs > 0 && (run.FailedMs > operation.StartedAtMs || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
 
     // Whether the operation's action was already applied to the run. A job that was moved or asked to stop can still
     // match the filter, so the search may return it again.
-    private bool IsAlreadyApplied(BulkView operation, in RunInfo run) => operation.Command.Change switch
+    private bool IsAlreadyApplied(BulkView operation, in RunInfo run) => operation.StartCommand.Change switch
     {
         { Kind: BulkKind.Cancel, IsForced: false } => run.IsCancelling,
-        { Kind: BulkKind.Move, Queue: var queue } => queues[run.Queue].Name == queue,
+        { Kind: BulkKind.Move, Queue: var queue } => queues[run.QueueId].Name == queue,
         _ => false,
     };
 
-    private ResultCode Change(BulkView operation, long seq, long before)
+    private ResultCode ApplyActionToRun(BulkView operation, long seq, long changedCount)
     {
-        var action = operation.Command.Change;
+        var action = operation.StartCommand.Change;
         return action.Kind switch
         {
-            BulkKind.Requeue => jobs.Requeue(seq, DueOf(operation, before), action.IsForced),
-            BulkKind.Cancel => jobs.Cancel(seq, action.IsForced).Code,
-            BulkKind.Delete => jobs.Delete(seq),
-            BulkKind.Move => jobs.Move(seq, NamespaceOf(operation), action.Queue),
+            BulkKind.Requeue => jobMutations.Requeue(seq, ComputeSpreadDueMs(operation, changedCount), action.IsForced),
+            BulkKind.Cancel => jobMutations.Cancel(seq, action.IsForced).Code,
+            BulkKind.Delete => jobMutations.Delete(seq),
+            BulkKind.Move => jobMutations.MoveToQueue(seq, GetNamespace(operation), action.Queue),
             _ => throw new ArgumentOutOfRangeException(nameof(operation), action.Kind, "Unknown bulk action."),
         };
     }
 
-    private NamespaceState NamespaceOf(BulkView operation) =>
-        queues.TryFindNamespace(operation.Command.Namespace, out var space)
+    private NamespaceState GetNamespace(BulkView operation) =>
+        queues.TryFindNamespace(operation.StartCommand.Namespace, out var space)
             ? space
             : throw new InvalidOperationException("The namespace of a bulk operation does not exist.");
 
     // Spreads due times evenly without knowing the job count: the fractional parts of multiples of the golden ratio are
     // evenly distributed in [0, 1) for any count.
-    private long DueOf(BulkView operation, long before)
+    private long ComputeSpreadDueMs(BulkView operation, long changedCount)
     {
         const ulong GoldenRatio = 0x9E37_79B9_7F4A_7C15;
-        var part = unchecked((ulong)before * GoldenRatio);
-        var delayMs = (long)(((UInt128)part * (ulong)operation.Command.Change.SpreadMs) >> 64);
-        return Math.Min(operation.StartedMs + (entry.RequestMs - entry.ClockMs) + delayMs, Limits.DueMsMax);
+        var fraction = unchecked((ulong)changedCount * GoldenRatio);
+        var delayMs = (long)(((UInt128)fraction * (ulong)operation.StartCommand.Change.SpreadMs) >> 64);
+        return Math.Min(operation.StartedAtMs + (entry.RequestTimeMs - entry.ClockMs) + delayMs, Limits.MaxDueMs);
     }
 }

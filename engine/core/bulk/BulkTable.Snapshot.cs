@@ -3,31 +3,31 @@ namespace Sched.Engine;
 /// <summary>Serializes bulk operations in a snapshot.</summary>
 internal sealed partial class BulkTable : ISnapshotPart
 {
-    private static readonly StartBulkOperation NoCommand =
+    private static readonly StartBulkOperation EmptyCommand =
         new("", "", new BulkAction(default), new BulkScope("", 0, false), default);
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastNumber = fields.Serialize(_lastNumber);
-        fields.SerializeList(All, new BulkView(0, NoCommand), SerializeOperation, Insert);
+        _lastOperationNumber = fields.Serialize(_lastOperationNumber);
+        fields.SerializeList(AllOperations, new BulkView(0, EmptyCommand), SerializeOperation, AddToIndexes);
     }
 
     // Writes or reads one bulk operation. Do not reorder the arguments or initializers, because their order defines the
     // serialized format.
     private static BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation) =>
-        new(fields.Serialize(operation.Number), SerializeCommand(ref fields, operation.Command))
+        new(fields.Serialize(operation.Number), SerializeCommand(ref fields, operation.StartCommand))
         {
             State = fields.Serialize(operation.State),
-            Steps = fields.Serialize(operation.Steps),
-            Cursor = fields.Serialize(operation.Cursor),
-            Changed = fields.Serialize(operation.Changed),
+            AppliedStepCount = fields.Serialize(operation.AppliedStepCount),
+            SearchCursor = fields.Serialize(operation.SearchCursor),
+            ChangedJobCount = fields.Serialize(operation.ChangedJobCount),
             Rejections = fields.SerializeList([.. operation.Rejections], default, SerializeRejection),
-            StartedMs = fields.Serialize(operation.StartedMs),
+            StartedAtMs = fields.Serialize(operation.StartedAtMs),
             StartedBy = fields.Serialize(operation.StartedBy),
-            EndedMs = fields.Serialize(operation.EndedMs),
-            LastSeq = fields.Serialize(operation.LastSeq),
-            LastOutcome = fields.Serialize(operation.LastOutcome),
-            NextToken = fields.Serialize(operation.NextToken),
+            FinishedAtMs = fields.Serialize(operation.FinishedAtMs),
+            LastRunSeqAtStart = fields.Serialize(operation.LastRunSeqAtStart),
+            LastOutcomeAtStart = fields.Serialize(operation.LastOutcomeAtStart),
+            NextFencingTokenAtStart = fields.Serialize(operation.NextFencingTokenAtStart),
         };
 
     private static StartBulkOperation SerializeCommand(ref SnapshotFields fields, StartBulkOperation start) => new(
@@ -39,14 +39,14 @@ internal sealed partial class BulkTable : ISnapshotPart
             fields.Serialize(start.Change.SpreadMs),
             fields.Serialize(start.Change.IsForced)),
         new BulkScope(
-            fields.Serialize(start.Scope.Queue),
-            fields.Serialize(start.Scope.States),
-            fields.Serialize(start.Scope.IsFailed),
-            fields.Serialize(start.Scope.Batch)),
+            fields.Serialize(start.Scope.QueueName),
+            fields.Serialize(start.Scope.StateMask),
+            fields.Serialize(start.Scope.IsFailedOnly),
+            fields.Serialize(start.Scope.BatchNumber)),
         fields.Serialize(start.Filter))
     {
         Total = fields.Serialize(start.Total),
-        Restrictions = new() { WithoutCommands = fields.Serialize(start.Restrictions.WithoutCommands) },
+        Restrictions = new() { LacksCommandRole = fields.Serialize(start.Restrictions.LacksCommandRole) },
     };
 
     private static BulkRejection SerializeRejection(ref SnapshotFields fields, BulkRejection rejection) =>

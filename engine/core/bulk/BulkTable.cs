@@ -6,55 +6,55 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class BulkTable(ApplyContext entry)
 {
-    private const int ExpiredPerAdvance = 1_000;
+    private const int MaxExpiredRemovalsPerAdvance = 1_000;
 
-    private readonly SortedDictionary<long, BulkView> _operations = [];
+    private readonly SortedDictionary<long, BulkView> _operationsByNumber = [];
 
     // Secondary indexes, to avoid scanning the operations of all namespaces.
-    private readonly SortedDictionary<string, SortedSet<long>> _byNamespace = new(StringComparer.Ordinal);
-    private readonly SortedSet<long> _running = [];
-    private readonly SortedSet<(long EndedMs, long Number)> _finished = [];
+    private readonly SortedDictionary<string, SortedSet<long>> _numbersByNamespace = new(StringComparer.Ordinal);
+    private readonly SortedSet<long> _runningNumbers = [];
+    private readonly SortedSet<(long EndedMs, long Number)> _finishedByEndTime = [];
 
-    private long _lastNumber;
+    private long _lastOperationNumber;
 
     /// <summary>All operations, oldest first.</summary>
-    public IReadOnlyList<BulkView> All => [.. _operations.Values];
+    public IReadOnlyList<BulkView> AllOperations => [.. _operationsByNumber.Values];
 
     /// <summary>The running operations of all namespaces, oldest first.</summary>
-    public BulkView[] Running => [.. _running.Select(number => _operations[number])];
+    public BulkView[] RunningOperations => [.. _runningNumbers.Select(number => _operationsByNumber[number])];
 
     /// <summary>The operations of a namespace, oldest first.</summary>
-    public BulkView[] Of(string space) =>
-        _byNamespace.TryGetValue(space, out var numbers) ? [.. numbers.Select(number => _operations[number])] : [];
+    public BulkView[] ListInNamespace(string space) =>
+        _numbersByNamespace.TryGetValue(space, out var numbers) ? [.. numbers.Select(number => _operationsByNumber[number])] : [];
 
     /// <summary>Whether the namespace has reached its limit for this kind of operation.</summary>
-    public bool IsFull(StartBulkOperation start)
+    public bool IsAtOperationLimit(StartBulkOperation start)
     {
-        var operations = Of(start.Namespace);
+        var operations = ListInNamespace(start.Namespace);
         var cancellations = operations.Count(IsRunningCancellation);
-        return start.Scope.Batch != 0
-            ? cancellations >= Limits.BatchCancellationsRunning
-            : operations.Length - cancellations >= Limits.BulkOperationsKept
-                || operations.Count(IsRunning) - cancellations >= Limits.BulkOperationsRunning;
+        return start.Scope.BatchNumber != 0
+            ? cancellations >= Limits.MaxRunningBatchCancellations
+            : operations.Length - cancellations >= Limits.MaxRetainedBulkOperations
+                || operations.Count(IsRunning) - cancellations >= Limits.MaxRunningBulkOperations;
     }
 
-    public BulkView? Find(long number) => _operations.GetValueOrDefault(number);
+    public BulkView? Find(long number) => _operationsByNumber.GetValueOrDefault(number);
 
     public BulkView? Find(string space, string id) =>
-        Array.FindLast(Of(space), operation => operation.Command.Id == id);
+        Array.FindLast(ListInNamespace(space), operation => operation.StartCommand.Id == id);
 
     /// <summary>
     /// Returns the batch's existing cancellation if it is still running, unless the new request upgrades it to a forced
     /// one. Otherwise removes any existing cancellation and returns null.
     /// </summary>
-    public BulkView? FindOrReplace(StartBulkOperation cancellation)
+    public BulkView? FindOrRemoveCancellation(StartBulkOperation cancellation)
     {
         if (Find(cancellation.Namespace, cancellation.Id) is not { } existing)
         {
             return null;
         }
 
-        if (IsRunningCancellation(existing) && (existing.Command.Change.IsForced || !cancellation.Change.IsForced))
+        if (IsRunningCancellation(existing) && (existing.StartCommand.Change.IsForced || !cancellation.Change.IsForced))
         {
             return existing;
         }
@@ -65,35 +65,35 @@ internal sealed partial class BulkTable(ApplyContext entry)
 
     public BulkView Add(StartBulkOperation start, long lastSeq, long lastOutcome, FencingToken nextToken)
     {
-        var operation = new BulkView(++_lastNumber, WithCopiedFilter(start))
+        var operation = new BulkView(++_lastOperationNumber, WithCopiedFilter(start))
         {
             State = BulkState.Running,
-            StartedMs = entry.ClockMs,
-            StartedBy = entry.Caller,
-            LastSeq = lastSeq,
-            LastOutcome = lastOutcome,
-            NextToken = nextToken,
+            StartedAtMs = entry.ClockMs,
+            StartedBy = entry.CallerName,
+            LastRunSeqAtStart = lastSeq,
+            LastOutcomeAtStart = lastOutcome,
+            NextFencingTokenAtStart = nextToken,
         };
-        Insert(operation);
-        entry.Effects.HasBulkOperation = true;
+        AddToIndexes(operation);
+        entry.Effects.HasStartedBulkOperation = true;
         return operation;
     }
 
     /// <summary>Records the progress of a running operation.</summary>
-    public void Set(BulkView operation)
+    public void UpdateProgress(BulkView operation)
     {
-        Invariant.Holds(_running.Contains(operation.Number));
-        _operations[operation.Number] = operation;
+        Invariant.Holds(_runningNumbers.Contains(operation.Number));
+        _operationsByNumber[operation.Number] = operation;
     }
 
     /// <summary>Finishes a running operation.</summary>
-    public void End(BulkView operation, BulkState state)
+    public void FinishOperation(BulkView operation, BulkState state)
     {
         Invariant.Holds(operation.State == BulkState.Running);
         Remove(operation);
-        if (operation.Command.Scope.Batch == 0 || state == BulkState.Stopped)
+        if (operation.StartCommand.Scope.BatchNumber == 0 || state == BulkState.Stopped)
         {
-            Insert(operation with { State = state, EndedMs = entry.ClockMs });
+            AddToIndexes(operation with { State = state, FinishedAtMs = entry.ClockMs });
         }
     }
 
@@ -101,46 +101,46 @@ internal sealed partial class BulkTable(ApplyContext entry)
     /// Removes a namespace's old finished operations. Each is kept for at least an hour, so that a retried request
     /// still finds it.
     /// </summary>
-    public void RemoveOld(string space)
+    public void EvictFinishedInNamespace(string space)
     {
-        var operations = Of(space);
-        var left = operations.Length - operations.Count(IsRunningCancellation);
+        var operations = ListInNamespace(space);
+        var retainedCount = operations.Length - operations.Count(IsRunningCancellation);
         foreach (var operation in operations.Where(static operation => !IsRunning(operation))
-            .OrderBy(static operation => operation.EndedMs))
+            .OrderBy(static operation => operation.FinishedAtMs))
         {
-            var keptMs = left < Limits.BulkOperationsKept ? Limits.BulkOperationsKeptMs : Limits.HistoryKeptMsMin;
-            if (entry.ClockMs - operation.EndedMs < keptMs)
+            var retentionMs = retainedCount < Limits.MaxRetainedBulkOperations ? Limits.BulkOperationRetentionMs : Limits.MinRetentionMs;
+            if (entry.ClockMs - operation.FinishedAtMs < retentionMs)
             {
                 return;
             }
 
             Remove(operation);
-            left--;
+            retainedCount--;
         }
     }
 
     /// <summary>Removes some finished operations that are past retention, in any namespace.</summary>
     public void RemoveExpired()
     {
-        var cutoffMs = entry.ClockMs - Limits.BulkOperationsKeptMs;
-        for (var i = 0; i < ExpiredPerAdvance && _finished.Count > 0 && _finished.Min.EndedMs <= cutoffMs; i++)
+        var cutoffMs = entry.ClockMs - Limits.BulkOperationRetentionMs;
+        for (var i = 0; i < MaxExpiredRemovalsPerAdvance && _finishedByEndTime.Count > 0 && _finishedByEndTime.Min.EndedMs <= cutoffMs; i++)
         {
-            Remove(_operations[_finished.Min.Number]);
+            Remove(_operationsByNumber[_finishedByEndTime.Min.Number]);
         }
     }
 
     /// <summary>Removes all operations of a deleted namespace, because its name may be reused.</summary>
-    public void RemoveAll(string space) => Array.ForEach(Of(space), Remove);
+    public void RemoveAllInNamespace(string space) => Array.ForEach(ListInNamespace(space), Remove);
 
-    private void Insert(BulkView operation)
+    private void AddToIndexes(BulkView operation)
     {
-        _operations.Add(operation.Number, operation);
+        _operationsByNumber.Add(operation.Number, operation);
         _ = IsRunning(operation)
-            ? _running.Add(operation.Number)
-            : _finished.Add((operation.EndedMs, operation.Number));
-        if (!_byNamespace.TryGetValue(operation.Command.Namespace, out var numbers))
+            ? _runningNumbers.Add(operation.Number)
+            : _finishedByEndTime.Add((operation.FinishedAtMs, operation.Number));
+        if (!_numbersByNamespace.TryGetValue(operation.StartCommand.Namespace, out var numbers))
         {
-            _byNamespace.Add(operation.Command.Namespace, numbers = []);
+            _numbersByNamespace.Add(operation.StartCommand.Namespace, numbers = []);
         }
 
         numbers.Add(operation.Number);
@@ -148,21 +148,21 @@ internal sealed partial class BulkTable(ApplyContext entry)
 
     private void Remove(BulkView operation)
     {
-        _operations.Remove(operation.Number);
-        _running.Remove(operation.Number);
-        _finished.Remove((operation.EndedMs, operation.Number));
-        var numbers = _byNamespace[operation.Command.Namespace];
+        _operationsByNumber.Remove(operation.Number);
+        _runningNumbers.Remove(operation.Number);
+        _finishedByEndTime.Remove((operation.FinishedAtMs, operation.Number));
+        var numbers = _numbersByNamespace[operation.StartCommand.Namespace];
         numbers.Remove(operation.Number);
         if (numbers.Count == 0)
         {
-            _byNamespace.Remove(operation.Command.Namespace);
+            _numbersByNamespace.Remove(operation.StartCommand.Namespace);
         }
     }
 
     private static bool IsRunning(BulkView operation) => operation.State == BulkState.Running;
 
     private static bool IsRunningCancellation(BulkView operation) =>
-        IsRunning(operation) && operation.Command.Scope.Batch != 0;
+        IsRunning(operation) && operation.StartCommand.Scope.BatchNumber != 0;
 
     // Copies the filter, which is a slice of the log entry and would keep the whole entry alive.
     private static StartBulkOperation WithCopiedFilter(StartBulkOperation start) =>

@@ -2,41 +2,41 @@ namespace Sched.Engine;
 
 /// <summary>The current state of a bulk operation.</summary>
 /// <param name="Number">The operation's number.</param>
-/// <param name="Command">The command that started it.</param>
-public sealed record BulkView(long Number, StartBulkOperation Command)
+/// <param name="StartCommand">The command that started it.</param>
+public sealed record BulkView(long Number, StartBulkOperation StartCommand)
 {
     public BulkState State { get; init; }
 
     /// <summary>The number of steps applied so far.</summary>
-    public long Steps { get; init; }
+    public long AppliedStepCount { get; init; }
 
     /// <summary>The search cursor; empty at the start.</summary>
-    public ReadOnlyMemory<byte> Cursor { get; init; }
+    public ReadOnlyMemory<byte> SearchCursor { get; init; }
 
     /// <summary>The number of jobs changed so far.</summary>
-    public long Changed { get; init; }
+    public long ChangedJobCount { get; init; }
 
     /// <summary>The number of jobs that were found but could not be changed, for each reason.</summary>
     public IReadOnlyList<BulkRejection> Rejections { get; init; } = [];
 
-    public long StartedMs { get; init; }
+    public long StartedAtMs { get; init; }
 
     /// <summary>The caller that started the operation.</summary>
     public string StartedBy { get; init; } = "";
 
     /// <summary>When the operation finished; 0 while it is running.</summary>
-    public long EndedMs { get; init; }
+    public long FinishedAtMs { get; init; }
 
     /// <summary>
     /// Runs with a higher sequence number were submitted after the operation started and are skipped.
     /// </summary>
-    public long LastSeq { get; init; }
+    public long LastRunSeqAtStart { get; init; }
 
     /// <summary>The sequence number of the newest outcome when the operation started.</summary>
-    public long LastOutcome { get; init; }
+    public long LastOutcomeAtStart { get; init; }
 
     /// <summary>Leases with this token or higher were granted after the operation started.</summary>
-    public FencingToken NextToken { get; init; }
+    public FencingToken NextFencingTokenAtStart { get; init; }
 }
 
 /// <summary>How many jobs were rejected for the same reason.</summary>

@@ -28,28 +28,28 @@ public sealed record DeleteCalendar(string Namespace, string Name) : Command
 }
 
 /// <summary>The part of a <see cref="ScheduleStep"/> that concerns the schedule's calendar.</summary>
-/// <param name="Revision">The <see cref="CalendarView.Revision"/> that the step was computed from.</param>
-public sealed record CalendarPlan(long Revision)
+/// <param name="CalendarRevision">The <see cref="CalendarView.Revision"/> that the step was computed from.</param>
+public sealed record CalendarPlan(long CalendarRevision)
 {
     /// <summary>
     /// If the schedule moves occurrences, the outcome of <see cref="ScheduleStep.Skipped"/>. It depends on the moved
     /// times, which only the leader knows. None for occurrences that precede the definition and have no outcome.
     /// </summary>
-    public ScheduleOutcome SkippedAs { get; init; }
+    public ScheduleOutcome SkippedOutcome { get; init; }
 
     /// <summary>
     /// For each of the step's occurrences, the other occurrences that land on the same time. A missing item, or a count
     /// of 0, means none.
     /// </summary>
-    public SkippedOccurrences[] Merged { get; init; } = [];
+    public SkippedOccurrences[] MergedOccurrences { get; init; } = [];
 }
 
 /// <summary>A named calendar.</summary>
 /// <param name="Namespace">The namespace.</param>
 /// <param name="Name">The name.</param>
 /// <param name="Revision">Identifies this content among all calendars that the cluster has ever had.</param>
-/// <param name="Data">See <see cref="PutCalendar.Data"/>.</param>
-/// <param name="LastDay">See <see cref="PutCalendar.LastDay"/>.</param>
-/// <param name="ChangedMs">When the calendar was last put.</param>
+/// <param name="EncodedDays">See <see cref="PutCalendar.Data"/>.</param>
+/// <param name="LastListedUnixDay">See <see cref="PutCalendar.LastDay"/>.</param>
+/// <param name="UpdatedAtMs">When the calendar was last put.</param>
 public sealed record CalendarView(
-    string Namespace, string Name, long Revision, ReadOnlyMemory<byte> Data, int LastDay, long ChangedMs);
+    string Namespace, string Name, long Revision, ReadOnlyMemory<byte> EncodedDays, int LastListedUnixDay, long UpdatedAtMs);

@@ -3,12 +3,12 @@ namespace Sched.Engine;
 /// <summary>Handles the commands for named calendars, and replans the schedules of a changed calendar.</summary>
 internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, ScheduleTable schedules) : ITimedPart
 {
-    private const int UnitsPerSchedule = 4;
+    private const int WorkUnitsPerReplan = 4;
 
     // The number of schedules that a put replans immediately. Time advances replan the others.
-    private const int SchedulesPerPut = 256;
+    private const int MaxReplansPerPut = 256;
 
-    public bool IsUnfinished => Calendars.HasOutdatedSchedules;
+    public bool HasLeftoverWork => Calendars.HasOutdatedSchedules;
 
     public long NextDueMs => long.MaxValue;
 
@@ -16,27 +16,27 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
 
     public Result Put(PutCalendar put)
     {
-        var code = Admit(put);
+        var code = ValidatePut(put);
         if (code == ResultCode.Done)
         {
             Calendars.Put(put, entry.ClockMs);
-            entry.AddResult(ContentHash.Hash(put.Data.Span));
-            for (var i = 0; i < SchedulesPerPut && TryReplanNext(); i++)
+            entry.AddToResultsHash(ContentHash.HashBytes(put.Data.Span));
+            for (var i = 0; i < MaxReplansPerPut && TryReplanNextSchedule(); i++)
             {
-                entry.Spend(1);
+                entry.SpendWorkUnits(1);
             }
         }
 
-        return Result.Of(code);
+        return Result.FromCode(code);
     }
 
     /// <summary>Checks whether a put would be accepted now. Has no side effects, so dry runs can use it.</summary>
-    public ResultCode Admit(PutCalendar put) =>
+    public ResultCode ValidatePut(PutCalendar put) =>
         !queues.TryFindNamespace(put.Namespace, out _) ? ResultCode.NamespaceNotFound
         : !CommandBounds.IsValid(put) ? ResultCode.OutOfBounds
-        : Calendars.Find(put.Namespace, put.Name) is { } existing ? AdmitChange(put, existing)
+        : Calendars.Find(put.Namespace, put.Name) is { } existing ? ValidateUpdate(put, existing)
         : put.Revision > 0 ? ResultCode.RevisionConflict
-        : Calendars.Count < Limits.CalendarsMax && ListInNamespace(put.Namespace).Length < Limits.CalendarsPerNamespace
+        : Calendars.Count < Limits.MaxCalendars && ListInNamespace(put.Namespace).Length < Limits.MaxCalendarsPerNamespace
             ? ResultCode.Done
         : ResultCode.TooManyCalendars;
 
@@ -44,41 +44,41 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
     {
         var code = !queues.TryFindNamespace(delete.Namespace, out _) ? ResultCode.NamespaceNotFound
             : Calendars.Find(delete.Namespace, delete.Name) is null ? ResultCode.CalendarNotFound
-            : Calendars.UsersOf(delete.Namespace, delete.Name).Count > 0 ? ResultCode.CalendarInUse
+            : Calendars.GetScheduleSeqs(delete.Namespace, delete.Name).Count > 0 ? ResultCode.CalendarInUse
             : ResultCode.Done;
         if (code == ResultCode.Done)
         {
             Calendars.Remove(delete.Namespace, delete.Name);
         }
 
-        return Result.Of(code);
+        return Result.FromCode(code);
     }
 
     /// <summary>Removes the calendars of a deleted namespace.</summary>
-    public void RemoveAll(string space) =>
+    public void RemoveAllInNamespace(string space) =>
         Array.ForEach(ListInNamespace(space), calendar => Calendars.Remove(space, calendar.Name));
 
     public bool DoDueWork()
     {
-        while (IsUnfinished && entry.TrySpend(UnitsPerSchedule))
+        while (HasLeftoverWork && entry.TrySpendWorkUnits(WorkUnitsPerReplan))
         {
-            TryReplanNext();
+            TryReplanNextSchedule();
         }
 
-        return !IsUnfinished;
+        return !HasLeftoverWork;
     }
 
     // The content is compared first, so that a retry after a lost response succeeds.
-    private static ResultCode AdmitChange(PutCalendar put, CalendarView existing) =>
-        existing.Data.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate
+    private static ResultCode ValidateUpdate(PutCalendar put, CalendarView existing) =>
+        existing.EncodedDays.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate
         : put.Revision == 0 || put.Revision == existing.Revision ? ResultCode.Done
         : ResultCode.RevisionConflict;
 
-    private CalendarView[] ListInNamespace(string space) => [.. Calendars.All.Where(each => each.Namespace == space)];
+    private CalendarView[] ListInNamespace(string space) => [.. Calendars.AllCalendars.Where(each => each.Namespace == space)];
 
-    private bool TryReplanNext()
+    private bool TryReplanNextSchedule()
     {
-        if (!Calendars.TryTakeOutdated(out var schedule))
+        if (!Calendars.TryTakeScheduleToReplan(out var schedule))
         {
             return false;
         }
@@ -92,14 +92,14 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         }
 
         // The change may give a completed schedule new occurrences, but not in the past.
-        if (row is { IsExhausted: true, Armed: 0, MovesOccurrences: false })
+        if (row is { IsExhausted: true, ArmedCount: 0, CalendarMovesRuns: false })
         {
-            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, entry.RequestMs);
+            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, entry.RequestTimeMs);
         }
 
-        schedules.Disarm(slot);
+        schedules.DisarmOccurrences(slot);
         row.IsExhausted = row.HasReachedRunLimit;
-        schedules.Unplanned.Update(ref row);
+        schedules.UnplannedSchedules.UpdateMembership(ref row);
         return true;
     }
 }

@@ -3,84 +3,84 @@ namespace Sched.Engine;
 /// <summary>The named calendars, and the state that only schedules with a calendar need.</summary>
 internal sealed class CalendarTable : ISnapshotPart
 {
-    private const long Replanned = long.MaxValue;
+    private const long AllReplannedMarker = long.MaxValue;
 
-    private readonly SortedDictionary<string, Calendar> _calendars = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<long, CalendarLink> _links = [];
+    private readonly SortedDictionary<string, Calendar> _calendarsByKey = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<long, CalendarLink> _linksBySchedule = [];
 
     // The keys of the calendars that still have schedules to replan.
-    private readonly SortedSet<string> _changed = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _keysNeedingReplan = new(StringComparer.Ordinal);
     private long _lastRevision;
 
-    public int Count => _calendars.Count;
+    public int Count => _calendarsByKey.Count;
 
-    public bool HasOutdatedSchedules => _changed.Count > 0;
+    public bool HasOutdatedSchedules => _keysNeedingReplan.Count > 0;
 
     /// <summary>All calendars, by namespace and name.</summary>
-    public IEnumerable<CalendarView> All => _calendars.Values.Select(static calendar => calendar.View);
+    public IEnumerable<CalendarView> AllCalendars => _calendarsByKey.Values.Select(static calendar => calendar.View);
 
     /// <summary>The state of a schedule that has a calendar.</summary>
     public CalendarLink this[long schedule]
     {
-        get => _links[schedule];
-        set => _links[schedule] = value;
+        get => _linksBySchedule[schedule];
+        set => _linksBySchedule[schedule] = value;
     }
 
-    public CalendarView? Find(string space, string name) => _calendars.GetValueOrDefault(KeyOf(space, name))?.View;
+    public CalendarView? Find(string space, string name) => _calendarsByKey.GetValueOrDefault(CreateKey(space, name))?.View;
 
-    public CalendarView? Of(in ScheduleRow row) => row.HasCalendar ? _calendars[_links[row.Seq].Calendar].View : null;
+    public CalendarView? FindForSchedule(in ScheduleRow row) => row.HasCalendar ? _calendarsByKey[_linksBySchedule[row.ScheduleId].CalendarKey].View : null;
 
     /// <summary>The IDs of the schedules that use a calendar, which must exist.</summary>
-    public IReadOnlyCollection<long> UsersOf(string space, string name) => _calendars[KeyOf(space, name)].Users;
+    public IReadOnlyCollection<long> GetScheduleSeqs(string space, string name) => _calendarsByKey[CreateKey(space, name)].ScheduleSeqs;
 
     /// <summary>Stores a calendar, and marks the plans of its schedules as outdated.</summary>
     public void Put(PutCalendar put, long nowMs)
     {
-        var key = KeyOf(put.Namespace, put.Name);
+        var key = CreateKey(put.Namespace, put.Name);
         var view = new CalendarView(put.Namespace, put.Name, ++_lastRevision, put.Data.ToArray(), put.LastDay, nowMs);
-        _calendars[key] = new Calendar(view, _calendars.GetValueOrDefault(key)?.Users ?? []);
-        _changed.Add(key);
+        _calendarsByKey[key] = new Calendar(view, _calendarsByKey.GetValueOrDefault(key)?.ScheduleSeqs ?? []);
+        _keysNeedingReplan.Add(key);
     }
 
     public void Remove(string space, string name)
     {
-        Invariant.Holds(UsersOf(space, name).Count == 0);
-        _calendars.Remove(KeyOf(space, name));
-        _changed.Remove(KeyOf(space, name));
+        Invariant.Holds(GetScheduleSeqs(space, name).Count == 0);
+        _calendarsByKey.Remove(CreateKey(space, name));
+        _keysNeedingReplan.Remove(CreateKey(space, name));
     }
 
-    public void Link(long schedule, string space, string name, CalendarLink link)
+    public void LinkSchedule(long schedule, string space, string name, CalendarLink link)
     {
-        _links.Add(schedule, link with { Calendar = KeyOf(space, name) });
-        _calendars[KeyOf(space, name)].Users.Add(schedule);
+        _linksBySchedule.Add(schedule, link with { CalendarKey = CreateKey(space, name) });
+        _calendarsByKey[CreateKey(space, name)].ScheduleSeqs.Add(schedule);
     }
 
-    public void Unlink(in ScheduleRow row)
+    public void UnlinkSchedule(in ScheduleRow row)
     {
-        if (row.HasCalendar && _links.Remove(row.Seq, out var link))
+        if (row.HasCalendar && _linksBySchedule.Remove(row.ScheduleId, out var link))
         {
-            _calendars[link.Calendar].Users.Remove(row.Seq);
+            _calendarsByKey[link.CalendarKey].ScheduleSeqs.Remove(row.ScheduleId);
         }
     }
 
     /// <summary>Whether a schedule's calendar has changed, and the schedule has not been replanned yet.</summary>
-    public bool IsOutdated(in ScheduleRow row) =>
-        row.HasCalendar && _calendars[_links[row.Seq].Calendar].ReplannedTo < row.Seq;
+    public bool NeedsReplan(in ScheduleRow row) =>
+        row.HasCalendar && _calendarsByKey[_linksBySchedule[row.ScheduleId].CalendarKey].LastReplannedSeq < row.ScheduleId;
 
     /// <summary>Takes the next schedule to replan.</summary>
-    public bool TryTakeOutdated(out long schedule)
+    public bool TryTakeScheduleToReplan(out long schedule)
     {
-        while (_changed.Min is { } key)
+        while (_keysNeedingReplan.Min is { } key)
         {
-            var calendar = _calendars[key];
-            schedule = calendar.Users.GetViewBetween(calendar.ReplannedTo + 1, Replanned).Min;
-            calendar.ReplannedTo = schedule == 0 ? Replanned : schedule;
+            var calendar = _calendarsByKey[key];
+            schedule = calendar.ScheduleSeqs.GetViewBetween(calendar.LastReplannedSeq + 1, AllReplannedMarker).Min;
+            calendar.LastReplannedSeq = schedule == 0 ? AllReplannedMarker : schedule;
             if (schedule != 0)
             {
                 return true;
             }
 
-            _changed.Remove(key);
+            _keysNeedingReplan.Remove(key);
         }
 
         schedule = 0;
@@ -91,15 +91,15 @@ internal sealed class CalendarTable : ISnapshotPart
     {
         _lastRevision = fields.Serialize(_lastRevision);
         fields.SerializeList(
-            _calendars.Values, new(new CalendarView("", "", 0, default, 0, 0), []), Serialize, Restore);
-        fields.SerializeLargeList(_links, new(0, new CalendarLink { Calendar = "" }), Serialize, link =>
+            _calendarsByKey.Values, new(new CalendarView("", "", 0, default, 0, 0), []), Serialize, RestoreCalendar);
+        fields.SerializeLargeList(_linksBySchedule, new(0, new CalendarLink { CalendarKey = "" }), Serialize, link =>
         {
-            _links.Add(link.Key, link.Value);
-            _calendars[link.Value.Calendar].Users.Add(link.Key);
+            _linksBySchedule.Add(link.Key, link.Value);
+            _calendarsByKey[link.Value.CalendarKey].ScheduleSeqs.Add(link.Key);
         });
     }
 
-    private static string KeyOf(string space, string name) => $"{space}/{name}";
+    private static string CreateKey(string space, string name) => $"{space}/{name}";
 
     private static Calendar Serialize(ref SnapshotFields fields, Calendar calendar)
     {
@@ -108,21 +108,21 @@ internal sealed class CalendarTable : ISnapshotPart
             fields.Serialize(space), fields.Serialize(name), fields.Serialize(revision), fields.Serialize(data),
             fields.Serialize(lastDay),
             fields.Serialize(changedMs));
-        return new Calendar(view, []) { ReplannedTo = fields.Serialize(calendar.ReplannedTo) };
+        return new Calendar(view, []) { LastReplannedSeq = fields.Serialize(calendar.LastReplannedSeq) };
     }
 
     private static KeyValuePair<long, CalendarLink> Serialize(
         ref SnapshotFields fields, KeyValuePair<long, CalendarLink> link)
     {
-        var (firstMs, lastMs, count, isAtLeast) = link.Value.Merged;
+        var (firstMs, lastMs, count, isAtLeast) = link.Value.MergedOccurrences;
         return new(fields.Serialize(link.Key), new CalendarLink
         {
-            Calendar = fields.Serialize(link.Value.Calendar),
+            CalendarKey = fields.Serialize(link.Value.CalendarKey),
             TimesHash = fields.Serialize(link.Value.TimesHash),
-            MovedAfterMs = SerializeTime(ref fields, link.Value.MovedAfterMs),
+            MovedOccurrenceCutoffMs = SerializeTime(ref fields, link.Value.MovedOccurrenceCutoffMs),
             IsFirstDefinition = fields.Serialize(link.Value.IsFirstDefinition),
-            SplitMs = SerializeTime(ref fields, link.Value.SplitMs),
-            Merged = new(
+            MergeBoundaryMs = SerializeTime(ref fields, link.Value.MergeBoundaryMs),
+            MergedOccurrences = new(
                 fields.Serialize(firstMs), fields.Serialize(lastMs), fields.Serialize(count),
                 fields.Serialize(isAtLeast)),
         });
@@ -131,19 +131,19 @@ internal sealed class CalendarTable : ISnapshotPart
     private static long? SerializeTime(ref SnapshotFields fields, long? ms) =>
         fields.Serialize(ms ?? long.MinValue) is > long.MinValue and var valueMs ? valueMs : null;
 
-    private void Restore(Calendar calendar)
+    private void RestoreCalendar(Calendar calendar)
     {
-        var key = KeyOf(calendar.View.Namespace, calendar.View.Name);
-        _calendars.Add(key, calendar);
-        if (calendar.ReplannedTo != Replanned)
+        var key = CreateKey(calendar.View.Namespace, calendar.View.Name);
+        _calendarsByKey.Add(key, calendar);
+        if (calendar.LastReplannedSeq != AllReplannedMarker)
         {
-            _changed.Add(key);
+            _keysNeedingReplan.Add(key);
         }
     }
 
-    private sealed record Calendar(CalendarView View, SortedSet<long> Users)
+    private sealed record Calendar(CalendarView View, SortedSet<long> ScheduleSeqs)
     {
         /// <summary>The users up to this schedule ID have been replanned since the last change.</summary>
-        public long ReplannedTo { get; set; }
+        public long LastReplannedSeq { get; set; }
     }
 }

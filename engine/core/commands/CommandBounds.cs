@@ -9,22 +9,22 @@ namespace Sched.Engine;
 internal static class CommandBounds
 {
     /// <summary>Maximum bytes in an ID, name or key: four per character.</summary>
-    public const int NameBytesMax = 4 * Limits.IdCharsMax;
+    public const int MaxNameBytes = 4 * Limits.MaxJobIdChars;
 
     // The size limit for a job body, schedule definition or ack detail. A schedule's body and definition must together
     // fit in one 4 MiB record.
-    private const int BlobBytesMax = 1 << 20;
+    private const int MaxBlobBytes = 1 << 20;
 
     public static bool IsValid(in NewJob job) =>
-        job.Id.Length <= NameBytesMax
-        && job.Schedule.Length <= NameBytesMax
-        && job.Batch.Length <= NameBytesMax
-        && (job.Schedule.IsEmpty || job is { DueIsDelay: true, DueMs: 0 })
-        && job.Spec.Key.Length <= NameBytesMax
-        && (job.Spec.Unique is not { } unique || unique is { Key.Length: <= NameBytesMax, Version: >= 0 })
-        && (long)job.Spec.OnSuccess.Length + job.Spec.OnDead.Length <= Limits.FollowUpBytesMax
-        && job.Spec.Body.Length <= BlobBytesMax
-        && IsDuration(job.Spec.StartDeadlineMs)
+        job.Id.Length <= MaxNameBytes
+        && job.TriggeredScheduleName.Length <= MaxNameBytes
+        && job.BatchName.Length <= MaxNameBytes
+        && (job.TriggeredScheduleName.IsEmpty || job is { DueIsDelay: true, DueMs: 0 })
+        && job.Spec.Key.Length <= MaxNameBytes
+        && (job.Spec.Unique is not { } unique || unique is { Key.Length: <= MaxNameBytes, Version: >= 0 })
+        && (long)job.Spec.OnSuccess.Length + job.Spec.OnDead.Length <= Limits.MaxFollowUpBytes
+        && job.Spec.Body.Length <= MaxBlobBytes
+        && IsValidDuration(job.Spec.StartDeadlineMs)
         && (job.Spec.Policy is not { } policy || IsValid(policy));
 
     /// <summary>
@@ -32,12 +32,12 @@ internal static class CommandBounds
     /// body size.
     /// </summary>
     public static bool IsValid(JobBlock jobs) =>
-        jobs.Holds()
-        && jobs.Position % JobBlock.PartJobs == 0
-        && jobs.Spec is { Unique: null, Body.Length: <= BlobBytesMax - ushort.MaxValue }
+        jobs.IsWellFormed()
+        && jobs.FirstIdSeriesPosition % JobBlock.JobsPerPart == 0
+        && jobs.Spec is { Unique: null, Body.Length: <= MaxBlobBytes - ushort.MaxValue }
         && IsValid(new NewJob { Spec = jobs.Spec });
 
-    public static bool IsValid(CancelByKey cancel) => cancel is { Key.Length: <= NameBytesMax, Version: >= 0 };
+    public static bool IsValid(CancelByKey cancel) => cancel is { Key.Length: <= MaxNameBytes, Version: >= 0 };
 
     public static bool IsValid(ChangeSchedules change) =>
         IsValidNote(change.Note)
@@ -46,59 +46,59 @@ internal static class CommandBounds
 
     public static bool IsValid(RunPolicy policy)
     {
-        foreach (var ms in policy.Delays.Ms)
+        foreach (var ms in policy.Delays.DelaysMs)
         {
-            if (!IsDuration(ms))
+            if (!IsValidDuration(ms))
             {
                 return false;
             }
         }
 
-        return policy.MaxAttempts is >= 0 and <= Limits.MaxAttemptsMax
-            && policy.Delays.Ms.Length <= Limits.DelaysMax
-            && IsDuration(policy.BackoffMs)
-            && IsDuration(policy.BackoffMaxMs)
-            && IsDuration(policy.MaxAgeMs)
-            && IsDuration(policy.RunTimeoutMs);
+        return policy.MaxAttempts is >= 0 and <= Limits.MaxAllowedAttempts
+            && policy.Delays.DelaysMs.Length <= Limits.MaxRetryDelayCount
+            && IsValidDuration(policy.BackoffMs)
+            && IsValidDuration(policy.BackoffMaxMs)
+            && IsValidDuration(policy.MaxAgeMs)
+            && IsValidDuration(policy.RunTimeoutMs);
     }
 
-    public static bool IsValid(in QueueLimits limits) => IsValid(limits.All) && IsValid(limits.PerKey);
+    public static bool IsValid(in QueueLimits limits) => IsValid(limits.WholeQueue) && IsValid(limits.PerKey);
 
     public static bool IsValid(in NamespaceLimits limits) =>
         limits is
         {
-            Queues: >= 0 and <= Limits.QueuesMax,
-            Schedules: >= 0 and <= Limits.SchedulesMax,
-            Jobs: >= 0 and <= Limits.JobsMax,
-            PayloadBytes: >= 0 and <= Limits.PayloadBytesPerNamespaceMax,
-            SubmitsPerSecond: >= 0 and <= Limits.RateMax,
+            Queues: >= 0 and <= Limits.MaxQueues,
+            Schedules: >= 0 and <= Limits.MaxSchedules,
+            Jobs: >= 0 and <= Limits.MaxLiveJobs,
+            PayloadBytes: >= 0 and <= Limits.MaxPayloadBytesPerNamespace,
+            SubmitsPerSecond: >= 0 and <= Limits.MaxJobsPerRatePeriod,
         };
 
-    public static bool IsValid(in RetentionPolicy history) =>
-        history is { SucceededHours: >= 0 and <= Limits.KeptHoursMax, FailedHours: >= 0 and <= Limits.KeptHoursMax };
+    public static bool IsValid(in RetentionPolicy retention) =>
+        retention is { SucceededHours: >= 0 and <= Limits.MaxRetentionHours, FailedHours: >= 0 and <= Limits.MaxRetentionHours };
 
     public static bool IsValid(in ScheduleSpec schedule) =>
-        schedule.Name.Length <= NameBytesMax
+        schedule.Name.Length <= MaxNameBytes
         && schedule.Version >= 0
-        && schedule.Definition.Length <= BlobBytesMax
-        && schedule.BackfillAfterMs is null or <= Limits.DueMsMax
+        && schedule.Definition.Length <= MaxBlobBytes
+        && schedule.BackfillAfterMs is null or <= Limits.MaxDueMs
         && IsValid(schedule.Job)
         && IsValid(schedule.Rules);
 
     public static bool IsValid(in ScheduleStep step)
     {
-        if ((step.Skipped is { } skipped && (skipped.Count < 1 || skipped.FirstMs < OccurrenceRow.FirstMsMin))
-            || step.SkippedDays is { Length: > Limits.DaysPerSkip }
-            || Array.Exists(step.SkippedDays ?? [], static day => !IsDay(day)))
+        if ((step.Skipped is { } skipped && (skipped.Count < 1 || skipped.FirstMs < OccurrenceRow.MinFireTimeMs))
+            || step.SkippedDays is { Length: > Limits.MaxSkippedDaysPerPlanStep }
+            || Array.Exists(step.SkippedDays ?? [], static day => !IsValidDay(day)))
         {
             return false;
         }
 
         foreach (ref readonly var occurrence in step.Occurrences.AsSpan())
         {
-            if (occurrence.FireTimeMs is < OccurrenceRow.FirstMsMin or > Limits.DueMsMax
-                || occurrence.DueMs > Limits.DueMsMax
-                || !IsDay(occurrence.Day))
+            if (occurrence.FireTimeMs is < OccurrenceRow.MinFireTimeMs or > Limits.MaxDueMs
+                || occurrence.DueMs > Limits.MaxDueMs
+                || !IsValidDay(occurrence.Day))
             {
                 return false;
             }
@@ -108,80 +108,80 @@ internal static class CommandBounds
     }
 
     public static bool IsValid(PutCalendar put) =>
-        put.Name.Length is > 0 and <= NameBytesMax && put.Data.Length <= Limits.CalendarBytesMax && IsDay(put.LastDay);
+        put.Name.Length is > 0 and <= MaxNameBytes && put.Data.Length <= Limits.MaxCalendarBytes && IsValidDay(put.LastDay);
 
     public static bool IsValid(StartBulkOperation start) =>
-        start.Id.Length is > 0 and <= Limits.IdCharsMax
-        && start.Filter.Length <= Limits.FilterBytesMax
-        && start.Scope.Queue.Length <= Limits.NameCharsMax
-        && start.Change.Queue.Length <= Limits.NameCharsMax
-        && IsDuration(start.Change.SpreadMs)
+        start.Id.Length is > 0 and <= Limits.MaxJobIdChars
+        && start.Filter.Length <= Limits.MaxJobFilterBytes
+        && start.Scope.QueueName.Length <= Limits.MaxNameChars
+        && start.Change.Queue.Length <= Limits.MaxNameChars
+        && IsValidDuration(start.Change.SpreadMs)
         && Enum.IsDefined(start.Change.Kind);
 
     public static bool IsValid(ClaimScheduleSet claim) =>
-        claim.Set.Length is > 0 and <= Limits.NameCharsMax
-        && claim.Build.Length is > 0 and <= Limits.NameCharsMax
-        && claim.State.Length <= Limits.StateValuesPerSet;
+        claim.Set.Length is > 0 and <= Limits.MaxNameChars
+        && claim.Build.Length is > 0 and <= Limits.MaxNameChars
+        && claim.State.Length <= Limits.MaxStateValuesPerScheduleSet;
 
     public static bool IsValid(CreateToken create) =>
-        create.Name.Length is > 0 and <= Limits.NameCharsMax
+        create.Name.Length is > 0 and <= Limits.MaxNameChars
         && create.Hash.Length == Token.HashBytes
-        && create.Grants.Length <= Limits.GrantBytesMax
+        && create.Grants.Length <= Limits.MaxRoleBindingBytes
         && create.OpenedBy is null or >= 0;
 
     public static bool IsValid(PutSetting put) =>
-        put.Name.Length is > 0 and <= Limits.NameCharsMax && put.Value.Length <= Limits.SettingBytesMax;
+        put.Name.Length is > 0 and <= Limits.MaxNameChars && put.Value.Length <= Limits.MaxSettingBytes;
 
     public static bool IsValid(Alert alert) =>
-        alert.Key.Namespace.Length <= Limits.NameCharsMax
-        && alert.Key.Name.Length is > 0 and <= Limits.NameCharsMax
-        && alert.Key.Object.Length <= Limits.IdCharsMax
-        && alert.Cause.Length <= Limits.CauseCharsMax;
+        alert.Key.Namespace.Length <= Limits.MaxNameChars
+        && alert.Key.Kind.Length is > 0 and <= Limits.MaxNameChars
+        && alert.Key.SubjectName.Length <= Limits.MaxJobIdChars
+        && alert.Cause.Length <= Limits.MaxAlertCauseChars;
 
     public static bool IsValid(NewNotification notification) =>
-        notification.Target.Length is > 0 and <= Limits.NameCharsMax
-        && notification.Body.Length <= Limits.NotificationBytesMax;
+        notification.ChannelName.Length is > 0 and <= Limits.MaxNameChars
+        && notification.Body.Length <= Limits.MaxNotificationBytes;
 
     public static bool IsValid(RecordAuditEvent note) =>
-        note.Name.Length <= Limits.NameCharsMax && Enum.IsDefined(note.Action);
+        note.Name.Length <= Limits.MaxNameChars && Enum.IsDefined(note.Action);
 
     public static bool IsValid(in AckItem item) =>
-        IsDuration(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= BlobBytesMax;
+        IsValidDuration(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= MaxBlobBytes;
 
-    private static bool IsValid(in SchedulePolicy rules) =>
-        rules.ConcurrentMax is >= 0 and <= Limits.RunsPerSchedule
-        && rules.PauseAfterFailures is >= 0 and <= Limits.RunsPerSchedule
-        && rules.MissedMax is >= 0 and <= Limits.MissedMax
-        && rules.RunsMax >= 0
-        && rules is { FixedDelayMs: >= 0, TimesHash: >= 0 }
-        && (!rules.HasFixedDelay || rules is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1, Calendar: null })
-        && (!rules.MovesOccurrences || rules.Calendar is not null)
-        && rules.MisfireThresholdMs is >= 0 and <= Limits.MisfireThresholdMsMax
-        && IsDuration(rules.WindowMs)
-        && IsDuration(rules.MissedIntervalMs)
-        && IsDuration(rules.LateAfterMs)
-        && IsDuration(rules.JitterMs);
+    private static bool IsValid(in SchedulePolicy schedulePolicy) =>
+        schedulePolicy.ConcurrentMax is >= 0 and <= Limits.MaxLiveRunsPerSchedule
+        && schedulePolicy.PauseAfterFailures is >= 0 and <= Limits.MaxLiveRunsPerSchedule
+        && schedulePolicy.MissedMax is >= 0 and <= Limits.MaxCatchUpOccurrences
+        && schedulePolicy.RunsMax >= 0
+        && schedulePolicy is { FixedDelayMs: >= 0, TimesHash: >= 0 }
+        && (!schedulePolicy.HasFixedDelay || schedulePolicy is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1, Calendar: null })
+        && (!schedulePolicy.MovesOccurrences || schedulePolicy.Calendar is not null)
+        && schedulePolicy.MisfireThresholdMs is >= 0 and <= Limits.MaxMisfireThresholdMs
+        && IsValidDuration(schedulePolicy.WindowMs)
+        && IsValidDuration(schedulePolicy.MissedIntervalMs)
+        && IsValidDuration(schedulePolicy.LateAfterMs)
+        && IsValidDuration(schedulePolicy.JitterMs);
 
     private static bool IsValid(CalendarPlan plan, SkippedOccurrences? skipped) =>
-        plan.SkippedAs is ScheduleOutcome.None or ScheduleOutcome.SkippedMisfire or ScheduleOutcome.SkippedPaused
-        && skipped is null or { LastMs: <= Limits.DueMsMax }
-        && Array.TrueForAll(plan.Merged, static merged => merged.FirstMs <= merged.LastMs
-            && merged is { Count: >= 0, FirstMs: >= OccurrenceRow.FirstMsMin, LastMs: <= Limits.DueMsMax });
+        plan.SkippedOutcome is ScheduleOutcome.None or ScheduleOutcome.SkippedMisfire or ScheduleOutcome.SkippedPaused
+        && skipped is null or { LastMs: <= Limits.MaxDueMs }
+        && Array.TrueForAll(plan.MergedOccurrences, static merged => merged.FirstMs <= merged.LastMs
+            && merged is { Count: >= 0, FirstMs: >= OccurrenceRow.MinFireTimeMs, LastMs: <= Limits.MaxDueMs });
 
     private static bool IsValid(in RunLimit limit)
     {
         var rate = limit.Rate;
         return limit.MaxConcurrency >= 0
             && (rate.Count == 0
-                || (rate.Count is > 0 and <= Limits.RateMax
-                    && rate.Burst is > 0 and <= Limits.RateMax
-                    && rate.PeriodMs is > 0 and <= Limits.RatePeriodMsMax
-                    && IsDuration(rate.Burst * rate.PeriodMs / rate.Count)));
+                || (rate.Count is > 0 and <= Limits.MaxJobsPerRatePeriod
+                    && rate.Burst is > 0 and <= Limits.MaxJobsPerRatePeriod
+                    && rate.PeriodMs is > 0 and <= Limits.MaxRatePeriodMs
+                    && IsValidDuration(rate.Burst * rate.PeriodMs / rate.Count)));
     }
 
-    public static bool IsValidNote(string note) => note.Length <= Limits.NoteCharsMax;
+    public static bool IsValidNote(string note) => note.Length <= Limits.MaxPauseNoteChars;
 
-    private static bool IsDay(int day) => day is >= 0 and < ScheduleDay.DayMax;
+    private static bool IsValidDay(int day) => day is >= 0 and < ScheduleDay.MaxEpochDay;
 
-    private static bool IsDuration(long ms) => ms is >= 0 and <= Ticket.DueMax;
+    private static bool IsValidDuration(long ms) => ms is >= 0 and <= Ticket.DueMax;
 }

@@ -4,16 +4,16 @@ namespace Sched.Engine;
 /// <param name="Index">The entry's position in the log.</param>
 /// <param name="Term">The term of the leader that proposed the entry.</param>
 /// <param name="ClockMs">The leader's time.</param>
-/// <param name="Level">
+/// <param name="FeatureLevel">
 /// The leader's feature level. The first entry with a higher level raises the cluster's level.
 /// </param>
-public readonly record struct EntryHeader(long Index, long Term, long ClockMs, int Level)
+public readonly record struct EntryHeader(long Index, long Term, long ClockMs, int FeatureLevel)
 {
     /// <summary>The caller name for commands that originate in the leader.</summary>
-    public const string LeaderName = "leader";
+    public const string LeaderCallerName = "leader";
 
     /// <summary>The number of clock rewinds known to the leader. Only the low byte is serialized.</summary>
-    public byte Rewinds { get; init; }
+    public byte ClockRewindCount { get; init; }
 
     /// <summary>The caller of each command; null if none is known.</summary>
     public string[]? Callers { get; init; }
@@ -22,7 +22,7 @@ public readonly record struct EntryHeader(long Index, long Term, long ClockMs, i
 /// <summary>Bootstraps the cluster. The epoch is a UTC midnight, so that minutes, hours and days align.</summary>
 public sealed record Genesis(long EpochUnixMs, HashKey HashKey, Guid ClusterId, int Level) : Command
 {
-    /// <summary>See <see cref="JobEngine.NeedsTokens"/>.</summary>
+    /// <summary>See <see cref="JobEngine.RequiresApiTokens"/>.</summary>
     public bool NeedsTokens { get; init; }
 
     internal override Result Apply(JobEngine engine) => engine.Bootstrap(this);
@@ -33,7 +33,7 @@ public sealed record NewTerm : Command
 {
     internal override Result Apply(JobEngine engine) => engine.BeginTerm();
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 }
 
 /// <summary>Creates a namespace or changes its settings.</summary>
@@ -62,7 +62,7 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
     /// <summary>The retention policy. A change applies only to runs that finish afterwards.</summary>
     public RetentionPolicy History { get; init; }
 
-    /// <summary>See <see cref="QueueView.AgingMs"/>.</summary>
+    /// <summary>See <see cref="QueueView.PriorityAgingMs"/>.</summary>
     public long AgingMs { get; init; }
 
     public KeyOrdering Ordering { get; init; }
@@ -89,7 +89,7 @@ public sealed record DeleteQueue(string Namespace, string Name) : Command
 {
     internal override Result Apply(JobEngine engine) => engine.QueueCommands.Delete(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
         new(AuditAction.DeleteQueue, Namespace, [Name]);
@@ -117,13 +117,13 @@ public sealed record DeleteNamespace(string Name) : Command
         var result = engine.QueueCommands.Delete(this);
         if (result.Code == ResultCode.Done)
         {
-            engine.CalendarHandler.RemoveAll(Name);
+            engine.CalendarHandler.RemoveAllInNamespace(Name);
         }
 
         return result;
     }
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
         new(AuditAction.DeleteNamespace, Name, []);
@@ -154,9 +154,9 @@ public sealed record StepTime(long ToMs) : Command
 {
     internal override bool IsRejectedWhilePaused => true;
 
-    internal override Result Apply(JobEngine engine) => engine.TimeAdvanceHandler.Step(this);
+    internal override Result Apply(JobEngine engine) => engine.TimeAdvanceHandler.StepClockForward(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeCorrection();
 
@@ -176,9 +176,9 @@ public sealed record RewindTime(long ByMs, int Number) : Command
 {
     internal override bool IsRejectedWhilePaused => true;
 
-    internal override Result Apply(JobEngine engine) => engine.TimeAdvanceHandler.Rewind(this);
+    internal override Result Apply(JobEngine engine) => engine.TimeAdvanceHandler.RewindClock(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeCorrection();
 
@@ -188,9 +188,9 @@ public sealed record RewindTime(long ByMs, int Number) : Command
 /// <summary>Resumes a cluster that was restored from a backup. Its time continues from <see cref="ToMs"/>.</summary>
 public sealed record ResumeCluster(long ToMs) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.Resume(this);
+    internal override Result Apply(JobEngine engine) => engine.ApplyResumeCluster(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureClusterPause();
 
@@ -244,10 +244,10 @@ public enum UniqueConflict : byte
 }
 
 /// <summary>A job to submit because a run or a batch has finished.</summary>
-/// <param name="Seq">Sequence number of the finished run or batch.</param>
-/// <param name="Number">Cluster-wide sequence number of the run's outcome; 0 for a batch.</param>
+/// <param name="ParentSeq">Sequence number of the finished run or batch.</param>
+/// <param name="OutcomeNumber">Cluster-wide sequence number of the run's outcome; 0 for a batch.</param>
 /// <param name="Kind">Which follow-up template to use.</param>
-public sealed record FollowUp(long Seq, long Number, FollowUpKind Kind)
+public sealed record FollowUp(long ParentSeq, long OutcomeNumber, FollowUpKind Kind)
 {
     public bool IsForBatch => Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess;
 
@@ -265,8 +265,8 @@ public enum FollowUpKind : byte
 /// <summary>A follow-up that could not be submitted.</summary>
 /// <param name="FollowUp">Identifies the follow-up and its parent run or batch.</param>
 /// <param name="Code">Why it was rejected.</param>
-/// <param name="AtMs">When it was rejected, on the steady clock.</param>
-public sealed record RejectedFollowUp(FollowUp FollowUp, ResultCode Code, long AtMs)
+/// <param name="RejectedAtMs">When it was rejected, on the steady clock.</param>
+public sealed record RejectedFollowUp(FollowUp FollowUp, ResultCode Code, long RejectedAtMs)
 {
     /// <summary>Whether this result code means that the follow-up was rejected.</summary>
     public static bool IsRejection(ResultCode code) => code is not (

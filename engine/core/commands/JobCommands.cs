@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Sched.Engine;
 
-/// <summary>Submits jobs to one namespace. <see cref="NewJob.Queue"/> is an index into <see cref="Queues"/>.</summary>
+/// <summary>Submits jobs to one namespace. <see cref="NewJob.QueueIndex"/> is an index into <see cref="Queues"/>.</summary>
 public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs) : Command
 {
     public override int CountItems() => Jobs.Length;
@@ -10,10 +10,10 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
     public override Command Slice(Range range)
     {
         var jobs = Jobs[range];
-        var queues = DistinctQueues(jobs.Select(static job => job.Queue));
+        var queues = DistinctQueues(jobs.Select(static job => job.QueueIndex));
         foreach (ref var job in jobs.AsSpan())
         {
-            job = job with { Queue = Array.BinarySearch(queues, job.Queue) };
+            job = job with { QueueIndex = Array.BinarySearch(queues, job.QueueIndex) };
         }
 
         return this with { Jobs = jobs, Queues = Array.ConvertAll(queues, queue => Queues[queue]) };
@@ -21,13 +21,13 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
 
     internal override Result Apply(JobEngine engine) => engine.SubmitHandler.Submit(this);
 
-    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 
     // Only the manual run of a schedule is audited.
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
-        Jobs is [{ Schedule.IsEmpty: false } run]
-            && AuditLog.DescribeJobs(AuditAction.TriggerSchedule, Namespace, [new JobRef(run.Id)], result) is { } row
-            ? row with { After = run.ContentHash == ContentHash.OfTrigger(null) ? [] : [new("payload", "overridden")] }
+        Jobs is [{ TriggeredScheduleName.IsEmpty: false } run]
+            && AuditLog.CreateJobActionRow(AuditAction.TriggerSchedule, Namespace, [new JobRef(run.Id)], result) is { } row
+            ? row with { NewSettings = run.ContentHash == ContentHash.ComputeForTrigger(null) ? [] : [new("payload", "overridden")] }
             : null;
 }
 
@@ -38,23 +38,23 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
 public sealed record SubmitBlock(string Namespace, string Queue, JobBlock Jobs) : Command
 {
     /// <summary>Converts the block to a command that lists each job individually.</summary>
-    public SubmitJobs Split() => new(Namespace, [Queue], [.. Enumerable.Range(0, Jobs.Count).Select(Jobs.JobAt)])
+    public SubmitJobs Split() => new(Namespace, [Queue], [.. Enumerable.Range(0, Jobs.Count).Select(Jobs.GetJob)])
     {
         Restrictions = Restrictions,
     };
 
-    public override int CountItems() => Jobs.Parts;
+    public override int CountItems() => Jobs.PartCount;
 
     public override Command Slice(Range range)
     {
-        var start = range.Start.Value * JobBlock.PartJobs;
-        var end = range.End.IsFromEnd ? Jobs.Count : range.End.Value * JobBlock.PartJobs;
+        var start = range.Start.Value * JobBlock.JobsPerPart;
+        var end = range.End.IsFromEnd ? Jobs.Count : range.End.Value * JobBlock.JobsPerPart;
         return this with { Jobs = Jobs.Slice(start, Math.Min(end, Jobs.Count) - start) };
     }
 
     internal override Result Apply(JobEngine engine) => engine.SubmitHandler.Submit(this);
 
-    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 }
 
 /// <summary>
@@ -71,7 +71,7 @@ public sealed record CancelJobs(string Namespace, JobRef[] Jobs, bool Force) : J
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Cancel(this);
 
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
-        IsByOwner ? null : AuditLog.DescribeJobs(AuditAction.CancelJobs, Namespace, Jobs, result);
+        IsByOwner ? null : AuditLog.CreateJobActionRow(AuditAction.CancelJobs, Namespace, Jobs, result);
 }
 
 /// <summary>
@@ -88,14 +88,14 @@ public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : C
 
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Cancel(this);
 
-    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
         Owner != 0 || result.Items.Length == 0
             ? null
             : new AuditRow(AuditAction.CancelJobs, Namespace, [$"unique-key={Encoding.UTF8.GetString(Key.Span)}"])
             {
-                Jobs = result.Items.Length,
+                ChangedJobCount = result.Items.Length,
             };
 }
 
@@ -108,10 +108,10 @@ public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDupl
 {
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Requeue(this);
 
-    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.WantUniqueKeys(Namespace, Jobs);
+    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.RequestUniqueKeys(Namespace, Jobs);
 
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
-        AuditLog.DescribeJobs(AuditAction.RequeueJobs, Namespace, Jobs, result);
+        AuditLog.CreateJobActionRow(AuditAction.RequeueJobs, Namespace, Jobs, result);
 }
 
 /// <summary>
@@ -126,20 +126,20 @@ public sealed record RescheduleJobs(
 
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Reschedule(this);
 
-    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.WantUniqueKeys(Namespace, Jobs);
+    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.RequestUniqueKeys(Namespace, Jobs);
 
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
-        IsByOwner ? null : AuditLog.DescribeJobs(AuditAction.RescheduleJobs, Namespace, Jobs, result);
+        IsByOwner ? null : AuditLog.CreateJobActionRow(AuditAction.RescheduleJobs, Namespace, Jobs, result);
 }
 
 /// <summary>Moves waiting jobs to another queue of their namespace.</summary>
 public sealed record MoveJobs(string Namespace, JobRef[] Jobs, string Queue) : JobListCommand(Namespace, Jobs)
 {
-    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Move(this);
+    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.MoveToQueue(this);
 
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
-        AuditLog.DescribeJobs(AuditAction.MoveJobs, Namespace, Jobs, result) is { } row
-            ? row with { After = [new AuditSetting("to", Queue)] }
+        AuditLog.CreateJobActionRow(AuditAction.MoveJobs, Namespace, Jobs, result) is { } row
+            ? row with { NewSettings = [new AuditSetting("to", Queue)] }
             : null;
 }
 
@@ -149,5 +149,5 @@ public sealed record DeleteJobs(string Namespace, JobRef[] Jobs) : JobListComman
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Delete(this);
 
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
-        AuditLog.DescribeJobs(AuditAction.DeleteJobs, Namespace, Jobs, result);
+        AuditLog.CreateJobActionRow(AuditAction.DeleteJobs, Namespace, Jobs, result);
 }

@@ -7,7 +7,7 @@ public abstract record JobListCommand(string Namespace, JobRef[] Jobs) : Command
 
     public override Command Slice(Range range) => this with { Jobs = Jobs[range] };
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
-    internal override void Prefetch(RunLookup lookup) => lookup.Want(Namespace, Jobs);
+    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(Namespace, Jobs);
 }

@@ -30,11 +30,11 @@ public readonly record struct JobSpec
     public ReadOnlyMemory<byte> Body { get; init; }
 
     /// <summary>Whether the job uses no options beyond those that fit in a ticket.</summary>
-    public bool IsPlain =>
+    public bool HasOnlyBasicOptions =>
         Policy is null && Unique is null && Key.IsEmpty && StartDeadlineMs == 0 && OnSuccess.IsEmpty && OnDead.IsEmpty;
 
     /// <summary>Total size of the variable-length fields.</summary>
-    public int Bytes => Key.Length + (Unique?.Key.Length ?? 0) + OnSuccess.Length + OnDead.Length + Body.Length;
+    public int VariableFieldBytes => Key.Length + (Unique?.Key.Length ?? 0) + OnSuccess.Length + OnDead.Length + Body.Length;
 
     /// <summary>
     /// For a job in a <see cref="JobBlock"/>, the number of body bytes stored outside <see cref="Body"/>.
@@ -45,10 +45,10 @@ public readonly record struct JobSpec
     /// The base-2 logarithm of the job's size in bytes, rounded up. The size includes the follow-up templates, because
     /// they are stored and read with the job.
     /// </summary>
-    internal int SizeClass => Ticket.SizeClassOf(Bytes + ExternalBodyBytes);
+    internal int SizeClass => Ticket.SizeClassOf(VariableFieldBytes + ExternalBodyBytes);
 
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
-    public JobSpec Copy() => this with
+    public JobSpec DeepCopy() => this with
     {
         Key = Key.ToArray(),
         Unique = Unique is { } unique ? unique with { Key = unique.Key.ToArray() } : null,

@@ -12,7 +12,7 @@ public sealed record OpenSession(SessionId Id, string Namespace, string[] Queues
 
     internal override bool IsRejectedWhilePaused => true;
 
-    internal override Result Apply(JobEngine engine) => engine.LeaseTable.Open(this);
+    internal override Result Apply(JobEngine engine) => engine.LeaseTable.OpenWorkerSession(this);
 }
 
 /// <summary>Expires a session and releases its runs.</summary>
@@ -28,9 +28,9 @@ public sealed record ExpireSession(uint Session, FencingToken[] Started) : Comma
     /// </summary>
     public bool IsStartUnknown { get; init; }
 
-    internal override Result Apply(JobEngine engine) => engine.LeaseExpiryHandler.Expire(this);
+    internal override Result Apply(JobEngine engine) => engine.LeaseExpiryHandler.ExpireSessionLeases(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.Expand(Session);
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateRunRows(Session);
 }
 
 /// <summary>
@@ -40,7 +40,7 @@ public sealed record ExpireSession(uint Session, FencingToken[] Started) : Comma
 /// </summary>
 public sealed record GrantLeases(uint Session, int Slots, int WindowJobs, long WindowBytes) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.GrantHandler.Grant(this);
+    internal override Result Apply(JobEngine engine) => engine.GrantHandler.GrantToSession(this);
 }
 
 /// <summary>Acks from a worker.</summary>
@@ -73,11 +73,11 @@ public sealed record AckRuns(
     {
         foreach (ref readonly var item in Items.AsSpan())
         {
-            leases.Expand(item.Token);
+            leases.CreateRunRows(item.Token);
         }
     }
 
-    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 }
 
 /// <summary>
@@ -88,7 +88,7 @@ public sealed record ReleaseRuns(uint Session, RunRef[] Runs) : Command
     public FencingToken[] Started { get; init; } = [];
 
     /// <summary>
-    /// If true, releasing an unstarted run does not count toward <see cref="Limits.FreeReturnsMax"/>.
+    /// If true, releasing an unstarted run does not count toward <see cref="Limits.MaxUncountedReleases"/>.
     /// </summary>
     public bool IsPrefetched { get; init; }
 
@@ -96,15 +96,15 @@ public sealed record ReleaseRuns(uint Session, RunRef[] Runs) : Command
 
     public override Command Slice(Range range) => this with { Runs = Runs[range] };
 
-    internal override Result Apply(JobEngine engine) => engine.LeaseExpiryHandler.Release(this);
+    internal override Result Apply(JobEngine engine) => engine.LeaseExpiryHandler.ReleaseLeases(this);
 
     internal override void ExpandLeaseBlocks(LeaseTable leases)
     {
         foreach (var run in Runs)
         {
-            leases.Expand(run.Token);
+            leases.CreateRunRows(run.Token);
         }
     }
 
-    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 }

@@ -12,7 +12,7 @@ public readonly record struct NewJob
     public ulong ContentHash { get; init; }
 
     /// <summary>Index into <see cref="SubmitJobs.Queues"/>.</summary>
-    public int Queue { get; init; }
+    public int QueueIndex { get; init; }
 
     /// <summary>Due time in ms since the cluster epoch; a delay in ms if <see cref="DueIsDelay"/>.</summary>
     public long DueMs { get; init; }
@@ -22,14 +22,14 @@ public readonly record struct NewJob
     public JobSpec Spec { get; init; }
 
     /// <summary>Set if the leader created this job from a follow-up template.</summary>
-    public FollowUp? Follows { get; init; }
+    public FollowUp? SourceFollowUp { get; init; }
 
     /// <summary>
     /// If this job is a manually triggered run of a schedule, the schedule's name; otherwise empty. Such a job is due
     /// immediately.
     /// </summary>
-    public ReadOnlyMemory<byte> Schedule { get; init; }
+    public ReadOnlyMemory<byte> TriggeredScheduleName { get; init; }
 
     /// <summary>The name of the batch to which the job belongs; empty for none.</summary>
-    public ReadOnlyMemory<byte> Batch { get; init; }
+    public ReadOnlyMemory<byte> BatchName { get; init; }
 }

@@ -136,7 +136,7 @@ public enum ResultCode : byte
     /// <summary>An operator has set a limit that an application declares. Its other limits took effect.</summary>
     LimitOverridden = 48,
 
-    /// <summary>The batch has reached its limit of <see cref="Limits.JobsPerBatch"/> jobs.</summary>
+    /// <summary>The batch has reached its limit of <see cref="Limits.MaxJobsPerBatch"/> jobs.</summary>
     BatchFull = 49,
 
     /// <summary>The unique key or schedule name already has this version or a higher one. Nothing changed.</summary>
@@ -148,7 +148,7 @@ public enum ResultCode : byte
     /// <summary>Another application has declared the queue's limits. Nothing changed.</summary>
     NotYourLimits = 52,
 
-    /// <summary>The namespace has reached <see cref="NamespaceLimits.Versions"/>.</summary>
+    /// <summary>The namespace has reached <see cref="NamespaceLimits.MaxVersions"/>.</summary>
     VersionQuota = 53,
 
     /// <summary>The job's schedule has a fixed delay, and another of its runs is live.</summary>
@@ -169,12 +169,12 @@ public enum ResultCode : byte
     /// </summary>
     ChangedConcurrently = 59,
 
-    /// <summary>See <see cref="Restrictions.WithoutCommands"/>.</summary>
+    /// <summary>See <see cref="Restrictions.LacksCommandRole"/>.</summary>
     CommandRoleRequired = 60,
 
-    /// <summary>See <see cref="Restrictions.Token"/>.</summary>
+    /// <summary>See <see cref="Restrictions.ApiTokenId"/>.</summary>
     TokenRevoked = 61,
 
-    /// <summary>The namespace has reached <see cref="Limits.SetsPerNamespace"/>.</summary>
+    /// <summary>The namespace has reached <see cref="Limits.MaxScheduleSetsPerNamespace"/>.</summary>
     TooManySets = 62,
 }

@@ -1,21 +1,21 @@
 namespace Sched.Engine;
 
-/// <summary>A history page: the outcomes of <see cref="Size"/> runs, in finish order.</summary>
-/// <param name="Number">The zero-based page number.</param>
-/// <param name="EndedMs">When the last of these runs finished.</param>
+/// <summary>A history page: the outcomes of <see cref="OutcomesPerPage"/> runs, in finish order.</summary>
+/// <param name="PageNumber">The zero-based page number.</param>
+/// <param name="LastFinishedAtMs">When the last of these runs finished.</param>
 /// <param name="Outcomes">The outcomes, oldest first. Null if there is no such page.</param>
-public readonly record struct OutcomePage(long Number, long EndedMs, OutcomeRef[]? Outcomes)
+public readonly record struct OutcomePage(long PageNumber, long LastFinishedAtMs, OutcomeRef[]? Outcomes)
 {
     /// <summary>
     /// The number of outcomes per page. A page then takes 16 KB, about the size of a disk cache page.
     /// </summary>
-    public const int Size = 1_000;
+    public const int OutcomesPerPage = 1_000;
 
     /// <summary>The page that contains an outcome. Outcome sequence numbers start at 1.</summary>
-    public static long PageOf(long number) => (number - 1) / Size;
+    public static long GetPageNumber(long number) => (number - 1) / OutcomesPerPage;
 
     /// <summary>Sequence number of the first outcome on a page.</summary>
-    public static long FirstOf(long page) => (page * Size) + 1;
+    public static long GetFirstOutcomeNumber(long page) => (page * OutcomesPerPage) + 1;
 }
 
 /// <summary>
@@ -26,8 +26,8 @@ public readonly record struct OutcomeRef(ulong High, ulong Low)
 {
     private const int StateShift = 48;
     private const int DistanceShift = 24;
-    private const ulong LongerBit = 1UL << 63;
-    private const long DistanceMax = (1L << 40) - 1;
+    private const ulong ExtendedRetentionBit = 1UL << 63;
+    private const long MaxDistance = (1L << 40) - 1;
 
     /// <param name="seq">The run's sequence number.</param>
     /// <param name="state">The run's final state; None for a deleted run.</param>
@@ -38,18 +38,18 @@ public readonly record struct OutcomeRef(ulong High, ulong Low)
     /// <param name="isKeptLonger">Whether the outcome is retained longer than its queue's policy specifies.</param>
     public OutcomeRef(long seq, RunState state, uint queue, long distance, bool isKeptLonger = false)
         : this(
-            (isKeptLonger ? LongerBit : 0) | ((ulong)state << StateShift) | (ulong)seq,
-            ((ulong)(distance > DistanceMax ? 0 : distance) << DistanceShift) | queue)
+            (isKeptLonger ? ExtendedRetentionBit : 0) | ((ulong)state << StateShift) | (ulong)seq,
+            ((ulong)(distance > MaxDistance ? 0 : distance) << DistanceShift) | queue)
     {
     }
 
-    public bool IsKeptLonger => (High & LongerBit) != 0;
+    public bool HasExtendedRetention => (High & ExtendedRetentionBit) != 0;
 
-    public long Seq => (long)(High & ((1UL << StateShift) - 1));
+    public long RunSeq => (long)(High & ((1UL << StateShift) - 1));
 
-    public RunState State => (RunState)((High & ~LongerBit) >> StateShift);
+    public RunState State => (RunState)((High & ~ExtendedRetentionBit) >> StateShift);
 
-    public uint Queue => (uint)(Low & ((1UL << DistanceShift) - 1));
+    public uint QueueNumber => (uint)(Low & ((1UL << DistanceShift) - 1));
 
-    public long PreviousDistance => (long)(Low >> DistanceShift);
+    public long PreviousOutcomeDistance => (long)(Low >> DistanceShift);
 }

@@ -7,25 +7,25 @@ namespace Sched.Engine;
 public static class RetentionRules
 {
     /// <summary>
-    /// The <see cref="OutcomeRecord.KeptHours"/> of a run that blocks an ordered key. Its outcome never expires.
+    /// The <see cref="OutcomeRecord.RetentionHours"/> of a run that blocks an ordered key. Its outcome never expires.
     /// </summary>
-    public const int ExemptHours = ushort.MaxValue;
+    public const int NeverExpiresHours = ushort.MaxValue;
 
     /// <summary>Whether a run's outcome is still retained.</summary>
     /// <param name="outcome">The run's outcome.</param>
     /// <param name="steadyMs">The current time, on <see cref="ClockQueries.SteadyMs"/>.</param>
     /// <param name="floorInQueue">The queue's outcomes up to this sequence number have been evicted.</param>
     /// <param name="floorInCluster">The cluster's outcomes up to this sequence number have been evicted.</param>
-    public static bool Holds(in OutcomeRecord outcome, long steadyMs, long floorInQueue, long floorInCluster)
+    public static bool IsRetained(in OutcomeRecord outcome, long steadyMs, long floorInQueue, long floorInCluster)
     {
         if (outcome.Seq == 0 || steadyMs >= outcome.ExpiresMs)
         {
             return false;
         }
 
-        var isAboveFloors = (outcome.NumberInQueue > floorInQueue && outcome.NumberInCluster > floorInCluster)
-            || outcome.KeptHours == ExemptHours;
-        return isAboveFloors || steadyMs < outcome.ExpiresMs - (outcome.KeptHours * RetentionPolicy.HourMs)
-            + Limits.HistoryKeptMsMin;
+        var isAboveFloors = (outcome.QueueOutcomeSeq > floorInQueue && outcome.ClusterOutcomeSeq > floorInCluster)
+            || outcome.RetentionHours == NeverExpiresHours;
+        return isAboveFloors || steadyMs < outcome.ExpiresMs - (outcome.RetentionHours * RetentionPolicy.HourMs)
+            + Limits.MinRetentionMs;
     }
 }

@@ -8,53 +8,53 @@ internal sealed partial class RunHistory
 {
     // Pending follow-ups. Each records its parent run's queue, which cannot be deleted until the follow-up is
     // submitted.
-    private readonly SortedSet<(long Seq, long Number, FollowUpKind Kind, uint Queue)> _followUps = [];
+    private readonly SortedSet<(long Seq, long Number, FollowUpKind Kind, uint Queue)> _pendingFollowUps = [];
 
     // How many rejected follow-ups are kept for display. Older rejections are dropped.
-    private const int RejectedMax = 100;
+    private const int MaxRejectedFollowUps = 100;
 
-    private readonly List<RejectedFollowUp> _rejected = [];
+    private readonly List<RejectedFollowUp> _rejectedFollowUps = [];
 
     /// <summary>The last follow-ups that were rejected, oldest first.</summary>
-    public IReadOnlyList<RejectedFollowUp> RejectedFollowUps => _rejected;
+    public IReadOnlyList<RejectedFollowUp> RejectedFollowUps => _rejectedFollowUps;
 
     /// <summary>Records that a follow-up was rejected. It is not retried.</summary>
-    public void RecordRejection(in FollowUp followUp, ResultCode code)
+    public void RecordFollowUpRejection(in FollowUp followUp, ResultCode code)
     {
-        _rejected.RemoveRange(0, _rejected.Count < RejectedMax ? 0 : 1);
-        _rejected.Add(new RejectedFollowUp(followUp, code, entry.SteadyMs));
+        _rejectedFollowUps.RemoveRange(0, _rejectedFollowUps.Count < MaxRejectedFollowUps ? 0 : 1);
+        _rejectedFollowUps.Add(new RejectedFollowUp(followUp, code, entry.SteadyMs));
     }
 
     /// <summary>
     /// Lists pending job follow-ups in parent run order, then batch follow-ups. If there are too many, each kind may
     /// use at least half of <c>countMax</c>.
     /// </summary>
-    public IReadOnlyList<FollowUp> ListFollowUps(int countMax)
+    public IReadOnlyList<FollowUp> ListPendingFollowUps(int maxCount)
     {
-        FollowUp[] batchFollowUps = [.. batches.FollowUps.Take(countMax)];
-        var jobFollowUps = _followUps.Take(countMax - Math.Min(batchFollowUps.Length, countMax / 2))
+        FollowUp[] batchFollowUps = [.. batches.PendingFollowUps.Take(maxCount)];
+        var jobFollowUps = _pendingFollowUps.Take(maxCount - Math.Min(batchFollowUps.Length, maxCount / 2))
             .Select(static pending => new FollowUp(pending.Seq, pending.Number, pending.Kind));
-        return [.. jobFollowUps.Concat(batchFollowUps).Take(countMax)];
+        return [.. jobFollowUps.Concat(batchFollowUps).Take(maxCount)];
     }
 
     /// <summary>Removes a follow-up from the pending list. Returns false if it was not pending.</summary>
-    public bool TakeFollowUp(in FollowUp followUp)
+    public bool TryRemovePendingFollowUp(in FollowUp followUp)
     {
         var (seq, number, kind) = followUp;
         if (followUp.IsForBatch)
         {
-            return batches.TakeFollowUp(seq, kind);
+            return batches.TryRemovePendingFollowUp(seq, kind);
         }
 
-        var pending = _followUps.GetViewBetween((seq, number, kind, 0), (seq, number, kind, uint.MaxValue)).Min;
-        if (!_followUps.Remove(pending))
+        var pending = _pendingFollowUps.GetViewBetween((seq, number, kind, 0), (seq, number, kind, uint.MaxValue)).Min;
+        if (!_pendingFollowUps.Remove(pending))
         {
             return false;
         }
 
-        queues.CountFollowUp(pending.Queue, -1);
-        entry.ToggleStateHash(HashOf(in followUp));
-        var others = _followUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0));
+        queues.AdjustFollowUpCount(pending.Queue, -1);
+        entry.ToggleStateHash(HashFollowUp(in followUp));
+        var others = _pendingFollowUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0));
         if (others.Count == 0)
         {
             UnpinRecord(seq);
@@ -66,34 +66,34 @@ internal sealed partial class RunHistory
     private void AddFollowUp(in OutcomeRecord outcome)
     {
         // A late ack may arrive after the namespace was deleted. The follow-up is then dropped.
-        if (queues.SpaceOf(outcome.Queue).IsDeleted)
+        if (queues.GetNamespaceOfQueue(outcome.QueueId).IsDeleted)
         {
             return;
         }
 
         if (outcome.HasOnSuccess && outcome.State == RunState.Succeeded)
         {
-            AddFollowUp(outcome.Queue, new FollowUp(outcome.Seq, outcome.NumberInCluster, FollowUpKind.OnSuccess));
+            AddFollowUp(outcome.QueueId, new FollowUp(outcome.Seq, outcome.ClusterOutcomeSeq, FollowUpKind.OnSuccess));
         }
-        else if (outcome is { HasOnDead: true, OnDeadNumber: 0, State: RunState.Dead or RunState.Unknown })
+        else if (outcome is { HasOnDead: true, OnDeadOutcomeSeq: 0, State: RunState.Dead or RunState.Unknown })
         {
-            AddFollowUp(outcome.Queue, new FollowUp(outcome.Seq, outcome.NumberInCluster, FollowUpKind.OnDead));
+            AddFollowUp(outcome.QueueId, new FollowUp(outcome.Seq, outcome.ClusterOutcomeSeq, FollowUpKind.OnDead));
         }
     }
 
     private void AddFollowUp(uint queue, in FollowUp followUp)
     {
-        PinRecord(followUp.Seq);
-        _followUps.Add((followUp.Seq, followUp.Number, followUp.Kind, queue));
-        queues.CountFollowUp(queue, 1);
-        entry.ToggleStateHash(HashOf(in followUp));
-        entry.Effects.FollowUps.Add(followUp);
-        if (batches.BatchOf(followUp.Seq) is { } batch)
+        PinRecord(followUp.ParentSeq);
+        _pendingFollowUps.Add((followUp.ParentSeq, followUp.OutcomeNumber, followUp.Kind, queue));
+        queues.AdjustFollowUpCount(queue, 1);
+        entry.ToggleStateHash(HashFollowUp(in followUp));
+        entry.Effects.FollowUpsToSubmit.Add(followUp);
+        if (batches.FindByJob(followUp.ParentSeq) is { } batch)
         {
-            batches.Expect(batch);
+            batches.CountExpectedJob(batch);
         }
     }
 
-    private static ulong HashOf(in FollowUp followUp) =>
-        HashMixer.Chain(HashMixer.Mix((ulong)followUp.Seq), ((ulong)followUp.Number << 2) | (ulong)followUp.Kind);
+    private static ulong HashFollowUp(in FollowUp followUp) =>
+        HashMixer.Combine(HashMixer.Mix((ulong)followUp.ParentSeq), ((ulong)followUp.OutcomeNumber << 2) | (ulong)followUp.Kind);
 }

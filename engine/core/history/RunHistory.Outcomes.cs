@@ -8,7 +8,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class RunHistory
 {
-    private readonly TicketList _newestOutcomes = new(pool);
+    private readonly TicketList _unpagedOutcomes = new(pool);
 
     // The sequence numbers of outcomes whose jobs were deleted. They are tracked here because history pages are not
     // rewritten when a job is deleted.
@@ -16,27 +16,27 @@ internal sealed partial class RunHistory
 
     // Each clock rewind starts a new segment of the history. Reads must check every segment, so only this many are
     // tracked; older segments are treated as expired.
-    private const int SegmentsMax = 64;
+    private const int MaxRewindSegments = 64;
 
     /// <summary>
     /// The number of the first history page written after each clock rewind, oldest first. Page timestamps are
     /// monotonic only between rewinds.
     /// </summary>
-    public List<long> SegmentStarts { get; } = [];
+    public List<long> RewindSegmentStartPages { get; } = [];
 
     /// <summary>Starts a new history segment after a clock rewind.</summary>
-    public void BeginSegment()
+    public void BeginRewindSegment()
     {
-        SegmentStarts.Add(OutcomePage.PageOf(LastOutcome + 1));
-        SegmentStarts.RemoveRange(0, Math.Max(0, SegmentStarts.Count - SegmentsMax));
+        RewindSegmentStartPages.Add(OutcomePage.GetPageNumber(LastOutcomeNumber + 1));
+        RewindSegmentStartPages.RemoveRange(0, Math.Max(0, RewindSegmentStartPages.Count - MaxRewindSegments));
     }
 
     /// <summary>The outcomes not yet written to a history page, oldest first.</summary>
-    public OutcomeRef[] NewestOutcomes()
+    public OutcomeRef[] GetUnpagedOutcomes()
     {
-        var outcomes = new OutcomeRef[_newestOutcomes.Count];
+        var outcomes = new OutcomeRef[_unpagedOutcomes.Count];
         var i = 0;
-        foreach (var (high, low) in _newestOutcomes)
+        foreach (var (high, low) in _unpagedOutcomes)
         {
             outcomes[i++] = new OutcomeRef(high, low);
         }
@@ -45,47 +45,47 @@ internal sealed partial class RunHistory
     }
 
     /// <summary>The <c>NumberInCluster</c> of the next outcome whose job was deleted; 0 if there is none.</summary>
-    public long NextDeleted(long after) => _deletedOutcomes.Next(after);
+    public long FindNextDeletedOutcome(long after) => _deletedOutcomes.Next(after);
 
     /// <summary>Whether the job was deleted after this outcome was written.</summary>
-    public bool WasDeleted(in OutcomeRecord outcome) =>
-        outcome is { IsDeleted: false, NumberInCluster: > 0 } && _deletedOutcomes[outcome.NumberInCluster];
+    public bool WasJobDeleted(in OutcomeRecord outcome) =>
+        outcome is { IsDeleted: false, ClusterOutcomeSeq: > 0 } && _deletedOutcomes[outcome.ClusterOutcomeSeq];
 
     /// <summary>
     /// Deletes a finished job that is not dead. The outcome is retained for at least an hour, so that the job's ID
     /// stays reserved.
     /// </summary>
-    public void Delete(in OutcomeRecord outcome)
+    public void DeleteFinishedJob(in OutcomeRecord outcome)
     {
         Invariant.Holds(!outcome.State.IsFinalFailure());
-        _deletedOutcomes.Set(outcome.NumberInCluster);
-        queues[outcome.Queue].KeepUntil(entry.SteadyMs + Limits.HistoryKeptMsMin);
+        _deletedOutcomes.Set(outcome.ClusterOutcomeSeq);
+        queues[outcome.QueueId].ExtendRetentionTo(entry.SteadyMs + Limits.MinRetentionMs);
         reads.Put(outcome with
         {
             IsDeleted = true,
-            Detail = default,
-            ExpiresMs = Math.Max(outcome.ExpiresMs, entry.SteadyMs + Limits.HistoryKeptMsMin),
+            ResultOrError = default,
+            ExpiresMs = Math.Max(outcome.ExpiresMs, entry.SteadyMs + Limits.MinRetentionMs),
         });
     }
 
     /// <summary>Whether any outcome on a page may still be retained.</summary>
     /// <param name="number">Sequence number of the page's last outcome.</param>
     /// <param name="endedMs">When the page's last run finished.</param>
-    public bool MayBeRetained(long number, long endedMs) =>
+    public bool MayPageBeRetained(long number, long endedMs) =>
         Math.Min(entry.SteadyMs, entry.ClockMs) - endedMs
-            < (number > OutcomeFloor ? queues.LongestHistoryMs : Limits.HistoryKeptMsMin);
+            < (number > LastEvictedOutcome ? queues.LongestRetentionMs : Limits.MinRetentionMs);
 
     private void AppendToPage(in OutcomeRecord outcome, long previous)
     {
         var state = outcome.IsDeleted ? RunState.None : outcome.State;
-        var isKeptLonger = outcome.KeptHours > queues[outcome.Queue].History.HoursOf(outcome.State);
+        var isKeptLonger = outcome.RetentionHours > queues[outcome.QueueId].Retention.GetRetentionHours(outcome.State);
         var reference = new OutcomeRef(
-            outcome.Seq, state, outcome.Queue, previous == 0 ? 0 : LastOutcome - previous, isKeptLonger);
-        _newestOutcomes.Append(new Ticket(reference.High, reference.Low));
-        if (LastOutcome % OutcomePage.Size == 0)
+            outcome.Seq, state, outcome.QueueId, previous == 0 ? 0 : LastOutcomeNumber - previous, isKeptLonger);
+        _unpagedOutcomes.Append(new Ticket(reference.High, reference.Low));
+        if (LastOutcomeNumber % OutcomePage.OutcomesPerPage == 0)
         {
-            reads.Put(new OutcomePage(OutcomePage.PageOf(LastOutcome), entry.ClockMs, NewestOutcomes()));
-            _newestOutcomes.Clear();
+            reads.Put(new OutcomePage(OutcomePage.GetPageNumber(LastOutcomeNumber), entry.ClockMs, GetUnpagedOutcomes()));
+            _unpagedOutcomes.Clear();
         }
     }
 }

@@ -10,75 +10,75 @@ internal sealed partial class RunHistory
 {
     // The maximum number of expired payloads purged each time a run finishes. A finishing run adds at most one payload,
     // so purging two eventually clears any backlog.
-    private const int PurgedPerOutcome = 2;
-    private const int QueuesPerAdvanceMin = 16;
-    private const int QueuesPerAdvanceMax = 16_384;
-    private const int PurgedPerAdvance = 1_000;
+    private const int MaxPurgesPerOutcome = 2;
+    private const int MinPurgeQueuesPerAdvance = 16;
+    private const int MaxPurgeQueuesPerAdvance = 16_384;
+    private const int MaxPurgesPerAdvance = 1_000;
 
-    private readonly SeqBits _deadPayloads = new();
+    private readonly SeqBits _deadRunsWithPayload = new();
 
     // The job records that must stay in the store because they hold the template of a follow-up or a schedule.
-    private readonly SeqBits _pinnedRecords = new();
+    private readonly SeqBits _pinnedJobRecordSeqs = new();
 
     // The sequence numbers of superseded outcomes that are still in a dead-run list. Purging one must keep the run's
     // payload, because a newer outcome may need it.
     private readonly SeqBits _replacedOutcomes = new();
 
     /// <summary>The next queue to purge expired payloads from.</summary>
-    public int NextQueue { get; set; }
+    public int NextPurgeQueueIndex { get; set; }
 
     /// <summary>
     /// Whether the store must keep a job's record. Thread-safe: a run is added to the dead set before it leaves the
     /// live set, so checking the live set first cannot miss it.
     /// </summary>
-    public bool NeedsJob(long seq) =>
-        runs.Live.TestFromAnyThread(seq) || _deadPayloads.TestFromAnyThread(seq)
-        || _pinnedRecords.TestFromAnyThread(seq) || batches.Index.ContainsFromAnyThread(seq);
+    public bool MustKeepJobRecord(long seq) =>
+        runs.LiveSeqs.TestFromAnyThread(seq) || _deadRunsWithPayload.TestFromAnyThread(seq)
+        || _pinnedJobRecordSeqs.TestFromAnyThread(seq) || batches.Index.ContainsFromAnyThread(seq);
 
     /// <summary>Whether the store must keep a job's outcome: the job is dead, or its follow-up is pending.</summary>
-    public bool NeedsOutcome(long seq) => HasDeadPayload(seq) || HasPendingFollowUp(seq);
+    public bool MustKeepOutcome(long seq) => HasDeadPayload(seq) || HasPendingFollowUp(seq);
 
     /// <summary>Whether a finished run has a follow-up that the leader has yet to submit.</summary>
     public bool HasPendingFollowUp(long seq) =>
-        _followUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0)).Count > 0;
+        _pendingFollowUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0)).Count > 0;
 
-    public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.SeqMax && _deadPayloads[seq];
+    public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.SeqMax && _deadRunsWithPayload[seq];
 
-    public void PinRecord(long seq) => _pinnedRecords.Set(seq);
+    public void PinRecord(long seq) => _pinnedJobRecordSeqs.Set(seq);
 
-    public void UnpinRecord(long seq) => _pinnedRecords.Clear(seq);
+    public void UnpinRecord(long seq) => _pinnedJobRecordSeqs.Clear(seq);
 
     /// <summary>Lists the dead runs of the given queues in finish order.</summary>
-    /// <param name="numbers">The queues.</param>
-    /// <param name="last">The outcome sequence number to continue after.</param>
+    /// <param name="queueNumbers">The queues.</param>
+    /// <param name="cursor">The outcome sequence number to continue after.</param>
     /// <param name="isOldestFirst">Whether the oldest outcome comes first.</param>
-    /// <param name="runsMax">How many runs to scan.</param>
+    /// <param name="maxRuns">How many runs to scan.</param>
     /// <param name="into">Receives the runs and their outcome sequence numbers.</param>
     /// <returns>The outcome sequence number to continue after; 0 at the end.</returns>
-    public long ListDead(
-        ReadOnlySpan<uint> numbers, long last, bool isOldestFirst, int runsMax, List<(long Seq, long Number)> into)
+    public long ListDeadRuns(
+        ReadOnlySpan<uint> queueNumbers, long cursor, bool isOldestFirst, int maxRuns, List<(long Seq, long Number)> into)
     {
-        var next = new PriorityQueue<(DeadRun Run, DeadRunReader Others), long>();
-        foreach (var number in numbers)
+        var mergeHeap = new PriorityQueue<(DeadRun Run, DeadRunReader Others), long>();
+        foreach (var number in queueNumbers)
         {
-            foreach (var dead in queues[number].DeadRuns ?? [])
+            foreach (var dead in queues[number].DeadRunLists ?? [])
             {
-                AddNext(new DeadRunReader(dead, last, isOldestFirst));
+                AddNext(new DeadRunReader(dead, cursor, isOldestFirst));
             }
         }
 
-        for (; next.Count > 0; runsMax--)
+        for (; mergeHeap.Count > 0; maxRuns--)
         {
-            if (runsMax == 0)
+            if (maxRuns == 0)
             {
-                return last;
+                return cursor;
             }
 
-            var (run, others) = next.Dequeue();
-            last = run.NumberInCluster;
-            if (_deadPayloads[run.Seq] && !_replacedOutcomes[last])
+            var (run, others) = mergeHeap.Dequeue();
+            cursor = run.OutcomeNumberInCluster;
+            if (_deadRunsWithPayload[run.Seq] && !_replacedOutcomes[cursor])
             {
-                into.Add((run.Seq, last));
+                into.Add((run.Seq, cursor));
             }
 
             AddNext(others);
@@ -90,7 +90,7 @@ internal sealed partial class RunHistory
         {
             if (reader.TryReadNext(out var run))
             {
-                next.Enqueue((run, reader), isOldestFirst ? run.NumberInCluster : -run.NumberInCluster);
+                mergeHeap.Enqueue((run, reader), isOldestFirst ? run.OutcomeNumberInCluster : -run.OutcomeNumberInCluster);
             }
         }
     }
@@ -101,10 +101,10 @@ internal sealed partial class RunHistory
     /// </summary>
     public bool HasExpiredPayloads()
     {
-        var queue = queues.Count == 0 ? null : queues[(uint)(NextQueue % queues.Count) + 1];
-        for (var i = 0; i < queue?.DeadRuns?.Count; i++)
+        var queue = queues.Count == 0 ? null : queues[(uint)(NextPurgeQueueIndex % queues.Count) + 1];
+        for (var i = 0; i < queue?.DeadRunLists?.Count; i++)
         {
-            if (queue.DeadRuns[i].TryPeek(out var run) && IsExpired(queue, queue.DeadRuns[i].Hours, in run))
+            if (queue.DeadRunLists[i].TryPeek(out var run) && IsDeadRunExpired(queue, queue.DeadRunLists[i].RetentionHours, in run))
             {
                 return true;
             }
@@ -118,38 +118,38 @@ internal sealed partial class RunHistory
     /// How far time advanced. About one queue is visited per millisecond, so that purging keeps up even in an idle
     /// cluster, where time advances only once a minute.
     /// </param>
-    public void PurgePayloads(long advancedMs)
+    public void PurgeExpiredPayloads(long advancedMs)
     {
-        var left = PurgedPerAdvance;
-        var visits = Math.Min(Math.Clamp(advancedMs, QueuesPerAdvanceMin, QueuesPerAdvanceMax), queues.Count);
-        for (var i = 0; i < visits && left > 0; i++)
+        var purgesLeft = MaxPurgesPerAdvance;
+        var visits = Math.Min(Math.Clamp(advancedMs, MinPurgeQueuesPerAdvance, MaxPurgeQueuesPerAdvance), queues.Count);
+        for (var i = 0; i < visits && purgesLeft > 0; i++)
         {
-            NextQueue %= queues.Count;
-            left -= PurgePayloads(queues[(uint)NextQueue + 1], left);
-            NextQueue += left > 0 ? 1 : 0;
+            NextPurgeQueueIndex %= queues.Count;
+            purgesLeft -= PurgeExpiredPayloads(queues[(uint)NextPurgeQueueIndex + 1], purgesLeft);
+            NextPurgeQueueIndex += purgesLeft > 0 ? 1 : 0;
         }
     }
 
-    private int PurgePayloads(QueueState queue, int runsMax)
+    private int PurgeExpiredPayloads(QueueState queue, int maxRuns)
     {
         var purged = 0;
-        for (var i = (queue.DeadRuns?.Count ?? 0) - 1; i >= 0; i--)
+        for (var i = (queue.DeadRunLists?.Count ?? 0) - 1; i >= 0; i--)
         {
-            var dead = queue.DeadRuns![i];
-            while (purged < runsMax && dead.TryPeek(out var run) && IsExpired(queue, dead.Hours, in run))
+            var dead = queue.DeadRunLists![i];
+            while (purged < maxRuns && dead.TryPeek(out var run) && IsDeadRunExpired(queue, dead.RetentionHours, in run))
             {
                 purged++;
                 dead.RemoveFirst();
-                if (!_replacedOutcomes.Clear(run.NumberInCluster))
+                if (!_replacedOutcomes.Clear(run.OutcomeNumberInCluster))
                 {
                     ReleasePayload(run.Seq);
-                    queue.Count(run.IsUnknown ? RunState.Unknown : RunState.Dead, -1);
+                    queue.AdjustRunCount(run.IsOutcomeUnknown ? RunState.Unknown : RunState.Dead, -1);
                 }
             }
 
             if (dead.Count == 0)
             {
-                queue.DeadRuns.RemoveAt(i);
+                queue.DeadRunLists.RemoveAt(i);
             }
         }
 
@@ -164,36 +164,36 @@ internal sealed partial class RunHistory
             return;
         }
 
-        Invariant.Holds(!_deadPayloads[outcome.Seq]);
-        _deadPayloads.Set(outcome.Seq);
+        Invariant.Holds(!_deadRunsWithPayload[outcome.Seq]);
+        _deadRunsWithPayload.Set(outcome.Seq);
         entry.ToggleStateHash(HashMixer.Mix(~(ulong)outcome.Seq));
-        queue.DeadRunsOf(outcome.KeptHours, pool).Add(
+        queue.GetOrCreateDeadRuns(outcome.RetentionHours, pool).Add(
             new DeadRun(
-                outcome.Seq, outcome.ExpiresMs, outcome.NumberInQueue, outcome.NumberInCluster,
+                outcome.Seq, outcome.ExpiresMs, outcome.QueueOutcomeSeq, outcome.ClusterOutcomeSeq,
                 outcome.State == RunState.Unknown));
     }
 
     private void ReleasePayload(long seq)
     {
-        if (_deadPayloads.Clear(seq))
+        if (_deadRunsWithPayload.Clear(seq))
         {
             entry.ToggleStateHash(HashMixer.Mix(~(ulong)seq));
         }
     }
 
-    private bool IsExpired(QueueState queue, int hours, in DeadRun run)
+    private bool IsDeadRunExpired(QueueState queue, int hours, in DeadRun run)
     {
         var outcome = new OutcomeRecord
         {
             Seq = run.Seq,
             State = RunState.Dead,
-            ExpiresMs = run.ExpiresMs,
-            KeptHours = hours,
-            NumberInQueue = run.NumberInQueue,
-            NumberInCluster = run.NumberInCluster,
+            ExpiresMs = run.ExpiresAtMs,
+            RetentionHours = hours,
+            QueueOutcomeSeq = run.OutcomeNumberInQueue,
+            ClusterOutcomeSeq = run.OutcomeNumberInCluster,
         };
-        return hours == RetentionRules.ExemptHours
-            ? _replacedOutcomes[run.NumberInCluster]
-            : !RetentionRules.Holds(in outcome, entry.SteadyMs, queue.ReadOnlyRow.OutcomeFloor, OutcomeFloor);
+        return hours == RetentionRules.NeverExpiresHours
+            ? _replacedOutcomes[run.OutcomeNumberInCluster]
+            : !RetentionRules.IsRetained(in outcome, entry.SteadyMs, queue.ReadOnlyRow.LastEvictedOutcome, LastEvictedOutcome);
     }
 }

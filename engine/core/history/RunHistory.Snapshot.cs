@@ -5,36 +5,36 @@ internal sealed partial class RunHistory : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {
-        LastOutcome = fields.Serialize(LastOutcome);
-        OutcomeFloor = fields.Serialize(OutcomeFloor);
-        NextQueue = fields.Serialize(NextQueue);
-        fields.Serialize(_deadPayloads);
+        LastOutcomeNumber = fields.Serialize(LastOutcomeNumber);
+        LastEvictedOutcome = fields.Serialize(LastEvictedOutcome);
+        NextPurgeQueueIndex = fields.Serialize(NextPurgeQueueIndex);
+        fields.Serialize(_deadRunsWithPayload);
         fields.SerializeLargeList(
-            _followUps,
+            _pendingFollowUps,
             default,
             static (ref fields, pending) =>
                 (fields.Serialize(pending.Seq), fields.Serialize(pending.Number), fields.Serialize(pending.Kind),
                     fields.Serialize(pending.Queue)),
-            Restore);
+            RestorePendingFollowUp);
         fields.Serialize(_replacedOutcomes);
         fields.Serialize(_deletedOutcomes);
-        fields.Serialize(_newestOutcomes);
-        fields.Serialize(SegmentStarts);
+        fields.Serialize(_unpagedOutcomes);
+        fields.Serialize(RewindSegmentStartPages);
         fields.SerializeList(
-            _rejected,
+            _rejectedFollowUps,
             new RejectedFollowUp(new FollowUp(0, 0, 0), default, 0),
             static (ref fields, rejected) => new RejectedFollowUp(
                 new FollowUp(
-                    fields.Serialize(rejected.FollowUp.Seq), fields.Serialize(rejected.FollowUp.Number),
+                    fields.Serialize(rejected.FollowUp.ParentSeq), fields.Serialize(rejected.FollowUp.OutcomeNumber),
                     fields.Serialize(rejected.FollowUp.Kind)),
                 fields.Serialize(rejected.Code),
-                fields.Serialize(rejected.AtMs)),
-            _rejected.Add);
+                fields.Serialize(rejected.RejectedAtMs)),
+            _rejectedFollowUps.Add);
     }
 
-    private void Restore((long Seq, long Number, FollowUpKind Kind, uint Queue) pending)
+    private void RestorePendingFollowUp((long Seq, long Number, FollowUpKind Kind, uint Queue) pending)
     {
-        _followUps.Add(pending);
+        _pendingFollowUps.Add(pending);
         PinRecord(pending.Seq);
     }
 }

@@ -6,27 +6,27 @@ namespace Sched.Engine;
 /// Finished runs: their outcomes, their retention, and the records that the store must keep for them.
 /// </summary>
 internal sealed partial class RunHistory(
-    ApplyContext entry, EntryReads reads, ChunkPool pool, RunTable runs, QueueTable queues, BatchTable batches,
+    ApplyContext entry, EntryRecordCache reads, ChunkPool pool, RunTable runs, QueueTable queues, BatchTable batches,
     BulkTable bulk) : IDisposable
 {
     /// <summary>The batch table, which is updated with each outcome.</summary>
     public BatchTable Batches => batches;
 
     /// <summary>Sequence number of the newest outcome in the cluster.</summary>
-    public long LastOutcome { get; set; }
+    public long LastOutcomeNumber { get; set; }
 
     /// <summary>Outcomes up to this sequence number have been evicted.</summary>
-    public long OutcomeFloor { get; set; }
+    public long LastEvictedOutcome { get; set; }
 
     /// <summary>Whether a run's outcome is still retained.</summary>
-    public bool Exists(in OutcomeRecord outcome) =>
+    public bool IsRetained(in OutcomeRecord outcome) =>
         outcome.Seq != 0
-        && RetentionRules.Holds(in outcome, entry.SteadyMs, queues[outcome.Queue].OutcomeFloor, OutcomeFloor);
+        && RetentionRules.IsRetained(in outcome, entry.SteadyMs, queues[outcome.QueueId].LastEvictedOutcome, LastEvictedOutcome);
 
     /// <exception cref="CorruptRecordException">The store has lost an outcome that is still needed.</exception>
     public bool TryFindOutcome(long seq, out OutcomeRecord outcome) =>
-        reads.TryGetOutcome(seq, out outcome) ? Exists(in outcome)
-        : reads.IsOutcomeMissing(seq) && NeedsOutcome(seq) ? throw CorruptRecordException.MissingOutcome(seq)
+        reads.TryGetOutcome(seq, out outcome) ? IsRetained(in outcome)
+        : reads.IsOutcomeMissing(seq) && MustKeepOutcome(seq) ? throw CorruptRecordException.ForMissingOutcome(seq)
         : false;
 
     /// <summary>Writes the outcome of a finishing run and returns the outcome's sequence number.</summary>
@@ -36,58 +36,58 @@ internal sealed partial class RunHistory(
     /// The minimum number of hours to retain the outcome if the run succeeded. It is capped at the queue's retention
     /// for failed runs.
     /// </param>
-    /// <param name="isExempt">Whether to retain the outcome until another outcome replaces it.</param>
-    public long WriteOutcome(OutcomeRecord outcome, long previous, int successHours, bool isExempt)
+    /// <param name="neverExpires">Whether to retain the outcome until another outcome replaces it.</param>
+    public long WriteOutcome(OutcomeRecord outcome, long previous, int successHours, bool neverExpires)
     {
         Invariant.Holds(outcome.Seq > 0);
         Invariant.Holds(outcome.State > RunState.Leased);
-        var queue = queues[outcome.Queue];
+        var queue = queues[outcome.QueueId];
         CountOutcome(queue, outcome.State);
         if (runs.TryGetOptionSlot(outcome.Seq, out var optionSlot))
         {
-            ref readonly var row = ref runs.OptionRows.Peek(optionSlot);
+            ref readonly var row = ref runs.OptionRows.GetReadOnly(optionSlot);
             outcome = outcome with { HasOnSuccess = row.Options.HasOnSuccess, HasOnDead = row.Options.HasOnDead };
         }
 
-        var hours = queue.History.HoursOf(outcome.State);
+        var hours = queue.Retention.GetRetentionHours(outcome.State);
         outcome = outcome with
         {
-            KeptHours = outcome.IsDeleted ? 1
+            RetentionHours = outcome.IsDeleted ? 1
                 : outcome.State != RunState.Succeeded ? hours
-                : Math.Max(hours, Math.Min(successHours, queue.History.HoursOf(RunState.Dead))),
+                : Math.Max(hours, Math.Min(successHours, queue.Retention.GetRetentionHours(RunState.Dead))),
         };
-        Write(queue, isExempt ? outcome with { KeptHours = RetentionRules.ExemptHours } : outcome);
+        StoreOutcome(queue, neverExpires ? outcome with { RetentionHours = RetentionRules.NeverExpiresHours } : outcome);
         batches.RecordOutcome(
-            outcome.Seq, outcome.State, entry.SteadyMs + (outcome.KeptHours * RetentionPolicy.HourMs), isExempt);
+            outcome.Seq, outcome.State, entry.SteadyMs + (outcome.RetentionHours * RetentionPolicy.HourMs), neverExpires);
         AppendToPage(in outcome, previous);
-        return LastOutcome;
+        return LastOutcomeNumber;
     }
 
     /// <summary>Writes the outcomes of a group of successful plain runs (runs with no options of their own).</summary>
-    public void WriteOutcomes(SuccessRecord successes)
+    public void WriteSuccessOutcomes(SuccessRecord successes)
     {
-        var queue = queues[successes.Queue];
-        var hours = queue.History.HoursOf(RunState.Succeeded);
+        var queue = queues[successes.QueueNumber];
+        var hours = queue.Retention.GetRetentionHours(RunState.Succeeded);
         successes = successes with
         {
-            FinishedMs = entry.ClockMs,
-            ExpiresMs = entry.SteadyMs + (hours * RetentionPolicy.HourMs),
-            KeptHours = hours,
-            FirstInCluster = LastOutcome + 1,
-            FirstInQueue = queue.LastOutcome + 1,
+            FinishedAtMs = entry.ClockMs,
+            ExpiresAtMs = entry.SteadyMs + (hours * RetentionPolicy.HourMs),
+            RetentionHours = hours,
+            FirstOutcomeInCluster = LastOutcomeNumber + 1,
+            FirstOutcomeInQueue = queue.LastOutcomeNumber + 1,
         };
-        queue.KeepUntil(entry.SteadyMs + queues.LongestHistoryMs);
+        queue.ExtendRetentionTo(entry.SteadyMs + queues.LongestRetentionMs);
         reads.Put(in successes);
-        foreach (var run in successes.Runs.Span)
+        foreach (var run in successes.RunSeqs.Span)
         {
             CountOutcome(queue, RunState.Succeeded);
             ReleasePayload(run);
-            batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresMs);
+            batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresAtMs);
             AppendToPage(
-                new OutcomeRecord { Seq = run, State = RunState.Succeeded, Queue = queue.Number }, previous: 0);
+                new OutcomeRecord { Seq = run, State = RunState.Succeeded, QueueId = queue.Number }, previous: 0);
         }
 
-        PurgePayloads(queue, successes.Runs.Length * PurgedPerOutcome);
+        PurgeExpiredPayloads(queue, successes.RunSeqs.Length * MaxPurgesPerOutcome);
     }
 
     /// <summary>
@@ -100,17 +100,17 @@ internal sealed partial class RunHistory(
     public bool InvalidateOutcome(in OutcomeRecord outcome, bool isDismissed = false)
     {
         Invariant.Holds(outcome.State.IsFinalFailure());
-        queues[outcome.Queue].Count(outcome.State, -1);
+        queues[outcome.QueueId].AdjustRunCount(outcome.State, -1);
         batches.RemoveOutcome(
-            outcome.Seq, outcome.State, isDismissed, wasBlocking: outcome.KeptHours == RetentionRules.ExemptHours);
-        var wasPending = TakeFollowUp(new FollowUp(outcome.Seq, outcome.NumberInCluster, FollowUpKind.OnDead));
-        if (wasPending && batches.BatchOf(outcome.Seq) is { } batch)
+            outcome.Seq, outcome.State, isDismissed, wasBlocking: outcome.RetentionHours == RetentionRules.NeverExpiresHours);
+        var wasPending = TryRemovePendingFollowUp(new FollowUp(outcome.Seq, outcome.ClusterOutcomeSeq, FollowUpKind.OnDead));
+        if (wasPending && batches.FindByJob(outcome.Seq) is { } batch)
         {
-            batches.Withdraw(batch, isRejected: false);
+            batches.WithdrawExpectedJob(batch, isRejected: false);
         }
 
         ReleasePayload(outcome.Seq);
-        _replacedOutcomes.Set(outcome.NumberInCluster);
+        _replacedOutcomes.Set(outcome.ClusterOutcomeSeq);
         return wasPending;
     }
 
@@ -118,19 +118,19 @@ internal sealed partial class RunHistory(
     /// Cancels a batch and starts a bulk operation to cancel its jobs. Calling it again can turn an unforced
     /// cancellation into a forced one.
     /// </summary>
-    public void Cancel(BatchState batch, bool isForced)
+    public void CancelBatch(BatchState batch, bool isForced)
     {
-        if (batch is { Stage: BatchStage.Cancelled, Live: 0 })
+        if (batch is { Stage: BatchStage.Cancelled, LiveJobCount: 0 })
         {
             return;
         }
 
         batches.Cancel(batch);
         var cancel = StartBulkOperation.ForBatchCancellation(
-            queues.Namespace(batch.Namespace).Name, batch.View(), isForced);
-        if (bulk.FindOrReplace(cancel) is null)
+            queues.GetNamespace(batch.NamespaceNumber).Name, batch.ToView(), isForced);
+        if (bulk.FindOrRemoveCancellation(cancel) is null)
         {
-            bulk.Add(cancel, runs.LastSeq, LastOutcome, FencingToken.None);
+            bulk.Add(cancel, runs.LastSeq, LastOutcomeNumber, FencingToken.None);
         }
     }
 
@@ -140,63 +140,63 @@ internal sealed partial class RunHistory(
     /// </summary>
     public FencingToken SaveLastAttempt(in OutcomeRecord outcome)
     {
-        if (outcome.Token.IsNone || outcome.Token == outcome.LastAttempt)
+        if (outcome.FencingToken.IsNone || outcome.FencingToken == outcome.LastAttemptToken)
         {
-            return outcome.LastAttempt;
+            return outcome.LastAttemptToken;
         }
 
         reads.Put(new AttemptRecord
         {
-            Token = outcome.Token,
-            Seq = outcome.Seq,
+            Token = outcome.FencingToken,
+            RunSeq = outcome.Seq,
             LeasedMs = outcome.LeasedMs,
             EndedMs = outcome.FinishedMs,
-            End = outcome.End == AttemptOutcome.None ? AttemptOutcome.Failed : outcome.End,
+            Outcome = outcome.AttemptOutcome == AttemptOutcome.None ? AttemptOutcome.Failed : outcome.AttemptOutcome,
             Session = outcome.Session,
-            Previous = outcome.LastAttempt,
-            Detail = outcome.Detail,
+            PreviousToken = outcome.LastAttemptToken,
+            ErrorMessage = outcome.ResultOrError,
         });
-        return outcome.Token;
+        return outcome.FencingToken;
     }
 
     public void Dispose()
     {
-        _deadPayloads.Dispose();
-        _pinnedRecords.Dispose();
+        _deadRunsWithPayload.Dispose();
+        _pinnedJobRecordSeqs.Dispose();
         _replacedOutcomes.Dispose();
         _deletedOutcomes.Dispose();
     }
 
     private void CountOutcome(QueueState queue, RunState state)
     {
-        LastOutcome++;
-        queue.LastOutcome++;
-        OutcomeFloor = Math.Max(OutcomeFloor, LastOutcome - Limits.OutcomesKeptPerCluster);
-        _deletedOutcomes.Clear(OutcomeFloor);
-        queue.OutcomeFloor = Math.Max(queue.OutcomeFloor, queue.LastOutcome - Limits.OutcomesKeptPerQueue);
-        queue.Count(state, 1);
-        entry.Spend(Limits.UnitsPerOutcome);
+        LastOutcomeNumber++;
+        queue.LastOutcomeNumber++;
+        LastEvictedOutcome = Math.Max(LastEvictedOutcome, LastOutcomeNumber - Limits.MaxOutcomesPerCluster);
+        _deletedOutcomes.Clear(LastEvictedOutcome);
+        queue.LastEvictedOutcome = Math.Max(queue.LastEvictedOutcome, queue.LastOutcomeNumber - Limits.MaxOutcomesPerQueue);
+        queue.AdjustRunCount(state, 1);
+        entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
     }
 
-    private void Write(QueueState queue, OutcomeRecord outcome)
+    private void StoreOutcome(QueueState queue, OutcomeRecord outcome)
     {
         outcome = outcome with
         {
             FinishedMs = entry.ClockMs,
-            ExpiresMs = outcome.KeptHours == RetentionRules.ExemptHours
+            ExpiresMs = outcome.RetentionHours == RetentionRules.NeverExpiresHours
                 ? long.MaxValue
-                : entry.SteadyMs + (outcome.KeptHours * RetentionPolicy.HourMs),
-            NumberInCluster = LastOutcome,
-            NumberInQueue = queue.LastOutcome,
+                : entry.SteadyMs + (outcome.RetentionHours * RetentionPolicy.HourMs),
+            ClusterOutcomeSeq = LastOutcomeNumber,
+            QueueOutcomeSeq = queue.LastOutcomeNumber,
         };
-        queue.KeepUntil(entry.SteadyMs + queues.LongestHistoryMs);
+        queue.ExtendRetentionTo(entry.SteadyMs + queues.LongestRetentionMs);
         reads.Put(outcome);
-        if (batches.FindByRun(outcome.Seq) is null)
+        if (batches.FindByScheduleRun(outcome.Seq) is null)
         {
             AddFollowUp(in outcome);
         }
 
         RetainPayload(queue, in outcome);
-        PurgePayloads(queue, PurgedPerOutcome);
+        PurgeExpiredPayloads(queue, MaxPurgesPerOutcome);
     }
 }

@@ -9,7 +9,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class AckHandler(
     ApplyContext entry,
-    EntryReads reads,
+    EntryRecordCache reads,
     RunTable runs,
     QueueTable queues,
     LeaseTable leases,
@@ -17,34 +17,34 @@ internal sealed class AckHandler(
     RunTransitions transitions,
     RunLookup lookup)
 {
-    private readonly List<ItemResult> _rejected = [];
+    private readonly List<ItemResult> _rejectedAcks = [];
 
     // The mean run time of this command's successful runs, in microseconds.
-    private long _runUs;
+    private long _meanRunTimeUs;
 
     public Result Ack(AckRuns ack)
     {
-        _rejected.Clear();
-        _runUs = Math.Clamp(ack.MeanRunUs, 0, Limits.RunTimeoutMsMax * 1_000);
-        AckBitmap(ack);
+        _rejectedAcks.Clear();
+        _meanRunTimeUs = Math.Clamp(ack.MeanRunUs, 0, Limits.MaxRunTimeoutMs * 1_000);
+        ApplySuccessBitmap(ack);
         var results = new ItemResult[ack.Items.Length];
         for (var i = 0; i < results.Length; i++)
         {
             results[i] = Ack(ack.Session, in ack.Items[i]);
         }
 
-        return new Result(ResultCode.Done, results, [.. _rejected]);
+        return new Result(ResultCode.Done, results, [.. _rejectedAcks]);
     }
 
     /// <summary>Processes the success acks, which arrive as a bitmap with one bit per run in the block.</summary>
-    private void AckBitmap(AckRuns ack)
+    private void ApplySuccessBitmap(AckRuns ack)
     {
-        var seqs = lookup.SeqsOf(ack, stackalloc long[Limits.RunsPerGrant]);
-        byte[] done = leases.TryFindPlain(ack, out var block) ? AckPlain(ack, block) : [];
-        leases.Expand(ack.FirstToken);
+        var seqs = lookup.GetAckedSeqs(ack, stackalloc long[Limits.MaxRunsPerGrant]);
+        byte[] ackedPositions = leases.TryFindPlainBlock(ack, out var block) ? AckPlainBlock(ack, block) : [];
+        leases.CreateRunRows(ack.FirstToken);
         for (var bit = 0; bit < ack.Count; bit++)
         {
-            if (!ack.HasSucceeded(bit) || done.AsSpan().Contains((byte)bit))
+            if (!ack.HasSucceeded(bit) || ackedPositions.AsSpan().Contains((byte)bit))
             {
                 continue;
             }
@@ -55,7 +55,7 @@ internal sealed class AckHandler(
                 : new ItemResult(ResultCode.LeaseLost);
             if (result.Code != ResultCode.Done)
             {
-                _rejected.Add(result with { Token = token });
+                _rejectedAcks.Add(result with { Token = token });
             }
         }
     }
@@ -64,13 +64,13 @@ internal sealed class AckHandler(
     /// Finishes the runs that the ack marks as successful in a plain block (a lease block whose runs have no rows), and
     /// returns their positions in the block. Skips runs that had already finished.
     /// </summary>
-    private byte[] AckPlain(AckRuns ack, int block)
+    private byte[] AckPlainBlock(AckRuns ack, int block)
     {
-        var tickets = leases.TicketsOf(block, stackalloc Ticket[Limits.RunsPerGrant]);
+        var tickets = leases.CopyBlockTickets(block, stackalloc Ticket[Limits.MaxRunsPerGrant]);
         var positions = new List<byte>(tickets.Length);
         for (var i = 0; i < tickets.Length; i++)
         {
-            if (ack.HasSucceeded(i) && !leases.HasEnded(block, i))
+            if (ack.HasSucceeded(i) && !leases.IsRunFinished(block, i))
             {
                 positions.Add((byte)i);
             }
@@ -81,26 +81,26 @@ internal sealed class AckHandler(
             return [];
         }
 
-        byte[] ended = [.. positions];
-        var (queue, runs) = (queues[tickets[0].Queue], new long[ended.Length]);
+        byte[] ackedPositions = [.. positions];
+        var (queue, runs) = (queues[tickets[0].Queue], new long[ackedPositions.Length]);
         var successes = new SuccessRecord
         {
             FirstToken = ack.FirstToken,
-            Queue = queue.Number,
-            Session = ack.Session,
-            LeasedMs = leases.LeasedMsOf(block),
-            Runs = runs,
-            Positions = ended,
+            QueueNumber = queue.Number,
+            SessionNumber = ack.Session,
+            LeasedAtMs = leases.GetBlockLeasedAtMs(block),
+            RunSeqs = runs,
+            BlockPositions = ackedPositions,
         };
-        for (var i = 0; i < ended.Length; i++)
+        for (var i = 0; i < ackedPositions.Length; i++)
         {
-            runs[i] = tickets[ended[i]].Seq;
+            runs[i] = tickets[ackedPositions[i]].Seq;
         }
 
-        leases.Remove(block, tickets, ended);
-        queues.RecordRunTime(queue, _runUs, ended.Length);
-        transitions.Succeed(successes, tickets);
-        return ended;
+        leases.RemoveLeases(block, tickets, ackedPositions);
+        queues.RecordRunTime(queue, _meanRunTimeUs, ackedPositions.Length);
+        transitions.FinishBlockSuccesses(successes, tickets);
+        return ackedPositions;
     }
 
     private ItemResult Ack(uint ackingSession, in AckItem item)
@@ -111,34 +111,34 @@ internal sealed class AckHandler(
         }
 
         var session = item.Session > 0 ? item.Session : ackingSession;
-        if (lookup.FindLease(item.Seq, item.Token, ackingSession, session, out var slot) is { } rejection)
+        if (lookup.ValidateLease(item.Seq, item.Token, ackingSession, session, out var slot) is { } rejection)
         {
-            return AckDuplicate(in item, ackingSession, session) ?? rejection;
+            return FindDuplicateAckResult(in item, ackingSession, session) ?? rejection;
         }
 
         if (slot >= 0)
         {
-            return AckLive(slot, in item);
+            return AckLiveRun(slot, in item);
         }
 
         var isFinished = history.TryFindOutcome(item.Seq, out var outcome);
         Invariant.Holds(isFinished);
-        return AckFinished(in outcome, in item);
+        return AckFinishedRun(in outcome, in item);
     }
 
     /// <summary>
     /// Handles a duplicate of an ack that already ended the lease and requeued the run. The duplicate is recognized
     /// from the attempt record. Returns null for any other ack.
     /// </summary>
-    private ItemResult? AckDuplicate(in AckItem item, uint ackingSession, uint session)
+    private ItemResult? FindDuplicateAckResult(in AckItem item, uint ackingSession, uint session)
     {
-        var isKnown = item.AckType.EndsLease(out var outcome)
-            && reads.TryGetAttempt(item.Token, out var attempt) && attempt.Seq == item.Seq && attempt.End == outcome
-            && lookup.MayActOnLease(attempt.Session, ackingSession, session);
+        var isKnown = item.AckType.TryGetRetryOutcome(out var outcome)
+            && reads.TryGetAttempt(item.Token, out var attempt) && attempt.RunSeq == item.Seq && attempt.Outcome == outcome
+            && lookup.CanActOnLease(attempt.Session, ackingSession, session);
         return isKnown && lookup.TryGetResult(item.Seq, out var result) ? result with { Token = item.Token } : null;
     }
 
-    private ItemResult AckLive(int slot, in AckItem item)
+    private ItemResult AckLiveRun(int slot, in AckItem item)
     {
         ref readonly var row = ref runs[slot];
         if (row.AckType != AckType.None)
@@ -149,57 +149,57 @@ internal sealed class AckHandler(
 
         if (row.State == RunState.Leased)
         {
-            AckLeased(slot, in item);
+            AckLeasedRun(slot, in item);
         }
         else
         {
-            AckLate(slot, in item);
+            AckExpiredLease(slot, in item);
         }
 
-        return lookup.ResultOf(item.Seq) with { Token = item.Token };
+        return lookup.GetResult(item.Seq) with { Token = item.Token };
     }
 
-    private void AckLeased(int slot, in AckItem item)
+    private void AckLeasedRun(int slot, in AckItem item)
     {
-        Record(slot, item.AckType);
+        SetAckType(slot, item.AckType);
         if (item.AckType == AckType.Success)
         {
-            queues.RecordRunTime(queues[runs[slot].Queue], _runUs);
-            transitions.Finish(slot, RunState.Succeeded, item.Detail, runMs: item.RunMs);
+            queues.RecordRunTime(queues[runs[slot].QueueId], _meanRunTimeUs);
+            transitions.FinishRun(slot, RunState.Succeeded, item.Detail, runMs: item.RunMs);
         }
         else if (runs[slot].IsCancelling || item.AckType == AckType.Cancel)
         {
-            transitions.Finish(slot, RunState.Cancelled, item.Detail, runMs: item.RunMs);
+            transitions.FinishRun(slot, RunState.Cancelled, item.Detail, runMs: item.RunMs);
         }
         else if (item.AckType == AckType.UnsupportedType)
         {
-            SnoozeUnsupported(slot, item.Detail);
+            SnoozeUnsupportedType(slot, item.Detail);
         }
-        else if (item.AckType == AckType.Snooze && !queues.PolicyOf(in runs[slot]).IsAtMostOnce)
+        else if (item.AckType == AckType.Snooze && !queues.GetRunPolicy(in runs[slot]).IsAtMostOnce)
         {
-            transitions.Snooze(slot, AttemptOutcome.Snoozed, Math.Max(item.DelayMs, Limits.SnoozeMsMin), item.Detail);
+            transitions.Snooze(slot, AttemptOutcome.Snoozed, Math.Max(item.DelayMs, Limits.MinSnoozeMs), item.Detail);
         }
         else
         {
-            Fail(slot, in item);
+            HandleFailureAck(slot, in item);
         }
     }
 
     // Handles a failure ack. In a quarantined session the worker is probably at fault, so the attempt does not count,
     // unless the ack has a retry delay, which indicates a deliberate failure.
-    private void Fail(int slot, in AckItem item)
+    private void HandleFailureAck(int slot, in AckItem item)
     {
         ref readonly var row = ref runs[slot];
-        var policy = queues.PolicyOf(in row);
-        var isQuarantined = leases.RecordFailure(in row);
+        var policy = queues.GetRunPolicy(in row);
+        var isQuarantined = leases.RecordSessionFailure(in row);
         if (item.AckType == AckType.Fail || policy.IsAtMostOnce)
         {
-            transitions.Finish(slot, RunState.Dead, item.Detail, runMs: item.RunMs);
+            transitions.FinishRun(slot, RunState.Dead, item.Detail, runMs: item.RunMs);
         }
-        else if (isQuarantined && item.DelayMs == 0 && policy.AttemptsMax > 1
-            && row.FreeReturns < Limits.FreeReturnsMax)
+        else if (isQuarantined && item.DelayMs == 0 && policy.EffectiveMaxAttempts > 1
+            && row.FreeReleaseCount < Limits.MaxUncountedReleases)
         {
-            transitions.ReturnFree(slot, AttemptOutcome.Failed, detail: item.Detail);
+            transitions.ReleaseAndRefundAttempt(slot, AttemptOutcome.Failed, detail: item.Detail);
         }
         else
         {
@@ -207,12 +207,12 @@ internal sealed class AckHandler(
         }
     }
 
-    private void SnoozeUnsupported(int slot, ReadOnlyMemory<byte> detail)
+    private void SnoozeUnsupportedType(int slot, ReadOnlyMemory<byte> detail)
     {
         long waitMs;
-        ref var changed = ref runs.Change(slot);
-        waitMs = RunBackoff.UnsupportedMs(entry.HashKey, changed.Seq, changed.UnsupportedReturns);
-        changed.UnsupportedReturns = (byte)Math.Min(changed.UnsupportedReturns + 1, byte.MaxValue);
+        ref var writableRow = ref runs.EditRow(slot);
+        waitMs = RunBackoff.ComputeUnsupportedDelayMs(entry.HashKey, writableRow.Seq, writableRow.UnsupportedAckCount);
+        writableRow.UnsupportedAckCount = (byte)Math.Min(writableRow.UnsupportedAckCount + 1, byte.MaxValue);
 
         transitions.Snooze(slot, AttemptOutcome.Unsupported, waitMs, detail);
     }
@@ -221,27 +221,27 @@ internal sealed class AckHandler(
     /// Handles the first ack for an expired lease. A success, permanent failure or cancel still finishes the run. Any
     /// other ack only stores its error message, because the run will be retried anyway.
     /// </summary>
-    private void AckLate(int slot, in AckItem item)
+    private void AckExpiredLease(int slot, in AckItem item)
     {
         Invariant.Holds(runs[slot].State is RunState.Scheduled or RunState.Ready);
-        if (item.AckType.FinalState() is { } state)
+        if (item.AckType.ToFinalState() is { } state)
         {
-            Record(slot, item.AckType);
-            transitions.Finish(slot, state, item.Detail, runMs: item.RunMs);
+            SetAckType(slot, item.AckType);
+            transitions.FinishRun(slot, state, item.Detail, runMs: item.RunMs);
         }
         else if (reads.TryGetAttempt(item.Token, out var attempt))
         {
-            reads.Put(attempt with { Detail = item.Detail });
+            reads.Put(attempt with { ErrorMessage = item.Detail });
         }
     }
 
-    private void Record(int slot, AckType ackType)
+    private void SetAckType(int slot, AckType ackType)
     {
-        ref var changed = ref runs.Change(slot);
-        changed.AckType = ackType;
+        ref var writableRow = ref runs.EditRow(slot);
+        writableRow.AckType = ackType;
     }
 
-    private ItemResult AckFinished(in OutcomeRecord outcome, in AckItem item)
+    private ItemResult AckFinishedRun(in OutcomeRecord outcome, in AckItem item)
     {
         if (outcome.AckType != AckType.None)
         {
@@ -256,12 +256,12 @@ internal sealed class AckHandler(
 
         // The run's last lease expired without an ack, so the run was marked Dead (or Unknown, if it is at-most-once).
         // This late ack reports what really happened, so it decides the run's state.
-        var state = item.AckType.FinalState() ?? RunState.Dead;
+        var state = item.AckType.ToFinalState() ?? RunState.Dead;
         if (state != outcome.State)
         {
-            var runMs = item.RunMs > 0 ? item.RunMs : outcome.RunMs;
+            var runMs = item.RunMs > 0 ? item.RunMs : outcome.DurationMs;
             transitions.ReplaceOutcome(
-                outcome with { AckType = item.AckType, Detail = item.Detail, RunMs = runMs }, state);
+                outcome with { AckType = item.AckType, ResultOrError = item.Detail, DurationMs = runMs }, state);
         }
 
         return new ItemResult(ResultCode.Done, item.Seq, state, item.Token);

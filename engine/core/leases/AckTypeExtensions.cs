@@ -10,7 +10,7 @@ internal static class AckTypeExtensions
     }
 
     /// <summary>The state in which the ack finishes a run; null if the ack asks for another lease.</summary>
-    public static RunState? FinalState(this AckType ackType) => ackType switch
+    public static RunState? ToFinalState(this AckType ackType) => ackType switch
     {
         AckType.Success => RunState.Succeeded,
         AckType.Fail => RunState.Dead,
@@ -22,7 +22,7 @@ internal static class AckTypeExtensions
     /// Returns true, and the attempt outcome to record, if the ack ends the lease and the run is retried. Returns false
     /// for acks that finish the run.
     /// </summary>
-    public static bool EndsLease(this AckType ackType, out AttemptOutcome outcome)
+    public static bool TryGetRetryOutcome(this AckType ackType, out AttemptOutcome outcome)
     {
         outcome = ackType switch
         {

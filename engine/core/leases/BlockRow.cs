@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// <summary>
 /// Runs that were leased together. The run at position i has the fencing token <see cref="FirstToken"/> + i.
 /// </summary>
-internal struct BlockRow : IListRow
+internal struct BlockRow : ITicketListRow
 {
     public long FirstToken;
 
@@ -16,61 +16,61 @@ internal struct BlockRow : IListRow
     /// </summary>
     public long DeadlineMs;
 
-    public long FirstDeadlineMs;
-    public uint Session;
-    public int Runs;
+    public long OriginalDeadlineMs;
+    public uint SessionNumber;
+    public int RunCount;
 
     /// <summary>The number of leases in this block that have not ended yet.</summary>
-    public int Remaining;
+    public int ActiveLeaseCount;
 
     /// <summary>Whether this is a plain block, whose runs have no rows. See LeaseTable.Plain.cs.</summary>
-    public bool IsPlain;
+    public bool HasNoRunRows;
 
     /// <summary>Whether the block's run list stores full tickets rather than only sequence numbers.</summary>
     public bool HasTickets;
 
     /// <summary>When a plain block was leased.</summary>
-    public long LeasedMs;
+    public long LeasedAtMs;
 
     // One bit per finished run in a plain block.
-    private FinishedBits _ended;
+    private FinishedBits _finishedRunBits;
 
     // The lowest and highest run sequence numbers in a plain block.
-    private long _lowest;
-    private long _highest;
+    private long _minRunSeq;
+    private long _maxRunSeq;
 
-    private ChunkList _seqs;
+    private ChunkList _runTickets;
 
-    readonly ChunkList IListRow.Tickets => _seqs;
+    readonly ChunkList ITicketListRow.Tickets => _runTickets;
 
     /// <summary>Stores the runs' sequence numbers, packed two per 16-byte ticket.</summary>
-    public void SetSeqs(ChunkPool pool, List<LeasedRun> runs)
+    public void SetRunSeqs(ChunkPool pool, List<LeasedRun> runs)
     {
-        Runs = Remaining = runs.Count;
+        RunCount = ActiveLeaseCount = runs.Count;
         for (var i = 0; i < runs.Count; i += 2)
         {
             var second = i + 1 < runs.Count ? runs[i + 1].Seq : 0;
-            _seqs.Append(pool, new Ticket((ulong)runs[i].Seq, (ulong)second));
+            _runTickets.Append(pool, new Ticket((ulong)runs[i].Seq, (ulong)second));
         }
     }
 
     /// <summary>Stores the tickets of a plain block.</summary>
     public void SetTickets(ChunkPool pool, List<Ticket> tickets, long leasedMs)
     {
-        (IsPlain, HasTickets, LeasedMs) = (true, true, leasedMs);
-        Runs = Remaining = tickets.Count;
-        (_lowest, _highest) = (long.MaxValue, 0);
+        (HasNoRunRows, HasTickets, LeasedAtMs) = (true, true, leasedMs);
+        RunCount = ActiveLeaseCount = tickets.Count;
+        (_minRunSeq, _maxRunSeq) = (long.MaxValue, 0);
         foreach (var ticket in tickets)
         {
-            _seqs.Append(pool, in ticket);
-            (_lowest, _highest) = (Math.Min(_lowest, ticket.Seq), Math.Max(_highest, ticket.Seq));
+            _runTickets.Append(pool, in ticket);
+            (_minRunSeq, _maxRunSeq) = (Math.Min(_minRunSeq, ticket.Seq), Math.Max(_maxRunSeq, ticket.Seq));
         }
     }
 
     public readonly Span<Ticket> CopyTickets(Span<Ticket> tickets)
     {
         var next = 0;
-        foreach (var ticket in _seqs)
+        foreach (var ticket in _runTickets)
         {
             tickets[next++] = ticket;
         }
@@ -78,9 +78,9 @@ internal struct BlockRow : IListRow
         return tickets[..next];
     }
 
-    public readonly Ticket TicketAt(int position)
+    public readonly Ticket GetTicketAt(int position)
     {
-        foreach (var ticket in _seqs)
+        foreach (var ticket in _runTickets)
         {
             if (position-- == 0)
             {
@@ -92,16 +92,16 @@ internal struct BlockRow : IListRow
     }
 
     /// <summary>A run's position in a plain block; -1 if absent.</summary>
-    public readonly int PositionOf(long seq)
+    public readonly int FindRunPosition(long seq)
     {
         // This range check rules out most blocks, because jobs are leased roughly in sequence number order.
-        if (seq < _lowest || seq > _highest)
+        if (seq < _minRunSeq || seq > _maxRunSeq)
         {
             return -1;
         }
 
         var position = 0;
-        foreach (var ticket in _seqs)
+        foreach (var ticket in _runTickets)
         {
             if (ticket.Seq == seq)
             {
@@ -114,18 +114,18 @@ internal struct BlockRow : IListRow
         return -1;
     }
 
-    public readonly bool HasEnded(int position) => ((_ended[position >> 6] >> (position & 63)) & 1) != 0;
+    public readonly bool IsRunFinished(int position) => ((_finishedRunBits[position >> 6] >> (position & 63)) & 1) != 0;
 
-    public void End(int position) => _ended[position >> 6] |= 1UL << (position & 63);
+    public void MarkRunFinished(int position) => _finishedRunBits[position >> 6] |= 1UL << (position & 63);
 
     /// <summary>Copies the runs' sequence numbers.</summary>
-    /// <param name="seqs">A buffer for <see cref="Limits.RunsPerGrant"/> sequence numbers.</param>
-    public readonly Span<long> CopySeqs(Span<long> seqs)
+    /// <param name="seqs">A buffer for <see cref="Limits.MaxRunsPerGrant"/> sequence numbers.</param>
+    public readonly Span<long> CopyRunSeqs(Span<long> seqs)
     {
         var next = 0;
         if (HasTickets)
         {
-            foreach (var ticket in _seqs)
+            foreach (var ticket in _runTickets)
             {
                 seqs[next++] = ticket.Seq;
             }
@@ -133,35 +133,35 @@ internal struct BlockRow : IListRow
             return seqs[..next];
         }
 
-        foreach (var (first, second) in _seqs)
+        foreach (var (first, second) in _runTickets)
         {
             seqs[next++] = (long)first;
             seqs[next++] = (long)second;
         }
 
-        return seqs[..Runs];
+        return seqs[..RunCount];
     }
 
-    public void Clear(ChunkPool pool) => _seqs.Clear(pool);
+    public void Clear(ChunkPool pool) => _runTickets.Clear(pool);
 
-    void IListRow.ReadTickets(ref SnapshotInput input, long tickets, ChunkPool pool) =>
-        _seqs.ReadFrom(ref input, tickets, pool);
+    void ITicketListRow.ReadTickets(ref SnapshotInput input, long tickets, ChunkPool pool) =>
+        _runTickets.ReadFrom(ref input, tickets, pool);
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
         fields.Serialize(ref FirstToken);
         fields.Serialize(ref DeadlineMs);
-        fields.Serialize(ref FirstDeadlineMs);
-        fields.Serialize(ref Session);
-        fields.Serialize(ref Runs);
-        fields.Serialize(ref Remaining);
-        fields.Serialize(ref IsPlain);
+        fields.Serialize(ref OriginalDeadlineMs);
+        fields.Serialize(ref SessionNumber);
+        fields.Serialize(ref RunCount);
+        fields.Serialize(ref ActiveLeaseCount);
+        fields.Serialize(ref HasNoRunRows);
         fields.Serialize(ref HasTickets);
-        fields.Serialize(ref LeasedMs);
-        fields.Serialize(ref _lowest);
-        fields.Serialize(ref _highest);
-        foreach (ref var bits in _ended[..])
+        fields.Serialize(ref LeasedAtMs);
+        fields.Serialize(ref _minRunSeq);
+        fields.Serialize(ref _maxRunSeq);
+        foreach (ref var bits in _finishedRunBits[..])
         {
             fields.Serialize(ref bits);
         }
@@ -172,5 +172,5 @@ internal struct BlockRow : IListRow
 [InlineArray(4)]
 internal struct FinishedBits
 {
-    private ulong _first;
+    private ulong _element0;
 }

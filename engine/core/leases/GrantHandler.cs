@@ -3,27 +3,27 @@ namespace Sched.Engine;
 /// <summary>Leases ready runs from a session's queues, up to the worker's capacity.</summary>
 internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyRuns ready, LeaseTable leases)
 {
-    private readonly List<LeasedRun> _granted = [];
+    private readonly List<LeasedRun> _grantedRuns = [];
 
-    public Result Grant(GrantLeases grant)
+    public Result GrantToSession(GrantLeases grant)
     {
         if (!leases.TryFindSession(grant.Session, out var session) || session.IsExpiring)
         {
-            return Result.Of(ResultCode.SessionExpired);
+            return Result.FromCode(ResultCode.SessionExpired);
         }
 
         var credit = new RemainingCredit(grant, session);
-        session.IsSlotsOnly = false;
+        session.IsPrefetchSuspended = false;
         long granted = 0;
-        long before;
+        long previousCount;
         do
         {
-            before = granted;
-            granted += GrantRound(session, ref credit);
+            previousCount = granted;
+            granted += GrantRoundRobinPass(session, ref credit);
         }
-        while (granted > before);
+        while (granted > previousCount);
 
-        return Result.Of(ResultCode.Done, granted);
+        return Result.FromCode(ResultCode.Done, granted);
     }
 
     /// <summary>
@@ -31,80 +31,80 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
     /// capacity evenly among these queues. If the session uses strict queue order, only the first such queue is served.
     /// Returns the number of runs leased.
     /// </summary>
-    private int GrantRound(SessionState session, ref RemainingCredit credit)
+    private int GrantRoundRobinPass(SessionState session, ref RemainingCredit credit)
     {
-        var waiting = 0;
-        foreach (var number in session.Queues)
+        var leasableQueueCount = 0;
+        foreach (var number in session.QueueNumbers)
         {
-            waiting += MayServe(session, queues[number]) ? 1 : 0;
+            leasableQueueCount += CanLeaseFromQueue(session, queues[number]) ? 1 : 0;
         }
 
         var granted = 0;
-        var first = session.Turn;
-        for (var i = 0; i < session.Queues.Length && waiting > 0; i++)
+        var first = session.NextQueueIndex;
+        for (var i = 0; i < session.QueueNumbers.Length && leasableQueueCount > 0; i++)
         {
-            var turn = (first + i) % session.Queues.Length;
-            var queue = queues[session.Queues[turn]];
-            if (!MayServe(session, queue))
+            var turn = (first + i) % session.QueueNumbers.Length;
+            var queue = queues[session.QueueNumbers[turn]];
+            if (!CanLeaseFromQueue(session, queue))
             {
                 continue;
             }
 
-            var share = session.IsInOrder ? credit.JobsLeft : credit.JobsLeft / waiting;
-            var taken = GrantBlock(session, queue, Math.Max(1, share), ref credit);
-            waiting--;
-            granted += taken;
-            if (session.IsInOrder && taken > 0)
+            var share = session.HasStrictQueueOrder ? credit.JobsLeft : credit.JobsLeft / leasableQueueCount;
+            var leasedCount = GrantLeaseBlock(session, queue, Math.Max(1, share), ref credit);
+            leasableQueueCount--;
+            granted += leasedCount;
+            if (session.HasStrictQueueOrder && leasedCount > 0)
             {
                 break;
             }
 
             // Resume the round-robin after the last queue served. Otherwise a worker with one slot would only ever get
             // runs from one queue.
-            session.Turn = taken > 0 ? (turn + 1) % session.Queues.Length : session.Turn;
+            session.NextQueueIndex = leasedCount > 0 ? (turn + 1) % session.QueueNumbers.Length : session.NextQueueIndex;
         }
 
         return granted;
     }
 
-    private bool MayServe(SessionState session, QueueState queue) =>
-        queue.Grantable > 0 && !session.WorkerQuarantine.MustWait(queue, session.Leased, entry.SteadyMs);
+    private bool CanLeaseFromQueue(SessionState session, QueueState queue) =>
+        queue.LeasableCount > 0 && !session.WorkerQuarantine.MustWaitForNextLease(queue, session.LeasedCount, entry.SteadyMs);
 
     /// <summary>
     /// Leases one block of runs from a queue. Stops at a run with a different run timeout, because all runs in a block
     /// share one deadline.
     /// </summary>
-    private int GrantBlock(SessionState session, QueueState queue, int runsMax, ref RemainingCredit credit)
+    private int GrantLeaseBlock(SessionState session, QueueState queue, int maxRuns, ref RemainingCredit credit)
     {
-        _granted.Clear();
-        runsMax = session.WorkerQuarantine.IsQuarantined(queue, entry.SteadyMs) ? 1 : runsMax;
-        var firstToken = leases.NextToken;
+        _grantedRuns.Clear();
+        maxRuns = session.WorkerQuarantine.IsQuarantined(queue, entry.SteadyMs) ? 1 : maxRuns;
+        var firstToken = leases.NextFencingToken;
         var (block, runTimeoutMs) = (-1, 0L);
-        while (_granted.Count < runsMax && queue.Grantable > 0 && ready.TryFindNext(queue, session, out var next))
+        while (_grantedRuns.Count < maxRuns && queue.LeasableCount > 0 && ready.TryFindNextRun(queue, session, out var next))
         {
             var ticket = next.Ticket;
-            var policy = queues.PolicyOf(ticket.Seq, ticket.Queue, ticket.IsPlain);
-            if ((_granted.Count > 0 && policy.RunTimeoutMs != runTimeoutMs)
-                || !HasSlotFor(session, queue, policy, in credit)
-                || !credit.TryCharge(1L << ticket.SizeClass))
+            var policy = queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain);
+            if ((_grantedRuns.Count > 0 && policy.RunTimeoutMs != runTimeoutMs)
+                || !HasSlotOrCanPrefetch(session, queue, policy, in credit)
+                || !credit.TryChargeRun(1L << ticket.SizeClass))
             {
                 break;
             }
 
             runTimeoutMs = policy.RunTimeoutMs;
-            ready.Take(queue, in next);
-            entry.Spend(1);
+            ready.DequeueRun(queue, in next);
+            entry.SpendWorkUnits(1);
             block = block < 0 ? leases.AddBlock() : block;
-            _granted.Add(leases.Add(session, queue, in ticket, firstToken.Plus(_granted.Count), block));
+            _grantedRuns.Add(leases.AddLease(session, queue, in ticket, firstToken.Plus(_grantedRuns.Count), block));
         }
 
         if (block >= 0)
         {
-            leases.CloseBlock(block, session, queue, firstToken, _granted, runTimeoutMs);
-            queues.RecordStarts(queue, _granted);
+            leases.SealBlock(block, session, queue, firstToken, _grantedRuns, runTimeoutMs);
+            queues.RecordStarts(queue, _grantedRuns);
         }
 
-        return _granted.Count;
+        return _grantedRuns.Count;
     }
 
     /// <summary>
@@ -112,14 +112,14 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
     /// runs with one attempt, which could not be retried if the worker were lost before starting them, and runs in a
     /// rate-limited queue, which must start when they are granted.
     /// </summary>
-    private static bool HasSlotFor(SessionState session, QueueState queue, RunPolicy policy, in RemainingCredit credit)
+    private static bool HasSlotOrCanPrefetch(SessionState session, QueueState queue, RunPolicy policy, in RemainingCredit credit)
     {
-        if (credit.SlotsLeft > 0 || !(policy.AttemptsMax == 1 || queue.Limits.HasRate))
+        if (credit.SlotsLeft > 0 || !(policy.EffectiveMaxAttempts == 1 || queue.Limits.HasRateLimit))
         {
             return true;
         }
 
-        session.IsSlotsOnly = true;
+        session.IsPrefetchSuspended = true;
         return false;
     }
 }

@@ -13,18 +13,18 @@ internal sealed class LeaseExpiryHandler(
 {
     // Releasing an unstarted run after at least this long does not count toward the run's release limit. The job is not
     // at fault: the worker presumably had no free slot or was shutting down.
-    private const long WaitedMsMin = 1_000;
+    private const long MinWaitForUncountedReleaseMs = 1_000;
 
-    public bool IsUnfinished => false;
+    public bool HasLeftoverWork => false;
 
     public long NextDueMs => leases.NextDeadlineMs;
 
-    public Result Release(ReleaseRuns release)
+    public Result ReleaseLeases(ReleaseRuns release)
     {
         var results = new ItemResult[release.Runs.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            results[i] = Release(release, release.Runs[i]);
+            results[i] = ReleaseLeases(release, release.Runs[i]);
         }
 
         return new Result(ResultCode.Done, results, []);
@@ -34,29 +34,29 @@ internal sealed class LeaseExpiryHandler(
     /// Releases all leases of a session, then closes it. A session with many leases takes several log entries, and all
     /// but the last return <see cref="ResultCode.Partial"/>.
     /// </summary>
-    public Result Expire(ExpireSession expire)
+    public Result ExpireSessionLeases(ExpireSession expire)
     {
         if (!leases.TryFindSession(expire.Session, out var session))
         {
-            return Result.Of(ResultCode.SessionExpired);
+            return Result.FromCode(ResultCode.SessionExpired);
         }
 
         session.IsExpiring = true;
-        while (session.FirstLease >= 0 && entry.TrySpend(1))
+        while (session.FirstLeaseSlot >= 0 && entry.TrySpendWorkUnits(1))
         {
-            var slot = session.FirstLease;
+            var slot = session.FirstLeaseSlot;
             var mayHaveStarted = expire.IsStartUnknown
                 || Array.BinarySearch(expire.Started, new FencingToken(runs[slot].Token)) >= 0;
             ExpireLease(slot, mayHaveStarted ? AttemptOutcome.WorkerLost : AttemptOutcome.WorkerLostBeforeStart);
         }
 
-        if (session.FirstLease >= 0)
+        if (session.FirstLeaseSlot >= 0)
         {
-            return Result.Of(ResultCode.Partial, session.Leased);
+            return Result.FromCode(ResultCode.Partial, session.LeasedCount);
         }
 
-        leases.Close(session);
-        return Result.Of(ResultCode.Done);
+        leases.CloseSession(session);
+        return Result.FromCode(ResultCode.Done);
     }
 
     /// <summary>
@@ -64,27 +64,27 @@ internal sealed class LeaseExpiryHandler(
     /// </summary>
     public bool DoDueWork()
     {
-        while (leases.NextDeadlineMs <= runs.Wheel.Time)
+        while (leases.NextDeadlineMs <= runs.TimingWheel.Time)
         {
-            if (!entry.TrySpend(1))
+            if (!entry.TrySpendWorkUnits(1))
             {
                 return false;
             }
 
-            var block = leases.NextBlock;
-            if (!leases.TryExtend(block))
+            var block = leases.NextExpiringBlockSlot;
+            if (!leases.TryExtendDeadline(block))
             {
-                leases.Expand(block);
-                ExpireBlock(block);
+                leases.CreateRunRows(block);
+                ExpireLeaseBlock(block);
             }
         }
 
         return true;
     }
 
-    private ItemResult Release(ReleaseRuns release, RunRef run)
+    private ItemResult ReleaseLeases(ReleaseRuns release, RunRef run)
     {
-        if (lookup.FindLease(run.Seq, run.Token, release.Session, release.Session, out var slot) is { } rejection)
+        if (lookup.ValidateLease(run.Seq, run.Token, release.Session, release.Session, out var slot) is { } rejection)
         {
             return rejection;
         }
@@ -94,29 +94,29 @@ internal sealed class LeaseExpiryHandler(
             ReleaseLease(slot, hasStarted: Array.BinarySearch(release.Started, run.Token) >= 0, release.IsPrefetched);
         }
 
-        return lookup.ResultOf(run.Seq);
+        return lookup.GetResult(run.Seq);
     }
 
     private void ReleaseLease(int slot, bool hasStarted, bool isPrefetched)
     {
-        ref var changed = ref runs.Change(slot);
-        changed.MayHaveStarted |= hasStarted;
-        changed.HasLostLease |= hasStarted;
+        ref var writableRow = ref runs.EditRow(slot);
+        writableRow.MayHaveStarted |= hasStarted;
+        writableRow.HasLostLease |= hasStarted;
 
         ref readonly var row = ref runs[slot];
-        var policy = queues.PolicyOf(in row);
-        var hasOnlyWaited = !hasStarted && (isPrefetched || entry.ClockMs - row.LeasedMs >= WaitedMsMin);
+        var policy = queues.GetRunPolicy(in row);
+        var hasOnlyWaited = !hasStarted && (isPrefetched || entry.ClockMs - row.LeasedMs >= MinWaitForUncountedReleaseMs);
         if (row.IsCancelling)
         {
-            transitions.Finish(slot, RunState.Cancelled, default, AttemptOutcome.Released);
+            transitions.FinishRun(slot, RunState.Cancelled, default, AttemptOutcome.Released);
         }
-        else if (hasStarted && policy.AttemptsMax == 1)
+        else if (hasStarted && policy.EffectiveMaxAttempts == 1)
         {
-            transitions.Finish(slot, RunState.Unknown, default, AttemptOutcome.Released);
+            transitions.FinishRun(slot, RunState.Unknown, default, AttemptOutcome.Released);
         }
-        else if (hasOnlyWaited || row.FreeReturns < Limits.FreeReturnsMax)
+        else if (hasOnlyWaited || row.FreeReleaseCount < Limits.MaxUncountedReleases)
         {
-            transitions.ReturnFree(slot, AttemptOutcome.Released, isCounted: !hasOnlyWaited);
+            transitions.ReleaseAndRefundAttempt(slot, AttemptOutcome.Released, isCounted: !hasOnlyWaited);
         }
         else
         {
@@ -127,19 +127,19 @@ internal sealed class LeaseExpiryHandler(
     private void ExpireLease(int slot, AttemptOutcome outcome)
     {
         ref readonly var row = ref runs[slot];
-        var policy = queues.PolicyOf(in row);
+        var policy = queues.GetRunPolicy(in row);
         if (row.IsCancelling)
         {
-            transitions.Finish(slot, RunState.Cancelled, default, outcome);
+            transitions.FinishRun(slot, RunState.Cancelled, default, outcome);
         }
-        else if (policy.IsAtMostOnce || (policy.AttemptsMax == 1 && outcome == AttemptOutcome.WorkerLost))
+        else if (policy.IsAtMostOnce || (policy.EffectiveMaxAttempts == 1 && outcome == AttemptOutcome.WorkerLost))
         {
-            transitions.Finish(slot, RunState.Unknown, default, outcome);
+            transitions.FinishRun(slot, RunState.Unknown, default, outcome);
         }
-        else if (outcome == AttemptOutcome.WorkerLostBeforeStart && row.FreeReturns < Limits.FreeReturnsMax)
+        else if (outcome == AttemptOutcome.WorkerLostBeforeStart && row.FreeReleaseCount < Limits.MaxUncountedReleases)
         {
             // The run keeps its fencing token, so a late success ack is accepted if the handler did run.
-            transitions.ReturnFree(slot, outcome);
+            transitions.ReleaseAndRefundAttempt(slot, outcome);
         }
         else
         {
@@ -147,21 +147,21 @@ internal sealed class LeaseExpiryHandler(
         }
     }
 
-    private void ExpireBlock(int block)
+    private void ExpireLeaseBlock(int block)
     {
-        foreach (var seq in leases.SeqsOf(block, stackalloc long[Limits.RunsPerGrant]))
+        foreach (var seq in leases.CopyBlockRunSeqs(block, stackalloc long[Limits.MaxRunsPerGrant]))
         {
-            if (entry.UnitsLeft == 0)
+            if (entry.WorkUnitsLeft == 0)
             {
                 return;
             }
 
-            if (runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased && runs[slot].Block == block)
+            if (runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased && runs[slot].LeaseBlockSlot == block)
             {
                 ref readonly var row = ref runs[slot];
-                entry.Effects.Notices.Add(
+                entry.Effects.LeaseNotices.Add(
                     new LeaseNotice(row.Session, seq, new FencingToken(row.Token), LeaseNoticeKind.Expired));
-                entry.Spend(1);
+                entry.SpendWorkUnits(1);
                 ExpireLease(slot, AttemptOutcome.TimedOut);
             }
         }

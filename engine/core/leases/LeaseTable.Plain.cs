@@ -10,119 +10,119 @@ namespace Sched.Engine;
 internal sealed partial class LeaseTable
 {
     // Plain blocks by their first token.
-    private readonly SortedList<long, int> _plain = [];
+    private readonly SortedList<long, int> _plainSlotsByFirstToken = [];
 
     // The tickets of the block being granted. Unused once any run in the block needs a row.
-    private readonly List<Ticket> _granting = [];
-    private bool _isPlain;
+    private readonly List<Ticket> _currentBlockTickets = [];
+    private bool _isCurrentBlockPlain;
 
     /// <summary>Finds the plain block that an ack's bitmap refers to.</summary>
-    public bool TryFindPlain(AckRuns ack, out int slot)
+    public bool TryFindPlainBlock(AckRuns ack, out int slot)
     {
         slot = -1;
-        if (_plain.Count == 0 || !_plain.TryGetValue(ack.FirstToken.Value, out slot))
+        if (_plainSlotsByFirstToken.Count == 0 || !_plainSlotsByFirstToken.TryGetValue(ack.FirstToken.Value, out slot))
         {
             return false;
         }
 
-        ref readonly var block = ref _blocks.Peek(slot);
-        return block.Runs == ack.Count && block.Session == ack.Session;
+        ref readonly var block = ref _blocks.GetReadOnly(slot);
+        return block.RunCount == ack.Count && block.SessionNumber == ack.Session;
     }
 
     /// <summary>The tickets of a plain block.</summary>
     /// <param name="slot">The block.</param>
-    /// <param name="tickets">A buffer for <see cref="Limits.RunsPerGrant"/> tickets.</param>
-    public Span<Ticket> TicketsOf(int slot, Span<Ticket> tickets) => _blocks.Peek(slot).CopyTickets(tickets);
+    /// <param name="tickets">A buffer for <see cref="Limits.MaxRunsPerGrant"/> tickets.</param>
+    public Span<Ticket> CopyBlockTickets(int slot, Span<Ticket> tickets) => _blocks.GetReadOnly(slot).CopyTickets(tickets);
 
-    public bool HasEnded(int slot, int position) => _blocks.Peek(slot).HasEnded(position);
+    public bool IsRunFinished(int slot, int position) => _blocks.GetReadOnly(slot).IsRunFinished(position);
 
-    public long LeasedMsOf(int slot) => _blocks.Peek(slot).LeasedMs;
+    public long GetBlockLeasedAtMs(int slot) => _blocks.GetReadOnly(slot).LeasedAtMs;
 
     /// <summary>Removes the leases of successful runs from a plain block.</summary>
-    public void Remove(int slot, ReadOnlySpan<Ticket> tickets, ReadOnlySpan<byte> positions)
+    public void RemoveLeases(int slot, ReadOnlySpan<Ticket> tickets, ReadOnlySpan<byte> positions)
     {
         ref var block = ref _blocks[slot];
-        var session = _sessions[block.Session];
+        var session = _sessionsByNumber[block.SessionNumber];
         foreach (var position in positions)
         {
-            Invariant.Holds(!block.HasEnded(position));
-            block.End(position);
+            Invariant.Holds(!block.IsRunFinished(position));
+            block.MarkRunFinished(position);
             session.LeasedBytes -= 1L << tickets[position].SizeClass;
         }
 
-        session.Leased -= positions.Length;
-        Invariant.Holds(session.Leased >= 0);
+        session.LeasedCount -= positions.Length;
+        Invariant.Holds(session.LeasedCount >= 0);
         session.WorkerQuarantine.Reset();
         var queue = queues[tickets[0].Queue];
-        queue.Successes.Record(session.Number, entry.SteadyMs);
+        queue.RecentSuccessSessions.RecordActivity(session.Number, entry.SteadyMs);
         ready.ReleaseConcurrency(queue, ReadyRuns.NoKey, positions.Length);
-        EndLeases(slot, positions.Length);
+        DecrementBlockLeases(slot, positions.Length);
     }
 
     /// <summary>
     /// If the lease with this fencing token is in a plain block, creates a row for each unfinished run in that block.
     /// </summary>
-    public void Expand(FencingToken token)
+    public void CreateRunRows(FencingToken token)
     {
-        var (from, to) = (0, _plain.Count);
+        var (from, to) = (0, _plainSlotsByFirstToken.Count);
         while (from < to)
         {
             var middle = (from + to) / 2;
-            (from, to) = _plain.GetKeyAtIndex(middle) <= token.Value ? (middle + 1, to) : (from, middle);
+            (from, to) = _plainSlotsByFirstToken.GetKeyAtIndex(middle) <= token.Value ? (middle + 1, to) : (from, middle);
         }
 
-        var before = from > 0 ? _plain.GetValueAtIndex(from - 1) : -1;
-        if (before >= 0 && token.Value < _blocks.Peek(before).FirstToken + _blocks.Peek(before).Runs)
+        var candidateSlot = from > 0 ? _plainSlotsByFirstToken.GetValueAtIndex(from - 1) : -1;
+        if (candidateSlot >= 0 && token.Value < _blocks.GetReadOnly(candidateSlot).FirstToken + _blocks.GetReadOnly(candidateSlot).RunCount)
         {
-            Expand(before);
+            CreateRunRows(candidateSlot);
         }
     }
 
     /// <summary>Creates a row for each leased run of a session.</summary>
-    public void Expand(uint session)
+    public void CreateRunRows(uint session)
     {
         // Skip the scan for sessions without leases. Such sessions are common, because every poll that finds no job
         // opens and closes one.
-        if (!TryFindSession(session, out var state) || state.Leased == 0)
+        if (!TryFindSession(session, out var state) || state.LeasedCount == 0)
         {
             return;
         }
 
-        foreach (var slot in _plain.Values.Where(slot => _blocks.Peek(slot).Session == session).ToArray())
+        foreach (var slot in _plainSlotsByFirstToken.Values.Where(slot => _blocks.GetReadOnly(slot).SessionNumber == session).ToArray())
         {
-            Expand(slot);
+            CreateRunRows(slot);
         }
     }
 
     /// <summary>Creates a row for each leased run.</summary>
-    public void ExpandAll()
+    public void CreateAllRunRows()
     {
         // Clear the list first, because removing the blocks one by one from its front would take quadratic time.
-        var slots = _plain.Values.ToArray();
-        _plain.Clear();
+        var slots = _plainSlotsByFirstToken.Values.ToArray();
+        _plainSlotsByFirstToken.Clear();
         foreach (var slot in slots)
         {
-            Expand(slot);
+            CreateRunRows(slot);
         }
     }
 
     /// <summary>Creates a row for each unfinished run in a block.</summary>
-    public void Expand(int slot)
+    public void CreateRunRows(int slot)
     {
-        if (!_blocks.Peek(slot).IsPlain)
+        if (!_blocks.GetReadOnly(slot).HasNoRunRows)
         {
             return;
         }
 
-        UnregisterPlain(slot);
-        _blocks[slot].IsPlain = false;
-        var block = _blocks.Peek(slot);
-        var tickets = block.CopyTickets(stackalloc Ticket[Limits.RunsPerGrant]);
+        UnregisterPlainBlock(slot);
+        _blocks[slot].HasNoRunRows = false;
+        var block = _blocks.GetReadOnly(slot);
+        var tickets = block.CopyTickets(stackalloc Ticket[Limits.MaxRunsPerGrant]);
         for (var i = 0; i < tickets.Length; i++)
         {
-            if (!block.HasEnded(i))
+            if (!block.IsRunFinished(i))
             {
-                AddRow(_sessions[block.Session], in tickets[i], block.FirstToken + i, slot, block.LeasedMs);
+                AddLeasedRunRow(_sessionsByNumber[block.SessionNumber], in tickets[i], block.FirstToken + i, slot, block.LeasedAtMs);
             }
         }
     }
@@ -131,15 +131,15 @@ internal sealed partial class LeaseTable
     /// Builds the row that a run in a plain block would have, without storing it. Returns false if the run is not
     /// leased in a plain block. Has no side effects, so queries may call it.
     /// </summary>
-    public bool TryPeek(long seq, out RunRow row)
+    public bool TryBuildPlainRunRow(long seq, out RunRow row)
     {
-        foreach (var slot in _plain.Values)
+        foreach (var slot in _plainSlotsByFirstToken.Values)
         {
-            ref readonly var block = ref _blocks.Peek(slot);
-            var position = block.PositionOf(seq);
-            if (position >= 0 && !block.HasEnded(position))
+            ref readonly var block = ref _blocks.GetReadOnly(slot);
+            var position = block.FindRunPosition(seq);
+            if (position >= 0 && !block.IsRunFinished(position))
             {
-                row = RowOf(block.TicketAt(position), in block, slot, position);
+                row = BuildRunRow(block.GetTicketAt(position), in block, slot, position);
                 return true;
             }
         }
@@ -148,96 +148,96 @@ internal sealed partial class LeaseTable
         return false;
     }
 
-    private void ListPlain(uint session, List<LeaseView> into)
+    private void ListPlainBlockLeases(uint session, List<LeaseView> into)
     {
-        foreach (var slot in _plain.Values.Where(slot => _blocks.Peek(slot).Session == session))
+        foreach (var slot in _plainSlotsByFirstToken.Values.Where(slot => _blocks.GetReadOnly(slot).SessionNumber == session))
         {
-            var block = _blocks.Peek(slot);
-            var tickets = block.CopyTickets(new Ticket[Limits.RunsPerGrant]);
+            var block = _blocks.GetReadOnly(slot);
+            var tickets = block.CopyTickets(new Ticket[Limits.MaxRunsPerGrant]);
             for (var i = 0; i < tickets.Length; i++)
             {
-                if (!block.HasEnded(i))
+                if (!block.IsRunFinished(i))
                 {
-                    var row = RowOf(in tickets[i], in block, slot, i);
-                    into.Add(ViewOf(in row));
+                    var row = BuildRunRow(in tickets[i], in block, slot, i);
+                    into.Add(CreateLeaseView(in row));
                 }
             }
         }
     }
 
-    private static RunRow RowOf(in Ticket ticket, in BlockRow block, int slot, int position) => new()
+    private static RunRow BuildRunRow(in Ticket ticket, in BlockRow block, int slot, int position) => new()
     {
         Seq = ticket.Seq,
         DueMs = ticket.Due,
-        FirstDueMs = Math.Min(ticket.Due, block.LeasedMs),
-        LeasedMs = block.LeasedMs,
+        FirstDueMs = Math.Min(ticket.Due, block.LeasedAtMs),
+        LeasedMs = block.LeasedAtMs,
         Token = block.FirstToken + position,
-        Queue = ticket.Queue,
-        Session = block.Session,
-        Block = slot,
-        Previous = -1,
-        Next = -1,
-        NewerFailed = -1,
-        OlderFailed = -1,
-        Attempts = 1,
+        QueueId = ticket.Queue,
+        Session = block.SessionNumber,
+        LeaseBlockSlot = slot,
+        PreviousLeaseSlot = -1,
+        NextLeaseSlot = -1,
+        NewerFailedSlot = -1,
+        OlderFailedSlot = -1,
+        AttemptCount = 1,
         Priority = (byte)ticket.Priority,
         SizeClass = (byte)ticket.SizeClass,
         State = RunState.Leased,
-        IsPlain = true,
+        HasDefaultOptions = true,
     };
 
     // Adds a run to the plain block being granted. Returns false if the run needs its own row in the run table.
-    private bool TryAddPlain(SessionState session, QueueState queue, in Ticket ticket, FencingToken token, int block)
+    private bool TryAddToPlainBlock(SessionState session, QueueState queue, in Ticket ticket, FencingToken token, int block)
     {
-        if (_isPlain && (!ticket.IsPlain || runs.TryGetSlot(ticket.Seq, out _)))
+        if (_isCurrentBlockPlain && (!ticket.IsPlain || runs.TryGetSlot(ticket.Seq, out _)))
         {
-            _isPlain = false;
-            for (var i = 0; i < _granting.Count; i++)
+            _isCurrentBlockPlain = false;
+            for (var i = 0; i < _currentBlockTickets.Count; i++)
             {
-                var before = _granting[i];
-                AddRow(session, in before, token.Value - _granting.Count + i, block, entry.ClockMs);
+                var earlierTicket = _currentBlockTickets[i];
+                AddLeasedRunRow(session, in earlierTicket, token.Value - _currentBlockTickets.Count + i, block, entry.ClockMs);
             }
         }
 
-        if (!_isPlain)
+        if (!_isCurrentBlockPlain)
         {
             return false;
         }
 
-        _granting.Add(ticket);
-        session.Leased++;
+        _currentBlockTickets.Add(ticket);
+        session.LeasedCount++;
         session.LeasedBytes += 1L << ticket.SizeClass;
-        ready.Charge(queue, ReadyRuns.NoKey);
-        ready.Leave(queue, ReadyRuns.NoKey);
+        ready.ChargeLeaseToLimits(queue, ReadyRuns.NoKey);
+        ready.UncountReadyRun(queue, ReadyRuns.NoKey);
         return true;
     }
 
-    private void AddRow(SessionState session, in Ticket ticket, long token, int block, long leasedMs)
+    private void AddLeasedRunRow(SessionState session, in Ticket ticket, long token, int block, long leasedMs)
     {
         var slot = runs.AddRow(in ticket, RunState.Ready);
-        ref var changed = ref runs.Change(slot);
-        changed.State = RunState.Leased;
-        changed.DueMs = ticket.Due;
-        changed.FirstDueMs = Math.Min(ticket.Due, leasedMs);
-        changed.LeasedMs = leasedMs;
-        changed.Token = token;
-        changed.Session = session.Number;
-        changed.Block = block;
-        changed.Attempts = 1;
-        runs.Link(session, slot);
+        ref var writableRow = ref runs.EditRow(slot);
+        writableRow.State = RunState.Leased;
+        writableRow.DueMs = ticket.Due;
+        writableRow.FirstDueMs = Math.Min(ticket.Due, leasedMs);
+        writableRow.LeasedMs = leasedMs;
+        writableRow.Token = token;
+        writableRow.Session = session.Number;
+        writableRow.LeaseBlockSlot = block;
+        writableRow.AttemptCount = 1;
+        runs.LinkLeaseToSession(session, slot);
     }
 
-    private void RegisterPlain(int slot)
+    private void RegisterPlainBlock(int slot)
     {
-        ref readonly var block = ref _blocks.Peek(slot);
-        _plain.Add(block.FirstToken, slot);
-        entry.ToggleStateHash(HashMixer.Chain((ulong)block.FirstToken, block.Session));
+        ref readonly var block = ref _blocks.GetReadOnly(slot);
+        _plainSlotsByFirstToken.Add(block.FirstToken, slot);
+        entry.ToggleStateHash(HashMixer.Combine((ulong)block.FirstToken, block.SessionNumber));
     }
 
-    private void UnregisterPlain(int slot)
+    private void UnregisterPlainBlock(int slot)
     {
-        ref readonly var block = ref _blocks.Peek(slot);
-        _plain.Remove(block.FirstToken);
-        entry.ToggleStateHash(HashMixer.Chain((ulong)block.FirstToken, block.Session));
+        ref readonly var block = ref _blocks.GetReadOnly(slot);
+        _plainSlotsByFirstToken.Remove(block.FirstToken);
+        entry.ToggleStateHash(HashMixer.Combine((ulong)block.FirstToken, block.SessionNumber));
     }
 }

@@ -5,22 +5,22 @@ internal sealed partial class LeaseTable : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {
-        TokenCounter = fields.Serialize(TokenCounter);
-        LastSession = fields.Serialize(LastSession);
+        LastFencingToken = fields.Serialize(LastFencingToken);
+        LastSessionNumber = fields.Serialize(LastSessionNumber);
         fields.Serialize(_blocks, pool, RestoreBlock);
         fields.SerializeList(
-            _endedSessions,
+            _closedSessions,
             default,
             static (ref fields, ended) =>
                 (fields.Serialize(ended.Id), fields.Serialize(ended.Number), fields.Serialize(ended.ClosedMs)),
-            RestoreEnded);
-        fields.SerializeList([.. _sessions.Values], new SessionState(0, default, 0, []), SerializeSession, Restore);
+            RestoreClosedSession);
+        fields.SerializeList([.. _sessionsByNumber.Values], new SessionState(0, default, 0, []), SerializeSession, RestoreOpenSession);
     }
 
     private static SessionState SerializeSession(ref SnapshotFields fields, SessionState session)
     {
         var (number, id) = (fields.Serialize(session.Number), fields.Serialize(session.Id));
-        var (space, queues) = (fields.Serialize(session.Namespace), fields.Serialize(session.Queues));
+        var (space, queues) = (fields.Serialize(session.NamespaceNumber), fields.Serialize(session.QueueNumbers));
         session = fields.IsReading ? new SessionState(number, id, space, queues) : session;
         session.SerializeFields(ref fields);
         return session;
@@ -28,26 +28,26 @@ internal sealed partial class LeaseTable : ISnapshotPart
 
     private void RestoreBlock(int slot)
     {
-        ref readonly var block = ref _blocks.Peek(slot);
-        _blockSlots.Add(block.FirstToken, slot);
-        _deadlines.Add((block.DeadlineMs, slot));
-        if (block.IsPlain)
+        ref readonly var block = ref _blocks.GetReadOnly(slot);
+        _blockSlotsByFirstToken.Add(block.FirstToken, slot);
+        _blockDeadlines.Add((block.DeadlineMs, slot));
+        if (block.HasNoRunRows)
         {
-            _plain.Add(block.FirstToken, slot);
+            _plainSlotsByFirstToken.Add(block.FirstToken, slot);
         }
     }
 
-    private void RestoreEnded((SessionId Id, uint Number, long ClosedMs) session)
+    private void RestoreClosedSession((SessionId Id, uint Number, long ClosedMs) session)
     {
-        _sessionNumbers[session.Id] = session.Number;
-        _endedSessions.Enqueue(session);
-        _endedIds[session.Number] = session.Id;
+        _sessionNumbersById[session.Id] = session.Number;
+        _closedSessions.Enqueue(session);
+        _closedSessionIdsByNumber[session.Number] = session.Id;
     }
 
     // An open session may reuse a closed session's ID. The ID then maps to the open session.
-    private void Restore(SessionState session)
+    private void RestoreOpenSession(SessionState session)
     {
-        _sessions.Add(session.Number, session);
-        _sessionNumbers[session.Id] = session.Number;
+        _sessionsByNumber.Add(session.Number, session);
+        _sessionNumbersById[session.Id] = session.Number;
     }
 }

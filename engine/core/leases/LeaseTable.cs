@@ -7,68 +7,68 @@ namespace Sched.Engine;
 /// deadline and have consecutive fencing tokens.
 /// </summary>
 internal sealed partial class LeaseTable(
-    ApplyContext entry, EntryReads reads, ChunkPool pool, RunTable runs, QueueTable queues,
+    ApplyContext entry, EntryRecordCache reads, ChunkPool pool, RunTable runs, QueueTable queues,
     ReadyRuns ready) : IDisposable
 {
     private readonly PagedTable<BlockRow> _blocks = new();
 
     // Maps a block's first fencing token to its slot.
-    private readonly SeqIndex _blockSlots = new();
+    private readonly SeqIndex _blockSlotsByFirstToken = new();
 
     // The deadline of each lease block, on the steady clock. A block's leases expire at its deadline even if the worker
     // is still alive.
-    private readonly SortedSet<(long AtMs, int Block)> _deadlines = [];
+    private readonly SortedSet<(long AtMs, int Block)> _blockDeadlines = [];
 
     /// <summary>The last fencing token issued. A greater token always means a later lease.</summary>
-    public long TokenCounter { get; set; }
+    public long LastFencingToken { get; set; }
 
-    public FencingToken NextToken => FencingToken.Create(TokenCounter + 1);
+    public FencingToken NextFencingToken => FencingToken.Create(LastFencingToken + 1);
 
     /// <summary>When the next block reaches its deadline; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long NextDeadlineMs => _deadlines.Count > 0 ? _deadlines.Min.AtMs + entry.SteppedMs : long.MaxValue;
+    public long NextDeadlineMs => _blockDeadlines.Count > 0 ? _blockDeadlines.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
 
-    public int NextBlock => _deadlines.Min.Block;
+    public int NextExpiringBlockSlot => _blockDeadlines.Min.Block;
 
     public int AddBlock()
     {
-        _isPlain = true;
-        _granting.Clear();
+        _isCurrentBlockPlain = true;
+        _currentBlockTickets.Clear();
         return _blocks.Add();
     }
 
     /// <summary>Leases a ready run to a session, as part of a block.</summary>
-    public LeasedRun Add(SessionState session, QueueState queue, in Ticket ticket, FencingToken token, int block)
+    public LeasedRun AddLease(SessionState session, QueueState queue, in Ticket ticket, FencingToken token, int block)
     {
-        Invariant.Holds(session.Leased < Limits.LeasesPerSession);
-        if (TryAddPlain(session, queue, in ticket, token, block))
+        Invariant.Holds(session.LeasedCount < Limits.MaxLeasesPerSession);
+        if (TryAddToPlainBlock(session, queue, in ticket, token, block))
         {
             return new LeasedRun(ticket.Seq, 1, ticket.Due, entry.ClockMs, ticket.SizeClass, IsCancelling: false);
         }
 
         var slot = runs.FindOrAddRow(in ticket);
         Invariant.Holds(runs[slot].State == RunState.Ready);
-        ref var changed = ref runs.Change(slot);
-        changed.State = RunState.Leased;
-        changed.DueMs = ticket.Due;
-        changed.LeasedMs = entry.ClockMs;
-        changed.Token = token.Value;
-        changed.AckType = AckType.None;
-        changed.Session = session.Number;
-        changed.Block = block;
-        changed.Attempts++;
-        changed.MayHaveRunTwice |= changed.HasLostLease;
+        ref var writableRow = ref runs.EditRow(slot);
+        writableRow.State = RunState.Leased;
+        writableRow.DueMs = ticket.Due;
+        writableRow.LeasedMs = entry.ClockMs;
+        writableRow.Token = token.Value;
+        writableRow.AckType = AckType.None;
+        writableRow.Session = session.Number;
+        writableRow.LeaseBlockSlot = block;
+        writableRow.AttemptCount++;
+        writableRow.MayHaveRunTwice |= writableRow.HasLostLease;
 
         ref readonly var row = ref runs[slot];
-        runs.Link(session, slot);
-        session.Leased++;
+        runs.LinkLeaseToSession(session, slot);
+        session.LeasedCount++;
         session.LeasedBytes += 1L << row.SizeClass;
-        var key = ready.KeyOf(queue, in row);
-        ready.RecordStart(row.Seq);
-        ready.Charge(queue, key);
-        ready.Leave(queue, key);
-        return new LeasedRun(row.Seq, row.Attempts, ticket.Due, entry.ClockMs, row.SizeClass, IsCancelling: false)
+        var key = ready.GetOrAddKeySlot(queue, in row);
+        ready.MarkHeadStarted(row.Seq);
+        ready.ChargeLeaseToLimits(queue, key);
+        ready.UncountReadyRun(queue, key);
+        return new LeasedRun(row.Seq, row.AttemptCount, ticket.Due, entry.ClockMs, row.SizeClass, IsCancelling: false)
         {
-            IsAlone = row.IsAlone,
+            IsAlone = row.MustRunAlone,
         };
     }
 
@@ -76,7 +76,7 @@ internal sealed partial class LeaseTable(
     /// Finishes building a lease block after its runs were added: sets its deadline and reports the grant in the
     /// entry's effects.
     /// </summary>
-    public void CloseBlock(
+    public void SealBlock(
         int slot,
         SessionState session,
         QueueState queue,
@@ -84,90 +84,90 @@ internal sealed partial class LeaseTable(
         List<LeasedRun> granted,
         long runTimeoutMs)
     {
-        Invariant.Holds(granted.Count is > 0 and <= Limits.RunsPerGrant);
-        Invariant.Holds(firstToken == NextToken);
+        Invariant.Holds(granted.Count is > 0 and <= Limits.MaxRunsPerGrant);
+        Invariant.Holds(firstToken == NextFencingToken);
         var deadlineMs = Math.Min(entry.ClockMs + (Limits.LeaseDeadlineFactor * runTimeoutMs), Ticket.DueMax);
         ref var block = ref _blocks[slot];
         block.FirstToken = firstToken.Value;
-        block.Session = session.Number;
-        block.DeadlineMs = block.FirstDeadlineMs = deadlineMs - entry.SteppedMs;
-        _blockSlots.Add(firstToken.Value, slot);
-        if (_isPlain)
+        block.SessionNumber = session.Number;
+        block.DeadlineMs = block.OriginalDeadlineMs = deadlineMs - entry.ClockCorrectionMs;
+        _blockSlotsByFirstToken.Add(firstToken.Value, slot);
+        if (_isCurrentBlockPlain)
         {
-            block.SetTickets(pool, _granting, entry.ClockMs);
-            RegisterPlain(slot);
+            block.SetTickets(pool, _currentBlockTickets, entry.ClockMs);
+            RegisterPlainBlock(slot);
         }
         else
         {
-            block.SetSeqs(pool, granted);
+            block.SetRunSeqs(pool, granted);
         }
 
-        _deadlines.Add((block.DeadlineMs, slot));
-        TokenCounter += granted.Count;
+        _blockDeadlines.Add((block.DeadlineMs, slot));
+        LastFencingToken += granted.Count;
         session.HasHadLease = true;
-        entry.Effects.Granted.Add(
+        entry.Effects.GrantedLeases.Add(
             new LeaseBlock(session.Number, queue.Number, firstToken, [.. granted], runTimeoutMs, deadlineMs));
     }
 
     /// <summary>
     /// Ends a lease: removes the run from its session, its block, and the counters of its queue and key.
     /// </summary>
-    public void Remove(int slot, bool hasSucceeded = false)
+    public void RemoveLeases(int slot, bool hasSucceeded = false)
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
-        var session = _sessions[row.Session];
-        runs.Unlink(session, slot);
-        session.Leased--;
+        var session = _sessionsByNumber[row.Session];
+        runs.UnlinkLeaseFromSession(session, slot);
+        session.LeasedCount--;
         session.LeasedBytes -= 1L << row.SizeClass;
-        Invariant.Holds(session.Leased >= 0);
-        var queue = queues[row.Queue];
+        Invariant.Holds(session.LeasedCount >= 0);
+        var queue = queues[row.QueueId];
         if (hasSucceeded)
         {
             session.WorkerQuarantine.Reset();
-            queue.Successes.Record(session.Number, entry.SteadyMs);
+            queue.RecentSuccessSessions.RecordActivity(session.Number, entry.SteadyMs);
         }
 
-        ready.ReleaseConcurrency(queue, ready.KeyOf(queue, in row));
-        EndLeases(row.Block);
-        ref var changed = ref runs.Change(slot);
-        changed.Block = -1;
-        changed.IsCancelling = false;
+        ready.ReleaseConcurrency(queue, ready.GetOrAddKeySlot(queue, in row));
+        DecrementBlockLeases(row.LeaseBlockSlot);
+        ref var writableRow = ref runs.EditRow(slot);
+        writableRow.LeaseBlockSlot = -1;
+        writableRow.IsCancelling = false;
     }
 
     /// <summary>
     /// The sequence numbers of the runs that an ack's bitmap covers; empty if the block no longer exists.
     /// </summary>
-    public Span<long> SeqsOf(AckRuns ack, Span<long> buffer) =>
-        _blockSlots.TryGet(ack.FirstToken.Value, out var slot) && _blocks.Peek(slot).Runs == ack.Count
-            ? _blocks.Peek(slot).CopySeqs(buffer)
+    public Span<long> CopyBlockRunSeqs(AckRuns ack, Span<long> buffer) =>
+        _blockSlotsByFirstToken.TryGetSlot(ack.FirstToken.Value, out var slot) && _blocks.GetReadOnly(slot).RunCount == ack.Count
+            ? _blocks.GetReadOnly(slot).CopyRunSeqs(buffer)
             : [];
 
-    public Span<long> SeqsOf(int block, Span<long> buffer) => _blocks.Peek(block).CopySeqs(buffer);
+    public Span<long> CopyBlockRunSeqs(int block, Span<long> buffer) => _blocks.GetReadOnly(block).CopyRunSeqs(buffer);
 
     /// <summary>
     /// Extends a lease block's deadline if it passed while the cluster had no leader, so that the worker can reconnect
     /// and ack. Returns false if the leases must expire now.
     /// </summary>
-    public bool TryExtend(int slot)
+    public bool TryExtendDeadline(int slot)
     {
         ref var block = ref _blocks[slot];
-        Invariant.Holds(block.Remaining > 0);
-        var latestMs = block.FirstDeadlineMs + Limits.DeadlineGraceMsMax;
-        var untilMs = Math.Min(entry.TermStartMs + _sessions[block.Session].TtlMs, latestMs);
-        if (block.DeadlineMs > entry.TermStartMs || untilMs + entry.SteppedMs <= runs.Wheel.Time)
+        Invariant.Holds(block.ActiveLeaseCount > 0);
+        var latestMs = block.OriginalDeadlineMs + Limits.MaxLeaseGraceMs;
+        var untilMs = Math.Min(entry.TermStartMs + _sessionsByNumber[block.SessionNumber].TtlMs, latestMs);
+        if (block.DeadlineMs > entry.TermStartMs || untilMs + entry.ClockCorrectionMs <= runs.TimingWheel.Time)
         {
             return false;
         }
 
-        _deadlines.Remove((block.DeadlineMs, slot));
+        _blockDeadlines.Remove((block.DeadlineMs, slot));
         block.DeadlineMs = untilMs;
-        _deadlines.Add((untilMs, slot));
+        _blockDeadlines.Add((untilMs, slot));
         return true;
     }
 
     /// <summary>Lists a session's oldest leases, in fencing token order.</summary>
-    public void List(uint session, List<LeaseView> into, int countMax)
+    public void List(uint session, List<LeaseView> into, int maxCount)
     {
         if (!TryFindSession(session, out var state))
         {
@@ -175,52 +175,52 @@ internal sealed partial class LeaseTable(
         }
 
         var first = into.Count;
-        for (var slot = state.FirstLease; slot >= 0; slot = runs[slot].Next)
+        for (var slot = state.FirstLeaseSlot; slot >= 0; slot = runs[slot].NextLeaseSlot)
         {
-            into.Add(ViewOf(in runs[slot]));
+            into.Add(CreateLeaseView(in runs[slot]));
         }
 
         // Sort by token, because a plain block's rows are created lazily and may follow those of newer leases.
-        ListPlain(session, into);
+        ListPlainBlockLeases(session, into);
         into.Sort(first, into.Count - first, Comparer<LeaseView>.Create(
             static (one, other) => one.Token.CompareTo(other.Token)));
-        if (into.Count > countMax)
+        if (into.Count > maxCount)
         {
-            into.RemoveRange(countMax, into.Count - countMax);
+            into.RemoveRange(maxCount, into.Count - maxCount);
         }
     }
 
-    private LeaseView ViewOf(in RunRow row)
+    private LeaseView CreateLeaseView(in RunRow row)
     {
-        var run = new LeasedRun(row.Seq, row.Attempts, row.DueMs, row.LeasedMs, row.SizeClass, row.IsCancelling)
+        var run = new LeasedRun(row.Seq, row.AttemptCount, row.DueMs, row.LeasedMs, row.SizeClass, row.IsCancelling)
         {
-            IsAlone = row.IsAlone,
+            IsAlone = row.MustRunAlone,
         };
-        var runTimeoutMs = queues.PolicyOf(in row).RunTimeoutMs;
-        var deadlineMs = _blocks.Peek(row.Block).DeadlineMs + entry.SteppedMs;
-        return new LeaseView(row.Queue, run, new FencingToken(row.Token), runTimeoutMs, deadlineMs);
+        var runTimeoutMs = queues.GetRunPolicy(in row).RunTimeoutMs;
+        var deadlineMs = _blocks.GetReadOnly(row.LeaseBlockSlot).DeadlineMs + entry.ClockCorrectionMs;
+        return new LeaseView(row.QueueId, run, new FencingToken(row.Token), runTimeoutMs, deadlineMs);
     }
 
     public void Dispose()
     {
         _blocks.Dispose();
-        _blockSlots.Dispose();
+        _blockSlotsByFirstToken.Dispose();
     }
 
-    private void EndLeases(int slot, int ended = 1)
+    private void DecrementBlockLeases(int slot, int count = 1)
     {
         ref var block = ref _blocks[slot];
-        block.Remaining -= ended;
-        Invariant.Holds(block.Remaining >= 0);
-        if (block.Remaining == 0)
+        block.ActiveLeaseCount -= count;
+        Invariant.Holds(block.ActiveLeaseCount >= 0);
+        if (block.ActiveLeaseCount == 0)
         {
-            if (block.IsPlain)
+            if (block.HasNoRunRows)
             {
-                UnregisterPlain(slot);
+                UnregisterPlainBlock(slot);
             }
 
-            _deadlines.Remove((block.DeadlineMs, slot));
-            _blockSlots.Remove(block.FirstToken);
+            _blockDeadlines.Remove((block.DeadlineMs, slot));
+            _blockSlotsByFirstToken.Remove(block.FirstToken);
             block.Clear(pool);
             _blocks.Remove(slot);
         }

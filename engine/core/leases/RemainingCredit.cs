@@ -8,18 +8,18 @@ internal struct RemainingCredit
 {
     private readonly bool _hasFreeSlot;
     private long _bytesLeft;
-    private bool _isFirst;
+    private bool _isFirstRun;
 
     public RemainingCredit(GrantLeases grant, SessionState session)
     {
-        var capacity = Math.Min(Limits.RunsPerGrant, Limits.LeasesPerSession - session.Leased);
+        var capacity = Math.Min(Limits.MaxRunsPerGrant, Limits.MaxLeasesPerSession - session.LeasedCount);
         var slots = Math.Max(0, grant.Slots);
-        var window = Math.Max(0, session.IsSlotsOnly ? Math.Min(slots, grant.WindowJobs) : grant.WindowJobs);
-        JobsLeft = Math.Min(window - session.Leased, capacity);
-        SlotsLeft = Math.Min(slots - session.Leased, capacity);
-        _bytesLeft = Math.Min(Math.Max(0, grant.WindowBytes) - session.LeasedBytes, Limits.BytesPerGrant);
+        var window = Math.Max(0, session.IsPrefetchSuspended ? Math.Min(slots, grant.WindowJobs) : grant.WindowJobs);
+        JobsLeft = Math.Min(window - session.LeasedCount, capacity);
+        SlotsLeft = Math.Min(slots - session.LeasedCount, capacity);
+        _bytesLeft = Math.Min(Math.Max(0, grant.WindowBytes) - session.LeasedBytes, Limits.MaxBytesPerGrant);
         _hasFreeSlot = SlotsLeft > 0;
-        _isFirst = true;
+        _isFirstRun = true;
     }
 
     public int JobsLeft { get; private set; }
@@ -27,15 +27,15 @@ internal struct RemainingCredit
     /// <summary>Free worker slots: how many more runs could start immediately.</summary>
     public int SlotsLeft { get; private set; }
 
-    public bool TryCharge(long bytes)
+    public bool TryChargeRun(long bytes)
     {
-        var fits = (_isFirst && _hasFreeSlot) || (JobsLeft > 0 && bytes <= _bytesLeft);
+        var fits = (_isFirstRun && _hasFreeSlot) || (JobsLeft > 0 && bytes <= _bytesLeft);
         if (!fits)
         {
             return false;
         }
 
-        _isFirst = false;
+        _isFirstRun = false;
         JobsLeft--;
         SlotsLeft--;
         _bytesLeft -= bytes;

@@ -5,23 +5,23 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
 {
     public uint Number { get; } = number;
     public SessionId Id { get; } = id;
-    public uint Namespace { get; } = namespaceNumber;
-    public uint[] Queues { get; } = queues;
+    public uint NamespaceNumber { get; } = namespaceNumber;
+    public uint[] QueueNumbers { get; } = queues;
 
     /// <summary>The session expires after this long without a keep-alive, in ms.</summary>
     public long TtlMs { get; set; }
 
-    public long OpenedMs { get; set; }
+    public long OpenedAtMs { get; set; }
     public string WorkerName { get; set; } = "";
     public string WorkerVersion { get; set; } = "";
 
-    /// <summary>See <see cref="SessionView.Client"/>.</summary>
-    public string Client { get; set; } = "";
+    /// <summary>See <see cref="SessionView.CallerName"/>.</summary>
+    public string CallerName { get; set; } = "";
 
     /// <summary>See <see cref="OpenSession.IsInOrder"/>.</summary>
-    public bool IsInOrder { get; set; }
+    public bool HasStrictQueueOrder { get; set; }
 
-    public int Leased { get; set; }
+    public int LeasedCount { get; set; }
     public long LeasedBytes { get; set; }
 
     /// <summary>Whether the session ever held a lease. If so, a job's history may refer to it.</summary>
@@ -34,15 +34,15 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
     /// Whether prefetching is suspended because the next run needs a free worker slot. Otherwise prefetched runs would
     /// take every slot as it frees up and starve that run.
     /// </summary>
-    public bool IsSlotsOnly { get; set; }
+    public bool IsPrefetchSuspended { get; set; }
 
-    /// <summary>The next round-robin position in <see cref="Queues"/>.</summary>
-    public int Turn { get; set; }
+    /// <summary>The next round-robin position in <see cref="QueueNumbers"/>.</summary>
+    public int NextQueueIndex { get; set; }
 
     /// <summary>The row slot of the session's leased run with the lowest fencing token; -1 for none.</summary>
-    public int FirstLease { get; set; } = -1;
+    public int FirstLeaseSlot { get; set; } = -1;
 
-    public int LastLease { get; set; } = -1;
+    public int LastLeaseSlot { get; set; } = -1;
 
     public WorkerQuarantine WorkerQuarantine { get; } = new(number);
 
@@ -50,28 +50,28 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
     public void SerializeFields(ref SnapshotFields fields)
     {
         TtlMs = fields.Serialize(TtlMs);
-        OpenedMs = fields.Serialize(OpenedMs);
+        OpenedAtMs = fields.Serialize(OpenedAtMs);
         WorkerName = fields.Serialize(WorkerName);
         WorkerVersion = fields.Serialize(WorkerVersion);
-        Client = fields.Serialize(Client);
-        IsInOrder = fields.Serialize(IsInOrder);
-        Leased = fields.Serialize(Leased);
+        CallerName = fields.Serialize(CallerName);
+        HasStrictQueueOrder = fields.Serialize(HasStrictQueueOrder);
+        LeasedCount = fields.Serialize(LeasedCount);
         LeasedBytes = fields.Serialize(LeasedBytes);
         HasHadLease = fields.Serialize(HasHadLease);
         IsExpiring = fields.Serialize(IsExpiring);
-        IsSlotsOnly = fields.Serialize(IsSlotsOnly);
-        Turn = fields.Serialize(Turn);
-        FirstLease = fields.Serialize(FirstLease);
-        LastLease = fields.Serialize(LastLease);
+        IsPrefetchSuspended = fields.Serialize(IsPrefetchSuspended);
+        NextQueueIndex = fields.Serialize(NextQueueIndex);
+        FirstLeaseSlot = fields.Serialize(FirstLeaseSlot);
+        LastLeaseSlot = fields.Serialize(LastLeaseSlot);
         WorkerQuarantine.SerializeFields(ref fields);
     }
 
     public SessionView ToView() => new(
-        Number, Id, Namespace, Queues, TtlMs, WorkerName, Leased, LeasedBytes)
+        Number, Id, NamespaceNumber, QueueNumbers, TtlMs, WorkerName, LeasedCount, LeasedBytes)
     {
         IsExpiring = IsExpiring,
-        OpenedMs = OpenedMs,
+        OpenedAtMs = OpenedAtMs,
         WorkerVersion = WorkerVersion,
-        Client = Client,
+        CallerName = CallerName,
     };
 }

@@ -9,54 +9,54 @@ public readonly record struct SuccessRecord
     /// <summary>The first fencing token of the lease block.</summary>
     public FencingToken FirstToken { get; init; }
 
-    public uint Queue { get; init; }
-    public uint Session { get; init; }
-    public long LeasedMs { get; init; }
-    public long FinishedMs { get; init; }
-    public long ExpiresMs { get; init; }
-    public int KeptHours { get; init; }
+    public uint QueueNumber { get; init; }
+    public uint SessionNumber { get; init; }
+    public long LeasedAtMs { get; init; }
+    public long FinishedAtMs { get; init; }
+    public long ExpiresAtMs { get; init; }
+    public int RetentionHours { get; init; }
 
     /// <summary>
     /// The sequence numbers of the first run's outcome, within its queue and within the cluster. The other runs'
     /// outcomes follow consecutively.
     /// </summary>
-    public long FirstInQueue { get; init; }
+    public long FirstOutcomeInQueue { get; init; }
 
-    public long FirstInCluster { get; init; }
+    public long FirstOutcomeInCluster { get; init; }
 
     /// <summary>The runs, in outcome order.</summary>
-    public ReadOnlyMemory<long> Runs { get; init; }
+    public ReadOnlyMemory<long> RunSeqs { get; init; }
 
     /// <summary>Each run's position in its lease block.</summary>
-    public ReadOnlyMemory<byte> Positions { get; init; }
+    public ReadOnlyMemory<byte> BlockPositions { get; init; }
 
     /// <summary>Identifies the record: the token of its first run.</summary>
-    public long Id => FirstToken.Value + Positions.Span[0];
+    public long Id => FirstToken.Value + BlockPositions.Span[0];
 
     /// <summary>The outcome of one run.</summary>
-    public OutcomeRecord OutcomeAt(int i) => new()
+    public OutcomeRecord GetOutcomeAt(int i) => new()
     {
-        Seq = Runs.Span[i],
+        Seq = RunSeqs.Span[i],
         State = RunState.Succeeded,
-        Queue = Queue,
-        Token = new FencingToken(FirstToken.Value + Positions.Span[i]),
+        QueueId = QueueNumber,
+        FencingToken = new FencingToken(FirstToken.Value + BlockPositions.Span[i]),
         AckType = AckType.Success,
-        Attempts = 1,
-        LeasedMs = LeasedMs,
-        FinishedMs = FinishedMs,
-        ExpiresMs = ExpiresMs,
-        KeptHours = KeptHours,
-        NumberInQueue = FirstInQueue + i,
-        NumberInCluster = FirstInCluster + i,
-        Session = Session,
+        AttemptCount = 1,
+        LeasedMs = LeasedAtMs,
+        FinishedMs = FinishedAtMs,
+        ExpiresMs = ExpiresAtMs,
+        RetentionHours = RetentionHours,
+        QueueOutcomeSeq = FirstOutcomeInQueue + i,
+        ClusterOutcomeSeq = FirstOutcomeInCluster + i,
+        Session = SessionNumber,
     };
 
     /// <summary>Stores each outcome as a separate record.</summary>
-    public void PutEach(IJobStore store)
+    public void StoreOutcomesSeparately(IJobStore store)
     {
-        for (var i = 0; i < Runs.Length; i++)
+        for (var i = 0; i < RunSeqs.Length; i++)
         {
-            store.Put(OutcomeAt(i));
+            store.Put(GetOutcomeAt(i));
         }
     }
 }

@@ -7,73 +7,73 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class WorkerQuarantine(uint session)
 {
-    private const int FailuresMax = 5;
-    private const long DelayMsMin = 1_000;
-    private const long DelayMsMax = 300_000;
+    private const int FailureThreshold = 5;
+    private const long MinDelayMs = 1_000;
+    private const long MaxDelayMs = 300_000;
 
-    private readonly List<long> _failed = new(0);
-    private long _failedMs;
-    private long _delayMs;
+    private readonly List<long> _failedRunSeqs = new(0);
+    private long _lastFailureAtMs;
+    private long _backoffDelayMs;
 
-    public bool HasFailures => _failed.Count > 0;
+    public bool HasFailures => _failedRunSeqs.Count > 0;
 
     /// <summary>When the quarantined session may get its next run.</summary>
-    public long NextMs => _failedMs + _delayMs;
+    public long NextLeaseAtMs => _lastFailureAtMs + _backoffDelayMs;
 
     public bool IsQuarantined(QueueState queue, long nowMs) =>
-        _failed.Count == FailuresMax && queue.Successes.HasOtherSession(session, nowMs);
+        _failedRunSeqs.Count == FailureThreshold && queue.RecentSuccessSessions.IsOtherSessionActive(session, nowMs);
 
     /// <summary>
     /// Whether a quarantined session must wait before it gets another run. It may hold only one run at a time, and each
     /// failure doubles the delay before its next run.
     /// </summary>
-    public bool MustWait(QueueState queue, int leased, long nowMs) =>
-        IsQuarantined(queue, nowMs) && (leased > 0 || nowMs < NextMs);
+    public bool MustWaitForNextLease(QueueState queue, int leasedCount, long nowMs) =>
+        IsQuarantined(queue, nowMs) && (leasedCount > 0 || nowMs < NextLeaseAtMs);
 
     /// <summary>
     /// Whether at-most-once runs must go to another session. This is the case while this session is failing and another
     /// is succeeding or has just opened, so a broken worker initially fails at most five such runs. After the maximum
     /// quarantine delay it gets one more, because the queue may have no other runs to test its recovery with.
     /// </summary>
-    public bool ForbidsAtMostOnce(QueueState queue, int leased, long nowMs) =>
+    public bool ForbidsAtMostOnceRuns(QueueState queue, int leasedCount, long nowMs) =>
         HasFailures
-        && _failed.Count + leased >= FailuresMax
-        && (queue.Successes.HasOtherSession(session, nowMs) || queue.Openings.HasOtherSession(session, nowMs))
-        && (leased > 0 || nowMs < _failedMs + DelayMsMax);
+        && _failedRunSeqs.Count + leasedCount >= FailureThreshold
+        && (queue.RecentSuccessSessions.IsOtherSessionActive(session, nowMs) || queue.RecentlyOpenedSessions.IsOtherSessionActive(session, nowMs))
+        && (leasedCount > 0 || nowMs < _lastFailureAtMs + MaxDelayMs);
 
     /// <summary>
     /// Counts a failure. Returns whether the session is quarantined, in which case the attempt does not count.
     /// </summary>
     public bool RecordFailure(QueueState queue, long seq, long nowMs)
     {
-        if (_failed.Count < FailuresMax && !_failed.Contains(seq))
+        if (_failedRunSeqs.Count < FailureThreshold && !_failedRunSeqs.Contains(seq))
         {
-            _failed.Add(seq);
+            _failedRunSeqs.Add(seq);
         }
 
         var isQuarantined = IsQuarantined(queue, nowMs);
 
         // Double the delay only once it has elapsed. Earlier failures come from runs that were leased before the delay
         // began.
-        if (isQuarantined && nowMs >= NextMs)
+        if (isQuarantined && nowMs >= NextLeaseAtMs)
         {
-            _delayMs = Math.Clamp(2 * _delayMs, DelayMsMin, DelayMsMax);
+            _backoffDelayMs = Math.Clamp(2 * _backoffDelayMs, MinDelayMs, MaxDelayMs);
         }
 
-        _failedMs = nowMs;
+        _lastFailureAtMs = nowMs;
         return isQuarantined;
     }
 
     public void Reset()
     {
-        _failed.Clear();
-        (_failedMs, _delayMs) = (0, 0);
+        _failedRunSeqs.Clear();
+        (_lastFailureAtMs, _backoffDelayMs) = (0, 0);
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.Serialize(_failed);
-        _failedMs = fields.Serialize(_failedMs);
-        _delayMs = fields.Serialize(_delayMs);
+        fields.Serialize(_failedRunSeqs);
+        _lastFailureAtMs = fields.Serialize(_lastFailureAtMs);
+        _backoffDelayMs = fields.Serialize(_backoffDelayMs);
     }
 }

@@ -8,30 +8,30 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class DuplicateTickets : IDisposable
 {
-    private readonly List<Ticket> _seen = [];
+    private readonly List<Ticket> _seenTickets = [];
 
     // Maps a ticket's identity hash to its index in _seen.
-    private readonly SeqIndex _positions = new();
+    private readonly SeqIndex _seenIndexByHash = new();
 
     /// <summary>Remembers a ticket. Returns false if an equivalent ticket was added before.</summary>
     public bool TryAdd(in Ticket ticket)
     {
-        var identity = IdentityOf(in ticket);
-        var hash = (long)(HashMixer.Chain(HashMixer.Mix((ulong)identity.Seq), (ulong)identity.DueAndKind) >> 2) + 1;
-        if (_positions.TryGet(hash, out var position))
+        var identity = GetIdentity(in ticket);
+        var hash = (long)(HashMixer.Combine(HashMixer.Mix((ulong)identity.Seq), (ulong)identity.DueAndKind) >> 2) + 1;
+        if (_seenIndexByHash.TryGetSlot(hash, out var position))
         {
-            return IdentityOf(_seen[position]) != identity;
+            return GetIdentity(_seenTickets[position]) != identity;
         }
 
-        _positions.Add(hash, _seen.Count);
-        _seen.Add(ticket);
+        _seenIndexByHash.Add(hash, _seenTickets.Count);
+        _seenTickets.Add(ticket);
         return true;
     }
 
-    public void Dispose() => _positions.Dispose();
+    public void Dispose() => _seenIndexByHash.Dispose();
 
     // Treats the ticket kinds Job and Retry as equal, because the same job gets a Job ticket when submitted and Retry
     // tickets afterwards.
-    private static (long Seq, long DueAndKind) IdentityOf(in Ticket ticket) =>
+    private static (long Seq, long DueAndKind) GetIdentity(in Ticket ticket) =>
         (ticket.Seq, (ticket.Due << 3) | (long)(ticket.Kind == TicketKind.Job ? TicketKind.Retry : ticket.Kind));
 }

@@ -13,42 +13,42 @@ internal sealed unsafe class PagePool
 
     private readonly Lock _lock = new();
     private readonly int _pageBytes;
-    private readonly ulong _allFree;
+    private readonly ulong _allPagesFreeMask;
 
     // Maps a block's address to a bitmap of its free pages.
-    private readonly SortedList<nint, ulong> _free = [];
+    private readonly SortedList<nint, ulong> _freePageMaskByBlock = [];
 
     // Blocks with free pages. Low addresses are filled first, so that blocks at high addresses can empty out.
-    private readonly SortedSet<nint> _withCapacity = [];
+    private readonly SortedSet<nint> _blocksWithFreePages = [];
 
     // The number of empty blocks. One is kept as a spare, so that repeatedly renting and returning a page does not map
     // and free a block each time.
-    private int _unused;
+    private int _emptyBlockCount;
 
     public PagePool(int pageBytes)
     {
         _pageBytes = pageBytes;
-        _allFree = ulong.MaxValue >> (64 - (HugeBlock.Bytes / pageBytes));
+        _allPagesFreeMask = ulong.MaxValue >> (64 - (HugeBlock.Bytes / pageBytes));
     }
 
     /// <summary>The pool shared by all row tables.</summary>
-    public static PagePool Rows { get; } = new(RowPageBytes);
+    public static PagePool SharedRowPool { get; } = new(RowPageBytes);
 
     /// <summary>Rents a page. It may contain old data.</summary>
     public void* Rent()
     {
         lock (_lock)
         {
-            var block = _withCapacity.Count > 0 ? _withCapacity.Min : AddBlock();
-            var free = _free[block];
-            _unused -= free == _allFree ? 1 : 0;
-            _free[block] = free & (free - 1);
-            if (BitOperations.IsPow2(free))
+            var block = _blocksWithFreePages.Count > 0 ? _blocksWithFreePages.Min : AddBlock();
+            var freeMask = _freePageMaskByBlock[block];
+            _emptyBlockCount -= freeMask == _allPagesFreeMask ? 1 : 0;
+            _freePageMaskByBlock[block] = freeMask & (freeMask - 1);
+            if (BitOperations.IsPow2(freeMask))
             {
-                _withCapacity.Remove(block);
+                _blocksWithFreePages.Remove(block);
             }
 
-            return (byte*)block + (BitOperations.TrailingZeroCount(free) * _pageBytes);
+            return (byte*)block + (BitOperations.TrailingZeroCount(freeMask) * _pageBytes);
         }
     }
 
@@ -58,19 +58,19 @@ internal sealed unsafe class PagePool
         {
             var block = (nint)page & ~(nint)(HugeBlock.Bytes - 1);
             var bit = 1UL << (int)(((nint)page - block) / _pageBytes);
-            Invariant.Holds((_free[block] & bit) == 0);
-            var free = _free[block] |= bit;
+            Invariant.Holds((_freePageMaskByBlock[block] & bit) == 0);
+            var freeMask = _freePageMaskByBlock[block] |= bit;
 
-            if (free == _allFree && _unused > 0)
+            if (freeMask == _allPagesFreeMask && _emptyBlockCount > 0)
             {
-                _free.Remove(block);
-                _withCapacity.Remove(block);
+                _freePageMaskByBlock.Remove(block);
+                _blocksWithFreePages.Remove(block);
                 HugeBlock.Free((void*)block);
             }
             else
             {
-                _withCapacity.Add(block);
-                _unused += free == _allFree ? 1 : 0;
+                _blocksWithFreePages.Add(block);
+                _emptyBlockCount += freeMask == _allPagesFreeMask ? 1 : 0;
             }
         }
     }
@@ -78,9 +78,9 @@ internal sealed unsafe class PagePool
     private nint AddBlock()
     {
         var block = (nint)HugeBlock.Allocate();
-        _free.Add(block, _allFree);
-        _withCapacity.Add(block);
-        _unused++;
+        _freePageMaskByBlock.Add(block, _allPagesFreeMask);
+        _blocksWithFreePages.Add(block);
+        _emptyBlockCount++;
         return block;
     }
 }

@@ -11,54 +11,54 @@ namespace Sched.Engine;
 internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
     where T : unmanaged
 {
-    private const int PagesInWord = 64;
+    private const int PagesPerBitmapWord = 64;
 
     private readonly List<RowPage<T>> _pages = [];
 
     // One bit per page, set if the page has a free slot or is unallocated. All words before _firstWithCapacity are
     // zero.
-    private readonly List<ulong> _withCapacity = [];
-    private int _firstWithCapacity;
+    private readonly List<ulong> _freePageBitmap = [];
+    private int _firstFreeWordIndex;
 
     // An empty page kept in reserve, so that repeatedly adding and removing one row does not allocate and free a page
     // each time.
-    private RowPage<T> _spare;
+    private RowPage<T> _sparePage;
 
     // While the table is pinned: which pages the snapshot still shares with the table, and the old pages that were
     // replaced by copies.
-    private bool[] _shared = [];
-    private readonly List<RowPage<T>> _replaced = [];
+    private bool[] _isPageSharedWithSnapshot = [];
+    private readonly List<RowPage<T>> _snapshotOnlyPages = [];
 
-    ~PagedTable() => Free();
+    ~PagedTable() => FreeAllPages();
 
     /// <summary>One more than the highest slot in use.</summary>
-    public int SlotCount => _pages.Count == 0 ? 0 : ((_pages.Count - 1) * RowPage<T>.Rows) + _pages[^1].End;
+    public int SlotCount => _pages.Count == 0 ? 0 : ((_pages.Count - 1) * RowPage<T>.RowsPerPage) + _pages[^1].UsedRowEndIndex;
 
     /// <summary>The number of rows in use.</summary>
     public int Count { get; private set; }
 
-    public long Bytes => _pages.LongCount(static page => page != RowPage<T>.Empty) * PagePool.RowPageBytes;
+    public long AllocatedBytes => _pages.LongCount(static page => page != RowPage<T>.Empty) * PagePool.RowPageBytes;
 
     /// <summary>Returns a writable reference to a row. An unused slot is all zeros and must not be modified.</summary>
     public ref T this[int slot]
     {
         get
         {
-            var page = WritablePage(slot / RowPage<T>.Rows);
-            return ref page[slot % RowPage<T>.Rows];
+            var page = GetWritablePage(slot / RowPage<T>.RowsPerPage);
+            return ref page[slot % RowPage<T>.RowsPerPage];
         }
     }
 
     /// <summary>A read-only row. Does not trigger copy-on-write.</summary>
-    public ref readonly T Peek(int slot) => ref _pages[slot / RowPage<T>.Rows][slot % RowPage<T>.Rows];
+    public ref readonly T GetReadOnly(int slot) => ref _pages[slot / RowPage<T>.RowsPerPage][slot % RowPage<T>.RowsPerPage];
 
     /// <summary>The first used slot at or after the given slot; -1 if there is none.</summary>
-    public int Next(int from) => Next(CollectionsMarshal.AsSpan(_pages), from);
+    public int FindNextUsedSlot(int from) => FindNextUsedSlot(CollectionsMarshal.AsSpan(_pages), from);
 
     /// <summary>The used slots in a half-open range.</summary>
-    public IEnumerable<int> Between(int from, int end)
+    public IEnumerable<int> EnumerateUsedSlots(int from, int end)
     {
-        for (var slot = Next(from); slot >= 0 && slot < end; slot = Next(slot + 1))
+        for (var slot = FindNextUsedSlot(from); slot >= 0 && slot < end; slot = FindNextUsedSlot(slot + 1))
         {
             yield return slot;
         }
@@ -67,11 +67,11 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
     /// <summary>Pins the current rows until <see cref="Unpin"/>.</summary>
     public PinnedRows<T> Pin()
     {
-        Invariant.Holds(_shared.Length == 0);
-        _shared = new bool[_pages.Count];
-        for (var page = 0; page < _shared.Length; page++)
+        Invariant.Holds(_isPageSharedWithSnapshot.Length == 0);
+        _isPageSharedWithSnapshot = new bool[_pages.Count];
+        for (var page = 0; page < _isPageSharedWithSnapshot.Length; page++)
         {
-            _shared[page] = _pages[page] != RowPage<T>.Empty;
+            _isPageSharedWithSnapshot[page] = _pages[page] != RowPage<T>.Empty;
         }
 
         return new PinnedRows<T>([.. _pages], Count);
@@ -79,67 +79,67 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
 
     public void Unpin()
     {
-        _shared = [];
-        foreach (var page in _replaced)
+        _isPageSharedWithSnapshot = [];
+        foreach (var page in _snapshotOnlyPages)
         {
-            PagePool.Rows.Return((void*)page.Address);
+            PagePool.SharedRowPool.Return((void*)page.Address);
         }
 
-        _replaced.Clear();
+        _snapshotOnlyPages.Clear();
     }
 
-    public long CopiedBytes => (long)_replaced.Count * PagePool.RowPageBytes;
+    public long CopiedBytes => (long)_snapshotOnlyPages.Count * PagePool.RowPageBytes;
 
     /// <summary>Adds a zeroed row and returns its slot.</summary>
     public int Add()
     {
         var page = FindPageWithFreeSlot();
-        var row = GetOrAddPage(page).Take();
-        RecordAdded(page);
-        return (page * RowPage<T>.Rows) + row;
+        var row = GetOrAddPage(page).AllocateRow();
+        RecordRowAdded(page);
+        return (page * RowPage<T>.RowsPerPage) + row;
     }
 
     /// <summary>Restores a row to its slot from a snapshot.</summary>
-    public void Restore(int slot, in T row)
+    public void RestoreRow(int slot, in T row)
     {
-        var page = slot / RowPage<T>.Rows;
-        GetOrAddPage(page).Take(slot % RowPage<T>.Rows);
-        _pages[page][slot % RowPage<T>.Rows] = row;
-        RecordAdded(page);
+        var page = slot / RowPage<T>.RowsPerPage;
+        GetOrAddPage(page).AllocateRow(slot % RowPage<T>.RowsPerPage);
+        _pages[page][slot % RowPage<T>.RowsPerPage] = row;
+        RecordRowAdded(page);
     }
 
     /// <summary>Removes a row.</summary>
     public void Remove(int slot)
     {
-        var number = slot / RowPage<T>.Rows;
-        var page = WritablePage(number);
-        page.Free(slot % RowPage<T>.Rows);
+        var number = slot / RowPage<T>.RowsPerPage;
+        var page = GetWritablePage(number);
+        page.FreeRow(slot % RowPage<T>.RowsPerPage);
         Count--;
-        _withCapacity[number / PagesInWord] |= 1UL << number;
-        _firstWithCapacity = Math.Min(_firstWithCapacity, number / PagesInWord);
-        if (page.Count == 0)
+        _freePageBitmap[number / PagesPerBitmapWord] |= 1UL << number;
+        _firstFreeWordIndex = Math.Min(_firstFreeWordIndex, number / PagesPerBitmapWord);
+        if (page.UsedRowCount == 0)
         {
             ReleasePage(page);
             _pages[number] = RowPage<T>.Empty;
-            DropLastPages();
+            TrimTrailingEmptyPages();
         }
     }
 
     public void Dispose()
     {
-        Free();
+        FreeAllPages();
         GC.SuppressFinalize(this);
     }
 
-    internal static int Next(ReadOnlySpan<RowPage<T>> pages, int from)
+    internal static int FindNextUsedSlot(ReadOnlySpan<RowPage<T>> pages, int from)
     {
-        var row = from % RowPage<T>.Rows;
-        for (var page = from / RowPage<T>.Rows; page < pages.Length; page++, row = 0)
+        var row = from % RowPage<T>.RowsPerPage;
+        for (var page = from / RowPage<T>.RowsPerPage; page < pages.Length; page++, row = 0)
         {
-            var next = pages[page].Count > 0 ? pages[page].Next(row) : -1;
+            var next = pages[page].UsedRowCount > 0 ? pages[page].FindNextUsedRow(row) : -1;
             if (next >= 0)
             {
-                return (page * RowPage<T>.Rows) + next;
+                return (page * RowPage<T>.RowsPerPage) + next;
             }
         }
 
@@ -148,13 +148,13 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
 
     private int FindPageWithFreeSlot()
     {
-        while (_firstWithCapacity < _withCapacity.Count && _withCapacity[_firstWithCapacity] == 0)
+        while (_firstFreeWordIndex < _freePageBitmap.Count && _freePageBitmap[_firstFreeWordIndex] == 0)
         {
-            _firstWithCapacity++;
+            _firstFreeWordIndex++;
         }
 
-        return (_firstWithCapacity * PagesInWord) + (_firstWithCapacity < _withCapacity.Count
-            ? BitOperations.TrailingZeroCount(_withCapacity[_firstWithCapacity])
+        return (_firstFreeWordIndex * PagesPerBitmapWord) + (_firstFreeWordIndex < _freePageBitmap.Count
+            ? BitOperations.TrailingZeroCount(_freePageBitmap[_firstFreeWordIndex])
             : 0);
     }
 
@@ -165,9 +165,9 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
             _pages.Add(RowPage<T>.Empty);
         }
 
-        while (page / PagesInWord >= _withCapacity.Count)
+        while (page / PagesPerBitmapWord >= _freePageBitmap.Count)
         {
-            _withCapacity.Add(ulong.MaxValue);
+            _freePageBitmap.Add(ulong.MaxValue);
         }
 
         if (_pages[page] == RowPage<T>.Empty)
@@ -175,50 +175,50 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
             _pages[page] = RentEmptyPage();
         }
 
-        return WritablePage(page);
+        return GetWritablePage(page);
     }
 
-    private RowPage<T> WritablePage(int page)
+    private RowPage<T> GetWritablePage(int page)
     {
-        if (page < _shared.Length && _shared[page])
+        if (page < _isPageSharedWithSnapshot.Length && _isPageSharedWithSnapshot[page])
         {
-            _replaced.Add(_pages[page]);
-            _pages[page] = CopyOf(_pages[page]);
-            _shared[page] = false;
+            _snapshotOnlyPages.Add(_pages[page]);
+            _pages[page] = CopyPage(_pages[page]);
+            _isPageSharedWithSnapshot[page] = false;
         }
 
         return _pages[page];
     }
 
-    private void RecordAdded(int page)
+    private void RecordRowAdded(int page)
     {
         Count++;
-        if (_pages[page].Count == RowPage<T>.Rows)
+        if (_pages[page].UsedRowCount == RowPage<T>.RowsPerPage)
         {
-            _withCapacity[page / PagesInWord] &= ~(1UL << page);
+            _freePageBitmap[page / PagesPerBitmapWord] &= ~(1UL << page);
         }
     }
 
     private RowPage<T> RentEmptyPage()
     {
-        var page = _spare;
-        _spare = default;
-        return page == default ? CopyOf(RowPage<T>.Empty) : page;
+        var page = _sparePage;
+        _sparePage = default;
+        return page == default ? CopyPage(RowPage<T>.Empty) : page;
     }
 
     private void ReleasePage(RowPage<T> page)
     {
-        if (_spare == default)
+        if (_sparePage == default)
         {
-            _spare = page;
+            _sparePage = page;
         }
         else
         {
-            PagePool.Rows.Return((void*)page.Address);
+            PagePool.SharedRowPool.Return((void*)page.Address);
         }
     }
 
-    private void DropLastPages()
+    private void TrimTrailingEmptyPages()
     {
         while (_pages.Count > 0 && _pages[^1] == RowPage<T>.Empty)
         {
@@ -226,25 +226,25 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
         }
     }
 
-    private static RowPage<T> CopyOf(RowPage<T> page)
+    private static RowPage<T> CopyPage(RowPage<T> page)
     {
-        var copy = PagePool.Rows.Rent();
+        var copy = PagePool.SharedRowPool.Rent();
         NativeMemory.Copy((void*)page.Address, copy, PagePool.RowPageBytes);
         return new RowPage<T>((nint)copy);
     }
 
-    private void Free()
+    private void FreeAllPages()
     {
         Unpin();
-        foreach (var page in _pages.Append(_spare))
+        foreach (var page in _pages.Append(_sparePage))
         {
             if (page != RowPage<T>.Empty && page != default)
             {
-                PagePool.Rows.Return((void*)page.Address);
+                PagePool.SharedRowPool.Return((void*)page.Address);
             }
         }
 
         _pages.Clear();
-        _spare = default;
+        _sparePage = default;
     }
 }

@@ -8,8 +8,8 @@ internal sealed class PinnedRows<T>(RowPage<T>[] pages, int count)
 {
     public int Count => count;
 
-    public ref readonly T this[int slot] => ref pages[slot / RowPage<T>.Rows][slot % RowPage<T>.Rows];
+    public ref readonly T this[int slot] => ref pages[slot / RowPage<T>.RowsPerPage][slot % RowPage<T>.RowsPerPage];
 
     /// <summary>The first used slot at or after the given slot; -1 if there is none.</summary>
-    public int Next(int from) => PagedTable<T>.Next(pages, from);
+    public int FindNextUsedSlot(int from) => PagedTable<T>.FindNextUsedSlot(pages, from);
 }

@@ -11,79 +11,79 @@ internal readonly unsafe record struct RowPage<T>(nint Address)
 {
     private const int BitsInWord = 64;
 
-    private static readonly int Words = ((PagePool.RowPageBytes / sizeof(T)) + BitsInWord - 1) / BitsInWord;
-    private static readonly int HeadBytes = (1 + Words) * sizeof(ulong);
+    private static readonly int BitmapWordCount = ((PagePool.RowPageBytes / sizeof(T)) + BitsInWord - 1) / BitsInWord;
+    private static readonly int HeaderBytes = (1 + BitmapWordCount) * sizeof(ulong);
 
-    public static readonly int Rows = (PagePool.RowPageBytes - HeadBytes) / sizeof(T);
+    public static readonly int RowsPerPage = (PagePool.RowPageBytes - HeaderBytes) / sizeof(T);
 
     /// <summary>Shared by all empty pages. Must not be modified.</summary>
     public static readonly RowPage<T> Empty = new((nint)NativeMemory.AllocZeroed(PagePool.RowPageBytes));
 
-    public int Count => (int)*(long*)Address;
+    public int UsedRowCount => (int)*(long*)Address;
 
-    public ref T this[int row] => ref *((T*)((byte*)Address + HeadBytes) + row);
+    public ref T this[int row] => ref *((T*)((byte*)Address + HeaderBytes) + row);
 
-    private ulong* Bits => (ulong*)Address + 1;
+    private ulong* OccupancyBitmap => (ulong*)Address + 1;
 
     /// <summary>The index of the last row in use, plus one.</summary>
-    public int End
+    public int UsedRowEndIndex
     {
         get
         {
-            var word = Words - 1;
-            while (word > 0 && Bits[word] == 0)
+            var word = BitmapWordCount - 1;
+            while (word > 0 && OccupancyBitmap[word] == 0)
             {
                 word--;
             }
 
-            return ((word + 1) * BitsInWord) - BitOperations.LeadingZeroCount(Bits[word]);
+            return ((word + 1) * BitsInWord) - BitOperations.LeadingZeroCount(OccupancyBitmap[word]);
         }
     }
 
     /// <summary>Allocates the first free row.</summary>
-    public int Take()
+    public int AllocateRow()
     {
-        Invariant.Holds(Count < Rows);
+        Invariant.Holds(UsedRowCount < RowsPerPage);
         var word = 0;
-        while (Bits[word] == ulong.MaxValue)
+        while (OccupancyBitmap[word] == ulong.MaxValue)
         {
             word++;
         }
 
-        var row = (word * BitsInWord) + BitOperations.TrailingZeroCount(~Bits[word]);
-        Take(row);
+        var row = (word * BitsInWord) + BitOperations.TrailingZeroCount(~OccupancyBitmap[word]);
+        AllocateRow(row);
         return row;
     }
 
-    public void Take(int row)
+    public void AllocateRow(int row)
     {
-        Invariant.Holds((Bits[row / BitsInWord] & BitOf(row)) == 0);
-        Bits[row / BitsInWord] |= BitOf(row);
+        Invariant.Holds((OccupancyBitmap[row / BitsInWord] & GetRowMask(row)) == 0);
+        OccupancyBitmap[row / BitsInWord] |= GetRowMask(row);
         ++*(long*)Address;
     }
 
-    public void Free(int row)
+    public void FreeRow(int row)
     {
-        Invariant.Holds((Bits[row / BitsInWord] & BitOf(row)) != 0);
-        Bits[row / BitsInWord] &= ~BitOf(row);
+        Invariant.Holds((OccupancyBitmap[row / BitsInWord] & GetRowMask(row)) != 0);
+        OccupancyBitmap[row / BitsInWord] &= ~GetRowMask(row);
         --*(long*)Address;
         this[row] = default;
     }
 
     /// <summary>The first used row at or after the given row; -1 if there is none.</summary>
-    public int Next(int from)
+    public int FindNextUsedRow(int from)
     {
-        var left = from < Rows ? Bits[from / BitsInWord] & (ulong.MaxValue << from) : 0;
-        for (var word = from / BitsInWord; word < Words; left = ++word < Words ? Bits[word] : 0)
+        var remainingBits = from < RowsPerPage ? OccupancyBitmap[from / BitsInWord] & (ulong.MaxValue << from) : 0;
+        for (var word = from / BitsInWord; word < BitmapWordCount; remainingBits = ++word < BitmapWordCount ? OccupancyBitmap[word] : 0)
         {
-            if (left != 0)
+            if (remainingBits != 0)
             {
-                return (word * BitsInWord) + BitOperations.TrailingZeroCount(left);
+                return (word * BitsInWord) + BitOperations.TrailingZeroCount(remainingBits);
             }
         }
 
         return -1;
     }
 
-    private static ulong BitOf(int row) => 1UL << row;
+    private static ulong GetRowMask(int row) => 1UL << row;
 }

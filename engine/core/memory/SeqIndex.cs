@@ -6,36 +6,36 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class SeqIndex : IDisposable
 {
-    private const int SizeMin = 64;
+    private const int MinBucketCount = 64;
 
     // The table doubles when it is 3/4 full, and shrinks to a quarter of its size when it is 1/8 full. Migrating
     // sixteen buckets per operation empties the old table long before the next resize.
     private const int BucketsMigratedPerChange = 16;
 
-    private SeqIndexTable _table = new(SizeMin);
+    private SeqIndexTable _table = new(MinBucketCount);
 
     // The previous table during a resize; otherwise null.
-    private SeqIndexTable? _old;
+    private SeqIndexTable? _drainingTable;
 
-    public int Count => _table.Count + (_old?.Count ?? 0);
+    public int Count => _table.Count + (_drainingTable?.Count ?? 0);
 
     /// <summary>The number of buckets in the current hash table.</summary>
-    public long Size => _table.Size;
+    public long BucketCount => _table.BucketCount;
 
     /// <summary>The total number of buckets migrated from old hash tables during resizes.</summary>
-    public long BucketsMigrated { get; private set; }
+    public long MigratedBucketCount { get; private set; }
 
-    public bool TryGet(long key, out int slot)
+    public bool TryGetSlot(long key, out int slot)
     {
         slot = -1;
-        return key > 0 && (_table.TryGet(key, out slot) || (_old is not null && _old.TryGet(key, out slot)));
+        return key > 0 && (_table.TryGetSlot(key, out slot) || (_drainingTable is not null && _drainingTable.TryGetSlot(key, out slot)));
     }
 
     public void Add(long key, int slot)
     {
         Invariant.Holds(key > 0);
         MigrateBuckets();
-        Resize();
+        ResizeIfNeeded();
         _table.Add(key, slot);
     }
 
@@ -43,10 +43,10 @@ internal sealed class SeqIndex : IDisposable
     public void Remove(long key)
     {
         MigrateBuckets();
-        Resize();
+        ResizeIfNeeded();
         if (!_table.TryRemove(key))
         {
-            var existed = _old is not null && _old.TryRemove(key);
+            var existed = _drainingTable is not null && _drainingTable.TryRemove(key);
             Invariant.Holds(existed);
         }
     }
@@ -54,52 +54,52 @@ internal sealed class SeqIndex : IDisposable
     public void Dispose()
     {
         _table.Dispose();
-        _old?.Dispose();
+        _drainingTable?.Dispose();
     }
 
-    private void Resize()
+    private void ResizeIfNeeded()
     {
-        var size = SizeFor(_table.Size);
-        if (_old is not null || size == _table.Size)
+        var size = ComputeTargetSize(_table.BucketCount);
+        if (_drainingTable is not null || size == _table.BucketCount)
         {
             return;
         }
 
-        _old = _table;
+        _drainingTable = _table;
         _table = new SeqIndexTable(size);
     }
 
-    private long SizeFor(long size)
+    private long ComputeTargetSize(long size)
     {
         if ((Count + 1L) * 4 > size * 3)
         {
             return size * 2;
         }
 
-        return Count * 8L < size ? Math.Max(size / 4, SizeMin) : size;
+        return Count * 8L < size ? Math.Max(size / 4, MinBucketCount) : size;
     }
 
     private void MigrateBuckets()
     {
-        if (_old is null)
+        if (_drainingTable is null)
         {
             return;
         }
 
-        for (var i = 0; i < BucketsMigratedPerChange && !_old.IsDrained; i++)
+        for (var i = 0; i < BucketsMigratedPerChange && !_drainingTable.IsDrained; i++)
         {
-            BucketsMigrated++;
-            if (_old.TryTakeNext(out var key, out var slot))
+            MigratedBucketCount++;
+            if (_drainingTable.TryDrainNextBucket(out var key, out var slot))
             {
                 _table.Add(key, slot);
             }
         }
 
-        if (_old.IsDrained)
+        if (_drainingTable.IsDrained)
         {
-            Invariant.Holds(_old.Count == 0);
-            _old.Dispose();
-            _old = null;
+            Invariant.Holds(_drainingTable.Count == 0);
+            _drainingTable.Dispose();
+            _drainingTable = null;
         }
     }
 }

@@ -8,83 +8,83 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 {
-    private const int PageBits = 12;
-    private const int BucketsInPage = 1 << PageBits;
-    private const long Free = 0;
+    private const int BucketsPerPageLog2 = 12;
+    private const int BucketsPerPage = 1 << BucketsPerPageLog2;
+    private const long EmptyKey = 0;
 
     // Tombstone for a key removed while the table is being drained. Probing continues past it.
-    private const long Removed = -1;
+    private const long TombstoneKey = -1;
 
-    private static readonly PagePool Pool = new(BucketsInPage * sizeof(Entry));
+    private static readonly PagePool BucketPagePool = new(BucketsPerPage * sizeof(Entry));
 
-    private readonly nint[] _pages = new nint[Math.Max(1, size >> PageBits)];
+    private readonly nint[] _pages = new nint[Math.Max(1, size >> BucketsPerPageLog2)];
 
     // All buckets before this index are empty.
-    private long _drainedTo;
+    private long _drainedBucketCount;
 
     ~SeqIndexTable() => FreePages();
 
-    public long Size { get; } = size;
+    public long BucketCount { get; } = size;
 
     public int Count { get; private set; }
 
-    public bool IsDrained => _drainedTo == Size;
+    public bool IsDrained => _drainedBucketCount == BucketCount;
 
-    public bool TryGet(long key, out int slot)
+    public bool TryGetSlot(long key, out int slot)
     {
-        var bucket = Find(key);
-        slot = bucket < 0 ? -1 : At(bucket)->Slot;
+        var bucket = FindBucket(key);
+        slot = bucket < 0 ? -1 : GetEntry(bucket)->Slot;
         return bucket >= 0;
     }
 
     public void Add(long key, int slot)
     {
-        Invariant.Holds(Count + 1 < Size);
-        Invariant.Holds(_drainedTo == 0);
-        var bucket = HomeBucket(key);
-        while (KeyAt(bucket) != Free)
+        Invariant.Holds(Count + 1 < BucketCount);
+        Invariant.Holds(_drainedBucketCount == 0);
+        var bucket = GetHomeBucket(key);
+        while (GetKeyAt(bucket) != EmptyKey)
         {
-            Invariant.Holds(KeyAt(bucket) != key);
-            bucket = Next(bucket);
+            Invariant.Holds(GetKeyAt(bucket) != key);
+            bucket = GetNextBucket(bucket);
         }
 
-        *AtOrNew(bucket) = new Entry { Key = key, Slot = slot };
+        *GetOrAllocateEntry(bucket) = new Entry { Key = key, Slot = slot };
         Count++;
     }
 
     public bool TryRemove(long key)
     {
-        var bucket = Find(key);
+        var bucket = FindBucket(key);
         if (bucket < 0)
         {
             return false;
         }
 
         Count--;
-        if (_drainedTo > 0)
+        if (_drainedBucketCount > 0)
         {
-            At(bucket)->Key = Removed;
+            GetEntry(bucket)->Key = TombstoneKey;
         }
         else
         {
-            CloseGap(bucket);
+            ShiftBackIntoGap(bucket);
         }
 
         return true;
     }
 
     /// <summary>Drains the next bucket. Returns false if it had no key.</summary>
-    public bool TryTakeNext(out long key, out int slot)
+    public bool TryDrainNextBucket(out long key, out int slot)
     {
         Invariant.Holds(!IsDrained);
-        var bucket = _drainedTo++;
-        key = KeyAt(bucket);
-        var exists = key is not (Free or Removed);
-        slot = exists ? At(bucket)->Slot : -1;
+        var bucket = _drainedBucketCount++;
+        key = GetKeyAt(bucket);
+        var exists = key is not (EmptyKey or TombstoneKey);
+        slot = exists ? GetEntry(bucket)->Slot : -1;
         Count -= exists ? 1 : 0;
-        if (_drainedTo % BucketsInPage == 0)
+        if (_drainedBucketCount % BucketsPerPage == 0)
         {
-            FreePage(bucket >> PageBits);
+            FreePage(bucket >> BucketsPerPageLog2);
         }
 
         return exists;
@@ -98,32 +98,32 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 
     // Skips the buckets that a resize has already drained. A key that hashes to one of them may still be in a later
     // bucket, because of collisions.
-    private long Find(long key)
+    private long FindBucket(long key)
     {
-        for (var bucket = Math.Max(HomeBucket(key), _drainedTo); bucket < Size; bucket++)
+        for (var bucket = Math.Max(GetHomeBucket(key), _drainedBucketCount); bucket < BucketCount; bucket++)
         {
-            var found = KeyAt(bucket);
+            var found = GetKeyAt(bucket);
             if (found == key)
             {
                 return bucket;
             }
 
-            if (found == Free)
+            if (found == EmptyKey)
             {
                 return -1;
             }
         }
 
-        return FindFromStart(key);
+        return FindBucketAfterWrap(key);
     }
 
     // Continues a probe that reached the end of the table, wrapping around to the first bucket that has not been
     // drained.
-    private long FindFromStart(long key)
+    private long FindBucketAfterWrap(long key)
     {
-        for (var bucket = _drainedTo; bucket < Size && KeyAt(bucket) != Free; bucket++)
+        for (var bucket = _drainedBucketCount; bucket < BucketCount && GetKeyAt(bucket) != EmptyKey; bucket++)
         {
-            if (KeyAt(bucket) == key)
+            if (GetKeyAt(bucket) == key)
             {
                 return bucket;
             }
@@ -133,48 +133,48 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     }
 
     // Backward-shift deletion, which avoids tombstones that would slow later lookups.
-    private void CloseGap(long gap)
+    private void ShiftBackIntoGap(long gap)
     {
-        for (var bucket = Next(gap); KeyAt(bucket) != Free; bucket = Next(bucket))
+        for (var bucket = GetNextBucket(gap); GetKeyAt(bucket) != EmptyKey; bucket = GetNextBucket(bucket))
         {
-            var home = HomeBucket(KeyAt(bucket));
+            var home = GetHomeBucket(GetKeyAt(bucket));
             var stays = gap < bucket ? home > gap && home <= bucket : home > gap || home <= bucket;
             if (!stays)
             {
-                *At(gap) = *At(bucket);
+                *GetEntry(gap) = *GetEntry(bucket);
                 gap = bucket;
             }
         }
 
-        At(gap)->Key = Free;
+        GetEntry(gap)->Key = EmptyKey;
     }
 
     // Hashes the key, because consecutive keys in adjacent buckets would cluster and lengthen probe sequences.
-    private long HomeBucket(long key) => (long)(HashMixer.Mix((ulong)key) & (ulong)(Size - 1));
+    private long GetHomeBucket(long key) => (long)(HashMixer.Mix((ulong)key) & (ulong)(BucketCount - 1));
 
-    private long Next(long bucket) => (bucket + 1) & (Size - 1);
+    private long GetNextBucket(long bucket) => (bucket + 1) & (BucketCount - 1);
 
-    private long KeyAt(long bucket) => _pages[bucket >> PageBits] == 0 ? Free : At(bucket)->Key;
+    private long GetKeyAt(long bucket) => _pages[bucket >> BucketsPerPageLog2] == 0 ? EmptyKey : GetEntry(bucket)->Key;
 
-    private Entry* At(long bucket) => (Entry*)_pages[bucket >> PageBits] + (bucket & (BucketsInPage - 1));
+    private Entry* GetEntry(long bucket) => (Entry*)_pages[bucket >> BucketsPerPageLog2] + (bucket & (BucketsPerPage - 1));
 
-    private Entry* AtOrNew(long bucket)
+    private Entry* GetOrAllocateEntry(long bucket)
     {
-        ref var page = ref _pages[bucket >> PageBits];
+        ref var page = ref _pages[bucket >> BucketsPerPageLog2];
         if (page == 0)
         {
-            page = (nint)Pool.Rent();
-            new Span<Entry>((void*)page, (int)Math.Min(Size, BucketsInPage)).Clear();
+            page = (nint)BucketPagePool.Rent();
+            new Span<Entry>((void*)page, (int)Math.Min(BucketCount, BucketsPerPage)).Clear();
         }
 
-        return At(bucket);
+        return GetEntry(bucket);
     }
 
     private void FreePage(long page)
     {
         if (_pages[page] != 0)
         {
-            Pool.Return((void*)_pages[page]);
+            BucketPagePool.Return((void*)_pages[page]);
             _pages[page] = 0;
         }
     }

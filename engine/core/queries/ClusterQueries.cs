@@ -7,29 +7,29 @@ public sealed class ClusterQueries
     private readonly ClusterSettings _settings;
     private readonly AlertTable _alerts;
     private readonly NotificationTable _notifications;
-    private readonly AuditLog _audit;
+    private readonly AuditLog _auditLog;
 
     internal ClusterQueries(
         TokenTable tokens, ClusterSettings settings, AlertTable alerts, NotificationTable notifications,
         AuditLog audit) =>
-        (_tokens, _settings, _alerts, _notifications, _audit) = (tokens, settings, alerts, notifications, audit);
+        (_tokens, _settings, _alerts, _notifications, _auditLog) = (tokens, settings, alerts, notifications, audit);
 
-    public IReadOnlyList<Token> Tokens => _tokens.All;
+    public IReadOnlyList<Token> ApiTokens => _tokens.Tokens;
 
     /// <summary>The firing alerts of all namespaces.</summary>
-    public IReadOnlyList<Alert> Alerts => _alerts.All;
+    public IReadOnlyList<Alert> FiringAlerts => _alerts.FiringAlerts;
 
     /// <summary>Pending alert notifications, oldest first.</summary>
-    public IReadOnlyList<Notification> Notifications => _notifications.All;
+    public IReadOnlyList<Notification> PendingNotifications => _notifications.PendingNotifications;
 
     /// <summary>A value stored by <see cref="PutSetting"/>; empty if absent.</summary>
-    public ReadOnlyMemory<byte> FindSetting(string name) => _settings.Find(name);
+    public ReadOnlyMemory<byte> FindSetting(string name) => _settings.GetValueOrEmpty(name);
 
     /// <summary>All settings with a given name prefix, sorted by name.</summary>
     public IReadOnlyList<KeyValuePair<string, ReadOnlyMemory<byte>>> ListSettings(string prefix) =>
-        _settings.List(prefix);
+        _settings.ListByPrefix(prefix);
 
-    /// <inheritdoc cref="AuditLog.List"/>
-    public IReadOnlyList<AuditRow> ListAudit(string space, long before, int countMax) =>
-        _audit.List(space, before, countMax);
+    /// <inheritdoc cref="AuditLog.ListEvents"/>
+    public IReadOnlyList<AuditRow> ListAuditEvents(string space, long before, int maxCount) =>
+        _auditLog.ListEvents(space, before, maxCount);
 }

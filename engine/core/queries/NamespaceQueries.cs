@@ -5,32 +5,32 @@ namespace Sched.Engine;
 /// <summary>Queries namespaces and their limits.</summary>
 public sealed class NamespaceQueries
 {
-    private readonly ApplyContext _entry;
+    private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
 
-    internal NamespaceQueries(ApplyContext entry, QueueTable queues) => (_entry, _queues) = (entry, queues);
+    internal NamespaceQueries(ApplyContext entry, QueueTable queues) => (_applyContext, _queues) = (entry, queues);
 
     /// <summary>The names of all namespaces, in order.</summary>
     public IReadOnlyList<string> Names => [.. _queues.Namespaces.Select(static space => space.Name)];
 
     /// <summary>Namespaces that are at their job limit, or have no capacity for a large payload.</summary>
-    public IReadOnlyList<string> Full =>
+    public IReadOnlyList<string> NamesAtQuota =>
     [
         .. _queues.Namespaces
-            .Where(static space => space.CapacityForJob(BitOperations.Log2(Limits.PayloadBytesMax)) != ResultCode.Done)
+            .Where(static space => space.CheckJobQuota(BitOperations.Log2(Limits.MaxPayloadBytes)) != ResultCode.Done)
             .Select(static space => space.Name),
     ];
 
     /// <summary>Lists the namespaces in which a quota has skipped a schedule's run, each with that quota.</summary>
     /// <param name="withinMs">How long ago the last skip may have been.</param>
-    public IReadOnlyList<(string Name, ResultCode Quota)> WithSkippedRuns(long withinMs) =>
+    public IReadOnlyList<(string Name, ResultCode Quota)> ListWithQuotaSkippedRuns(long withinMs) =>
     [
         .. _queues.Namespaces
-            .Where(space => space.LastSkip.Quota != ResultCode.Done && _entry.SteadyMs - space.LastSkip.AtMs < withinMs)
-            .Select(static space => (space.Name, space.LastSkip.Quota)),
+            .Where(space => space.LastQuotaSkip.Quota != ResultCode.Done && _applyContext.SteadyMs - space.LastQuotaSkip.AtMs < withinMs)
+            .Select(static space => (space.Name, space.LastQuotaSkip.Quota)),
     ];
 
-    public bool TryGet(string name, out uint number)
+    public bool TryGetNumber(string name, out uint number)
     {
         var isKnown = _queues.TryFindNamespace(name, out var space);
         number = space?.Number ?? 0;
@@ -39,15 +39,15 @@ public sealed class NamespaceQueries
 
     /// <summary>Whether an owner's version of a unique key is retained.</summary>
     public bool HasKeyVersion(string space, ReadOnlySpan<byte> key, long owner) =>
-        _queues.TryFindNamespace(space, out var known)
-        && !_queues.Versions.IsNew(_queues.Versions.StampForKey(known, key, version: 1, owner));
+        _queues.TryFindNamespace(space, out var namespaceState)
+        && !_queues.Versions.NeedsNewRow(_queues.Versions.CreateKeyStamp(namespaceState, key, version: 1, owner));
 
     /// <summary>Whether an owner's version of a schedule name is retained.</summary>
     public bool HasScheduleVersion(string space, ReadOnlySpan<byte> name, long owner) =>
-        _queues.TryFindNamespace(space, out var known)
-        && !_queues.Versions.IsNew(_queues.Versions.StampForSchedule(known, name, version: 1, owner));
+        _queues.TryFindNamespace(space, out var namespaceState)
+        && !_queues.Versions.NeedsNewRow(_queues.Versions.CreateScheduleStamp(namespaceState, name, version: 1, owner));
 
-    public string NameOf(uint number) => _queues.Namespace(number).Name;
+    public string GetName(uint number) => _queues.GetNamespace(number).Name;
 
     public NamespaceView? Find(string name)
     {
@@ -57,45 +57,45 @@ public sealed class NamespaceQueries
         }
 
         var (scheduled, ready, leased, failed, dead, unknown) = (0L, 0L, 0L, 0L, 0L, 0L);
-        foreach (var number in space.Queues.Values)
+        foreach (var number in space.QueueNumbersByName.Values)
         {
             ref readonly var queue = ref _queues[number].ReadOnlyRow;
-            scheduled += queue.Scheduled;
-            ready += queue.Ready;
-            leased += queue.Leased;
-            failed += queue.Failed;
-            dead += queue.Dead;
-            unknown += queue.Unknown;
+            scheduled += queue.ScheduledCount;
+            ready += queue.ReadyCount;
+            leased += queue.LeasedCount;
+            failed += queue.FailedCount;
+            dead += queue.DeadCount;
+            unknown += queue.UnknownCount;
         }
 
         return new NamespaceView(space.Name, space.Quotas)
         {
-            Queues = space.Queues.Count,
-            KeptQueues = space.KeptQueues,
-            Schedules = space.Schedules,
-            LiveJobs = space.LiveJobs,
-            FollowUps = space.FollowUps,
-            PayloadBytes = space.UsedBytes,
-            Sessions = space.Sessions,
-            Scheduled = scheduled,
-            Ready = ready,
-            Leased = leased,
-            Failed = failed,
-            Dead = dead,
-            Unknown = unknown,
-            Stats = _queues.StatsOf(PeriodOwner.Namespace).ViewOf(space.Number),
+            QueueCount = space.QueueNumbersByName.Count,
+            DeletedQueueCount = space.DeletedQueueCount,
+            ScheduleCount = space.ScheduleCount,
+            LiveJobCount = space.LiveJobCount,
+            PendingFollowUpCount = space.PendingFollowUpCount,
+            UsedQuotaBytes = space.UsedQuotaBytes,
+            SessionCount = space.SessionCount,
+            ScheduledCount = scheduled,
+            ReadyCount = ready,
+            LeasedCount = leased,
+            FailedCount = failed,
+            DeadCount = dead,
+            UnknownCount = unknown,
+            Stats = _queues.GetStatsTable(PeriodOwner.Namespace).GetView(space.Number),
         };
     }
 
     /// <summary>A namespace's limits, or the defaults if it does not exist.</summary>
-    public NamespaceLimits LimitsOf(string space) =>
-        _queues.TryFindNamespace(space, out var known) ? known.Quotas : NamespaceLimits.Default;
+    public NamespaceLimits GetLimits(string space) =>
+        _queues.TryFindNamespace(space, out var namespaceState) ? namespaceState.Quotas : NamespaceLimits.Default;
 
     /// <summary>
     /// Returns a namespace's minimum interval between schedule occurrences in ms, or the default if the namespace does
     /// not exist.
     /// </summary>
-    public long ScheduleIntervalMs(string space) => _queues.TryFindNamespace(space, out var known)
-        ? known.ScheduleIntervalMs
-        : Limits.ScheduleIntervalMsDefault;
+    public long GetMinScheduleIntervalMs(string space) => _queues.TryFindNamespace(space, out var namespaceState)
+        ? namespaceState.MinScheduleIntervalMs
+        : Limits.DefaultMinScheduleIntervalMs;
 }

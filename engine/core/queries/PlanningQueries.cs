@@ -5,33 +5,33 @@ public sealed class PlanningQueries
 {
     // The number of schedules scanned per acquisition of the engine's lock. Scanning this many takes a few tens of
     // microseconds.
-    private const int SlotsPerScan = 4_096;
+    private const int MaxSlotsPerScan = 4_096;
 
     private readonly ScheduleTable _schedules;
-    private readonly ZoneTable _zones;
+    private readonly TimeZoneTable _timeZones;
 
-    internal PlanningQueries(ScheduleTable schedules, ZoneTable zones) => (_schedules, _zones) = (schedules, zones);
+    internal PlanningQueries(ScheduleTable schedules, TimeZoneTable zones) => (_schedules, _timeZones) = (schedules, zones);
 
-    public ZoneFile Zones => _zones.File;
+    public ZoneFile TimeZoneData => _timeZones.InstalledFile;
 
     /// <summary>Lists schedules that need more occurrences planned, most urgent first.</summary>
-    /// <param name="countMax">The maximum number of schedules to list.</param>
+    /// <param name="maxCount">The maximum number of schedules to list.</param>
     /// <param name="except">Schedules to skip; null for none.</param>
     /// <param name="unarmedOnly">Whether to list only schedules that have no planned occurrence left.</param>
-    /// <param name="bytesMax">Stops when the total job payload size reaches this limit.</param>
+    /// <param name="maxBytes">Stops when the total job payload size reaches this limit.</param>
     public IReadOnlyList<PlanningRequest> ListUnplanned(
-        int countMax, IReadOnlySet<long>? except = null, bool unarmedOnly = false, long bytesMax = long.MaxValue)
+        int maxCount, IReadOnlySet<long>? except = null, bool unarmedOnly = false, long maxBytes = long.MaxValue)
     {
-        var (result, unplanned) = (new List<PlanningRequest>(), _schedules.Unplanned);
-        for (var armed = 0; armed < (unarmedOnly ? 1 : ScheduleTable.OccurrencesAhead); armed++)
+        var (result, unplanned) = (new List<PlanningRequest>(), _schedules.UnplannedSchedules);
+        for (var armedCount = 0; armedCount < (unarmedOnly ? 1 : ScheduleTable.MaxArmedOccurrences); armedCount++)
         {
-            var schedule = unplanned.Next(armed, 0);
-            for (; schedule != 0 && result.Count < countMax && bytesMax > 0; schedule = unplanned.Next(armed, schedule))
+            var schedule = unplanned.FindNextScheduleId(armedCount, 0);
+            for (; schedule != 0 && result.Count < maxCount && maxBytes > 0; schedule = unplanned.FindNextScheduleId(armedCount, schedule))
             {
                 if (except is null || !except.Contains(schedule))
                 {
-                    result.Add(RequestFor(schedule, armed));
-                    bytesMax -= result[^1].BytesMax;
+                    result.Add(CreateRequestForSchedule(schedule, armedCount));
+                    maxBytes -= result[^1].MaxPayloadBytes;
                 }
             }
         }
@@ -43,49 +43,49 @@ public sealed class PlanningQueries
     /// Lists schedules whose armed occurrences were computed with older time zone data, starting at a slot.
     /// </summary>
     /// <returns>The schedules, and the position to continue from; -1 at the end.</returns>
-    public (IReadOnlyList<PlanningRequest> Schedules, int Next) ListOutdated(int fromSlot, int countMax)
+    public (IReadOnlyList<PlanningRequest> Schedules, int Next) ListWithStaleTimeZoneData(int fromSlot, int maxCount)
     {
         var outdated = new List<PlanningRequest>();
-        var end = Math.Min(fromSlot + SlotsPerScan, _schedules.SlotCount);
-        foreach (var slot in _schedules.Between(fromSlot, end))
+        var end = Math.Min(fromSlot + MaxSlotsPerScan, _schedules.SlotCount);
+        foreach (var slot in _schedules.ListUsedSlots(fromSlot, end))
         {
-            if (outdated.Count == countMax)
+            if (outdated.Count == maxCount)
             {
                 return (outdated, slot);
             }
 
-            ref readonly var row = ref _schedules.Peek(slot);
-            if (row.First.Seq != 0 && row.Zones != _zones.File.Number)
+            ref readonly var row = ref _schedules.PeekRow(slot);
+            if (row.FirstArmed.RunSeq != 0 && row.TimeZoneVersion != _timeZones.InstalledFile.InstallCount)
             {
                 // With the new time zone data, the next occurrence may be earlier than the armed one, so replan from
                 // the current time.
-                var afterMs = row.ArmedAfterMs(_schedules.History.OpenAfterMs(in row));
-                outdated.Add(RequestOf(in row, afterMs, armed: 0) with { ReplacesMs = row.First.FireTimeMs });
+                var afterMs = row.GetReplanFromMs(_schedules.History.GetReplanAfterMs(in row));
+                outdated.Add(CreateRequest(in row, afterMs, armedCount: 0) with { ReplacedFireTimeMs = row.FirstArmed.FireTimeMs });
             }
         }
 
         return (outdated, end < _schedules.SlotCount ? end : -1);
     }
 
-    private PlanningRequest RequestFor(long schedule, int armed)
+    private PlanningRequest CreateRequestForSchedule(long schedule, int armedCount)
     {
         var isKnown = _schedules.TryGetSlot(schedule, out var slot);
         Invariant.Holds(isKnown);
-        ref readonly var row = ref _schedules.Peek(slot);
-        return RequestOf(in row, row.PlannedUntilMs, armed);
+        ref readonly var row = ref _schedules.PeekRow(slot);
+        return CreateRequest(in row, row.PlannedUntilMs, armedCount);
     }
 
-    private PlanningRequest RequestOf(in ScheduleRow row, long afterMs, int armed) => new(
-        row.Seq, row.Revision, afterMs, row.PausedUntilMs, ScheduleTable.OccurrencesAhead - armed, row.IsBackfill)
+    private PlanningRequest CreateRequest(in ScheduleRow row, long afterMs, int armedCount) => new(
+        row.ScheduleId, row.Revision, afterMs, row.PausedUntilMs, ScheduleTable.MaxArmedOccurrences - armedCount, row.IsBackfill)
     {
-        MissedDueMs = _schedules.History.Of(in row).MissedDueMs,
-        FinishedMs = _schedules.History.Of(in row).FinishedMs,
-        Calendar = _schedules.Calendars.Of(in row),
-        MovedAfterMs = row.MovesOccurrences ? _schedules.Calendars[row.Seq].MovedAfterMs : null,
-        IsFirstDefinition = row.MovesOccurrences && _schedules.Calendars[row.Seq].IsFirstDefinition,
-        SplitMs = row.MovesOccurrences ? _schedules.Calendars[row.Seq].SplitMs : null,
+        LastCatchUpDueMs = _schedules.History.GetHistory(in row).LastCatchUpDueMs,
+        LastRunFinishedAtMs = _schedules.History.GetHistory(in row).LastFinishedMs,
+        Calendar = _schedules.Calendars.FindForSchedule(in row),
+        MovedOccurrenceCutoffMs = row.CalendarMovesRuns ? _schedules.Calendars[row.ScheduleId].MovedOccurrenceCutoffMs : null,
+        IsFirstDefinition = row.CalendarMovesRuns && _schedules.Calendars[row.ScheduleId].IsFirstDefinition,
+        MergeBoundaryMs = row.CalendarMovesRuns ? _schedules.Calendars[row.ScheduleId].MergeBoundaryMs : null,
         IsPaused = row.IsPaused,
-        BytesMax = 1L << row.Terms.SizeClass,
-        FiredRanges = _schedules.FiredRanges.Of(row.Seq, afterMs),
+        MaxPayloadBytes = 1L << row.Terms.SizeClass,
+        FiredRanges = _schedules.FiredRanges.ListRangesAfter(row.ScheduleId, afterMs),
     };
 }

@@ -2,44 +2,44 @@ namespace Sched.Engine;
 
 /// <summary>Reads dead runs one by one, in either direction.</summary>
 /// <param name="runs">The runs. They must not change while being read.</param>
-/// <param name="last">The cluster-wide outcome sequence number to start after.</param>
+/// <param name="startAfterOutcome">The cluster-wide outcome sequence number to start after.</param>
 /// <param name="isOldestFirst">True to read from oldest to newest; false for the reverse.</param>
-internal sealed class DeadRunReader(DeadRuns runs, long last, bool isOldestFirst)
+internal sealed class DeadRunReader(DeadRuns runs, long startAfterOutcome, bool isOldestFirst)
 {
-    private readonly List<DeadRun> _read = [];
-    private long _position = runs.CountBefore(isOldestFirst ? last + 1 : last);
-    private int _taken;
+    private readonly List<DeadRun> _buffer = [];
+    private long _listPosition = runs.CountBeforeOutcome(isOldestFirst ? startAfterOutcome + 1 : startAfterOutcome);
+    private int _bufferIndex;
 
     // The number of runs to read per batch. It starts small and doubles, because a listing that merges many queues
     // needs only a few runs from each queue.
-    private int _count = 2;
+    private int _readBatchSize = 2;
 
     public bool TryReadNext(out DeadRun run)
     {
-        if (_taken == _read.Count)
+        if (_bufferIndex == _buffer.Count)
         {
-            ReadMore();
+            RefillBuffer();
         }
 
-        run = _read.Count == 0 ? default : _read[_taken++];
-        return _read.Count > 0;
+        run = _buffer.Count == 0 ? default : _buffer[_bufferIndex++];
+        return _buffer.Count > 0;
     }
 
-    private void ReadMore()
+    private void RefillBuffer()
     {
-        _read.Clear();
-        _taken = 0;
-        _count *= 2;
+        _buffer.Clear();
+        _bufferIndex = 0;
+        _readBatchSize *= 2;
         if (isOldestFirst)
         {
-            runs.Read(_position, Math.Min(runs.Count, _position + _count), _read);
-            _position += _read.Count;
+            runs.ReadRange(_listPosition, Math.Min(runs.Count, _listPosition + _readBatchSize), _buffer);
+            _listPosition += _buffer.Count;
         }
         else
         {
-            runs.Read(Math.Max(0, _position - _count), _position, _read);
-            _position -= _read.Count;
-            _read.Reverse();
+            runs.ReadRange(Math.Max(0, _listPosition - _readBatchSize), _listPosition, _buffer);
+            _listPosition -= _buffer.Count;
+            _buffer.Reverse();
         }
     }
 }

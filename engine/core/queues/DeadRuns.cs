@@ -9,47 +9,47 @@ namespace Sched.Engine;
 internal sealed class DeadRuns(ChunkPool pool, int hours)
 {
     // Each run is packed into two 16-byte tickets.
-    private readonly TicketList _halves = new(pool);
+    private readonly TicketList _packedTicketPairs = new(pool);
 
-    public int Hours => hours;
+    public int RetentionHours => hours;
 
-    public long Count => _halves.Count / 2;
+    public long Count => _packedTicketPairs.Count / 2;
 
     public void Add(in DeadRun run)
     {
-        _halves.Append(new Ticket((ulong)run.Seq, (ulong)run.ExpiresMs));
-        _halves.Append(new Ticket(
-            (ulong)run.NumberInQueue, ((ulong)run.NumberInCluster << 1) | (run.IsUnknown ? 1UL : 0)));
+        _packedTicketPairs.Append(new Ticket((ulong)run.Seq, (ulong)run.ExpiresAtMs));
+        _packedTicketPairs.Append(new Ticket(
+            (ulong)run.OutcomeNumberInQueue, ((ulong)run.OutcomeNumberInCluster << 1) | (run.IsOutcomeUnknown ? 1UL : 0)));
     }
 
     public bool TryPeek(out DeadRun run)
     {
         run = default;
-        var halves = _halves.GetEnumerator();
-        return TryReadNext(ref halves, out run);
+        var tickets = _packedTicketPairs.GetEnumerator();
+        return TryReadNext(ref tickets, out run);
     }
 
     /// <summary>Counts the runs whose cluster-wide outcome sequence number is below the given value.</summary>
-    public long CountBefore(long number)
+    public long CountBeforeOutcome(long number)
     {
         var (low, high) = (0L, Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            var halves = _halves.EnumerateFrom(2 * middle);
-            var exists = TryReadNext(ref halves, out var run);
+            var tickets = _packedTicketPairs.EnumerateFrom(2 * middle);
+            var exists = TryReadNext(ref tickets, out var run);
             Invariant.Holds(exists);
-            (low, high) = run.NumberInCluster < number ? (middle + 1, high) : (low, middle);
+            (low, high) = run.OutcomeNumberInCluster < number ? (middle + 1, high) : (low, middle);
         }
 
         return low;
     }
 
     /// <summary>Reads the runs at positions [start, end), oldest first.</summary>
-    public void Read(long start, long end, List<DeadRun> into)
+    public void ReadRange(long start, long end, List<DeadRun> into)
     {
-        var halves = _halves.EnumerateFrom(2 * start);
-        for (var i = start; i < end && TryReadNext(ref halves, out var run); i++)
+        var tickets = _packedTicketPairs.EnumerateFrom(2 * start);
+        for (var i = start; i < end && TryReadNext(ref tickets, out var run); i++)
         {
             into.Add(run);
         }
@@ -57,24 +57,24 @@ internal sealed class DeadRuns(ChunkPool pool, int hours)
 
     public void RemoveFirst()
     {
-        _halves.RemoveFirst();
-        _halves.RemoveFirst();
+        _packedTicketPairs.RemoveFirst();
+        _packedTicketPairs.RemoveFirst();
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_halves);
+    public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_packedTicketPairs);
 
-    private static bool TryReadNext(ref TicketList.Enumerator halves, out DeadRun run)
+    private static bool TryReadNext(ref TicketList.Enumerator tickets, out DeadRun run)
     {
         run = default;
-        if (!halves.MoveNext())
+        if (!tickets.MoveNext())
         {
             return false;
         }
 
-        var (seq, expiresMs) = halves.Current;
-        var hasSecond = halves.MoveNext();
+        var (seq, expiresMs) = tickets.Current;
+        var hasSecond = tickets.MoveNext();
         Invariant.Holds(hasSecond);
-        var (numberInQueue, numberInCluster) = halves.Current;
+        var (numberInQueue, numberInCluster) = tickets.Current;
         run = new DeadRun(
             (long)seq, (long)expiresMs, (long)numberInQueue, (long)(numberInCluster >> 1), (numberInCluster & 1) != 0);
         return true;
@@ -83,4 +83,4 @@ internal sealed class DeadRuns(ChunkPool pool, int hours)
 
 /// <summary>The fields that determine a dead run's retention.</summary>
 internal readonly record struct DeadRun(
-    long Seq, long ExpiresMs, long NumberInQueue, long NumberInCluster, bool IsUnknown);
+    long Seq, long ExpiresAtMs, long OutcomeNumberInQueue, long OutcomeNumberInCluster, bool IsOutcomeUnknown);

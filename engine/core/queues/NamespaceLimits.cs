@@ -15,13 +15,13 @@ public readonly record struct NamespaceLimits(
     long Queues = 0, long Schedules = 0, long Jobs = 0, long PayloadBytes = 0, long SubmitsPerSecond = 0)
 {
     public static NamespaceLimits Default { get; } = new(
-        Limits.QueuesPerNamespaceDefault, Limits.SchedulesPerNamespaceDefault, Limits.JobsMax,
-        Limits.PayloadBytesPerNamespaceMax, Limits.RateMax);
+        Limits.DefaultQueueQuota, Limits.DefaultScheduleQuota, Limits.MaxLiveJobs,
+        Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
 
     /// <summary>The maximum number of retained versions of unique keys and schedule names.</summary>
-    public long Versions => Jobs == Limits.JobsMax ? Limits.VersionsPerNamespaceDefault : Jobs * Limits.VersionsPerJob;
+    public long MaxVersions => Jobs == Limits.MaxLiveJobs ? Limits.DefaultVersionQuota : Jobs * Limits.VersionQuotaPerJob;
 
-    public Rate SubmitRate => SubmitsPerSecond == Limits.RateMax
+    public Rate SubmitRate => SubmitsPerSecond == Limits.MaxJobsPerRatePeriod
         ? default
         : new Rate((int)SubmitsPerSecond, 1_000, (int)SubmitsPerSecond);
 

@@ -13,96 +13,96 @@ internal sealed class QueueCommands(
 {
     public Result Put(PutNamespace put)
     {
-        if (put.ScheduleIntervalMs is < 0 or > Limits.ScheduleIntervalMsMax || !CommandBounds.IsValid(put.Limits))
+        if (put.ScheduleIntervalMs is < 0 or > Limits.MaxScheduleIntervalFloorMs || !CommandBounds.IsValid(put.Limits))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
         if (!queues.TryFindNamespace(put.Name, out var space))
         {
             if (!queues.HasCapacityForNamespace)
             {
-                return Result.Of(ResultCode.TooManyNamespaces);
+                return Result.FromCode(ResultCode.TooManyNamespaces);
             }
 
             space = queues.AddNamespace(put.Name);
         }
 
-        space.CreateQueues = put.CreateQueues ?? space.CreateQueues;
-        space.ScheduleIntervalMs = put.ScheduleIntervalMs > 0 ? put.ScheduleIntervalMs : space.ScheduleIntervalMs;
+        space.AutoCreatesQueues = put.CreateQueues ?? space.AutoCreatesQueues;
+        space.MinScheduleIntervalMs = put.ScheduleIntervalMs > 0 ? put.ScheduleIntervalMs : space.MinScheduleIntervalMs;
         space.SetLimits(put.Limits, entry.SteadyMs);
-        return Result.Of(ResultCode.Done);
+        return Result.FromCode(ResultCode.Done);
     }
 
     public Result Put(PutQueue put)
     {
         if (!queues.TryFindNamespace(put.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         if (!CommandBounds.IsValid(put.Defaults) || !CommandBounds.IsValid(put.Limits)
             || !CommandBounds.IsValid(put.History)
-            || put.AgingMs is < 0 or > Limits.AgingMsMax || !Enum.IsDefined(put.Ordering))
+            || put.AgingMs is < 0 or > Limits.MaxPriorityAgingMs || !Enum.IsDefined(put.Ordering))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var isKnown = space.Queues.TryGetValue(put.Name, out var number);
-        if (!isKnown && put.Application != 0 && !space.CreateQueues)
+        var isKnown = space.QueueNumbersByName.TryGetValue(put.Name, out var number);
+        if (!isKnown && put.Application != 0 && !space.AutoCreatesQueues)
         {
-            return Result.Of(ResultCode.QueueNotFound);
+            return Result.FromCode(ResultCode.QueueNotFound);
         }
 
-        if (!isKnown && queues.CapacityFor(space) is not ResultCode.Done and var rejection)
+        if (!isKnown && queues.CheckQueueQuota(space) is not ResultCode.Done and var rejection)
         {
-            return Result.Of(rejection);
+            return Result.FromCode(rejection);
         }
 
         var queue = isKnown ? queues[number] : queues.AddQueue(space, put.Name);
         if (put.Application != 0)
         {
-            return Result.Of(Declare(queue, put.Application, put.Limits));
+            return Result.FromCode(SetDeclaredLimits(queue, put.Application, put.Limits));
         }
 
-        var isSwitched = (put.Ordering == KeyOrdering.None) != (queue.Ordering == KeyOrdering.None);
-        if ((put.Ordering != queue.Ordering && queue.BlockedKeys > 0)
-            || (isSwitched && queue.Scheduled + queue.Ready + queue.Leased > 0))
+        var togglesOrdering = (put.Ordering == KeyOrdering.None) != (queue.Ordering == KeyOrdering.None);
+        if ((put.Ordering != queue.Ordering && queue.BlockedKeyCount > 0)
+            || (togglesOrdering && queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount > 0))
         {
-            return Result.Of(ResultCode.OrderingInUse);
+            return Result.FromCode(ResultCode.OrderingInUse);
         }
 
         // Every limit in an operator's command becomes the operator's, even if its value does not change.
-        queue.Declared = put.ResetsDeclared ? LimitKinds.None : queue.Declared & ~put.Limits.Kinds;
-        queue.Defaults = put.Defaults with { Delivery = Delivery.AtLeastOnce };
-        (queue.AgingMs, queue.Ordering) = (put.AgingMs, put.Ordering);
-        queues.SetHistory(queue, put.History);
-        ready.SetLimits(queue, put.Limits.With(queue.Declared, queue.Limits));
-        return Result.Of(ResultCode.Done);
+        queue.DeclaredLimitKinds = put.ResetsDeclared ? LimitKinds.None : queue.DeclaredLimitKinds & ~put.Limits.ConfiguredKinds;
+        queue.DefaultPolicy = put.Defaults with { Delivery = Delivery.AtLeastOnce };
+        (queue.PriorityAgingMs, queue.Ordering) = (put.AgingMs, put.Ordering);
+        queues.SetRetention(queue, put.History);
+        ready.SetQueueLimits(queue, put.Limits.WithLimitsFrom(queue.DeclaredLimitKinds, queue.Limits));
+        return Result.FromCode(ResultCode.Done);
     }
 
     /// <summary>Replaces the limits that an application has declared. An operator's limits stay as they are.</summary>
-    private ResultCode Declare(QueueState queue, long application, QueueLimits limits)
+    private ResultCode SetDeclaredLimits(QueueState queue, long application, QueueLimits limits)
     {
-        if (queue.Declared != LimitKinds.None && queue.DeclaredBy != application)
+        if (queue.DeclaredLimitKinds != LimitKinds.None && queue.DeclaringAppId != application)
         {
             return ResultCode.NotYourLimits;
         }
 
-        var overridden = queue.Limits.Kinds & ~queue.Declared;
-        (queue.Declared, queue.DeclaredBy) = (limits.Kinds & ~overridden, application);
-        ready.SetLimits(queue, limits.With(overridden, queue.Limits));
-        return queue.Declared == limits.Kinds ? ResultCode.Done : ResultCode.LimitOverridden;
+        var overridden = queue.Limits.ConfiguredKinds & ~queue.DeclaredLimitKinds;
+        (queue.DeclaredLimitKinds, queue.DeclaringAppId) = (limits.ConfiguredKinds & ~overridden, application);
+        ready.SetQueueLimits(queue, limits.WithLimitsFrom(overridden, queue.Limits));
+        return queue.DeclaredLimitKinds == limits.ConfiguredKinds ? ResultCode.Done : ResultCode.LimitOverridden;
     }
 
     public Result Delete(DeleteQueue delete)
     {
         if (!queues.TryFindNamespace(delete.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
-        return Result.Of(space.Queues.TryGetValue(delete.Name, out var number)
+        return Result.FromCode(space.QueueNumbersByName.TryGetValue(delete.Name, out var number)
             ? Delete(queues[number])
             : ResultCode.QueueNotFound);
     }
@@ -115,36 +115,36 @@ internal sealed class QueueCommands(
     {
         if (!queues.TryFindNamespace(delete.Name, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         var hasBatches = batches.Index.CountUnfinished(space.Number) > 0
             || batches.Index.HasPendingFollowUp(space.Number);
-        if (space.LiveJobs + space.FollowUps > 0 || space.Schedules > 0 || space.Sessions > 0
+        if (space.LiveJobCount + space.PendingFollowUpCount > 0 || space.ScheduleCount > 0 || space.SessionCount > 0
             || (hasBatches && !delete.EndsBatches) || space.Name == JobEngine.DefaultNamespace
-            || space.Queues.Values.Any(queue => queues[queue].ReadOnlyRow.BlockedKeys > 0))
+            || space.QueueNumbersByName.Values.Any(queue => queues[queue].ReadOnlyRow.BlockedKeyCount > 0))
         {
-            return Result.Of(ResultCode.NotEmpty);
+            return Result.FromCode(ResultCode.NotEmpty);
         }
 
-        while (space.Queues.Count > 0)
+        while (space.QueueNumbersByName.Count > 0)
         {
-            if (!entry.TrySpend(1))
+            if (!entry.TrySpendWorkUnits(1))
             {
-                return Result.Of(ResultCode.Partial);
+                return Result.FromCode(ResultCode.Partial);
             }
 
-            var code = Delete(queues[space.Queues.First().Value]);
+            var code = Delete(queues[space.QueueNumbersByName.First().Value]);
             Invariant.Holds(code == ResultCode.Done);
         }
 
-        if (!batches.TryRemoveAll(space.Number))
+        if (!batches.TryRemoveAllInNamespace(space.Number))
         {
-            return Result.Of(ResultCode.Partial);
+            return Result.FromCode(ResultCode.Partial);
         }
 
-        bulk.RemoveAll(space.Name);
-        builds.RemoveAll(space.Name);
+        bulk.RemoveAllInNamespace(space.Name);
+        builds.RemoveNamespaceSets(space.Name);
         tokens.Revoke(delete.Tokens);
         if (delete.Setting is { } setting)
         {
@@ -152,18 +152,18 @@ internal sealed class QueueCommands(
         }
 
         queues.DeleteNamespace(space);
-        return Result.Of(ResultCode.Done);
+        return Result.FromCode(ResultCode.Done);
     }
 
     private ResultCode Delete(QueueState queue)
     {
-        if (queue.Scheduled + queue.Ready + queue.Leased + queue.FollowUps + queue.BlockedKeys > 0
-            || queue.Schedules > 0 || queue.Sessions > 0)
+        if (queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount + queue.PendingFollowUpCount + queue.BlockedKeyCount > 0
+            || queue.ScheduleCount > 0 || queue.SessionCount > 0)
         {
             return ResultCode.NotEmpty;
         }
 
-        ready.SetLimits(queue, default);
+        ready.SetQueueLimits(queue, default);
         queues.Delete(queue);
         return ResultCode.Done;
     }
@@ -172,29 +172,29 @@ internal sealed class QueueCommands(
     {
         if (!queues.TryFindNamespace(pause.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
-        if (!space.Queues.TryGetValue(pause.Name, out var number))
+        if (!space.QueueNumbersByName.TryGetValue(pause.Name, out var number))
         {
-            return Result.Of(ResultCode.QueueNotFound);
+            return Result.FromCode(ResultCode.QueueNotFound);
         }
 
         if (!CommandBounds.IsValidNote(pause.Note))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
         var queue = queues[number];
-        var wasGrantable = queue.Grantable > 0;
+        var wasGrantable = queue.LeasableCount > 0;
         if (pause.IsPaused && !queue.IsPaused)
         {
-            entry.Effects.Recalled.Add(queue.Number);
+            entry.Effects.PausedQueues.Add(queue.Number);
         }
 
         queue.IsPaused = pause.IsPaused;
-        queue.Note = !pause.IsPaused ? "" : pause.Note.Length > 0 ? pause.Note : queue.Note;
+        queue.PauseNote = !pause.IsPaused ? "" : pause.Note.Length > 0 ? pause.Note : queue.PauseNote;
         ready.NotifyIfGrantable(queue, wasGrantable);
-        return Result.Of(ResultCode.Done);
+        return Result.FromCode(ResultCode.Done);
     }
 }

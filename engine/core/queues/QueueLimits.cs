@@ -3,28 +3,28 @@ namespace Sched.Engine;
 /// <summary>
 /// Lease limits for a whole queue and for each of its fairness keys. A lease must satisfy both limits.
 /// </summary>
-public readonly record struct QueueLimits(RunLimit All, RunLimit PerKey)
+public readonly record struct QueueLimits(RunLimit WholeQueue, RunLimit PerKey)
 {
-    public bool HasRate => All.Rate.IsSet || PerKey.Rate.IsSet;
+    public bool HasRateLimit => WholeQueue.Rate.IsSet || PerKey.Rate.IsSet;
 
     /// <summary>The limits that are set.</summary>
-    internal LimitKinds Kinds =>
-        (All.MaxConcurrency > 0 ? LimitKinds.Concurrency : LimitKinds.None)
-        | (All.Rate.IsSet ? LimitKinds.Rate : LimitKinds.None)
+    internal LimitKinds ConfiguredKinds =>
+        (WholeQueue.MaxConcurrency > 0 ? LimitKinds.Concurrency : LimitKinds.None)
+        | (WholeQueue.Rate.IsSet ? LimitKinds.Rate : LimitKinds.None)
         | (PerKey.MaxConcurrency > 0 ? LimitKinds.KeyConcurrency : LimitKinds.None)
         | (PerKey.Rate.IsSet ? LimitKinds.KeyRate : LimitKinds.None);
 
     /// <summary>Returns these limits, with those of the given kinds taken from <paramref name="other"/>.</summary>
-    internal QueueLimits With(LimitKinds kinds, QueueLimits other) => new(
+    internal QueueLimits WithLimitsFrom(LimitKinds kinds, QueueLimits other) => new(
         new RunLimit(
-            (kinds.HasFlag(LimitKinds.Concurrency) ? other : this).All.MaxConcurrency,
-            (kinds.HasFlag(LimitKinds.Rate) ? other : this).All.Rate),
+            (kinds.HasFlag(LimitKinds.Concurrency) ? other : this).WholeQueue.MaxConcurrency,
+            (kinds.HasFlag(LimitKinds.Rate) ? other : this).WholeQueue.Rate),
         new RunLimit(
             (kinds.HasFlag(LimitKinds.KeyConcurrency) ? other : this).PerKey.MaxConcurrency,
             (kinds.HasFlag(LimitKinds.KeyRate) ? other : this).PerKey.Rate));
 
     internal QueueLimits Serialize(ref SnapshotFields fields) =>
-        new(All.Serialize(ref fields), PerKey.Serialize(ref fields));
+        new(WholeQueue.Serialize(ref fields), PerKey.Serialize(ref fields));
 }
 
 /// <summary>A selection of a queue's four limits.</summary>

@@ -6,74 +6,74 @@ namespace Sched.Engine;
 /// </summary>
 internal struct QueueRow : IRow
 {
-    public long Scheduled;
-    public long Ready;
-    public long Leased;
-    public long Succeeded;
-    public long Dead;
-    public long Cancelled;
-    public long Expired;
-    public long Unknown;
-    public long Throttled;
+    public long ScheduledCount;
+    public long ReadyCount;
+    public long LeasedCount;
+    public long SucceededCount;
+    public long DeadCount;
+    public long CancelledCount;
+    public long ExpiredCount;
+    public long UnknownCount;
+    public long ThrottledCount;
     public long ConsecutiveFailures;
-    public long LastFailed;
-    public long RecoveredMs;
-    public long LiveFailed;
+    public long LastFailedRunSeq;
+    public long RecoveredAtMs;
+    public long LiveFailedCount;
     public long ThrottledUntilMs;
-    public long LastOutcome;
-    public long OutcomeFloor;
+    public long LastOutcomeNumber;
+    public long LastEvictedOutcome;
 
     /// <summary>Moving average of the run time of successful runs, in microseconds.</summary>
     public long MeanRunUs;
 
-    public RateLimiter Limiter;
-    public SessionActivity Successes;
-    public SessionActivity Openings;
-    public long NextIdleRecordMs;
+    public RateLimiter LeaseRateLimiter;
+    public SessionActivity RecentSuccessSessions;
+    public SessionActivity RecentlyOpenedSessions;
+    public long NextIdleSessionRecordMs;
     public uint LastRecordedSession;
-    public int Sessions;
-    public int Schedules;
-    public int FollowUps;
-    public int BlockedKeys;
-    public long KeptMs;
-    public int FirstSkipped;
-    public PriorityBands Bands;
+    public int SessionCount;
+    public int ScheduleCount;
+    public int PendingFollowUpCount;
+    public int BlockedKeyCount;
+    public long RetainUntilMs;
+    public int FirstSkippedSubqueue;
+    public PriorityBands BandsByPriority;
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
-    public readonly long Failed => LiveFailed + Dead + Unknown;
+    public readonly long FailedCount => LiveFailedCount + DeadCount + UnknownCount;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref Scheduled);
-        fields.Serialize(ref Ready);
-        fields.Serialize(ref Leased);
-        fields.Serialize(ref Succeeded);
-        fields.Serialize(ref Dead);
-        fields.Serialize(ref Cancelled);
-        fields.Serialize(ref Expired);
-        fields.Serialize(ref Unknown);
-        fields.Serialize(ref Throttled);
+        fields.Serialize(ref ScheduledCount);
+        fields.Serialize(ref ReadyCount);
+        fields.Serialize(ref LeasedCount);
+        fields.Serialize(ref SucceededCount);
+        fields.Serialize(ref DeadCount);
+        fields.Serialize(ref CancelledCount);
+        fields.Serialize(ref ExpiredCount);
+        fields.Serialize(ref UnknownCount);
+        fields.Serialize(ref ThrottledCount);
         fields.Serialize(ref ConsecutiveFailures);
-        fields.Serialize(ref LastFailed);
-        fields.Serialize(ref RecoveredMs);
-        fields.Serialize(ref LiveFailed);
+        fields.Serialize(ref LastFailedRunSeq);
+        fields.Serialize(ref RecoveredAtMs);
+        fields.Serialize(ref LiveFailedCount);
         fields.Serialize(ref ThrottledUntilMs);
-        fields.Serialize(ref LastOutcome);
-        fields.Serialize(ref OutcomeFloor);
+        fields.Serialize(ref LastOutcomeNumber);
+        fields.Serialize(ref LastEvictedOutcome);
         fields.Serialize(ref MeanRunUs);
-        fields.Serialize(ref Limiter.FullAt);
-        Successes.SerializeFields(ref fields);
-        Openings.SerializeFields(ref fields);
-        fields.Serialize(ref NextIdleRecordMs);
+        fields.Serialize(ref LeaseRateLimiter.RefilledAtFixedPoint);
+        RecentSuccessSessions.SerializeFields(ref fields);
+        RecentlyOpenedSessions.SerializeFields(ref fields);
+        fields.Serialize(ref NextIdleSessionRecordMs);
         fields.Serialize(ref LastRecordedSession);
-        fields.Serialize(ref Sessions);
-        fields.Serialize(ref Schedules);
-        fields.Serialize(ref FollowUps);
-        fields.Serialize(ref BlockedKeys);
-        fields.Serialize(ref KeptMs);
-        fields.Serialize(ref FirstSkipped);
-        foreach (ref var band in Bands[..])
+        fields.Serialize(ref SessionCount);
+        fields.Serialize(ref ScheduleCount);
+        fields.Serialize(ref PendingFollowUpCount);
+        fields.Serialize(ref BlockedKeyCount);
+        fields.Serialize(ref RetainUntilMs);
+        fields.Serialize(ref FirstSkippedSubqueue);
+        foreach (ref var band in BandsByPriority[..])
         {
             band.SerializeFields(ref fields);
         }

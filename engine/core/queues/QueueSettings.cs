@@ -6,34 +6,34 @@ namespace Sched.Engine;
 internal struct QueueSettings
 {
     public long PurgeAtMs;
-    public RunPolicy Defaults;
+    public RunPolicy DefaultPolicy;
     public QueueLimits Limits;
-    public RetentionPolicy History;
-    public long AgingMs;
+    public RetentionPolicy Retention;
+    public long PriorityAgingMs;
     public KeyOrdering Ordering;
     public bool IsPaused;
-    public string Note;
+    public string PauseNote;
 
     /// <summary>The limits that an application has declared in code. An operator has set the others.</summary>
-    public LimitKinds Declared;
+    public LimitKinds DeclaredLimitKinds;
 
     /// <summary>The ID of the application that has declared them. It has no meaning if there are none.</summary>
-    public long DeclaredBy;
+    public long DeclaringAppId;
 
-    public static QueueSettings None => new() { Defaults = RunPolicy.Unset, Note = "" };
+    public static QueueSettings Empty => new() { DefaultPolicy = RunPolicy.Unset, PauseNote = "" };
 
     // Do not reorder the initializers: their order defines the serialized format.
     public readonly QueueSettings Serialize(ref SnapshotFields fields) => new()
     {
         PurgeAtMs = fields.Serialize(PurgeAtMs),
-        Defaults = Defaults.Serialize(ref fields),
+        DefaultPolicy = DefaultPolicy.Serialize(ref fields),
         Limits = Limits.Serialize(ref fields),
-        History = fields.Serialize(History),
-        AgingMs = fields.Serialize(AgingMs),
+        Retention = fields.Serialize(Retention),
+        PriorityAgingMs = fields.Serialize(PriorityAgingMs),
         Ordering = fields.Serialize(Ordering),
         IsPaused = fields.Serialize(IsPaused),
-        Note = fields.Serialize(Note),
-        Declared = fields.Serialize(Declared),
-        DeclaredBy = fields.Serialize(DeclaredBy),
+        PauseNote = fields.Serialize(PauseNote),
+        DeclaredLimitKinds = fields.Serialize(DeclaredLimitKinds),
+        DeclaringAppId = fields.Serialize(DeclaringAppId),
     };
 }

@@ -5,10 +5,10 @@ namespace Sched.Engine;
 /// <summary>One queue: its policy, its ready runs by priority, and its counters.</summary>
 internal sealed class QueueState(uint number, uint namespaceNumber, string name, PagedTable<QueueRow> rows)
 {
-    private QueueSettings _settings = QueueSettings.None;
+    private QueueSettings _settings = QueueSettings.Empty;
 
     public uint Number { get; } = number;
-    public uint Namespace { get; } = namespaceNumber;
+    public uint NamespaceNumber { get; } = namespaceNumber;
     public string Name { get; } = name;
 
     public QueueSettings Settings
@@ -17,18 +17,18 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
         set
         {
             _settings = value;
-            Defaults = value.Defaults;
+            DefaultPolicy = value.DefaultPolicy;
         }
     }
 
     /// <summary>The default policy set by an operator. Unset fields fall back to built-in defaults.</summary>
-    public RunPolicy Defaults
+    public RunPolicy DefaultPolicy
     {
-        get => _settings.Defaults;
+        get => _settings.DefaultPolicy;
         set
         {
-            _settings.Defaults = value;
-            EffectivePolicy = value.WithDefaults(RunPolicy.Default);
+            _settings.DefaultPolicy = value;
+            EffectivePolicy = value.WithQueueDefaults(RunPolicy.Default);
         }
     }
 
@@ -37,88 +37,88 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
 
     public ref QueueLimits Limits => ref _settings.Limits;
 
-    public ref RetentionPolicy History => ref _settings.History;
+    public ref RetentionPolicy Retention => ref _settings.Retention;
 
-    /// <summary>See <see cref="QueueView.AgingMs"/>.</summary>
-    public ref long AgingMs => ref _settings.AgingMs;
+    /// <summary>See <see cref="QueueView.PriorityAgingMs"/>.</summary>
+    public ref long PriorityAgingMs => ref _settings.PriorityAgingMs;
 
     public ref KeyOrdering Ordering => ref _settings.Ordering;
 
     /// <summary>The number of keys whose head is dead or unknown.</summary>
-    public ref int BlockedKeys => ref Row.BlockedKeys;
+    public ref int BlockedKeyCount => ref WritableRow.BlockedKeyCount;
 
-    /// <summary>See <see cref="QueueSettings.Declared"/>.</summary>
-    public ref LimitKinds Declared => ref _settings.Declared;
+    /// <summary>See <see cref="QueueSettings.DeclaredLimitKinds"/>.</summary>
+    public ref LimitKinds DeclaredLimitKinds => ref _settings.DeclaredLimitKinds;
 
-    /// <summary>See <see cref="QueueSettings.DeclaredBy"/>.</summary>
-    public ref long DeclaredBy => ref _settings.DeclaredBy;
+    /// <summary>See <see cref="QueueSettings.DeclaringAppId"/>.</summary>
+    public ref long DeclaringAppId => ref _settings.DeclaringAppId;
 
     /// <summary>
-    /// For a deleted queue, when to check whether its history has expired; 0 if not deleted. Set to <see cref="Free"/>
+    /// For a deleted queue, when to check whether its history has expired; 0 if not deleted. Set to <see cref="PurgedMarker"/>
     /// once the queue ID can be reused.
     /// </summary>
     public ref long PurgeAtMs => ref _settings.PurgeAtMs;
 
-    public const long Free = -1;
+    public const long PurgedMarker = -1;
 
     /// <summary>An operator has paused the queue, so no runs are leased.</summary>
     public ref bool IsPaused => ref _settings.IsPaused;
 
     /// <summary>A human-readable reason for the pause; empty if not paused.</summary>
-    public ref string Note => ref _settings.Note;
+    public ref string PauseNote => ref _settings.PauseNote;
 
     /// <summary>
     /// Read-only access to the queue's row. Prefer it for reads, because the writable properties trigger copy-on-write
     /// while a snapshot is in progress.
     /// </summary>
-    public ref readonly QueueRow ReadOnlyRow => ref rows.Peek((int)Number - 1);
+    public ref readonly QueueRow ReadOnlyRow => ref rows.GetReadOnly((int)Number - 1);
 
     // The number of runs in each state. Expired is a cumulative total; the others are current counts.
-    public ref long Scheduled => ref Row.Scheduled;
-    public ref long Ready => ref Row.Ready;
-    public ref long Leased => ref Row.Leased;
-    public ref long Expired => ref Row.Expired;
+    public ref long ScheduledCount => ref WritableRow.ScheduledCount;
+    public ref long ReadyCount => ref WritableRow.ReadyCount;
+    public ref long LeasedCount => ref WritableRow.LeasedCount;
+    public ref long ExpiredCount => ref WritableRow.ExpiredCount;
 
     /// <summary>
     /// The number of ready runs that cannot be leased because of their fairness key's limit or order.
     /// </summary>
-    public ref long Throttled => ref Row.Throttled;
+    public ref long ThrottledCount => ref WritableRow.ThrottledCount;
 
     /// <summary>The number of attempts that have failed since the last success.</summary>
-    public ref long ConsecutiveFailures => ref Row.ConsecutiveFailures;
+    public ref long ConsecutiveFailures => ref WritableRow.ConsecutiveFailures;
 
     /// <summary>The most recently failed run; 0 if a run has succeeded since.</summary>
-    public ref long LastFailed => ref Row.LastFailed;
+    public ref long LastFailedRunSeq => ref WritableRow.LastFailedRunSeq;
 
     /// <summary>When a run last succeeded after many consecutive failures; 0 for never.</summary>
-    public ref long RecoveredMs => ref Row.RecoveredMs;
+    public ref long RecoveredAtMs => ref WritableRow.RecoveredAtMs;
 
     /// <summary>The number of live runs whose last attempt failed.</summary>
-    public ref long LiveFailed => ref Row.LiveFailed;
+    public ref long LiveFailedCount => ref WritableRow.LiveFailedCount;
 
-    public ref RateLimiter Limiter => ref Row.Limiter;
+    public ref RateLimiter LeaseRateLimiter => ref WritableRow.LeaseRateLimiter;
 
     /// <summary>Sessions that recently completed a run from this queue successfully.</summary>
-    public ref SessionActivity Successes => ref Row.Successes;
+    public ref SessionActivity RecentSuccessSessions => ref WritableRow.RecentSuccessSessions;
 
     /// <summary>Sessions recently opened for this queue.</summary>
-    public ref SessionActivity Openings => ref Row.Openings;
+    public ref SessionActivity RecentlyOpenedSessions => ref WritableRow.RecentlyOpenedSessions;
 
     /// <summary>The number of open sessions that pull from this queue.</summary>
-    public ref int Sessions => ref Row.Sessions;
+    public ref int SessionCount => ref WritableRow.SessionCount;
 
     /// <summary>The number of schedules whose jobs go to this queue.</summary>
-    public ref int Schedules => ref Row.Schedules;
+    public ref int ScheduleCount => ref WritableRow.ScheduleCount;
 
     /// <summary>The number of follow-up jobs that are still pending for this queue's finished jobs.</summary>
-    public ref int FollowUps => ref Row.FollowUps;
+    public ref int PendingFollowUpCount => ref WritableRow.PendingFollowUpCount;
 
     /// <summary>
     /// Finished runs or old schedule revisions may refer to the queue until this time, on the steady clock.
     /// </summary>
-    public long KeptMs => ReadOnlyRow.KeptMs;
+    public long RetainUntilMs => ReadOnlyRow.RetainUntilMs;
 
-    public void KeepUntil(long ms) => Row.KeptMs = Math.Max(Row.KeptMs, ms);
+    public void ExtendRetentionTo(long ms) => WritableRow.RetainUntilMs = Math.Max(WritableRow.RetainUntilMs, ms);
 
     /// <summary>Records the queue's most recent session that has a stored session record.</summary>
     /// <param name="session">The session's internal number.</param>
@@ -127,16 +127,16 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// may be stored.
     /// </param>
     public void SetLastRecordedSession(uint session, long nextIdleRecordMs) =>
-        (Row.LastRecordedSession, Row.NextIdleRecordMs) = (session, nextIdleRecordMs);
+        (WritableRow.LastRecordedSession, WritableRow.NextIdleSessionRecordMs) = (session, nextIdleRecordMs);
 
     /// <summary>The head of the linked list of skipped-run subqueues; 0 or less if the list is empty.</summary>
-    public ref int FirstSkipped => ref Row.FirstSkipped;
+    public ref int FirstSkippedSubqueue => ref WritableRow.FirstSkippedSubqueue;
 
     /// <summary>The time when the queue's rate limit allows the next lease; 0 if the queue is not throttled.</summary>
-    public ref long ThrottledUntilMs => ref Row.ThrottledUntilMs;
+    public ref long ThrottledUntilMs => ref WritableRow.ThrottledUntilMs;
 
     /// <summary>How many ready runs could be leased now, given enough workers.</summary>
-    public long Grantable
+    public long LeasableCount
     {
         get
         {
@@ -146,36 +146,36 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
                 return 0;
             }
 
-            var inFlightMax = Limits.All.MaxConcurrency;
-            var capacity = inFlightMax == 0 ? long.MaxValue : Math.Max(0, inFlightMax - row.Leased);
-            return Math.Min(row.Ready - row.Throttled, capacity);
+            var maxConcurrency = Limits.WholeQueue.MaxConcurrency;
+            var capacity = maxConcurrency == 0 ? long.MaxValue : Math.Max(0, maxConcurrency - row.LeasedCount);
+            return Math.Min(row.ReadyCount - row.ThrottledCount, capacity);
         }
     }
 
     /// <summary>Sequence number of this queue's newest outcome.</summary>
-    public ref long LastOutcome => ref Row.LastOutcome;
+    public ref long LastOutcomeNumber => ref WritableRow.LastOutcomeNumber;
 
     /// <summary>Outcomes up to this sequence number have been evicted.</summary>
-    public ref long OutcomeFloor => ref Row.OutcomeFloor;
+    public ref long LastEvictedOutcome => ref WritableRow.LastEvictedOutcome;
 
     /// <summary>
     /// Dead runs that still have their payload, grouped by retention period; null until the first one is added.
     /// </summary>
-    public List<DeadRuns>? DeadRuns { get; private set; }
+    public List<DeadRuns>? DeadRunLists { get; private set; }
 
     /// <summary>
     /// The number of runs that one fairness key may lease in its round-robin turn, chosen so that they add up to about
-    /// <see cref="Engine.Limits.TurnMs"/> of run time.
+    /// <see cref="Engine.Limits.FairnessTimeSliceMs"/> of run time.
     /// </summary>
-    public int RunsPerTurn => (int)Math.Clamp(
-        Engine.Limits.TurnMs * 1_000L / Math.Max(1, ReadOnlyRow.MeanRunUs), 1, Engine.Limits.Quantum);
+    public int RunsPerFairnessTurn => (int)Math.Clamp(
+        Engine.Limits.FairnessTimeSliceMs * 1_000L / Math.Max(1, ReadOnlyRow.MeanRunUs), 1, Engine.Limits.MaxRunsPerFairnessTurn);
 
-    public ref PriorityBand this[int priority] => ref Row.Bands[priority];
+    public ref PriorityBand this[int priority] => ref WritableRow.BandsByPriority[priority];
 
     // Queue IDs are 1-based and slots are 0-based. Rows are never removed, so the mapping is fixed.
-    private ref QueueRow Row => ref rows[(int)Number - 1];
+    private ref QueueRow WritableRow => ref rows[(int)Number - 1];
 
-    public ref PriorityBand BandOf(int priority, PagedTable<SubqueueRow> subqueues)
+    public ref PriorityBand GetOrCreateBand(int priority, PagedTable<SubqueueRow> subqueues)
     {
         ref var band = ref this[priority];
         if (!band.IsCreated)
@@ -190,67 +190,67 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// Gets or creates the list of dead runs with the given retention. A queue has several such lists if its retention
     /// setting has changed.
     /// </summary>
-    public DeadRuns DeadRunsOf(int hours, ChunkPool pool)
+    public DeadRuns GetOrCreateDeadRuns(int hours, ChunkPool pool)
     {
-        DeadRuns ??= [];
-        var dead = DeadRuns.Find(each => each.Hours == hours);
+        DeadRunLists ??= [];
+        var dead = DeadRunLists.Find(each => each.RetentionHours == hours);
         if (dead is null)
         {
             dead = new DeadRuns(pool, hours);
-            DeadRuns.Add(dead);
+            DeadRunLists.Add(dead);
         }
 
         return dead;
     }
 
     /// <summary>Adjusts the run count for a state. The change may be negative.</summary>
-    public void Count(RunState state, int change)
+    public void AdjustRunCount(RunState state, int delta)
     {
-        ref var row = ref Row;
+        ref var row = ref WritableRow;
         switch (state)
         {
             case RunState.Scheduled:
-                row.Scheduled += change;
+                row.ScheduledCount += delta;
                 break;
             case RunState.Ready:
-                row.Ready += change;
+                row.ReadyCount += delta;
                 break;
             case RunState.Leased:
-                row.Leased += change;
+                row.LeasedCount += delta;
                 break;
             case RunState.Succeeded:
-                row.Succeeded += change;
+                row.SucceededCount += delta;
                 break;
             case RunState.Dead:
-                row.Dead += change;
+                row.DeadCount += delta;
                 break;
             case RunState.Cancelled:
-                row.Cancelled += change;
+                row.CancelledCount += delta;
                 break;
             case RunState.Expired:
-                row.Expired += change;
+                row.ExpiredCount += delta;
                 break;
             case RunState.Unknown:
-                row.Unknown += change;
+                row.UnknownCount += delta;
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(state), state, "Queues do not count this state.");
         }
 
-        Invariant.Holds(row.Scheduled >= 0);
-        Invariant.Holds(row.Ready >= 0);
-        Invariant.Holds(row.Leased >= 0);
+        Invariant.Holds(row.ScheduledCount >= 0);
+        Invariant.Holds(row.ReadyCount >= 0);
+        Invariant.Holds(row.LeasedCount >= 0);
     }
 
     /// <summary>
     /// Adds the duration of successful runs to the queue's moving average, in which recent samples weigh more.
     /// </summary>
-    public void RecordRunTime(long us, int runs)
+    public void RecordRunTime(long runTimeUs, int runs)
     {
-        ref var row = ref Row;
-        for (; runs > 0 && row.MeanRunUs != us; runs--)
+        ref var row = ref WritableRow;
+        for (; runs > 0 && row.MeanRunUs != runTimeUs; runs--)
         {
-            row.MeanRunUs += (us - row.MeanRunUs) / 16;
+            row.MeanRunUs += (runTimeUs - row.MeanRunUs) / 16;
         }
     }
 
@@ -258,15 +258,15 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// Frees all tickets of a queue that has no ready runs. Any tickets still in such a queue are stale, left behind by
     /// runs that finished or moved.
     /// </summary>
-    public void DropTickets(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
+    public void DropStaleTickets(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
     {
-        Invariant.Holds(Ready == 0);
-        Invariant.Holds(Throttled == 0);
-        foreach (ref var band in Row.Bands[..])
+        Invariant.Holds(ReadyCount == 0);
+        Invariant.Holds(ThrottledCount == 0);
+        foreach (ref var band in WritableRow.BandsByPriority[..])
         {
             if (band.IsCreated)
             {
-                band.Clear(subqueues, pool);
+                band.ClearTickets(subqueues, pool);
             }
         }
     }
@@ -275,31 +275,31 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     {
         ref readonly var row = ref ReadOnlyRow;
         return new QueueView(
-            Number, Namespace, Name, row.Scheduled, row.Ready, row.Leased, Defaults)
+            Number, NamespaceNumber, Name, row.ScheduledCount, row.ReadyCount, row.LeasedCount, DefaultPolicy)
         {
-            Succeeded = row.Succeeded,
-            Dead = row.Dead,
-            Cancelled = row.Cancelled,
-            Expired = row.Expired,
-            Unknown = row.Unknown,
-            Throttled = row.Throttled,
+            SucceededCount = row.SucceededCount,
+            DeadCount = row.DeadCount,
+            CancelledCount = row.CancelledCount,
+            ExpiredCount = row.ExpiredCount,
+            UnknownCount = row.UnknownCount,
+            ThrottledCount = row.ThrottledCount,
             ConsecutiveFailures = row.ConsecutiveFailures,
-            LastFailed = row.LastFailed,
-            RecoveredMs = row.RecoveredMs,
-            Failed = row.Failed,
+            LastFailedRunSeq = row.LastFailedRunSeq,
+            RecoveredAtMs = row.RecoveredAtMs,
+            FailedCount = row.FailedCount,
             Limits = Limits,
-            DeclaredLimits = Limits.With(~Declared, default),
-            History = History,
-            AgingMs = AgingMs,
+            DeclaredLimits = Limits.WithLimitsFrom(~DeclaredLimitKinds, default),
+            Retention = Retention,
+            PriorityAgingMs = PriorityAgingMs,
             Ordering = Ordering,
-            BlockedKeys = row.BlockedKeys,
+            BlockedKeyCount = row.BlockedKeyCount,
             IsPaused = IsPaused,
-            Note = Note,
+            PauseNote = PauseNote,
             IsDeleted = PurgeAtMs != 0,
-            Schedules = row.Schedules,
-            FollowUps = row.FollowUps,
-            Sessions = row.Sessions,
-            LastSession = row.Sessions > 0 ? row.Openings.Latest : row.LastRecordedSession,
+            ScheduleCount = row.ScheduleCount,
+            PendingFollowUpCount = row.PendingFollowUpCount,
+            SessionCount = row.SessionCount,
+            LastSessionNumber = row.SessionCount > 0 ? row.RecentlyOpenedSessions.LatestSessionId : row.LastRecordedSession,
         };
     }
 }

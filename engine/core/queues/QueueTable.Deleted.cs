@@ -5,93 +5,93 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class QueueTable
 {
-    private const int PurgedPerCommand = 1_000;
+    private const int MaxPurgesPerCommand = 1_000;
 
-    private readonly SortedSet<(long AtMs, uint Queue)> _pendingPurge = [];
-    private readonly SortedSet<uint> _free = [];
+    private readonly SortedSet<(long AtMs, uint Queue)> _queuesPendingPurge = [];
+    private readonly SortedSet<uint> _freeQueueIds = [];
 
     /// <summary>Deletes a queue without live runs, schedules and sessions.</summary>
     public void Delete(QueueState queue)
     {
         Invariant.Holds(queue.PurgeAtMs == 0);
-        Invariant.Holds(queue.Scheduled + queue.Ready + queue.Leased == 0);
-        Invariant.Holds(queue.Schedules + queue.FollowUps == 0);
-        Invariant.Holds(queue.Sessions == 0);
-        (queue.ConsecutiveFailures, queue.LastFailed, queue.RecoveredMs) = (0, 0, 0);
-        SpaceOf(queue.Number).Queues.Remove(queue.Name);
+        Invariant.Holds(queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount == 0);
+        Invariant.Holds(queue.ScheduleCount + queue.PendingFollowUpCount == 0);
+        Invariant.Holds(queue.SessionCount == 0);
+        (queue.ConsecutiveFailures, queue.LastFailedRunSeq, queue.RecoveredAtMs) = (0, 0, 0);
+        GetNamespaceOfQueue(queue.Number).QueueNumbersByName.Remove(queue.Name);
 
         // Keep the deleted queue long enough for the rate limiter state of the queue and its keys to expire.
-        queue.KeepUntil(entry.SteadyMs + Limits.HistoryKeptMsMin);
-        queue.PurgeAtMs = queue.KeptMs;
-        RegisterDeleted(queue);
+        queue.ExtendRetentionTo(entry.SteadyMs + Limits.MinRetentionMs);
+        queue.PurgeAtMs = queue.RetainUntilMs;
+        RegisterDeletedQueue(queue);
     }
 
     public void DeleteNamespace(NamespaceState space)
     {
-        Invariant.Holds(space.Queues.Count == 0);
+        Invariant.Holds(space.QueueNumbersByName.Count == 0);
         space.IsDeleted = true;
-        _namespaceNumbers.Remove(space.Name);
+        _namespaceIdByName.Remove(space.Name);
     }
 
     /// <summary>
     /// Adjusts a queue's schedule count. Also keeps the queue's ID reserved while old schedule revisions can still be
     /// restored, because they may refer to it.
     /// </summary>
-    public void CountSchedule(uint number, int change)
+    public void AdjustScheduleCount(uint number, int delta)
     {
         var queue = this[number];
-        queue.Schedules += change;
-        queue.KeepUntil(entry.SteadyMs + Limits.ChangesKeptMs);
-        Invariant.Holds(queue.Schedules >= 0);
+        queue.ScheduleCount += delta;
+        queue.ExtendRetentionTo(entry.SteadyMs + Limits.ScheduleChangeRetentionMs);
+        Invariant.Holds(queue.ScheduleCount >= 0);
     }
 
     /// <summary>Adjusts a queue's count of pending follow-ups.</summary>
-    public void CountFollowUp(uint number, int change)
+    public void AdjustFollowUpCount(uint number, int delta)
     {
-        this[number].FollowUps += change;
-        SpaceOf(number).FollowUps += change;
-        Invariant.Holds(this[number].FollowUps >= 0);
+        this[number].PendingFollowUpCount += delta;
+        GetNamespaceOfQueue(number).PendingFollowUpCount += delta;
+        Invariant.Holds(this[number].PendingFollowUpCount >= 0);
     }
 
     /// <summary>Lists the deleted queues of a namespace whose history is still retained.</summary>
-    public IEnumerable<uint> DeletedOf(NamespaceState space) => space.KeptQueues == 0
+    public IEnumerable<uint> ListDeletedQueues(NamespaceState space) => space.DeletedQueueCount == 0
         ? []
-        : _pendingPurge.Select(static each => each.Queue).Where(queue => this[queue].Namespace == space.Number);
+        : _queuesPendingPurge.Select(static each => each.Queue).Where(queue => this[queue].NamespaceNumber == space.Number);
 
     /// <summary>Frees the IDs of deleted queues whose history has expired, up to a fixed number per call.</summary>
-    public void PurgeDeleted()
+    public void PurgeDeletedQueues()
     {
         for (var i = 0;
-            i < PurgedPerCommand && _pendingPurge.Count > 0 && _pendingPurge.Min.AtMs <= entry.SteadyMs;
+            i < MaxPurgesPerCommand && _queuesPendingPurge.Count > 0 && _queuesPendingPurge.Min.AtMs <= entry.SteadyMs;
             i++)
         {
-            var queue = this[_pendingPurge.Min.Queue];
-            _pendingPurge.Remove(_pendingPurge.Min);
-            SpaceOf(queue.Number).KeptQueues--;
+            var queue = this[_queuesPendingPurge.Min.Queue];
+            _queuesPendingPurge.Remove(_queuesPendingPurge.Min);
+            GetNamespaceOfQueue(queue.Number).DeletedQueueCount--;
 
             // The queue may still be needed: a late ack may have replaced an outcome and left a follow-up pending, or
             // expired payloads may not be purged yet.
-            var isKept = queue.KeptMs > entry.SteadyMs || queue.DeadRuns is { Count: > 0 } || queue.FollowUps > 0;
+            var isKept = queue.RetainUntilMs > entry.SteadyMs || queue.DeadRunLists is { Count: > 0 } || queue.PendingFollowUpCount > 0;
             queue.PurgeAtMs = isKept
-                ? Math.Max(queue.KeptMs, entry.SteadyMs + Limits.HistoryKeptMsMin)
-                : QueueState.Free;
-            RegisterDeleted(queue);
+                ? Math.Max(queue.RetainUntilMs, entry.SteadyMs + Limits.MinRetentionMs)
+                : QueueState.PurgedMarker;
+            RegisterDeletedQueue(queue);
             if (!isKept)
             {
-                _queueStats.Forget(queue.Number);
+                _queueStats.ClearStats(queue.Number);
             }
         }
     }
 
-    private void RegisterDeleted(QueueState queue)
+    private void RegisterDeletedQueue(QueueState queue)
     {
-        if (queue.PurgeAtMs == QueueState.Free)
+        if (queue.PurgeAtMs == QueueState.PurgedMarker)
         {
-            _free.Add(queue.Number);
+            _freeQueueIds.Add(queue.Number);
             return;
         }
 
-        _pendingPurge.Add((queue.PurgeAtMs, queue.Number));
-        SpaceOf(queue.Number).KeptQueues++;
+        _queuesPendingPurge.Add((queue.PurgeAtMs, queue.Number));
+        GetNamespaceOfQueue(queue.Number).DeletedQueueCount++;
     }
 }

@@ -5,16 +5,16 @@ internal sealed partial class QueueTable : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.SerializeList(_namespaces, new NamespaceState(0, ""), SerializeNamespace, Register);
+        fields.SerializeList(_namespaces, new NamespaceState(0, ""), SerializeNamespace, AddToIndexes);
         fields.SerializeDeferred(
             _queues.Select(static queue => (queue, queue.Settings)),
-            (new QueueState(0, 0, "", _rows), QueueSettings.None),
+            (new QueueState(0, 0, "", _rows), QueueSettings.Empty),
             SerializeQueue,
-            Register);
-        _longestHistoryHours = fields.Serialize(_longestHistoryHours);
+            AddToIndexes);
+        _longestRetentionHours = fields.Serialize(_longestRetentionHours);
         fields.Serialize(_rows);
-        fields.SerializeList([.. AllDeadRuns()], (0U, new DeadRuns(pool, 0)), SerializeDeadRuns);
-        _dueCounts.SerializeFields(ref fields);
+        fields.SerializeList([.. ListAllDeadRuns()], (0U, new DeadRuns(pool, 0)), SerializeDeadRuns);
+        _dueCountsByMinute.SerializeFields(ref fields);
         _queueStats.SerializeFields(ref fields);
         _namespaceStats.SerializeFields(ref fields);
     }
@@ -27,38 +27,38 @@ internal sealed partial class QueueTable : ISnapshotPart
         return space;
     }
 
-    private void Register(NamespaceState space)
+    private void AddToIndexes(NamespaceState space)
     {
         _namespaces.Add(space);
         if (!space.IsDeleted)
         {
-            _namespaceNumbers.Add(space.Name, space.Number);
+            _namespaceIdByName.Add(space.Name, space.Number);
         }
     }
 
     private (QueueState, QueueSettings) SerializeQueue(
         ref SnapshotFields fields, (QueueState Queue, QueueSettings Settings) item) => (
         new QueueState(
-            fields.Serialize(item.Queue.Number), fields.Serialize(item.Queue.Namespace),
+            fields.Serialize(item.Queue.Number), fields.Serialize(item.Queue.NamespaceNumber),
             fields.Serialize(item.Queue.Name), _rows),
         item.Settings.Serialize(ref fields));
 
-    private void Register((QueueState Queue, QueueSettings Settings) read)
+    private void AddToIndexes((QueueState Queue, QueueSettings Settings) read)
     {
         read.Queue.Settings = read.Settings;
-        Register(read.Queue);
+        AddToIndexes(read.Queue);
     }
 
-    private IEnumerable<(uint Queue, DeadRuns Runs)> AllDeadRuns() =>
+    private IEnumerable<(uint Queue, DeadRuns Runs)> ListAllDeadRuns() =>
         from queue in _queues
-        where queue.DeadRuns is not null
-        from dead in queue.DeadRuns!
+        where queue.DeadRunLists is not null
+        from dead in queue.DeadRunLists!
         select (queue.Number, dead);
 
     private (uint Queue, DeadRuns Runs) SerializeDeadRuns(ref SnapshotFields fields, (uint Queue, DeadRuns Runs) dead)
     {
-        var (queue, hours) = (fields.Serialize(dead.Queue), fields.Serialize(dead.Runs.Hours));
-        var runs = fields.IsReading && !fields.IsCheck ? this[queue].DeadRunsOf(hours, pool) : dead.Runs;
+        var (queue, hours) = (fields.Serialize(dead.Queue), fields.Serialize(dead.Runs.RetentionHours));
+        var runs = fields.IsReading && !fields.IsVerifyOnly ? this[queue].GetOrCreateDeadRuns(hours, pool) : dead.Runs;
         runs.SerializeFields(ref fields);
         return (queue, runs);
     }

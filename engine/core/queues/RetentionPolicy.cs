@@ -5,7 +5,7 @@ public readonly record struct RetentionPolicy(int SucceededHours, int FailedHour
 {
     public const long HourMs = 3_600_000;
 
-    public int HoursOf(RunState state) => state == RunState.Succeeded
-        ? SucceededHours == 0 ? Limits.SuccessKeptHours : SucceededHours
-        : FailedHours == 0 ? Limits.FailureKeptHours : FailedHours;
+    public int GetRetentionHours(RunState state) => state == RunState.Succeeded
+        ? SucceededHours == 0 ? Limits.DefaultSuccessRetentionHours : SucceededHours
+        : FailedHours == 0 ? Limits.DefaultFailureRetentionHours : FailedHours;
 }

@@ -7,34 +7,34 @@ namespace Sched.Engine;
 internal struct SessionActivity
 {
     // How long activity counts as recent. Times are on the steady clock.
-    private const long RecentMs = 60_000;
+    private const long RecentWindowMs = 60_000;
 
-    private uint _session;
-    private long _recentUntilMs;
-    private long _othersRecentUntilMs;
+    private uint _latestSessionId;
+    private long _latestActiveUntilMs;
+    private long _othersActiveUntilMs;
 
     /// <summary>The most recently active session; 0 for none.</summary>
-    public readonly uint Latest => _session;
+    public readonly uint LatestSessionId => _latestSessionId;
 
-    public void Record(uint session, long nowMs)
+    public void RecordActivity(uint session, long nowMs)
     {
-        if (_session != session)
+        if (_latestSessionId != session)
         {
-            (_session, _othersRecentUntilMs) = (session, _recentUntilMs);
+            (_latestSessionId, _othersActiveUntilMs) = (session, _latestActiveUntilMs);
         }
 
-        _recentUntilMs = nowMs + RecentMs;
+        _latestActiveUntilMs = nowMs + RecentWindowMs;
     }
 
     /// <summary>Whether a different session was active within the last minute.</summary>
-    public readonly bool HasOtherSession(uint session, long nowMs) =>
-        nowMs < (_session == session ? _othersRecentUntilMs : _recentUntilMs);
+    public readonly bool IsOtherSessionActive(uint session, long nowMs) =>
+        nowMs < (_latestSessionId == session ? _othersActiveUntilMs : _latestActiveUntilMs);
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref _session);
-        fields.Serialize(ref _recentUntilMs);
-        fields.Serialize(ref _othersRecentUntilMs);
+        fields.Serialize(ref _latestSessionId);
+        fields.Serialize(ref _latestActiveUntilMs);
+        fields.Serialize(ref _othersActiveUntilMs);
     }
 }

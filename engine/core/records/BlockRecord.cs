@@ -4,8 +4,8 @@ namespace Sched.Engine;
 public readonly record struct BlockRecord
 {
     public long FirstSeq { get; init; }
-    public uint Namespace { get; init; }
-    public uint Queue { get; init; }
+    public uint NamespaceId { get; init; }
+    public uint QueueId { get; init; }
 
     /// <summary>The first job's due time, in ms since the cluster epoch.</summary>
     public long DueMs { get; init; }
@@ -13,48 +13,48 @@ public readonly record struct BlockRecord
     public long SubmittedMs { get; init; }
 
     /// <summary>The key of the first job's ID. The other jobs' keys are consecutive.</summary>
-    public NameKey FirstName { get; init; }
+    public NameKey FirstIdKey { get; init; }
 
     public JobBlock Jobs { get; init; }
 
-    public int Count => Jobs.Count;
+    public int JobCount => Jobs.Count;
 
     public BlockRecord Slice(int start, int count) => this with
     {
         FirstSeq = FirstSeq + start,
-        FirstName = FirstName.At(FirstName.Position + start),
+        FirstIdKey = FirstIdKey.WithPosition(FirstIdKey.PositionInSeries + start),
         Jobs = Jobs.Slice(start, count),
     };
 
-    public JobRecord JobAt(int i) => HeadAt(i) with { Id = Jobs.IdAt(i), Spec = Jobs.SpecAt(i) };
+    public JobRecord GetJobRecord(int i) => GetJobHeader(i) with { Id = Jobs.GetJobId(i), Spec = Jobs.GetJobSpec(i) };
 
-    public NameRecord NameAt(int i) => new()
+    public NameRecord GetNameRecord(int i) => new()
     {
-        Key = FirstName.At(FirstName.Position + i),
-        Seq = FirstSeq + i,
-        ContentHash = Jobs.HashAt(i),
+        LookupKey = FirstIdKey.WithPosition(FirstIdKey.PositionInSeries + i),
+        JobSeq = FirstSeq + i,
+        ContentHash = Jobs.GetContentHash(i),
     };
 
     /// <summary>Stores a separate job record and name record for each job in the block.</summary>
-    public void PutEach(IJobStore store)
+    public void StoreEachJob(IJobStore store)
     {
-        for (var i = 0; i < Count; i++)
+        for (var i = 0; i < JobCount; i++)
         {
-            store.Put(JobAt(i));
-            store.Put(NameAt(i));
+            store.Put(GetJobRecord(i));
+            store.Put(GetNameRecord(i));
         }
     }
 
     /// <summary>A job's record without its ID and body.</summary>
-    internal JobRecord HeadAt(int i) => new()
+    internal JobRecord GetJobHeader(int i) => new()
     {
         Seq = FirstSeq + i,
-        Namespace = Namespace,
-        Queue = Queue,
-        DueMs = DueMs + Jobs.DueOffsetAt(i),
-        DueIsDelay = Jobs.DueIsDelay && Jobs.DueMs + Jobs.DueOffsetAt(i) > 0,
+        NamespaceId = NamespaceId,
+        QueueId = QueueId,
+        DueMs = DueMs + Jobs.GetDueOffsetMs(i),
+        DueIsDelay = Jobs.DueIsDelay && Jobs.DueMs + Jobs.GetDueOffsetMs(i) > 0,
         SubmittedMs = SubmittedMs,
-        ContentHash = Jobs.HashAt(i),
-        Spec = Jobs.Spec with { ExternalBodyBytes = Jobs.BodyBytesAt(i) - Jobs.Spec.Body.Length },
+        ContentHash = Jobs.GetContentHash(i),
+        Spec = Jobs.Spec with { ExternalBodyBytes = Jobs.GetBodyBytes(i) - Jobs.Spec.Body.Length },
     };
 }

@@ -15,8 +15,8 @@ public sealed class CorruptRecordException : Exception
     {
     }
 
-    public static CorruptRecordException MissingJob(long seq) => new($"The record of job number {seq} is missing.");
+    public static CorruptRecordException ForMissingJob(long seq) => new($"The record of job number {seq} is missing.");
 
-    public static CorruptRecordException MissingOutcome(long seq) =>
+    public static CorruptRecordException ForMissingOutcome(long seq) =>
         new($"The outcome of job number {seq} is missing.");
 }

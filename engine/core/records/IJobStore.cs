@@ -2,7 +2,7 @@ namespace Sched.Engine;
 
 /// <summary>
 /// On-disk storage for engine records. Only the apply thread calls it. Records are immutable; the store reclaims those
-/// that the engine no longer needs. Reads see writes from earlier log entries; <see cref="EntryReads"/> overlays the
+/// that the engine no longer needs. Reads see writes from earlier log entries; <see cref="EntryRecordCache"/> overlays the
 /// current entry's writes.
 /// </summary>
 public interface IJobStore
@@ -14,13 +14,13 @@ public interface IJobStore
     void Put(in NameRecord record);
 
     /// <summary>Written once for jobs submitted as a block. Readers see individual job and name records.</summary>
-    void Put(in BlockRecord record) => record.PutEach(this);
+    void Put(in BlockRecord record) => record.StoreEachJob(this);
 
     /// <summary>Written when a run finishes or is deleted. A later record for the same run replaces it.</summary>
     void Put(in OutcomeRecord record);
 
     /// <summary>Written when many runs in a block succeed. Readers see individual outcomes.</summary>
-    void Put(in SuccessRecord record) => record.PutEach(this);
+    void Put(in SuccessRecord record) => record.StoreOutcomesSeparately(this);
 
     /// <summary>
     /// Written when a lease ends without finishing its run. A later record with the same token replaces it.
@@ -55,27 +55,27 @@ public interface IJobStore
 }
 
 /// <summary>The schedule occurrence that a run belongs to.</summary>
-/// <param name="Name">The schedule's name, to show even after the schedule is deleted.</param>
-/// <param name="Schedule">The schedule's sequence number. A recreated schedule gets a new sequence number.</param>
+/// <param name="ScheduleName">The schedule's name, to show even after the schedule is deleted.</param>
+/// <param name="ScheduleId">The schedule's sequence number. A recreated schedule gets a new sequence number.</param>
 /// <param name="FireTimeMs">The scheduled fire time.</param>
-public sealed record OccurrenceRef(ReadOnlyMemory<byte> Name, long Schedule, long FireTimeMs);
+public sealed record OccurrenceRef(ReadOnlyMemory<byte> ScheduleName, long ScheduleId, long FireTimeMs);
 
 /// <summary>The schedule-specific part of a record: its policy and calendar definition.</summary>
-public sealed record ScheduleTemplate(SchedulePolicy Rules, ReadOnlyMemory<byte> Definition);
+public sealed record ScheduleTemplate(SchedulePolicy Policy, ReadOnlyMemory<byte> Definition);
 
 /// <summary>
 /// Maps a client-supplied ID to its job. Because the record's key is a hash, an ID that is not a UUID is also stored in
-/// full, to detect collisions. The same record type tracks unique keys: <see cref="Seq"/> is then the last job to
+/// full, to detect collisions. The same record type tracks unique keys: <see cref="JobSeq"/> is then the last job to
 /// acquire the key, and <see cref="ContentHash"/> holds the key's scope.
 /// </summary>
 public readonly record struct NameRecord
 {
-    public NameKey Key { get; init; }
-    public long Seq { get; init; }
+    public NameKey LookupKey { get; init; }
+    public long JobSeq { get; init; }
     public ulong ContentHash { get; init; }
 
     /// <summary>The full ID if it is not a UUID; otherwise empty.</summary>
-    public ReadOnlyMemory<byte> Id { get; init; }
+    public ReadOnlyMemory<byte> FullJobId { get; init; }
 }
 
 /// <summary>How a run finished. <see cref="RetentionRules"/> decides how long the record is retained.</summary>
@@ -83,13 +83,13 @@ public readonly record struct OutcomeRecord
 {
     public long Seq { get; init; }
     public RunState State { get; init; }
-    public uint Queue { get; init; }
-    public FencingToken Token { get; init; }
+    public uint QueueId { get; init; }
+    public FencingToken FencingToken { get; init; }
 
-    /// <summary>The type of ack that the worker sent for the lease identified by <see cref="Token"/>.</summary>
+    /// <summary>The type of ack that the worker sent for the lease identified by <see cref="FencingToken"/>.</summary>
     public AckType AckType { get; init; }
 
-    public int Attempts { get; init; }
+    public int AttemptCount { get; init; }
 
     /// <summary>When the last attempt was leased; 0 if there was none.</summary>
     public long LeasedMs { get; init; }
@@ -100,18 +100,18 @@ public readonly record struct OutcomeRecord
     public long ExpiresMs { get; init; }
 
     /// <summary>Retention in hours after the run finished.</summary>
-    public int KeptHours { get; init; }
+    public int RetentionHours { get; init; }
 
     /// <summary>Gapless sequence numbers of this outcome, within its queue and within the cluster.</summary>
-    public long NumberInQueue { get; init; }
+    public long QueueOutcomeSeq { get; init; }
 
-    public long NumberInCluster { get; init; }
+    public long ClusterOutcomeSeq { get; init; }
 
     /// <summary>The last session that leased the run; 0 if there was none.</summary>
     public uint Session { get; init; }
 
     /// <summary>How the last lease ended, if it was not acked.</summary>
-    public AttemptOutcome End { get; init; }
+    public AttemptOutcome AttemptOutcome { get; init; }
 
     /// <summary>
     /// Whether the run has an on-success or on-dead follow-up. Stored here so that the right follow-up can be submitted
@@ -123,9 +123,9 @@ public readonly record struct OutcomeRecord
 
     /// <summary>
     /// If a late failure replaced an Unknown outcome whose on-dead follow-up was already submitted, the
-    /// <see cref="NumberInCluster"/> of that outcome; otherwise 0.
+    /// <see cref="ClusterOutcomeSeq"/> of that outcome; otherwise 0.
     /// </summary>
-    public long OnDeadNumber { get; init; }
+    public long OnDeadOutcomeSeq { get; init; }
 
     /// <summary>
     /// Whether the handler may have run twice: an earlier lease ended without an ack when its handler may already have
@@ -134,25 +134,25 @@ public readonly record struct OutcomeRecord
     public bool MayHaveRunTwice { get; init; }
 
     /// <summary>The schedule that started the run; 0 for none, or if the schedule was deleted.</summary>
-    public long Schedule { get; init; }
+    public long ScheduleId { get; init; }
 
     /// <summary>
     /// Handler duration in ms; 0 if unknown. Workers report it for schedule runs; if they do not, the lease duration is
     /// used.
     /// </summary>
-    public int RunMs { get; init; }
+    public int DurationMs { get; init; }
 
     /// <summary>The run was deleted, so its payload, errors and output are not shown.</summary>
     public bool IsDeleted { get; init; }
 
     /// <summary>The newer job with the same unique key that replaced this job; 0 for none.</summary>
-    public long ReplacedBy { get; init; }
+    public long ReplacedBySeq { get; init; }
 
     /// <summary>Fencing token of the newest lease that has an <see cref="AttemptRecord"/>.</summary>
-    public FencingToken LastAttempt { get; init; }
+    public FencingToken LastAttemptToken { get; init; }
 
     /// <summary>The result if the run succeeded; otherwise its last error.</summary>
-    public ReadOnlyMemory<byte> Detail { get; init; }
+    public ReadOnlyMemory<byte> ResultOrError { get; init; }
 }
 
 /// <summary>
@@ -162,22 +162,22 @@ public readonly record struct OutcomeRecord
 public readonly record struct AttemptRecord
 {
     public FencingToken Token { get; init; }
-    public long Seq { get; init; }
+    public long RunSeq { get; init; }
     public long LeasedMs { get; init; }
     public long EndedMs { get; init; }
-    public AttemptOutcome End { get; init; }
+    public AttemptOutcome Outcome { get; init; }
     public uint Session { get; init; }
-    public FencingToken Previous { get; init; }
+    public FencingToken PreviousToken { get; init; }
 
     /// <summary>The worker's error message.</summary>
-    public ReadOnlyMemory<byte> Detail { get; init; }
+    public ReadOnlyMemory<byte> ErrorMessage { get; init; }
 }
 
 /// <summary>A closed session, retained so that its runs can still identify their worker.</summary>
 public readonly record struct SessionRecord
 {
     public uint Number { get; init; }
-    public uint Namespace { get; init; }
+    public uint NamespaceId { get; init; }
     public long OpenedMs { get; init; }
     public long ClosedMs { get; init; }
     public string WorkerName { get; init; }

@@ -7,15 +7,15 @@ namespace Sched.Engine;
 public interface IRecordLiveness
 {
     /// <summary>Whether each run's records are still needed, because the run is live or can be requeued.</summary>
-    bool[] AreNeeded(ReadOnlyMemory<long> runs);
+    bool[] AreRunsNeeded(ReadOnlyMemory<long> runs);
 
-    /// <summary>Whether each of these finished jobs is retained: see <see cref="HistoryQueries.Retains"/>.</summary>
-    bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends);
+    /// <summary>Whether each of these finished jobs is retained: see <see cref="HistoryQueries.MustKeepFinishedJob"/>.</summary>
+    bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends);
 
     /// <summary>
     /// For each outcome, whether its job was later deleted. Deletion writes a newer outcome that supersedes it.
     /// </summary>
-    bool[] AreDeleted(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
+    bool[] AreJobsDeleted(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
 
     /// <summary>Whether a retained run may refer to this session.</summary>
     bool IsRetained(in SessionRecord session);

@@ -15,8 +15,8 @@ public readonly record struct JobRecord
     /// </summary>
     public ReadOnlyMemory<byte> Id { get; init; }
 
-    public uint Namespace { get; init; }
-    public uint Queue { get; init; }
+    public uint NamespaceId { get; init; }
+    public uint QueueId { get; init; }
 
     /// <summary>The original due time, in ms since the cluster epoch.</summary>
     public long DueMs { get; init; }
@@ -38,35 +38,35 @@ public readonly record struct JobRecord
     /// Set if this record is a schedule revision rather than a job: <see cref="Id"/> is the schedule's name, and
     /// <see cref="Spec"/> is the job that it runs.
     /// </summary>
-    public ScheduleTemplate? Template { get; init; }
+    public ScheduleTemplate? ScheduleTemplate { get; init; }
 
     /// <summary>
     /// Set if this record is a schedule change: a revision, pause, resume or delete. Only revisions have a template.
     /// </summary>
-    public RecordedChange? Change { get; init; }
+    public RecordedChange? RecordedChange { get; init; }
 
     /// <summary>When the job could first run: its due time, or its submission time if that is later.</summary>
     public long FirstDueMs => Math.Max(DueMs, SubmittedMs);
 
-    public bool IsPlain => Spec.IsPlain && Occurrence is null;
+    public bool HasDefaultOptions => Spec.HasOnlyBasicOptions && Occurrence is null;
 
     /// <summary>The job's initial ticket.</summary>
-    internal Ticket Ticket =>
-        Ticket.Create(Seq, Queue, FirstDueMs, Spec.Priority, Spec.SizeClass, TicketKind.Job, IsPlain)
+    internal Ticket InitialTicket =>
+        Ticket.Create(Seq, QueueId, FirstDueMs, Spec.Priority, Spec.SizeClass, TicketKind.Job, HasDefaultOptions)
             .With(DueMs <= SubmittedMs ? DueTimeBase.Now : DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date);
 
     /// <summary>Whether this is a job of the namespace whose ID is derived from its sequence number.</summary>
-    public bool HasGeneratedIdIn(uint space) => Id.IsEmpty && Change is null && Namespace == space;
+    public bool HasGeneratedIdIn(uint space) => Id.IsEmpty && RecordedChange is null && NamespaceId == space;
 
     /// <summary>The ID that users see: the submitted one, or else one derived from the sequence number.</summary>
     public string FormatId() => Id.IsEmpty ? JobIds.FromSeq(Seq).ToString() : Encoding.UTF8.GetString(Id.Span);
 
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
-    public JobRecord Copy() => this with
+    public JobRecord DeepCopy() => this with
     {
         Id = Id.ToArray(),
-        Spec = Spec.Copy(),
-        Occurrence = Occurrence is { } occurrence ? occurrence with { Name = occurrence.Name.ToArray() } : null,
-        Template = Template is { } template ? template with { Definition = template.Definition.ToArray() } : null,
+        Spec = Spec.DeepCopy(),
+        Occurrence = Occurrence is { } occurrence ? occurrence with { ScheduleName = occurrence.ScheduleName.ToArray() } : null,
+        ScheduleTemplate = ScheduleTemplate is { } template ? template with { Definition = template.Definition.ToArray() } : null,
     };
 }

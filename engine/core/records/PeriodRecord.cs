@@ -8,15 +8,15 @@ namespace Sched.Engine;
 /// <param name="ExpiresMs">
 /// When the store may drop the record, on <see cref="ClockQueries.SteadyMs"/>; 0 if there is no such record.
 /// </param>
-/// <param name="Data">The serialized stats. The layout depends on the owner's kind.</param>
-public readonly record struct PeriodRecord(PeriodKey Key, long ExpiresMs, ReadOnlyMemory<byte> Data);
+/// <param name="SerializedStats">The serialized stats. The layout depends on the owner's kind.</param>
+public readonly record struct PeriodRecord(PeriodKey Key, long ExpiresMs, ReadOnlyMemory<byte> SerializedStats);
 
 /// <summary>Identifies one period of a namespace, queue or schedule.</summary>
-/// <param name="Kind">The owner's kind.</param>
-/// <param name="Owner">The ID of the namespace, queue or schedule.</param>
-/// <param name="Length">The period's length.</param>
-/// <param name="Number">The period's index. Its origin depends on the owner's kind.</param>
-public readonly record struct PeriodKey(PeriodOwner Kind, long Owner, PeriodLength Length, int Number);
+/// <param name="OwnerKind">The owner's kind.</param>
+/// <param name="OwnerId">The ID of the namespace, queue or schedule.</param>
+/// <param name="PeriodLength">The period's length.</param>
+/// <param name="PeriodIndex">The period's index. Its origin depends on the owner's kind.</param>
+public readonly record struct PeriodKey(PeriodOwner OwnerKind, long OwnerId, PeriodLength PeriodLength, int PeriodIndex);
 
 public enum PeriodOwner : byte
 {

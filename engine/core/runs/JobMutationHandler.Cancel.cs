@@ -9,7 +9,7 @@ internal sealed partial class JobMutationHandler
     {
         if (!queues.TryFindNamespace(cancel.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         var results = new ItemResult[cancel.Jobs.Length];
@@ -18,7 +18,7 @@ internal sealed partial class JobMutationHandler
             // Cancelling a run that has opened a batch cancels the batch, which drops its follow-ups.
             results[i] = !lookup.TryFindById(space.Number, cancel.Jobs[i].Id.Span, out var seq)
                 ? new ItemResult(ResultCode.JobNotFound)
-                : IsProtected(seq) && history.Batches.FindByRun(seq) is null
+                : RequiresCommandRole(seq) && history.Batches.FindByScheduleRun(seq) is null
                     ? new ItemResult(ResultCode.CommandRoleRequired)
                 : Cancel(seq, cancel.Force);
         }
@@ -30,60 +30,60 @@ internal sealed partial class JobMutationHandler
     {
         if (!queues.TryFindNamespace(cancel.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         if (!CommandBounds.IsValid(cancel))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var version = queues.Versions.StampForKey(space, cancel.Key.Span, cancel.Version, cancel.Owner);
+        var version = queues.Versions.CreateKeyStamp(space, cancel.Key.Span, cancel.Version, cancel.Owner);
         if (queues.Versions.IsSuperseded(in version))
         {
-            return Result.Of(ResultCode.Superseded);
+            return Result.FromCode(ResultCode.Superseded);
         }
 
         var isHeld = uniqueKeys.TryFindHolder(space.Number, cancel.Key.Span, out var holder, out var terms);
-        if (isHeld && !terms.MayBeChangedBy(cancel.Owner))
+        if (isHeld && !terms.CanBeChangedBy(cancel.Owner))
         {
-            return Result.Of(ResultCode.NotYourKey);
+            return Result.FromCode(ResultCode.NotYourKey);
         }
 
-        if (isHeld && IsProtected(holder))
+        if (isHeld && RequiresCommandRole(holder))
         {
-            return Result.Of(ResultCode.CommandRoleRequired);
+            return Result.FromCode(ResultCode.CommandRoleRequired);
         }
 
         var capacity = isHeld
-            ? queues.Versions.CapacityForRow(space, in version, isRemoval: true)
-            : queues.Versions.CapacityFor(space, in version);
+            ? queues.Versions.CheckRowQuota(space, in version, isRemoval: true)
+            : queues.Versions.CheckQuotas(space, in version);
         if (capacity != ResultCode.Done)
         {
-            return Result.Of(capacity);
+            return Result.FromCode(capacity);
         }
 
         // From here on the command cannot fail.
-        queues.Versions.Record(space, in version, isSubmission: !isHeld);
+        queues.Versions.RecordVersion(space, in version, isSubmission: !isHeld);
         return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder, cancel.Owner) : [], []);
     }
 
     public ItemResult Cancel(long seq, bool isForced)
     {
         // Cancelling a run also cancels the jobs that it added to its batch.
-        var batch = history.Batches.FindByRun(seq);
-        var hasLiveBatchJobs = batch is { Live: > 0 };
+        var batch = history.Batches.FindByScheduleRun(seq);
+        var hasLiveBatchJobs = batch is { LiveJobCount: > 0 };
         if (hasLiveBatchJobs)
         {
-            history.Cancel(batch!, isForced);
+            history.CancelBatch(batch!, isForced);
         }
 
-        if (!runs.Live[seq])
+        if (!runs.LiveSeqs[seq])
         {
             if (history.TryFindOutcome(seq, out var outcome)
                 && !(hasLiveBatchJobs && outcome.State == RunState.Succeeded))
             {
-                return CancelFinished(in outcome);
+                return CancelFinishedJob(in outcome);
             }
 
             return hasLiveBatchJobs && lookup.TryGetReservedResult(seq, out var run)
@@ -93,7 +93,7 @@ internal sealed partial class JobMutationHandler
 
         if (!runs.TryGetSlot(seq, out var slot) || runs[slot].State != RunState.Leased)
         {
-            CancelWaiting(seq, isDeleted: false);
+            CancelWaitingJob(seq, isDeleted: false);
         }
         else if (isForced)
         {
@@ -104,50 +104,50 @@ internal sealed partial class JobMutationHandler
             transitions.RequestCancel(slot);
         }
 
-        return lookup.ResultOf(seq);
+        return lookup.GetResult(seq);
     }
 
     /// <summary>Cancels a waiting job that is replaced by a newer job with the same unique key.</summary>
-    public void Replace(long seq, long newer) => CancelWaiting(seq, isDeleted: false, replacedBy: newer);
+    public void CancelReplacedJob(long seq, long newer) => CancelWaitingJob(seq, isDeleted: false, replacedBy: newer);
 
     // Cancels the holder of a unique key and the caller's leased jobs that the key would otherwise revert to.
     private ItemResult[] CancelWithPredecessors(long holder, long owner)
     {
         List<long> seqs = [holder];
-        for (var seq = holder; runs.KeyTakeovers.TryFindOlder(seq, out var takeover); seq = takeover.Older)
+        for (var seq = holder; runs.KeyTakeovers.TryFindByNewerRun(seq, out var takeover); seq = takeover.OlderRunSeq)
         {
-            if (takeover.Terms.MayBeChangedBy(owner) && !IsProtected(takeover.Older))
+            if (takeover.OlderRunTerms.CanBeChangedBy(owner) && !RequiresCommandRole(takeover.OlderRunSeq))
             {
-                seqs.Add(takeover.Older);
+                seqs.Add(takeover.OlderRunSeq);
             }
         }
 
         return [.. seqs.Select(seq => Cancel(seq, isForced: false))];
     }
 
-    private void CancelWaiting(long seq, bool isDeleted, long replacedBy = 0)
+    private void CancelWaitingJob(long seq, bool isDeleted, long replacedBy = 0)
     {
         if (runs.TryGetSlot(seq, out var slot))
         {
-            transitions.Finish(slot, RunState.Cancelled, default, isDeleted: isDeleted, replacedBy: replacedBy);
+            transitions.FinishRun(slot, RunState.Cancelled, default, isDeleted: isDeleted, replacedBy: replacedBy);
             return;
         }
 
-        var job = lookup.JobOf(seq);
-        var state = lookup.ViewOf(in job).State;
+        var job = lookup.GetJobRecord(seq);
+        var state = lookup.GetView(in job).State;
         if (state == RunState.Scheduled)
         {
-            runs.Wheel.Withdraw(job.Ticket);
+            runs.TimingWheel.Withdraw(job.InitialTicket);
         }
 
-        transitions.FinishWithoutRow(job.Ticket, state, RunState.Cancelled, isDeleted, replacedBy);
+        transitions.FinishWithoutRow(job.InitialTicket, state, RunState.Cancelled, isDeleted, replacedBy);
     }
 
-    private ItemResult CancelFinished(in OutcomeRecord outcome)
+    private ItemResult CancelFinishedJob(in OutcomeRecord outcome)
     {
         if (outcome.State is RunState.Succeeded or RunState.Expired)
         {
-            return new ItemResult(ResultCode.AlreadyFinished, outcome.Seq, outcome.State, outcome.Token);
+            return new ItemResult(ResultCode.AlreadyFinished, outcome.Seq, outcome.State, outcome.FencingToken);
         }
 
         if (outcome.State != RunState.Cancelled)
@@ -155,6 +155,6 @@ internal sealed partial class JobMutationHandler
             transitions.ReplaceOutcome(in outcome, RunState.Cancelled);
         }
 
-        return new ItemResult(ResultCode.Done, outcome.Seq, RunState.Cancelled, outcome.Token);
+        return new ItemResult(ResultCode.Done, outcome.Seq, RunState.Cancelled, outcome.FencingToken);
     }
 }

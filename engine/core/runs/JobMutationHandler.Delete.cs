@@ -6,15 +6,15 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class JobMutationHandler
 {
-    public Result Delete(DeleteJobs delete) => MutateAll(delete.Namespace, delete.Jobs, (_, seq) => Delete(seq));
+    public Result Delete(DeleteJobs delete) => MutateEachJob(delete.Namespace, delete.Jobs, (_, seq) => Delete(seq));
 
     public ResultCode Delete(long seq)
     {
-        if (!runs.Live[seq])
+        if (!runs.LiveSeqs[seq])
         {
             var isFinished = history.TryFindOutcome(seq, out var outcome);
             Invariant.Holds(isFinished);
-            DeleteFinished(in outcome);
+            DeleteFinishedJob(in outcome);
             return ResultCode.Done;
         }
 
@@ -23,19 +23,19 @@ internal sealed partial class JobMutationHandler
             return ResultCode.InvalidState;
         }
 
-        CancelWaiting(seq, isDeleted: true);
+        CancelWaitingJob(seq, isDeleted: true);
         return ResultCode.Done;
     }
 
-    private void DeleteFinished(in OutcomeRecord outcome)
+    private void DeleteFinishedJob(in OutcomeRecord outcome)
     {
         if (outcome.State.IsFinalFailure())
         {
-            transitions.ReplaceOutcome(outcome with { IsDeleted = true, Detail = default }, RunState.Cancelled);
+            transitions.ReplaceOutcome(outcome with { IsDeleted = true, ResultOrError = default }, RunState.Cancelled);
         }
         else
         {
-            history.Delete(in outcome);
+            history.DeleteFinishedJob(in outcome);
         }
     }
 }

@@ -13,25 +13,25 @@ internal sealed partial class JobMutationHandler(
     UniqueKeys uniqueKeys,
     ScheduleRuns scheduleRuns)
 {
-    public Result Requeue(RequeueJobs requeue) => MutateAll(
-        requeue.Namespace, requeue.Jobs, (_, seq) => Requeue(seq, entry.RequestMs, requeue.AllowDuplicateRun));
+    public Result Requeue(RequeueJobs requeue) => MutateEachJob(
+        requeue.Namespace, requeue.Jobs, (_, seq) => Requeue(seq, entry.RequestTimeMs, requeue.AllowDuplicateRun));
 
     public Result Reschedule(RescheduleJobs change)
     {
-        var dueMs = Math.Max(entry.DueOf(change.DueMs, change.DueIsDelay), entry.RequestMs);
-        return dueMs > Limits.DueMsMax
-            ? Result.Of(ResultCode.DueOutOfRange)
-            : MutateAll(change.Namespace, change.Jobs, (_, seq) => Reschedule(seq, dueMs, change));
+        var dueMs = Math.Max(entry.ResolveDueMs(change.DueMs, change.DueIsDelay), entry.RequestTimeMs);
+        return dueMs > Limits.MaxDueMs
+            ? Result.FromCode(ResultCode.DueOutOfRange)
+            : MutateEachJob(change.Namespace, change.Jobs, (_, seq) => Reschedule(seq, dueMs, change));
     }
 
-    public Result Move(MoveJobs move) => MutateAll(
-        move.Namespace, move.Jobs, (space, seq) => Move(seq, space, move.Queue));
+    public Result MoveToQueue(MoveJobs move) => MutateEachJob(
+        move.Namespace, move.Jobs, (space, seq) => MoveToQueue(seq, space, move.Queue));
 
-    private Result MutateAll(string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> change)
+    private Result MutateEachJob(string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> mutate)
     {
         if (!queues.TryFindNamespace(spaceName, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         var results = new ItemResult[jobs.Length];
@@ -39,8 +39,8 @@ internal sealed partial class JobMutationHandler(
         {
             if (lookup.TryFindById(space.Number, jobs[i].Id.Span, out var seq) && lookup.TryGetResult(seq, out _))
             {
-                var code = IsProtected(seq) ? ResultCode.CommandRoleRequired : change(space, seq);
-                results[i] = lookup.ResultOf(seq) with { Code = code };
+                var code = RequiresCommandRole(seq) ? ResultCode.CommandRoleRequired : mutate(space, seq);
+                results[i] = lookup.GetResult(seq) with { Code = code };
             }
             else
             {
@@ -56,7 +56,7 @@ internal sealed partial class JobMutationHandler(
     /// </summary>
     public ResultCode Requeue(long seq, long dueMs, bool allowDuplicateRun)
     {
-        if (!runs.Live[seq])
+        if (!runs.LiveSeqs[seq])
         {
             return Requeue(seq, dueMs, isDelay: true, allowDuplicateRun);
         }
@@ -66,12 +66,12 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.InvalidState;
         }
 
-        if (runs.TryGetSlot(seq, out var slot) && runs[slot].Failure > 0)
+        if (runs.TryGetSlot(seq, out var slot) && runs[slot].FailureId > 0)
         {
-            transitions.Dequeue(slot);
+            transitions.DequeueRun(slot);
             transitions.ClearFailure(slot);
-            ref var changed = ref runs.Change(slot);
-            changed.Attempts = changed.FreeReturns = changed.UnsupportedReturns = 0;
+            ref var changed = ref runs.EditRow(slot);
+            changed.AttemptCount = changed.FreeReleaseCount = changed.UnsupportedAckCount = 0;
 
             EnqueueAt(slot, dueMs, isDelay: true);
         }
@@ -81,7 +81,7 @@ internal sealed partial class JobMutationHandler(
 
     private ResultCode Reschedule(long seq, long dueMs, RescheduleJobs change)
     {
-        if (!runs.Live[seq])
+        if (!runs.LiveSeqs[seq])
         {
             // This is a requeue, which only operators may do.
             return change.IsByOwner
@@ -94,27 +94,27 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.InvalidState;
         }
 
-        EnqueueAt(Dequeue(seq), dueMs, change.DueIsDelay);
+        EnqueueAt(DequeueWaitingRun(seq), dueMs, change.DueIsDelay);
         return ResultCode.Done;
     }
 
     private void EnqueueAt(int slot, long dueMs, bool isDelay)
     {
-        ref var changed = ref runs.Change(slot);
+        ref var changed = ref runs.EditRow(slot);
         changed.State = dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready;
         changed.DueMs = changed.FirstDueMs = Math.Max(dueMs, entry.ClockMs);
-        changed.DelayEra = EraOf(dueMs, isDelay);
+        changed.DueClockEra = GetDelayEra(dueMs, isDelay);
 
-        transitions.Enqueue(slot);
-        runs.StartDeadlines.Arm(slot);
+        transitions.EnqueueRun(slot);
+        runs.StartDeadlines.SetTimer(slot);
     }
 
-    private int EraOf(long dueMs, bool isDelay) =>
-        dueMs <= entry.ClockMs ? RunRow.Immediate : isDelay ? entry.Era : RunRow.Absolute;
+    private int GetDelayEra(long dueMs, bool isDelay) =>
+        dueMs <= entry.ClockMs ? RunRow.ImmediateDueEra : isDelay ? entry.ClockEra : RunRow.AbsoluteDueEra;
 
-    public ResultCode Move(long seq, NamespaceState space, string queueName)
+    public ResultCode MoveToQueue(long seq, NamespaceState space, string queueName)
     {
-        if (!runs.Live[seq])
+        if (!runs.LiveSeqs[seq])
         {
             var isFinished = history.TryFindOutcome(seq, out var outcome);
             Invariant.Holds(isFinished);
@@ -129,7 +129,7 @@ internal sealed partial class JobMutationHandler(
         }
 
         // Create the queue only after the checks, so that a rejected move creates nothing.
-        var code = queues.FindOrCreate(space, queueName, out var queue);
+        var code = queues.FindOrCreateQueue(space, queueName, out var queue);
         if (code != ResultCode.Done)
         {
             return code;
@@ -137,58 +137,58 @@ internal sealed partial class JobMutationHandler(
 
         // A repeated move must not send the job to the end of its key's line.
         if (queues[queue].Ordering != KeyOrdering.None
-            && (runs.TryGetSlot(seq, out var known) ? runs[known].Queue : lookup.JobOf(seq).Queue) == queue)
+            && (runs.TryGetSlot(seq, out var existingSlot) ? runs[existingSlot].QueueId : lookup.GetJobRecord(seq).QueueId) == queue)
         {
             return ResultCode.Done;
         }
 
-        var slot = Dequeue(seq);
-        if (runs[slot].Failure > 0)
+        var slot = DequeueWaitingRun(seq);
+        if (runs[slot].FailureId > 0)
         {
-            queues[runs[slot].Queue].LiveFailed--;
-            queues[queue].LiveFailed++;
+            queues[runs[slot].QueueId].LiveFailedCount--;
+            queues[queue].LiveFailedCount++;
         }
 
         // The run's entry for the old queue is not removed. It is stale unless the run moves back to that queue.
         transitions.ChangeQueue(slot, queue);
         if (runs.TryGetOptionSlot(seq, out var optionSlot))
         {
-            runs.OptionRows[optionSlot].Options.Key = transitions.KeyNumberOf(lookup.JobOf(seq), queue);
+            runs.OptionRows[optionSlot].Options.FairnessKeyHash = transitions.ComputeKeyHash(lookup.GetJobRecord(seq), queue);
         }
 
-        transitions.Enqueue(slot);
+        transitions.EnqueueRun(slot);
         return ResultCode.Done;
     }
 
-    private bool IsProtected(long seq) => entry.Restrictions.Protects(history.Batches.BatchOf(seq));
+    private bool RequiresCommandRole(long seq) => entry.Restrictions.ForbidsChangingBatch(history.Batches.FindByJob(seq));
 
     private bool IsLeased(long seq) => runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased;
 
     /// <summary>Removes a waiting run from the wheel or its ready list. Returns its row slot.</summary>
-    private int Dequeue(long seq)
+    private int DequeueWaitingRun(long seq)
     {
         if (runs.TryGetSlot(seq, out var slot))
         {
-            transitions.Dequeue(slot);
+            transitions.DequeueRun(slot);
             return slot;
         }
 
-        var job = lookup.JobOf(seq);
-        var state = lookup.ViewOf(in job).State;
+        var job = lookup.GetJobRecord(seq);
+        var state = lookup.GetView(in job).State;
         if (state == RunState.Scheduled)
         {
-            runs.Wheel.Supersede(job.Ticket);
+            runs.TimingWheel.Supersede(job.InitialTicket);
         }
 
-        slot = runs.AddRow(job.Ticket, state);
+        slot = runs.AddRow(job.InitialTicket, state);
         if (runs[slot].FirstDueMs != job.FirstDueMs)
         {
             // A clock rewind changed this job's due time after it became ready. Rearm the start deadline, which is
             // measured from the due time.
-            runs.StartDeadlines.Arm(slot);
+            runs.StartDeadlines.SetTimer(slot);
         }
 
-        transitions.Dequeue(slot);
+        transitions.DequeueRun(slot);
         return slot;
     }
 
@@ -212,16 +212,16 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.TooManyJobs;
         }
 
-        var job = lookup.JobOf(seq);
-        var space = queues.Namespace(job.Namespace);
-        var capacity = space.CapacityForJob(job.Spec.SizeClass);
+        var job = lookup.GetJobRecord(seq);
+        var space = queues.GetNamespace(job.NamespaceId);
+        var capacity = space.CheckJobQuota(job.Spec.SizeClass);
         // The jobs behind a blocking job may fill the quota, and only this requeue lets them finish.
-        if (capacity != ResultCode.Done && outcome.KeptHours != RetentionRules.ExemptHours)
+        if (capacity != ResultCode.Done && outcome.RetentionHours != RetentionRules.NeverExpiresHours)
         {
             return capacity;
         }
 
-        if (uniqueKeys.IsTaken(in job))
+        if (uniqueKeys.IsKeyHeld(in job))
         {
             return ResultCode.UniqueConflict;
         }
@@ -232,23 +232,23 @@ internal sealed partial class JobMutationHandler(
         }
 
         // If the job's queue was deleted, find or create a queue with the same name.
-        var queue = outcome.Queue;
+        var queue = outcome.QueueId;
         if (queues[queue].PurgeAtMs != 0
-            && queues.FindOrCreate(space, queues[outcome.Queue].Name, out queue)
+            && queues.FindOrCreateQueue(space, queues[outcome.QueueId].Name, out queue)
                 is not ResultCode.Done and var rejection)
         {
             return rejection;
         }
 
         var policy = -1;
-        if (job.Spec.Policy is { } requested && !runs.Policies.TryAcquire(job.Namespace, requested, out policy))
+        if (job.Spec.Policy is { } requested && !runs.Policies.TryInternPolicy(job.NamespaceId, requested, out policy))
         {
             return ResultCode.TooManyPolicies;
         }
 
         // From here on the requeue cannot fail.
         var slot = Requeue(in job, in outcome, queue, dueMs, policy);
-        runs.Change(slot).DelayEra = EraOf(dueMs, isDelay);
+        runs.EditRow(slot).DueClockEra = GetDelayEra(dueMs, isDelay);
         return ResultCode.Done;
     }
 
@@ -256,18 +256,18 @@ internal sealed partial class JobMutationHandler(
     {
         history.InvalidateOutcome(in outcome);
         transitions.MarkLive(in job, queues[queue], policy);
-        uniqueKeys.Acquire(in job);
+        uniqueKeys.AcquireKey(in job);
         var ticket = Ticket.Create(
             job.Seq, queue, Math.Max(dueMs, entry.ClockMs), job.Spec.Priority, job.Spec.SizeClass, TicketKind.Retry,
-            job.IsPlain);
+            job.HasDefaultOptions);
         var slot = runs.AddRow(in ticket, dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready);
-        ref var changed = ref runs.Change(slot);
-        changed.LastAttempt = history.SaveLastAttempt(in outcome).Value;
-        changed.HasLostLease = outcome.State == RunState.Unknown || outcome.End.IsInDoubt;
+        ref var changed = ref runs.EditRow(slot);
+        changed.LastAttemptToken = history.SaveLastAttempt(in outcome).Value;
+        changed.HasLostLease = outcome.State == RunState.Unknown || outcome.AttemptOutcome.IsInDoubt;
         changed.MayHaveStarted = true;
         changed.MayHaveRunTwice = outcome.MayHaveRunTwice;
 
-        transitions.Enqueue(slot);
+        transitions.EnqueueRun(slot);
         return slot;
     }
 }

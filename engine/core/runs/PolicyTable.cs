@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class PolicyTable
 {
-    private readonly SortedDictionary<(uint Namespace, RunPolicy Policy), int> _numbers = new(
+    private readonly SortedDictionary<(uint Namespace, RunPolicy Policy), int> _indexByPolicy = new(
         Comparer<(uint Namespace, RunPolicy Policy)>.Create(static (left, right) =>
             left.Namespace != right.Namespace
                 ? left.Namespace.CompareTo(right.Namespace)
@@ -14,64 +14,64 @@ internal sealed class PolicyTable
 
     private readonly SortedDictionary<uint, int> _inUse = [];
     private readonly List<Slot> _slots = [];
-    private readonly List<int> _free = [];
+    private readonly List<int> _freeIndexes = [];
 
-    public int Count => _numbers.Count;
+    public int Count => _indexByPolicy.Count;
 
-    public Slot this[int number] => _slots[number];
+    public Slot this[int index] => _slots[index];
 
     public bool HasCapacityFor(uint space, RunPolicy policy) =>
-        _numbers.ContainsKey((space, policy)) || CountInUse(space) < Limits.PoliciesMax;
+        _indexByPolicy.ContainsKey((space, policy)) || CountInNamespace(space) < Limits.MaxPoliciesPerNamespace;
 
     /// <summary>
     /// Interns a policy and increments its reference count. Returns false if the namespace has too many policies.
     /// </summary>
-    public bool TryAcquire(uint space, RunPolicy policy, out int number)
+    public bool TryInternPolicy(uint space, RunPolicy policy, out int index)
     {
-        if (_numbers.TryGetValue((space, policy), out number))
+        if (_indexByPolicy.TryGetValue((space, policy), out index))
         {
-            _slots[number] = _slots[number] with { References = _slots[number].References + 1 };
+            _slots[index] = _slots[index] with { References = _slots[index].References + 1 };
             return true;
         }
 
-        if (CountInUse(space) >= Limits.PoliciesMax)
+        if (CountInNamespace(space) >= Limits.MaxPoliciesPerNamespace)
         {
             return false;
         }
 
-        number = _free.Count > 0 ? _free[^1] : _slots.Count;
+        index = _freeIndexes.Count > 0 ? _freeIndexes[^1] : _slots.Count;
         var slot = new Slot(space, policy, 1);
-        if (number == _slots.Count)
+        if (index == _slots.Count)
         {
             _slots.Add(slot);
         }
         else
         {
-            _free.RemoveAt(_free.Count - 1);
-            _slots[number] = slot;
+            _freeIndexes.RemoveAt(_freeIndexes.Count - 1);
+            _slots[index] = slot;
         }
 
-        AddToIndex(in slot, number);
+        AddToIndex(in slot, index);
         return true;
     }
 
     /// <summary>Increments the reference count of a policy that is already in use.</summary>
-    public void Acquire(int number)
+    public void AddReference(int index)
     {
-        Invariant.Holds(_slots[number].References > 0);
-        _slots[number] = _slots[number] with { References = _slots[number].References + 1 };
+        Invariant.Holds(_slots[index].References > 0);
+        _slots[index] = _slots[index] with { References = _slots[index].References + 1 };
     }
 
-    public void Release(int number)
+    public void ReleaseReference(int index)
     {
-        var slot = _slots[number];
+        var slot = _slots[index];
         Invariant.Holds(slot.References > 0);
-        _slots[number] = slot with { References = slot.References - 1 };
+        _slots[index] = slot with { References = slot.References - 1 };
         if (slot.References == 1)
         {
-            _numbers.Remove((slot.Namespace, slot.Policy));
+            _indexByPolicy.Remove((slot.Namespace, slot.Policy));
             _inUse[slot.Namespace]--;
-            _free.Add(number);
+            _freeIndexes.Add(index);
         }
     }
 
@@ -84,13 +84,13 @@ internal sealed class PolicyTable
                 new(
                     fields.Serialize(slot.Namespace), slot.Policy.Serialize(ref fields),
                     fields.Serialize(slot.References)),
-            Restore);
-        fields.Serialize(_free);
+            RestoreSlot);
+        fields.Serialize(_freeIndexes);
     }
 
-    private int CountInUse(uint space) => _inUse.TryGetValue(space, out var count) ? count : 0;
+    private int CountInNamespace(uint space) => _inUse.TryGetValue(space, out var count) ? count : 0;
 
-    private void Restore(Slot slot)
+    private void RestoreSlot(Slot slot)
     {
         if (slot.References > 0)
         {
@@ -100,10 +100,10 @@ internal sealed class PolicyTable
         _slots.Add(slot);
     }
 
-    private void AddToIndex(in Slot slot, int number)
+    private void AddToIndex(in Slot slot, int index)
     {
-        _numbers.Add((slot.Namespace, slot.Policy), number);
-        _inUse[slot.Namespace] = CountInUse(slot.Namespace) + 1;
+        _indexByPolicy.Add((slot.Namespace, slot.Policy), index);
+        _inUse[slot.Namespace] = CountInNamespace(slot.Namespace) + 1;
     }
 
     internal readonly record struct Slot(uint Namespace, RunPolicy Policy, long References);

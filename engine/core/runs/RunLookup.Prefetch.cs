@@ -8,7 +8,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class RunLookup
 {
-    public void Prefetch(ReadOnlySpan<Command> commands)
+    public void PrefetchRecords(ReadOnlySpan<Command> commands)
     {
         reads.Clear();
         foreach (var command in commands)
@@ -16,24 +16,24 @@ internal sealed partial class RunLookup
             command.Prefetch(this);
         }
 
-        reads.Fetch();
+        reads.FetchRequested();
         foreach (var command in commands)
         {
             command.PrefetchUniqueKeys(this);
         }
 
-        reads.Fetch();
+        reads.FetchRequested();
     }
 
-    public void Want(CancelByKey cancel)
+    public void RequestRecords(CancelByKey cancel)
     {
         if (queues.TryFindNamespace(cancel.Namespace, out var space))
         {
-            reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, cancel.Key.Span));
+            reads.RequestName(JobIds.HashUniqueKey(entry.HashKey, space.Number, cancel.Key.Span));
         }
     }
 
-    public void Want(BulkStep step)
+    public void RequestRecords(BulkStep step)
     {
         foreach (var run in step.Runs)
         {
@@ -41,15 +41,15 @@ internal sealed partial class RunLookup
         }
     }
 
-    public void Want(ReleaseRuns release)
+    public void RequestRecords(ReleaseRuns release)
     {
         foreach (var run in release.Runs)
         {
-            WantOutcome(run.Seq);
+            RequestOutcome(run.Seq);
         }
     }
 
-    public void Want(SubmitJobs submit)
+    public void RequestRecords(SubmitJobs submit)
     {
         if (!queues.TryFindNamespace(submit.Namespace, out var space))
         {
@@ -60,29 +60,29 @@ internal sealed partial class RunLookup
         {
             if (!job.Id.IsEmpty)
             {
-                reads.RequestName(JobIds.KeyOf(entry.HashKey, space.Number, job.Id.Span));
+                reads.RequestName(JobIds.ComputeIdKey(entry.HashKey, space.Number, job.Id.Span));
             }
 
             if (job.Spec.Unique is { } rule)
             {
-                reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, rule.Key.Span));
+                reads.RequestName(JobIds.HashUniqueKey(entry.HashKey, space.Number, rule.Key.Span));
             }
         }
     }
 
-    public void Want(SubmitBlock submit)
+    public void RequestRecords(SubmitBlock submit)
     {
         if (queues.TryFindNamespace(submit.Namespace, out var space) && CommandBounds.IsValid(submit.Jobs))
         {
-            var first = JobIds.KeyOf(entry.HashKey, space.Number, submit.Jobs.IdHigh, submit.Jobs.IdLow);
-            for (var i = 0; i < submit.Jobs.ReservedIds; i++)
+            var first = JobIds.ComputeIdKey(entry.HashKey, space.Number, submit.Jobs.IdHigh, submit.Jobs.IdLow);
+            for (var i = 0; i < submit.Jobs.ReservedIdCount; i++)
             {
-                reads.RequestName(first.At(first.Position + i));
+                reads.RequestName(first.WithPosition(first.PositionInSeries + i));
             }
         }
     }
 
-    public void Want(string spaceName, JobRef[] jobs)
+    public void RequestRecords(string spaceName, JobRef[] jobs)
     {
         if (!queues.TryFindNamespace(spaceName, out var space))
         {
@@ -97,34 +97,34 @@ internal sealed partial class RunLookup
             }
             else
             {
-                reads.RequestName(JobIds.KeyOf(entry.HashKey, space.Number, job.Id.Span));
+                reads.RequestName(JobIds.ComputeIdKey(entry.HashKey, space.Number, job.Id.Span));
             }
         }
     }
 
-    public void Want(AckRuns ack)
+    public void RequestRecords(AckRuns ack)
     {
         foreach (ref readonly var item in ack.Items.AsSpan())
         {
-            WantOutcome(item.Seq);
-            RequestAttempt(in item);
+            RequestOutcome(item.Seq);
+            RequestAttemptRecord(in item);
         }
 
-        var seqs = leases.SeqsOf(ack, stackalloc long[Limits.RunsPerGrant]);
+        var seqs = leases.CopyBlockRunSeqs(ack, stackalloc long[Limits.MaxRunsPerGrant]);
         for (var bit = 0; bit < seqs.Length; bit++)
         {
             if (ack.HasSucceeded(bit))
             {
-                WantOutcome(seqs[bit]);
+                RequestOutcome(seqs[bit]);
             }
         }
     }
 
     // Prefetches the attempt record if the ack arrives after its lease has ended, because the ack's error message is
     // then stored in that record.
-    private void RequestAttempt(in AckItem item)
+    private void RequestAttemptRecord(in AckItem item)
     {
-        if (item.Token.IsNone || !item.AckType.EndsLease(out _))
+        if (item.Token.IsNone || !item.AckType.TryGetRetryOutcome(out _))
         {
             return;
         }
@@ -137,15 +137,15 @@ internal sealed partial class RunLookup
         }
     }
 
-    private void WantOutcome(long seq)
+    private void RequestOutcome(long seq)
     {
-        if (seq is > 0 and <= Ticket.SeqMax && !runs.Live[seq])
+        if (seq is > 0 and <= Ticket.SeqMax && !runs.LiveSeqs[seq])
         {
             reads.RequestRun(seq);
         }
     }
 
-    public void WantUniqueKeys(string spaceName, JobRef[] jobs)
+    public void RequestUniqueKeys(string spaceName, JobRef[] jobs)
     {
         if (!queues.TryFindNamespace(spaceName, out var space))
         {
@@ -156,16 +156,16 @@ internal sealed partial class RunLookup
         {
             if (TryFindById(space.Number, job.Id.Span, out var seq))
             {
-                WantUniqueKey(seq);
+                RequestUniqueKey(seq);
             }
         }
     }
 
-    public void WantUniqueKey(long seq)
+    public void RequestUniqueKey(long seq)
     {
         if (reads.TryGetJob(seq, out var job) && job.Spec.Unique is { } rule)
         {
-            reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, job.Namespace, rule.Key.Span));
+            reads.RequestName(JobIds.HashUniqueKey(entry.HashKey, job.NamespaceId, rule.Key.Span));
         }
     }
 }

@@ -3,12 +3,12 @@ using Sched.Wheel;
 namespace Sched.Engine;
 
 /// <summary>
-/// Finds live or finished runs by ID, sequence number or lease. Records come from <see cref="EntryReads"/>, which
-/// <see cref="Prefetch"/> fills before a log entry is applied.
+/// Finds live or finished runs by ID, sequence number or lease. Records come from <see cref="EntryRecordCache"/>, which
+/// <see cref="PrefetchRecords"/> fills before a log entry is applied.
 /// </summary>
 internal sealed partial class RunLookup(
     ApplyContext entry,
-    EntryReads reads,
+    EntryRecordCache reads,
     RunTable runs,
     QueueTable queues,
     LeaseTable leases,
@@ -23,27 +23,27 @@ internal sealed partial class RunLookup(
     {
         if (JobIds.TryGetSeq(id, out seq))
         {
-            return !entry.Restrictions.IsUnchecked(seq) && TryGetJob(seq, out var job) && job.HasGeneratedIdIn(space);
+            return !entry.Restrictions.IsNewerThanAuthorized(seq) && TryGetJob(seq, out var job) && job.HasGeneratedIdIn(space);
         }
 
-        var isFound = TryFindByName(JobIds.KeyOf(entry.HashKey, space, id), id, out var name);
-        seq = name.Seq;
-        return isFound && !entry.Restrictions.IsUnchecked(seq);
+        var isFound = TryFindNameRecord(JobIds.ComputeIdKey(entry.HashKey, space, id), id, out var name);
+        seq = name.JobSeq;
+        return isFound && !entry.Restrictions.IsNewerThanAuthorized(seq);
     }
 
     /// <summary>
     /// Finds the name record of a client-supplied ID. The lookup key is only a hash, so the full ID is compared too.
     /// </summary>
-    public bool TryFindByName(NameKey key, ReadOnlySpan<byte> id, out NameRecord name) =>
-        reads.TryGetName(key, out name) && (name.Id.IsEmpty ? JobIds.IsUuid(id) : name.Id.Span.SequenceEqual(id));
+    public bool TryFindNameRecord(NameKey key, ReadOnlySpan<byte> id, out NameRecord name) =>
+        reads.TryGetName(key, out name) && (name.FullJobId.IsEmpty ? JobIds.IsUuid(id) : name.FullJobId.Span.SequenceEqual(id));
 
     /// <summary>Whether any job ID in the block is already in use.</summary>
     public bool IsAnyIdInUse(uint space, JobBlock jobs, out NameKey first)
     {
-        first = JobIds.KeyOf(entry.HashKey, space, jobs.IdHigh, jobs.IdLow);
-        for (var i = 0; i < jobs.ReservedIds; i++)
+        first = JobIds.ComputeIdKey(entry.HashKey, space, jobs.IdHigh, jobs.IdLow);
+        for (var i = 0; i < jobs.ReservedIdCount; i++)
         {
-            if (reads.TryGetName(first.At(first.Position + i), out _))
+            if (reads.TryGetName(first.WithPosition(first.PositionInSeries + i), out _))
             {
                 return true;
             }
@@ -58,7 +58,7 @@ internal sealed partial class RunLookup(
     /// the number of the original session, or of the latest session with its ID.
     /// </summary>
     /// <returns>Null if the lease was found, otherwise the rejection.</returns>
-    public ItemResult? FindLease(long seq, FencingToken token, uint ackingSession, uint session, out int slot)
+    public ItemResult? ValidateLease(long seq, FencingToken token, uint ackingSession, uint session, out int slot)
     {
         slot = -1;
         if (token.IsNone || seq is <= 0 or > Ticket.SeqMax)
@@ -67,7 +67,7 @@ internal sealed partial class RunLookup(
         }
 
         uint holder;
-        if (runs.Live[seq])
+        if (runs.LiveSeqs[seq])
         {
             if (!runs.TryGetSlot(seq, out slot) || runs[slot].Token != token.Value)
             {
@@ -76,7 +76,7 @@ internal sealed partial class RunLookup(
 
             holder = runs[slot].Session;
         }
-        else if (history.TryFindOutcome(seq, out var outcome) && outcome.Token == token)
+        else if (history.TryFindOutcome(seq, out var outcome) && outcome.FencingToken == token)
         {
             holder = outcome.Session;
         }
@@ -85,20 +85,20 @@ internal sealed partial class RunLookup(
             return new ItemResult(ResultCode.LeaseLost, seq);
         }
 
-        return MayActOnLease(holder, ackingSession, session) ? null : new ItemResult(ResultCode.LeaseNotOwned, seq);
+        return CanActOnLease(holder, ackingSession, session) ? null : new ItemResult(ResultCode.LeaseNotOwned, seq);
     }
 
-    public bool MayActOnLease(uint holder, uint ackingSession, uint session) =>
+    public bool CanActOnLease(uint holder, uint ackingSession, uint session) =>
         (holder == session && session == ackingSession)
-        || (!leases.IsOpen(holder) && (holder == session || leases.IsSuccessorOf(session, holder)));
+        || (!leases.IsSessionOpen(holder) && (holder == session || leases.ReusesClosedSessionId(session, holder)));
 
     /// <summary>
     /// The sequence numbers of the runs that an ack's bitmap covers; empty if the block no longer exists.
     /// </summary>
-    public Span<long> SeqsOf(AckRuns ack, Span<long> buffer) => leases.SeqsOf(ack, buffer);
+    public Span<long> GetAckedSeqs(AckRuns ack, Span<long> buffer) => leases.CopyBlockRunSeqs(ack, buffer);
 
     /// <summary>Describes a run, which must exist.</summary>
-    public ItemResult ResultOf(long seq)
+    public ItemResult GetResult(long seq)
     {
         var exists = TryGetResult(seq, out var result);
         Invariant.Holds(exists);
@@ -108,10 +108,10 @@ internal sealed partial class RunLookup(
     /// <summary>Describes a live or finished run; false if it does not exist or has expired.</summary>
     public bool TryGetResult(long seq, out ItemResult result)
     {
-        if (runs.Live[seq])
+        if (runs.LiveSeqs[seq])
         {
-            var view = runs.TryGetSlot(seq, out var slot) ? ViewAt(slot) : ViewOf(JobOf(seq));
-            result = new ItemResult(ResultCode.Done, seq, view.State, view.Token, view.IsCancelling);
+            var view = runs.TryGetSlot(seq, out var slot) ? GetViewAtSlot(slot) : GetView(GetJobRecord(seq));
+            result = new ItemResult(ResultCode.Done, seq, view.State, view.LeaseToken, view.IsCancelling);
             return true;
         }
 
@@ -121,7 +121,7 @@ internal sealed partial class RunLookup(
             return false;
         }
 
-        result = new ItemResult(ResultCode.Done, seq, outcome.State, outcome.Token);
+        result = new ItemResult(ResultCode.Done, seq, outcome.State, outcome.FencingToken);
         return true;
     }
 
@@ -136,25 +136,25 @@ internal sealed partial class RunLookup(
             return true;
         }
 
-        if (history.Batches.BatchOf(seq) is null)
+        if (history.Batches.FindByJob(seq) is null)
         {
             return false;
         }
 
         result = reads.TryGetOutcome(seq, out var outcome)
-            ? new ItemResult(ResultCode.Done, seq, outcome.State, outcome.Token)
-            : throw CorruptRecordException.MissingOutcome(seq);
+            ? new ItemResult(ResultCode.Done, seq, outcome.State, outcome.FencingToken)
+            : throw CorruptRecordException.ForMissingOutcome(seq);
         return true;
     }
 
     /// <summary>Returns the run details that a bulk operation needs; false if the run does not exist.</summary>
-    public bool TryDescribe(long seq, out RunInfo info)
+    public bool TryGetRunInfo(long seq, out RunInfo info)
     {
         info = default;
         if (runs.IsLive(seq))
         {
-            var run = runs.TryGetSlot(seq, out var slot) ? ViewAt(slot) : ViewOf(JobOf(seq));
-            info = new RunInfo(run.State, run.Queue, 0, run.FailedMs, run.LastAttempt, run.IsCancelling);
+            var run = runs.TryGetSlot(seq, out var slot) ? GetViewAtSlot(slot) : GetView(GetJobRecord(seq));
+            info = new RunInfo(run.State, run.QueueNumber, 0, run.FailedAtMs, run.LastAttemptToken, run.IsCancelling);
             return true;
         }
 
@@ -163,15 +163,15 @@ internal sealed partial class RunLookup(
             return false;
         }
 
-        var lastLease = outcome.Token.Value > outcome.LastAttempt.Value ? outcome.Token : outcome.LastAttempt;
+        var lastLease = outcome.FencingToken.Value > outcome.LastAttemptToken.Value ? outcome.FencingToken : outcome.LastAttemptToken;
         var failedMs = outcome.State.IsFinalFailure() ? outcome.FinishedMs : 0;
         info = new RunInfo(
-            outcome.State, outcome.Queue, outcome.NumberInCluster, failedMs, lastLease, IsCancelling: false);
+            outcome.State, outcome.QueueId, outcome.ClusterOutcomeSeq, failedMs, lastLease, IsCancelling: false);
         return true;
     }
 
     /// <summary>The record of a job that this log entry has prefetched.</summary>
-    public JobRecord JobOf(long seq)
+    public JobRecord GetJobRecord(long seq)
     {
         var isKnown = TryGetJob(seq, out var job);
         Invariant.Holds(isKnown);
@@ -179,7 +179,7 @@ internal sealed partial class RunLookup(
     }
 
     /// <summary>The live run of a job record. Its state is None if the run is not live.</summary>
-    public RunView ViewOf(in JobRecord job)
+    public RunView GetView(in JobRecord job)
     {
         if (!runs.IsLive(job.Seq))
         {
@@ -188,31 +188,31 @@ internal sealed partial class RunLookup(
 
         if (runs.TryGetSlot(job.Seq, out var slot))
         {
-            return ViewAt(slot);
+            return GetViewAtSlot(slot);
         }
 
-        if (leases.TryPeek(job.Seq, out var row))
+        if (leases.TryBuildPlainRunRow(job.Seq, out var row))
         {
-            return ViewOf(in row);
+            return GetView(in row);
         }
 
         // A run without a row is Scheduled while its ticket is in the wheel.
-        var isScheduled = job.DueMs > job.SubmittedMs && runs.Wheel.Holds(job.Ticket)
-            && !clockRewinder.IsStillReady(job.Ticket);
+        var isScheduled = job.DueMs > job.SubmittedMs && runs.TimingWheel.Holds(job.InitialTicket)
+            && !clockRewinder.IsStillReady(job.InitialTicket);
         return new RunView(
             isScheduled ? RunState.Scheduled : RunState.Ready, 0, FencingToken.None, job.DueMs, 0, IsCancelling: false)
         {
             FirstDueMs = job.FirstDueMs,
-            Queue = job.Queue,
+            QueueNumber = job.QueueId,
         };
     }
 
-    public RunView ViewAt(int slot) => ViewOf(in runs[slot]);
+    public RunView GetViewAtSlot(int slot) => GetView(in runs[slot]);
 
     /// <summary>Finds a live run that has been leased at least once; null for other runs.</summary>
-    public RunView? FindStarted(long seq) =>
-        runs.TryGetSlot(seq, out var slot) ? ViewAt(slot)
-        : leases.TryPeek(seq, out var row) ? ViewOf(in row)
+    public RunView? FindStartedRun(long seq) =>
+        runs.TryGetSlot(seq, out var slot) ? GetViewAtSlot(slot)
+        : leases.TryBuildPlainRunRow(seq, out var row) ? GetView(in row)
         : null;
 
     // Gets a prefetched job record, and throws if the store has lost a record that should exist. Treating that as "no
@@ -220,40 +220,40 @@ internal sealed partial class RunLookup(
     private bool TryGetJob(long seq, out JobRecord job)
     {
         var isFound = reads.TryGetJob(seq, out job);
-        return !isFound && reads.IsJobMissing(seq) && history.NeedsJob(seq)
-            ? throw CorruptRecordException.MissingJob(seq)
+        return !isFound && reads.IsJobMissing(seq) && history.MustKeepJobRecord(seq)
+            ? throw CorruptRecordException.ForMissingJob(seq)
             : isFound;
     }
 
-    private RunView ViewOf(in RunRow row)
+    private RunView GetView(in RunRow row)
     {
-        var isParked = ReadyRuns.IsParked(in row);
+        var isParked = ReadyRuns.IsParkedOnUniqueKey(in row);
         return new RunView(
             row.State,
-            row.Attempts,
+            row.AttemptCount,
             new FencingToken(row.Token),
             isParked ? row.FirstDueMs : row.DueMs,
             row.LeasedMs,
             row.IsCancelling)
         {
             FirstDueMs = row.FirstDueMs,
-            Queue = row.Queue,
-            Session = row.Session,
-            LastAttempt = new FencingToken(row.LastAttempt),
-            FailedMs = RunTable.TimeOf(row.Failure),
+            QueueNumber = row.QueueId,
+            SessionNumber = row.Session,
+            LastAttemptToken = new FencingToken(row.LastAttemptToken),
+            FailedAtMs = RunTable.GetFailureTimeMs(row.FailureId),
             MayHaveRunTwice = row.MayHaveRunTwice,
-            LostWorkers = row.LostWorkers,
-            WaitReason = isParked && runs.KeyTakeovers.TryFindOlder(row.Seq, out var takeover) ? takeover.Older : 0,
+            LostWorkerCount = row.LostWorkerCount,
+            BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover) ? takeover.OlderRunSeq : 0,
         };
     }
 }
 
 /// <summary>A live or finished run.</summary>
 /// <param name="State">Its state.</param>
-/// <param name="Queue">Its current or final queue.</param>
-/// <param name="Outcome">Sequence number of its outcome; 0 if it is live.</param>
+/// <param name="QueueId">Its current or final queue.</param>
+/// <param name="OutcomeSeq">Sequence number of its outcome; 0 if it is live.</param>
 /// <param name="FailedMs">When its last attempt failed; 0 if the last attempt did not fail.</param>
-/// <param name="LastLease">The token of the last lease that ended.</param>
+/// <param name="LastLeaseToken">The token of the last lease that ended.</param>
 /// <param name="IsCancelling">Whether its worker was asked to stop.</param>
 internal readonly record struct RunInfo(
-    RunState State, uint Queue, long Outcome, long FailedMs, FencingToken LastLease, bool IsCancelling);
+    RunState State, uint QueueId, long OutcomeSeq, long FailedMs, FencingToken LastLeaseToken, bool IsCancelling);

@@ -6,18 +6,18 @@ namespace Sched.Engine;
 /// </summary>
 internal struct RunOptionsRow : IRow
 {
-    public long Seq;
+    public long RunSeq;
 
     /// <summary>The schedule that started the run; 0 for none, or if the schedule was deleted.</summary>
-    public long Schedule;
+    public long ScheduleId;
 
     public RunOptions Options;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref Seq);
-        fields.Serialize(ref Schedule);
+        fields.Serialize(ref RunSeq);
+        fields.Serialize(ref ScheduleId);
         Options.SerializeFields(ref fields);
     }
 }

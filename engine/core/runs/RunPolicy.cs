@@ -13,14 +13,14 @@ namespace Sched.Engine;
 public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxMs)
 {
     /// <summary>The value of <see cref="RunTimeoutMs"/> for no run timeout. Such a lease has no deadline.</summary>
-    public const long NoLimitMs = Ticket.DueMax;
+    public const long NoTimeoutMs = Ticket.DueMax;
 
     /// <summary>Inherits everything from the queue.</summary>
     public static RunPolicy Unset { get; } = new(0, 0, 0);
 
     /// <summary>The policy used if neither the job nor its queue sets one.</summary>
     public static RunPolicy Default { get; } =
-        new(Limits.MaxAttemptsDefault, 0, 0) { RunTimeoutMs = NoLimitMs };
+        new(Limits.DefaultMaxAttempts, 0, 0) { RunTimeoutMs = NoTimeoutMs };
 
     /// <summary>
     /// The retry delays after the first failure, the second, and so on; empty for exponential backoff.
@@ -30,7 +30,7 @@ public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxM
     /// <summary>How long after its first due time a run may start another attempt; 0 for no limit.</summary>
     public long MaxAgeMs { get; init; }
 
-    /// <summary>How long a handler may run; <see cref="NoLimitMs"/> for no limit.</summary>
+    /// <summary>How long a handler may run; <see cref="NoTimeoutMs"/> for no limit.</summary>
     public long RunTimeoutMs { get; init; }
 
     /// <summary>
@@ -40,15 +40,15 @@ public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxM
 
     /// <summary>Whether neither the job nor its queue has a retry policy.</summary>
     public bool HasDefaultRetries =>
-        MaxAttempts == Limits.MaxAttemptsDefault && BackoffMs == 0 && Delays.IsEmpty && MaxAgeMs == 0;
+        MaxAttempts == Limits.DefaultMaxAttempts && BackoffMs == 0 && Delays.IsEmpty && MaxAgeMs == 0;
 
     public bool IsAtMostOnce => Delivery == Delivery.AtMostOnce;
 
     /// <summary>The effective attempt limit. An at-most-once run always has one attempt.</summary>
-    public int AttemptsMax => IsAtMostOnce ? 1 : MaxAttempts;
+    public int EffectiveMaxAttempts => IsAtMostOnce ? 1 : MaxAttempts;
 
     /// <summary>This policy, with unset fields inherited from the queue.</summary>
-    public RunPolicy WithDefaults(RunPolicy queue) => (MaxAttempts > 0 ? this : queue) with
+    public RunPolicy WithQueueDefaults(RunPolicy queue) => (MaxAttempts > 0 ? this : queue) with
     {
         RunTimeoutMs = RunTimeoutMs > 0 ? RunTimeoutMs : queue.RunTimeoutMs,
         Delivery = Delivery,
@@ -62,7 +62,7 @@ public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxM
             MaxAgeMs = fields.Serialize(MaxAgeMs),
             RunTimeoutMs = fields.Serialize(RunTimeoutMs),
             Delivery = fields.Serialize(Delivery),
-            Delays = new RetryDelays(fields.Serialize(Delays.Ms.ToArray())),
+            Delays = new RetryDelays(fields.Serialize(Delays.DelaysMs.ToArray())),
         };
 
     /// <summary>An arbitrary total order, used only for lookups.</summary>
@@ -73,7 +73,7 @@ public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxM
             .CompareTo((
                 right.MaxAttempts, right.BackoffMs, right.BackoffMaxMs, right.MaxAgeMs, right.RunTimeoutMs,
                 right.Delivery));
-        return order != 0 ? order : left.Delays.Ms.SequenceCompareTo(right.Delays.Ms);
+        return order != 0 ? order : left.Delays.DelaysMs.SequenceCompareTo(right.Delays.DelaysMs);
     }
 }
 
@@ -101,22 +101,22 @@ public readonly struct RetryDelays(params long[] ms) : IEquatable<RetryDelays>
         10 * SecondMs, 30 * SecondMs, 2 * MinuteMs, 5 * MinuteMs, 15 * MinuteMs, 30 * MinuteMs,
         1 * HourMs, 2 * HourMs, 4 * HourMs, 6 * HourMs, 8 * HourMs);
 
-    private readonly long[]? _ms = ms;
+    private readonly long[]? _delaysMs = ms;
 
-    public ReadOnlySpan<long> Ms => _ms;
+    public ReadOnlySpan<long> DelaysMs => _delaysMs;
 
-    public bool IsEmpty => Ms.IsEmpty;
+    public bool IsEmpty => DelaysMs.IsEmpty;
 
     /// <param name="attempt">The number of the failed attempt, starting at 1.</param>
-    public long After(int attempt) => Ms[Math.Min(attempt, Ms.Length) - 1];
+    public long GetDelayAfterAttempt(int attempt) => DelaysMs[Math.Min(attempt, DelaysMs.Length) - 1];
 
-    public bool Equals(RetryDelays other) => Ms.SequenceEqual(other.Ms);
+    public bool Equals(RetryDelays other) => DelaysMs.SequenceEqual(other.DelaysMs);
 
     public override bool Equals(object? obj) => obj is RetryDelays other && Equals(other);
 
-    public override int GetHashCode() => Ms.Length;
+    public override int GetHashCode() => DelaysMs.Length;
 
-    public override string ToString() => $"[{string.Join(", ", _ms ?? [])}]";
+    public override string ToString() => $"[{string.Join(", ", _delaysMs ?? [])}]";
 
     public static bool operator ==(RetryDelays left, RetryDelays right) => left.Equals(right);
     public static bool operator !=(RetryDelays left, RetryDelays right) => !left.Equals(right);

@@ -8,13 +8,13 @@ namespace Sched.Engine;
 /// </summary>
 internal struct RunRow : IRow
 {
-    /// <summary>Sentinel for <see cref="DelayEra"/>: the run has an absolute due time.</summary>
-    public const int Absolute = 0;
+    /// <summary>Sentinel for <see cref="DueClockEra"/>: the run has an absolute due time.</summary>
+    public const int AbsoluteDueEra = 0;
 
-    /// <summary>Sentinel for <see cref="DelayEra"/>: the run was ready immediately.</summary>
-    public const int Immediate = -1;
+    /// <summary>Sentinel for <see cref="DueClockEra"/>: the run was ready immediately.</summary>
+    public const int ImmediateDueEra = -1;
 
-    private const int IsolateAfterLostWorkers = 2;
+    private const int LostWorkersToIsolate = 2;
 
     /// <summary>The run's sequence number; 0 marks a free slot.</summary>
     public long Seq;
@@ -34,17 +34,17 @@ internal struct RunRow : IRow
     public long Token;
 
     /// <summary>Fencing token of the newest lease that has an <see cref="AttemptRecord"/>.</summary>
-    public long LastAttempt;
+    public long LastAttemptToken;
 
     /// <summary>
-    /// The failure ID of the last attempt (see <see cref="RunTable.FailureAt"/>); 0 if it did not fail.
+    /// The failure ID of the last attempt (see <see cref="RunTable.GetFirstFailureIdAt"/>); 0 if it did not fail.
     /// </summary>
-    public long Failure;
+    public long FailureId;
 
-    /// <summary>The clock era in which <see cref="DueMs"/> was computed: <see cref="ApplyContext.Era"/>.</summary>
-    public int DelayEra;
+    /// <summary>The clock era in which <see cref="DueMs"/> was computed: <see cref="ApplyContext.ClockEra"/>.</summary>
+    public int DueClockEra;
 
-    public uint Queue;
+    public uint QueueId;
 
     /// <summary>The session that holds the lease, or held it last.</summary>
     public uint Session;
@@ -53,21 +53,21 @@ internal struct RunRow : IRow
     /// While the run is leased: the slot of its lease block, and the slots of the previous and next runs in its
     /// session's lease list. -1 for none.
     /// </summary>
-    public int Block;
+    public int LeaseBlockSlot;
 
-    public int Previous;
-    public int Next;
+    public int PreviousLeaseSlot;
+    public int NextLeaseSlot;
 
     /// <summary>The neighbors in the list of failed runs; -1 for none.</summary>
-    public int NewerFailed;
+    public int NewerFailedSlot;
 
-    public int OlderFailed;
-    public int Attempts;
-    public byte FreeReturns;
-    public byte UnsupportedReturns;
+    public int OlderFailedSlot;
+    public int AttemptCount;
+    public byte FreeReleaseCount;
+    public byte UnsupportedAckCount;
 
     /// <summary>How many workers were lost while holding the run, up to 255.</summary>
-    public byte LostWorkers;
+    public byte LostWorkerCount;
 
     public byte Priority;
     public byte SizeClass;
@@ -77,7 +77,7 @@ internal struct RunRow : IRow
     public AckType AckType;
 
     public bool IsCancelling;
-    public bool IsPlain;
+    public bool HasDefaultOptions;
 
     /// <summary>Whether a handler may have started the run. If so, the start deadline no longer applies.</summary>
     public bool MayHaveStarted;
@@ -92,11 +92,11 @@ internal struct RunRow : IRow
     /// Whether the run is suspected of crashing workers and must run alone on its worker. This protects other runs and
     /// shows whether it is the cause.
     /// </summary>
-    public readonly bool IsAlone => LostWorkers >= IsolateAfterLostWorkers;
+    public readonly bool MustRunAlone => LostWorkerCount >= LostWorkersToIsolate;
 
     /// <summary>The run's ticket in the wheel or in a ready list.</summary>
     public readonly Ticket Ticket =>
-        Ticket.Create(Seq, Queue, DueMs, Priority, SizeClass, TicketKind.Retry, IsPlain);
+        Ticket.Create(Seq, QueueId, DueMs, Priority, SizeClass, TicketKind.Retry, HasDefaultOptions);
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
@@ -106,26 +106,26 @@ internal struct RunRow : IRow
         fields.Serialize(ref FirstDueMs);
         fields.Serialize(ref LeasedMs);
         fields.Serialize(ref Token);
-        fields.Serialize(ref LastAttempt);
-        fields.Serialize(ref Failure);
-        fields.Serialize(ref DelayEra);
-        fields.Serialize(ref Queue);
+        fields.Serialize(ref LastAttemptToken);
+        fields.Serialize(ref FailureId);
+        fields.Serialize(ref DueClockEra);
+        fields.Serialize(ref QueueId);
         fields.Serialize(ref Session);
-        fields.Serialize(ref Block);
-        fields.Serialize(ref Previous);
-        fields.Serialize(ref Next);
-        fields.Serialize(ref NewerFailed);
-        fields.Serialize(ref OlderFailed);
-        fields.Serialize(ref Attempts);
-        fields.Serialize(ref FreeReturns);
-        fields.Serialize(ref UnsupportedReturns);
-        fields.Serialize(ref LostWorkers);
+        fields.Serialize(ref LeaseBlockSlot);
+        fields.Serialize(ref PreviousLeaseSlot);
+        fields.Serialize(ref NextLeaseSlot);
+        fields.Serialize(ref NewerFailedSlot);
+        fields.Serialize(ref OlderFailedSlot);
+        fields.Serialize(ref AttemptCount);
+        fields.Serialize(ref FreeReleaseCount);
+        fields.Serialize(ref UnsupportedAckCount);
+        fields.Serialize(ref LostWorkerCount);
         fields.Serialize(ref Priority);
         fields.Serialize(ref SizeClass);
         fields.Serialize(ref State);
         fields.Serialize(ref AckType);
         fields.Serialize(ref IsCancelling);
-        fields.Serialize(ref IsPlain);
+        fields.Serialize(ref HasDefaultOptions);
         fields.Serialize(ref MayHaveStarted);
         fields.Serialize(ref HasLostLease);
         fields.Serialize(ref MayHaveRunTwice);
@@ -135,19 +135,19 @@ internal struct RunRow : IRow
     /// Returns the run's contribution to the state digest. Scheduled and Ready hash the same, so many runs can become
     /// ready without rehashing. This is safe because the timing wheel's time determines which of the two applies.
     /// </summary>
-    public readonly ulong Fingerprint()
+    public readonly ulong ComputeStateHash()
     {
-        var hash = HashMixer.Chain((ulong)Seq, (ulong)Token);
-        hash = HashMixer.Chain(hash, (ulong)DueMs);
-        hash = HashMixer.Chain(hash, (ulong)FirstDueMs);
-        hash = HashMixer.Chain(hash, (ulong)LastAttempt);
-        hash = HashMixer.Chain(hash, (ulong)Failure);
-        hash = HashMixer.Chain(hash, ((ulong)(uint)Attempts << 32) | Session);
-        hash = HashMixer.Chain(
-            hash, ((ulong)Queue << 32) | ((ulong)LostWorkers << 16) | ((ulong)UnsupportedReturns << 8) | FreeReturns);
+        var hash = HashMixer.Combine((ulong)Seq, (ulong)Token);
+        hash = HashMixer.Combine(hash, (ulong)DueMs);
+        hash = HashMixer.Combine(hash, (ulong)FirstDueMs);
+        hash = HashMixer.Combine(hash, (ulong)LastAttemptToken);
+        hash = HashMixer.Combine(hash, (ulong)FailureId);
+        hash = HashMixer.Combine(hash, ((ulong)(uint)AttemptCount << 32) | Session);
+        hash = HashMixer.Combine(
+            hash, ((ulong)QueueId << 32) | ((ulong)LostWorkerCount << 16) | ((ulong)UnsupportedAckCount << 8) | FreeReleaseCount);
         var flags = ((ulong)AckType << 8) | (HasLostLease ? 32UL : 0) | (MayHaveRunTwice ? 16UL : 0)
             | (MayHaveStarted ? 8UL : 0) | (IsCancelling ? 2UL : 0)
             | (State == RunState.Leased ? 1UL : 0);
-        return HashMixer.Chain(hash, flags);
+        return HashMixer.Combine(hash, flags);
     }
 }

@@ -8,88 +8,88 @@ namespace Sched.Engine;
 internal sealed partial class RunTable
 {
     // A failure ID is a timestamp followed by this many counter bits, which allows a million failures per millisecond.
-    private const int FailureBits = 20;
+    private const int FailureCounterBits = 20;
 
     /// <summary>The slot of the run that failed most recently; -1 if the list is empty.</summary>
-    public int NewestFailed { get; private set; } = -1;
+    public int NewestFailedSlot { get; private set; } = -1;
 
-    public int OldestFailed { get; private set; } = -1;
+    public int OldestFailedSlot { get; private set; } = -1;
 
     /// <summary>The lowest failure ID for a given time. Failure IDs are unique and increasing.</summary>
-    public static long FailureAt(long timeMs) => Math.Clamp(timeMs, 1, Limits.DueMsMax) << FailureBits;
+    public static long GetFirstFailureIdAt(long timeMs) => Math.Clamp(timeMs, 1, Limits.MaxDueMs) << FailureCounterBits;
 
     /// <summary>Extracts the timestamp from a failure ID.</summary>
-    public static long TimeOf(long failure) => failure >> FailureBits;
+    public static long GetFailureTimeMs(long failure) => failure >> FailureCounterBits;
 
     /// <summary>Records a failed attempt. Returns true if the run was not already marked as failed.</summary>
     public bool MarkFailed(int slot)
     {
         var isNew = !UnmarkFailed(slot);
-        var failure = FailureAt(_entry.ClockMs);
+        var failure = GetFirstFailureIdAt(_applyContext.ClockMs);
         ref var row = ref _rows[slot];
-        row.OlderFailed = NewestFailed;
-        if (NewestFailed >= 0)
+        row.OlderFailedSlot = NewestFailedSlot;
+        if (NewestFailedSlot >= 0)
         {
-            failure = Math.Max(failure, _rows.Peek(NewestFailed).Failure + 1);
-            _rows[NewestFailed].NewerFailed = slot;
+            failure = Math.Max(failure, _rows.GetReadOnly(NewestFailedSlot).FailureId + 1);
+            _rows[NewestFailedSlot].NewerFailedSlot = slot;
         }
         else
         {
-            OldestFailed = slot;
+            OldestFailedSlot = slot;
         }
 
-        NewestFailed = slot;
-        ref var changed = ref Change(slot);
-        changed.Failure = failure;
+        NewestFailedSlot = slot;
+        ref var changed = ref EditRow(slot);
+        changed.FailureId = failure;
         return isNew;
     }
 
     /// <summary>Removes a run from the failed list. Returns whether it was in the list.</summary>
     public bool UnmarkFailed(int slot)
     {
-        if (_rows.Peek(slot).Failure == 0)
+        if (_rows.GetReadOnly(slot).FailureId == 0)
         {
             return false;
         }
 
         ref var row = ref _rows[slot];
-        if (row.NewerFailed >= 0)
+        if (row.NewerFailedSlot >= 0)
         {
-            _rows[row.NewerFailed].OlderFailed = row.OlderFailed;
+            _rows[row.NewerFailedSlot].OlderFailedSlot = row.OlderFailedSlot;
         }
         else
         {
-            NewestFailed = row.OlderFailed;
+            NewestFailedSlot = row.OlderFailedSlot;
         }
 
-        if (row.OlderFailed >= 0)
+        if (row.OlderFailedSlot >= 0)
         {
-            _rows[row.OlderFailed].NewerFailed = row.NewerFailed;
+            _rows[row.OlderFailedSlot].NewerFailedSlot = row.NewerFailedSlot;
         }
         else
         {
-            OldestFailed = row.NewerFailed;
+            OldestFailedSlot = row.NewerFailedSlot;
         }
 
-        row.NewerFailed = row.OlderFailed = -1;
-        ref var changed = ref Change(slot);
-        changed.Failure = 0;
+        row.NewerFailedSlot = row.OlderFailedSlot = -1;
+        ref var changed = ref EditRow(slot);
+        changed.FailureId = 0;
         return true;
     }
 }
 
 /// <summary>A cursor into the list of failed runs.</summary>
-/// <param name="Seq">The run at the cursor; 0 for the start of the list.</param>
-/// <param name="Failure">The run's failure ID.</param>
-/// <param name="Start">The failure ID to start listing from.</param>
-public readonly record struct FailedCursor(long Seq, long Failure, long Start)
+/// <param name="RunSeq">The run at the cursor; 0 for the start of the list.</param>
+/// <param name="FailureId">The run's failure ID.</param>
+/// <param name="StartFailureId">The failure ID to start listing from.</param>
+public readonly record struct FailedRunCursor(long RunSeq, long FailureId, long StartFailureId)
 {
     /// <summary>When the run failed.</summary>
-    public long AtMs => RunTable.TimeOf(Failure);
+    public long FailedAtMs => RunTable.GetFailureTimeMs(FailureId);
 
     /// <summary>A cursor at the first failure since a time, for listing oldest first.</summary>
-    public static FailedCursor Since(long timeMs) => new(0, 0, RunTable.FailureAt(timeMs));
+    public static FailedRunCursor CreateSince(long timeMs) => new(0, 0, RunTable.GetFirstFailureIdAt(timeMs));
 
     /// <summary>A cursor at the last failure before a time, for listing newest first.</summary>
-    public static FailedCursor Before(long timeMs) => new(0, 0, RunTable.FailureAt(timeMs) - 1);
+    public static FailedRunCursor CreateBefore(long timeMs) => new(0, 0, RunTable.GetFirstFailureIdAt(timeMs) - 1);
 }

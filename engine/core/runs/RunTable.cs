@@ -8,26 +8,26 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class RunTable : ISnapshotPart, IDisposable
 {
-    private readonly ApplyContext _entry;
+    private readonly ApplyContext _applyContext;
     private readonly PagedTable<RunRow> _rows = new();
-    private readonly SeqIndex _slots = new();
-    private readonly SeqIndex _optionSlots = new();
+    private readonly SeqIndex _slotBySeq = new();
+    private readonly SeqIndex _optionSlotBySeq = new();
 
     // The slot of the most recently changed run; -1 for none. That run is hashed into the digest lazily, because most
     // runs change several times in a row or are removed right afterwards.
-    private int _changed = -1;
+    private int _unhashedSlot = -1;
 
     public RunTable(ApplyContext entry, ChunkPool pool)
     {
-        _entry = entry;
-        Wheel = new TimingWheel(pool, Live);
+        _applyContext = entry;
+        TimingWheel = new TimingWheel(pool, LiveSeqs);
         StartDeadlines = new StartDeadlines(entry, pool, this);
     }
 
-    public SeqBits Live { get; } = new();
+    public SeqBits LiveSeqs { get; } = new();
 
     /// <summary>The tickets of scheduled runs, and the timers of runs and schedules.</summary>
-    public TimingWheel Wheel { get; }
+    public TimingWheel TimingWheel { get; }
 
     public StartDeadlines StartDeadlines { get; }
 
@@ -40,125 +40,125 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     /// <summary>The last sequence number assigned to a run or schedule revision.</summary>
     public long LastSeq { get; set; }
 
-    public bool IsFull => Live.Count >= Limits.JobsMax;
+    public bool IsFull => LiveSeqs.Count >= Limits.MaxLiveJobs;
 
-    /// <summary>A run's row, read-only. Use <see cref="Change"/> to write.</summary>
+    /// <summary>A run's row, read-only. Use <see cref="EditRow"/> to write.</summary>
     public ref readonly RunRow this[int slot] => ref _rows[slot];
 
     /// <summary>A run's row, for queries. Unlike the indexer, it does not trigger copy-on-write.</summary>
-    public ref readonly RunRow Peek(int slot) => ref _rows.Peek(slot);
+    public ref readonly RunRow PeekRow(int slot) => ref _rows.GetReadOnly(slot);
 
     /// <summary>
     /// Returns a writable reference to a run's row. Changing another run hashes this row into the digest, so do not
     /// write to it after that.
     /// </summary>
-    public ref RunRow Change(int slot)
+    public ref RunRow EditRow(int slot)
     {
-        Invariant.Holds(_rows.Peek(slot).Seq > 0);
-        if (slot != _changed)
+        Invariant.Holds(_rows.GetReadOnly(slot).Seq > 0);
+        if (slot != _unhashedSlot)
         {
-            CompleteDigest();
-            _entry.ToggleStateHash(_rows.Peek(slot).Fingerprint());
-            _changed = slot;
+            FlushStateHash();
+            _applyContext.ToggleStateHash(_rows.GetReadOnly(slot).ComputeStateHash());
+            _unhashedSlot = slot;
         }
 
-        ReportChange(_rows.Peek(slot).Seq);
+        NotifyWatchers(_rows.GetReadOnly(slot).Seq);
         return ref _rows[slot];
     }
 
     /// <summary>Reports to a run's watchers that it has changed but not finished.</summary>
-    public void ReportChange(long seq) =>
-        _entry.Effects.Changes?.Add(new StateChange(seq, IsBatch: false, IsFinal: false));
+    public void NotifyWatchers(long seq) =>
+        _applyContext.Effects.StateChanges?.Add(new StateChange(seq, IsBatch: false, IsFinal: false));
 
     /// <summary>Brings the digest up to date. Call this after each log entry.</summary>
-    public void CompleteDigest()
+    public void FlushStateHash()
     {
-        if (_changed >= 0)
+        if (_unhashedSlot >= 0)
         {
-            _entry.ToggleStateHash(_rows.Peek(_changed).Fingerprint());
-            _changed = -1;
+            _applyContext.ToggleStateHash(_rows.GetReadOnly(_unhashedSlot).ComputeStateHash());
+            _unhashedSlot = -1;
         }
     }
 
-    public long NextSeq()
+    public long AllocateSeq()
     {
         Invariant.Holds(LastSeq < Ticket.SeqMax);
         return ++LastSeq;
     }
 
     /// <summary>Whether a run is live. Tolerates out-of-range sequence numbers from clients.</summary>
-    public bool IsLive(long seq) => seq is > 0 and <= Ticket.SeqMax && Live[seq];
+    public bool IsLive(long seq) => seq is > 0 and <= Ticket.SeqMax && LiveSeqs[seq];
 
     /// <summary>The next live sequence number; 0 if there is none.</summary>
-    public long NextLive(long afterSeq) => afterSeq < Ticket.SeqMax ? Live.Next(afterSeq) : 0;
+    public long FindNextLiveSeq(long afterSeq) => afterSeq < Ticket.SeqMax ? LiveSeqs.Next(afterSeq) : 0;
 
-    public bool TryGetSlot(long seq, out int slot) => _slots.TryGet(seq, out slot);
+    public bool TryGetSlot(long seq, out int slot) => _slotBySeq.TryGetSlot(seq, out slot);
 
-    public bool TryGetOptionSlot(long seq, out int slot) => _optionSlots.TryGet(seq, out slot);
+    public bool TryGetOptionSlot(long seq, out int slot) => _optionSlotBySeq.TryGetSlot(seq, out slot);
 
     /// <summary>The schedule to which a live run belongs; 0 for none.</summary>
-    public long ScheduleOf(long seq) =>
-        TryGetOptionSlot(seq, out var optionSlot) ? OptionRows.Peek(optionSlot).Schedule : 0;
+    public long GetScheduleId(long seq) =>
+        TryGetOptionSlot(seq, out var optionSlot) ? OptionRows.GetReadOnly(optionSlot).ScheduleId : 0;
 
     public void MarkLive(long seq)
     {
-        Invariant.Holds(!Live[seq]);
-        Live.Set(seq);
-        _entry.ToggleStateHash(HashMixer.Mix((ulong)seq));
-        ReportChange(seq);
+        Invariant.Holds(!LiveSeqs[seq]);
+        LiveSeqs.Set(seq);
+        _applyContext.ToggleStateHash(HashMixer.Mix((ulong)seq));
+        NotifyWatchers(seq);
     }
 
     public void MarkFinished(long seq)
     {
-        var wasLive = Live.Clear(seq);
+        var wasLive = LiveSeqs.Clear(seq);
         Invariant.Holds(wasLive);
-        _entry.ToggleStateHash(HashMixer.Mix((ulong)seq));
-        _entry.Effects.Changes?.Add(new StateChange(seq, IsBatch: false, IsFinal: true));
+        _applyContext.ToggleStateHash(HashMixer.Mix((ulong)seq));
+        _applyContext.Effects.StateChanges?.Add(new StateChange(seq, IsBatch: false, IsFinal: true));
     }
 
     public int AddOptionRow(in RunOptionsRow row)
     {
-        Invariant.Holds(row.Seq > 0);
+        Invariant.Holds(row.RunSeq > 0);
         var slot = OptionRows.Add();
         OptionRows[slot] = row;
-        _optionSlots.Add(row.Seq, slot);
+        _optionSlotBySeq.Add(row.RunSeq, slot);
         return slot;
     }
 
     public void RemoveOptionRow(int slot)
     {
-        Invariant.Holds(OptionRows.Peek(slot).Seq > 0);
-        ReleasePolicy(OptionRows.Peek(slot).Options.Policy);
-        _optionSlots.Remove(OptionRows.Peek(slot).Seq);
+        Invariant.Holds(OptionRows.GetReadOnly(slot).RunSeq > 0);
+        ReleasePolicy(OptionRows.GetReadOnly(slot).Options.PolicyIndex);
+        _optionSlotBySeq.Remove(OptionRows.GetReadOnly(slot).RunSeq);
         OptionRows.Remove(slot);
     }
 
     /// <summary>Creates a row for a run from its ticket.</summary>
     public int AddRow(in Ticket ticket, RunState state)
     {
-        Invariant.Holds(Live[ticket.Seq]);
+        Invariant.Holds(LiveSeqs[ticket.Seq]);
         var slot = _rows.Add();
         ref var row = ref _rows[slot];
         row.Seq = ticket.Seq;
 
         // Cap a ready run's due time at the current time, because after a clock rewind the due time in its record may
         // be in the future.
-        row.DueMs = row.FirstDueMs = state == RunState.Ready ? Math.Min(ticket.Due, _entry.ClockMs) : ticket.Due;
-        row.DelayEra = ticket.Basis switch
+        row.DueMs = row.FirstDueMs = state == RunState.Ready ? Math.Min(ticket.Due, _applyContext.ClockMs) : ticket.Due;
+        row.DueClockEra = ticket.Basis switch
         {
-            DueTimeBase.Now => RunRow.Immediate,
-            DueTimeBase.Delay when ticket.Seq >= _entry.EraFirstSeq => _entry.Era,
-            _ => RunRow.Absolute,
+            DueTimeBase.Now => RunRow.ImmediateDueEra,
+            DueTimeBase.Delay when ticket.Seq >= _applyContext.EraFirstRunSeq => _applyContext.ClockEra,
+            _ => RunRow.AbsoluteDueEra,
         };
-        row.Queue = ticket.Queue;
+        row.QueueId = ticket.Queue;
         row.Priority = (byte)ticket.Priority;
         row.SizeClass = (byte)ticket.SizeClass;
-        row.IsPlain = ticket.IsPlain;
+        row.HasDefaultOptions = ticket.IsPlain;
         row.State = state;
-        row.Block = row.Previous = row.Next = row.NewerFailed = row.OlderFailed = -1;
-        _slots.Add(ticket.Seq, slot);
-        CompleteDigest();
-        _changed = slot;
+        row.LeaseBlockSlot = row.PreviousLeaseSlot = row.NextLeaseSlot = row.NewerFailedSlot = row.OlderFailedSlot = -1;
+        _slotBySeq.Add(ticket.Seq, slot);
+        FlushStateHash();
+        _unhashedSlot = slot;
         return slot;
     }
 
@@ -167,13 +167,13 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
 
     public void RemoveRow(int slot)
     {
-        ref readonly var row = ref Change(slot);
-        Invariant.Holds(!Live[row.Seq]);
-        Invariant.Holds(row.Block < 0);
-        Invariant.Holds(row.Failure == 0);
-        _slots.Remove(row.Seq);
+        ref readonly var row = ref EditRow(slot);
+        Invariant.Holds(!LiveSeqs[row.Seq]);
+        Invariant.Holds(row.LeaseBlockSlot < 0);
+        Invariant.Holds(row.FailureId == 0);
+        _slotBySeq.Remove(row.Seq);
         _rows.Remove(slot);
-        _changed = -1;
+        _unhashedSlot = -1;
     }
 
     /// <summary>
@@ -195,68 +195,68 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     /// <summary>
     /// Appends a lease to its session's list. The links are stored in the rows but excluded from the digest.
     /// </summary>
-    public void Link(SessionState session, int slot)
+    public void LinkLeaseToSession(SessionState session, int slot)
     {
         ref var row = ref _rows[slot];
         Invariant.Holds(row.Session == session.Number);
-        row.Previous = session.LastLease;
-        row.Next = -1;
-        if (session.LastLease >= 0)
+        row.PreviousLeaseSlot = session.LastLeaseSlot;
+        row.NextLeaseSlot = -1;
+        if (session.LastLeaseSlot >= 0)
         {
-            _rows[session.LastLease].Next = slot;
+            _rows[session.LastLeaseSlot].NextLeaseSlot = slot;
         }
         else
         {
-            session.FirstLease = slot;
+            session.FirstLeaseSlot = slot;
         }
 
-        session.LastLease = slot;
+        session.LastLeaseSlot = slot;
     }
 
-    public void Unlink(SessionState session, int slot)
+    public void UnlinkLeaseFromSession(SessionState session, int slot)
     {
         ref var row = ref _rows[slot];
         Invariant.Holds(row.Session == session.Number);
-        if (row.Previous >= 0)
+        if (row.PreviousLeaseSlot >= 0)
         {
-            _rows[row.Previous].Next = row.Next;
+            _rows[row.PreviousLeaseSlot].NextLeaseSlot = row.NextLeaseSlot;
         }
         else
         {
-            session.FirstLease = row.Next;
+            session.FirstLeaseSlot = row.NextLeaseSlot;
         }
 
-        if (row.Next >= 0)
+        if (row.NextLeaseSlot >= 0)
         {
-            _rows[row.Next].Previous = row.Previous;
+            _rows[row.NextLeaseSlot].PreviousLeaseSlot = row.PreviousLeaseSlot;
         }
         else
         {
-            session.LastLease = row.Previous;
+            session.LastLeaseSlot = row.PreviousLeaseSlot;
         }
 
-        row.Previous = row.Next = -1;
+        row.PreviousLeaseSlot = row.NextLeaseSlot = -1;
     }
 
     /// <summary>
     /// Whether a wheel ticket is still valid for its run. Changing a run's due time or queue creates a new ticket and
     /// leaves the old one stale.
     /// </summary>
-    public bool IsWaitingFor(in Ticket ticket)
+    public bool IsWheelTicketValid(in Ticket ticket)
     {
         if (ticket.Kind is not (TicketKind.Job or TicketKind.Retry) || !TryGetSlot(ticket.Seq, out var slot))
         {
             return true;
         }
 
-        ref readonly var row = ref _rows.Peek(slot);
-        return row.State == RunState.Scheduled && row.DueMs == ticket.Due && row.Queue == ticket.Queue;
+        ref readonly var row = ref _rows.GetReadOnly(slot);
+        return row.State == RunState.Scheduled && row.DueMs == ticket.Due && row.QueueId == ticket.Queue;
     }
 
     /// <summary>Whether a ready list ticket is still valid for its run.</summary>
-    public bool IsReadyFor(in Ticket ticket)
+    public bool IsReadyTicketValid(in Ticket ticket)
     {
-        if (!Live[ticket.Seq])
+        if (!LiveSeqs[ticket.Seq])
         {
             return false;
         }
@@ -266,52 +266,52 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
             return true;
         }
 
-        ref readonly var row = ref _rows.Peek(slot);
-        return row.State == RunState.Ready && row.DueMs == ticket.Due && row.Queue == ticket.Queue;
+        ref readonly var row = ref _rows.GetReadOnly(slot);
+        return row.State == RunState.Ready && row.DueMs == ticket.Due && row.QueueId == ticket.Queue;
     }
 
     /// <summary>
     /// Whether a run has missed its start deadline. Applies only to runs that were never leased, or were released
     /// before they started.
     /// </summary>
-    public bool IsTooLateToStart(in RunRow row, long nowMs) =>
+    public bool IsPastStartDeadline(in RunRow row, long nowMs) =>
         row.State != RunState.Leased
-        && row.Attempts == 0
+        && row.AttemptCount == 0
         && row.Token == 0
         && !row.MayHaveStarted
-        && !row.IsPlain
+        && !row.HasDefaultOptions
         && TryGetOptionSlot(row.Seq, out var optionSlot)
-        && OptionRows.Peek(optionSlot).Options.StartDeadlineMs > 0
-        && row.FirstDueMs + OptionRows.Peek(optionSlot).Options.StartDeadlineMs <= nowMs;
+        && OptionRows.GetReadOnly(optionSlot).Options.StartDeadlineMs > 0
+        && row.FirstDueMs + OptionRows.GetReadOnly(optionSlot).Options.StartDeadlineMs <= nowMs;
 
     public void ReleasePolicy(int policy)
     {
         if (policy >= 0)
         {
-            Policies.Release(policy);
+            Policies.ReleaseReference(policy);
         }
     }
 
     public void Dispose()
     {
-        Wheel.Dispose();
-        Live.Dispose();
+        TimingWheel.Dispose();
+        LiveSeqs.Dispose();
         _rows.Dispose();
-        _slots.Dispose();
+        _slotBySeq.Dispose();
         OptionRows.Dispose();
-        _optionSlots.Dispose();
+        _optionSlotBySeq.Dispose();
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
         LastSeq = fields.Serialize(LastSeq);
-        NewestFailed = fields.Serialize(NewestFailed);
-        OldestFailed = fields.Serialize(OldestFailed);
+        NewestFailedSlot = fields.Serialize(NewestFailedSlot);
+        OldestFailedSlot = fields.Serialize(OldestFailedSlot);
         Policies.SerializeFields(ref fields);
-        fields.Serialize(OptionRows, slot => _optionSlots.Add(OptionRows.Peek(slot).Seq, slot));
-        fields.Serialize(_rows, slot => _slots.Add(_rows.Peek(slot).Seq, slot));
-        fields.Serialize(Live);
-        fields.Serialize(Wheel);
+        fields.Serialize(OptionRows, slot => _optionSlotBySeq.Add(OptionRows.GetReadOnly(slot).RunSeq, slot));
+        fields.Serialize(_rows, slot => _slotBySeq.Add(_rows.GetReadOnly(slot).Seq, slot));
+        fields.Serialize(LiveSeqs);
+        fields.Serialize(TimingWheel);
         StartDeadlines.SerializeFields(ref fields);
         KeyTakeovers.SerializeFields(ref fields);
     }

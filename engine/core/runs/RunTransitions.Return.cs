@@ -14,52 +14,52 @@ internal sealed partial class RunTransitions
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
-        var policy = queues.PolicyOf(in row);
-        var waitMs = delayMs > 0 ? delayMs : RunBackoff.Ms(entry.HashKey, row.Seq, row.Attempts, policy);
-        if (row.Attempts >= policy.AttemptsMax
+        var policy = queues.GetRunPolicy(in row);
+        var waitMs = delayMs > 0 ? delayMs : RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
+        if (row.AttemptCount >= policy.EffectiveMaxAttempts
             || ExceedsMaxAge(in row, policy, waitMs)
-            || IsOvertaken(row.Seq, policy, waitMs))
+            || IsNextOccurrenceSooner(row.Seq, policy, waitMs))
         {
-            Finish(slot, RunState.Dead, detail, outcome, runMs: runMs);
+            FinishRun(slot, RunState.Dead, detail, outcome, runMs: runMs);
             return;
         }
 
         EndAttempt(slot, outcome, detail);
-        EnqueueAfter(slot, waitMs);
+        EnqueueAfterDelay(slot, waitMs);
     }
 
     /// <summary>Reschedules the run without counting the attempt.</summary>
     public void Snooze(int slot, AttemptOutcome outcome, long waitMs, ReadOnlyMemory<byte> detail)
     {
         Invariant.Holds(waitMs > 0);
-        if (ExceedsMaxAge(in runs[slot], queues.PolicyOf(in runs[slot]), waitMs))
+        if (ExceedsMaxAge(in runs[slot], queues.GetRunPolicy(in runs[slot]), waitMs))
         {
-            Finish(slot, RunState.Dead, detail, outcome);
+            FinishRun(slot, RunState.Dead, detail, outcome);
             return;
         }
 
         EndAttempt(slot, outcome, detail);
-        Revoke(slot);
+        RevokeFencingToken(slot);
         RefundAttempt(slot);
-        EnqueueAfter(slot, waitMs);
+        EnqueueAfterDelay(slot, waitMs);
     }
 
     /// <summary>Makes the run ready immediately without counting the attempt.</summary>
-    /// <param name="isCounted">Whether this release counts toward <see cref="Limits.FreeReturnsMax"/>.</param>
-    public void ReturnFree(
+    /// <param name="isCounted">Whether this release counts toward <see cref="Limits.MaxUncountedReleases"/>.</param>
+    public void ReleaseAndRefundAttempt(
         int slot, AttemptOutcome outcome, bool isCounted = true, ReadOnlyMemory<byte> detail = default)
     {
         EndAttempt(slot, outcome, detail);
         if (outcome == AttemptOutcome.Released)
         {
-            Revoke(slot);
+            RevokeFencingToken(slot);
         }
 
         RefundAttempt(slot);
-        ref var changed = ref runs.Change(slot);
-        changed.FreeReturns += isCounted ? (byte)1 : (byte)0;
+        ref var changed = ref runs.EditRow(slot);
+        changed.FreeReleaseCount += isCounted ? (byte)1 : (byte)0;
 
-        EnqueueAfter(slot, 0);
+        EnqueueAfterDelay(slot, 0);
     }
 
     /// <summary>Records the attempt outcome and ends the lease.</summary>
@@ -71,72 +71,72 @@ internal sealed partial class RunTransitions
         reads.Put(new AttemptRecord
         {
             Token = new FencingToken(row.Token),
-            Seq = row.Seq,
+            RunSeq = row.Seq,
             LeasedMs = row.LeasedMs,
             EndedMs = entry.ClockMs,
-            End = outcome,
+            Outcome = outcome,
             Session = row.Session,
-            Previous = new FencingToken(row.LastAttempt),
-            Detail = detail,
+            PreviousToken = new FencingToken(row.LastAttemptToken),
+            ErrorMessage = detail,
         });
         if (outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
         {
-            queues.RecordFailure(queues[row.Queue], row.Seq);
-            queues[row.Queue].LiveFailed += runs.MarkFailed(slot) ? 1 : 0;
+            queues.RecordFailure(queues[row.QueueId], row.Seq);
+            queues[row.QueueId].LiveFailedCount += runs.MarkFailed(slot) ? 1 : 0;
         }
         else if (outcome == AttemptOutcome.Snoozed)
         {
             ClearFailure(slot);
         }
 
-        ref var changed = ref runs.Change(slot);
-        changed.LastAttempt = changed.Token;
+        ref var changed = ref runs.EditRow(slot);
+        changed.LastAttemptToken = changed.Token;
         changed.MayHaveStarted |= outcome is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
         changed.HasLostLease |= outcome.IsInDoubt;
-        changed.LostWorkers +=
-            outcome == AttemptOutcome.WorkerLost && changed.LostWorkers < byte.MaxValue ? (byte)1 : (byte)0;
+        changed.LostWorkerCount +=
+            outcome == AttemptOutcome.WorkerLost && changed.LostWorkerCount < byte.MaxValue ? (byte)1 : (byte)0;
 
-        leases.Remove(slot);
+        leases.RemoveLeases(slot);
     }
 
     /// <summary>Revokes the fencing token, so that all further acks from the worker are rejected.</summary>
-    private void Revoke(int slot)
+    private void RevokeFencingToken(int slot)
     {
-        ref var changed = ref runs.Change(slot);
+        ref var changed = ref runs.EditRow(slot);
         changed.Token = 0;
         changed.AckType = AckType.None;
     }
 
     private void RefundAttempt(int slot)
     {
-        ref var changed = ref runs.Change(slot);
-        changed.Attempts--;
-        Invariant.Holds(changed.Attempts >= 0);
+        ref var changed = ref runs.EditRow(slot);
+        changed.AttemptCount--;
+        Invariant.Holds(changed.AttemptCount >= 0);
     }
 
-    private void EnqueueAfter(int slot, long waitMs)
+    private void EnqueueAfterDelay(int slot, long waitMs)
     {
-        Invariant.Holds(runs[slot].Block < 0);
-        ref var changed = ref runs.Change(slot);
+        Invariant.Holds(runs[slot].LeaseBlockSlot < 0);
+        ref var changed = ref runs.EditRow(slot);
         changed.State = waitMs > 0 ? RunState.Scheduled : RunState.Ready;
         changed.DueMs = Math.Min(entry.ClockMs + waitMs, Ticket.DueMax);
-        changed.DelayEra = waitMs > 0 ? entry.Era : RunRow.Immediate;
+        changed.DueClockEra = waitMs > 0 ? entry.ClockEra : RunRow.ImmediateDueEra;
 
         // If the clock was rewound while the run was leased, its first due time may now be in the future.
         if (changed.FirstDueMs > entry.ClockMs)
         {
             changed.FirstDueMs = entry.ClockMs;
-            runs.StartDeadlines.Arm(slot);
+            runs.StartDeadlines.SetTimer(slot);
         }
 
-        Enqueue(slot, isReturned: waitMs == 0);
-        if (runs.KeyTakeovers.TryFindNewer(runs[slot].Seq, out var lost))
+        EnqueueRun(slot, isReturned: waitMs == 0);
+        if (runs.KeyTakeovers.TryFindByOlderRun(runs[slot].Seq, out var takeover))
         {
-            Finish(slot, RunState.Cancelled, default, replacedBy: lost.Newer);
+            FinishRun(slot, RunState.Cancelled, default, replacedBy: takeover.NewerRunSeq);
         }
-        else if (runs.IsTooLateToStart(in runs[slot], entry.ClockMs))
+        else if (runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
         {
-            Finish(slot, RunState.Expired, default);
+            FinishRun(slot, RunState.Expired, default);
         }
     }
 
@@ -144,8 +144,8 @@ internal sealed partial class RunTransitions
     /// Whether the schedule's next occurrence is due before this run's next attempt. If so, the run is not retried: the
     /// default policy retries for about a day, and the schedule would skip its occurrences for all that time.
     /// </summary>
-    private bool IsOvertaken(long seq, RunPolicy policy, long waitMs) =>
-        policy.HasDefaultRetries && scheduleRuns.IsRetryTooLate(seq, entry.ClockMs, waitMs);
+    private bool IsNextOccurrenceSooner(long seq, RunPolicy policy, long waitMs) =>
+        policy.HasDefaultRetries && scheduleRuns.IsRetryAfterNextRun(seq, entry.ClockMs, waitMs);
 
     private bool ExceedsMaxAge(in RunRow row, RunPolicy policy, long waitMs) =>
         policy.MaxAgeMs > 0 && entry.ClockMs + waitMs > row.FirstDueMs + policy.MaxAgeMs;

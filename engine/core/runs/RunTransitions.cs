@@ -5,7 +5,7 @@ namespace Sched.Engine;
 /// <summary>Run state transitions, each with all its side effects. All commands are built from these.</summary>
 internal sealed partial class RunTransitions(
     ApplyContext entry,
-    EntryReads reads,
+    EntryRecordCache reads,
     RunTable runs,
     QueueTable queues,
     ReadyRuns ready,
@@ -19,7 +19,7 @@ internal sealed partial class RunTransitions(
     /// </summary>
     public void MarkLive(in JobRecord job, QueueState queue, int policy)
     {
-        if (job.IsPlain)
+        if (job.HasDefaultOptions)
         {
             MarkLive(job.Seq, queue.Number, job.Spec.SizeClass);
             return;
@@ -28,23 +28,23 @@ internal sealed partial class RunTransitions(
         scheduleRuns.RecordIfOrphan(in job);
         MarkLive(new RunOptionsRow
         {
-            Seq = job.Seq,
-            Schedule = scheduleRuns.OwnerOf(in job),
-            Options = RunOptions.Of(job.Spec, queue.Number, policy, entry.HashKey) with
+            RunSeq = job.Seq,
+            ScheduleId = scheduleRuns.GetOwningScheduleId(in job),
+            Options = RunOptions.FromJobSpec(job.Spec, queue.Number, policy, entry.HashKey) with
             {
-                IsManual = job is { Occurrence: not null, Id.IsEmpty: false },
+                IsManualTrigger = job is { Occurrence: not null, Id.IsEmpty: false },
             },
         });
     }
 
     public void MarkLive(in RunOptionsRow row)
     {
-        MarkLive(row.Seq, row.Options.Queue, row.Options.SizeClass);
+        MarkLive(row.RunSeq, row.Options.OriginalQueueId, row.Options.SizeClass);
         var slot = runs.AddOptionRow(in row);
-        ready.RecordStart(row.Seq);
-        if (history.Batches.FindByRun(row.Seq) is { Run.IsCounted: true } batch)
+        ready.MarkHeadStarted(row.RunSeq);
+        if (history.Batches.FindByScheduleRun(row.RunSeq) is { ScheduleRun.IsCountedAsLive: true } batch)
         {
-            batch.Run.IsCounted = false;
+            batch.ScheduleRun.IsCountedAsLive = false;
         }
         else
         {
@@ -57,33 +57,33 @@ internal sealed partial class RunTransitions(
     /// </summary>
     public void BypassBlockingRun(QueueState queue, long seq, FollowUp followUp)
     {
-        var blocking = ready.BlockingRunOf(queue, seq);
-        var parent = followUp.IsForBatch ? history.Batches.BatchOf(blocking)?.Number : blocking;
-        if (blocking != 0 && parent == followUp.Seq && !followUp.IsOnSuccess)
+        var blocking = ready.FindBlockingRun(queue, seq);
+        var parent = followUp.IsForBatch ? history.Batches.FindByJob(blocking)?.Number : blocking;
+        if (blocking != 0 && parent == followUp.ParentSeq && !followUp.IsOnSuccess)
         {
-            ready.Bypass(seq, blocking);
+            ready.LetFollowUpBypass(seq, blocking);
         }
     }
 
-    public long KeyNumberOf(in JobRecord job, uint queue) =>
-        RunOptions.KeyNumberOf(job.Spec, queue, entry.HashKey);
+    public long ComputeKeyHash(in JobRecord job, uint queue) =>
+        RunOptions.ComputeKeyHash(job.Spec, queue, entry.HashKey);
 
     /// <summary>
     /// Puts a waiting run into the wheel or a ready list, according to its state, queue and due time.
     /// </summary>
-    public void Enqueue(int slot, bool isReturned = false)
+    public void EnqueueRun(int slot, bool isReturned = false)
     {
         ref readonly var row = ref runs[slot];
-        var queue = queues[row.Queue];
+        var queue = queues[row.QueueId];
         if (row.State == RunState.Scheduled)
         {
-            queues.CountScheduled(queue, row.DueMs, 1);
-            runs.Wheel.Insert(row.Ticket);
+            queues.AdjustScheduledCount(queue, row.DueMs, 1);
+            runs.TimingWheel.Insert(row.Ticket);
         }
         else
         {
             Invariant.Holds(row.State == RunState.Ready);
-            ready.Add(queue, row.Ticket, isReturned);
+            ready.AddRun(queue, row.Ticket, isReturned);
         }
     }
 
@@ -91,28 +91,28 @@ internal sealed partial class RunTransitions(
     /// Takes a waiting run out of its queue's scheduled or ready count. Its wheel or ready-list entry stays in place
     /// and becomes stale.
     /// </summary>
-    public void Dequeue(int slot)
+    public void DequeueRun(int slot)
     {
         ref readonly var row = ref runs[slot];
-        Dequeue(row.State, row.Ticket);
+        DequeueRun(row.State, row.Ticket);
     }
 
     /// <summary>Changes the queue of a waiting run that has left its place.</summary>
     public void ChangeQueue(int slot, uint queue)
     {
-        if (runs[slot].Queue != queue)
+        if (runs[slot].QueueId != queue)
         {
-            ready.ReleaseHead(runs[slot].Seq, isForced: true);
-            runs.Change(slot).Queue = queue;
+            ready.ReleaseKeyHead(runs[slot].Seq, isForced: true);
+            runs.EditRow(slot).QueueId = queue;
         }
     }
 
     /// <summary>Finishes a run that has a row in the run table.</summary>
     /// <param name="attemptOutcome">How the run's lease ended, if it was not acked.</param>
     /// <param name="isDeleted">See <see cref="OutcomeRecord.IsDeleted"/>.</param>
-    /// <param name="replacedBy">See <see cref="OutcomeRecord.ReplacedBy"/>.</param>
+    /// <param name="replacedBy">See <see cref="OutcomeRecord.ReplacedBySeq"/>.</param>
     /// <param name="runMs">See <see cref="AckItem.RunMs"/>.</param>
-    public void Finish(
+    public void FinishRun(
         int slot,
         RunState state,
         ReadOnlyMemory<byte> detail,
@@ -124,14 +124,14 @@ internal sealed partial class RunTransitions(
         Invariant.Holds(state > RunState.Leased);
         if (runs[slot].State == RunState.Leased)
         {
-            runMs = runMs > 0 || runs.ScheduleOf(runs[slot].Seq) == 0
+            runMs = runMs > 0 || runs.GetScheduleId(runs[slot].Seq) == 0
                 ? runMs
                 : (int)Math.Clamp(entry.ClockMs - runs[slot].LeasedMs, 1, int.MaxValue);
-            leases.Remove(slot, state == RunState.Succeeded);
+            leases.RemoveLeases(slot, state == RunState.Succeeded);
         }
         else
         {
-            Dequeue(slot);
+            DequeueRun(slot);
         }
 
         ClearFailure(slot);
@@ -140,23 +140,23 @@ internal sealed partial class RunTransitions(
         {
             Seq = row.Seq,
             State = state,
-            Queue = row.Queue,
-            Token = new FencingToken(row.Token),
+            QueueId = row.QueueId,
+            FencingToken = new FencingToken(row.Token),
             AckType = row.AckType,
-            Attempts = row.Attempts,
+            AttemptCount = row.AttemptCount,
             LeasedMs = row.LeasedMs,
             Session = row.Session,
-            End = attemptOutcome,
-            LastAttempt = new FencingToken(row.LastAttempt),
+            AttemptOutcome = attemptOutcome,
+            LastAttemptToken = new FencingToken(row.LastAttemptToken),
             IsDeleted = isDeleted,
-            ReplacedBy = replacedBy,
-            Schedule = runs.ScheduleOf(row.Seq),
-            RunMs = runMs,
+            ReplacedBySeq = replacedBy,
+            ScheduleId = runs.GetScheduleId(row.Seq),
+            DurationMs = runMs,
             MayHaveRunTwice = row.MayHaveRunTwice,
-            Detail = detail,
+            ResultOrError = detail,
         };
         WriteOutcome(in outcome);
-        queues.RecordOutcome(queues[row.Queue], row.Seq, state);
+        queues.RecordOutcome(queues[row.QueueId], row.Seq, state);
         MarkFinished(row.Ticket, state, replacedBy);
         runs.RemoveRow(slot);
     }
@@ -167,36 +167,36 @@ internal sealed partial class RunTransitions(
     /// </summary>
     /// <param name="successes">The runs that have succeeded.</param>
     /// <param name="tickets">The tickets of the whole block.</param>
-    public void Succeed(SuccessRecord successes, ReadOnlySpan<Ticket> tickets)
+    public void FinishBlockSuccesses(SuccessRecord successes, ReadOnlySpan<Ticket> tickets)
     {
-        var space = queues.SpaceOf(successes.Queue);
-        foreach (var position in successes.Positions.Span)
+        var space = queues.GetNamespaceOfQueue(successes.QueueNumber);
+        foreach (var position in successes.BlockPositions.Span)
         {
             runs.MarkFinished(tickets[position].Seq);
-            space.CountJob(tickets[position].SizeClass, -1);
+            space.AdjustJobUsage(tickets[position].SizeClass, -1);
         }
 
-        history.WriteOutcomes(successes);
-        queues.RecordSuccess(queues[successes.Queue], successes.Runs.Length);
+        history.WriteSuccessOutcomes(successes);
+        queues.RecordSuccess(queues[successes.QueueNumber], successes.RunSeqs.Length);
         scheduleRuns.RecordFinishedBatches();
     }
 
     /// <summary>Finishes a run that was never leased or changed.</summary>
     /// <param name="ticket">The run's ticket. For a Scheduled run, it must contain the exact due time.</param>
     /// <param name="isDeleted">See <see cref="OutcomeRecord.IsDeleted"/>.</param>
-    /// <param name="replacedBy">See <see cref="OutcomeRecord.ReplacedBy"/>.</param>
+    /// <param name="replacedBy">See <see cref="OutcomeRecord.ReplacedBySeq"/>.</param>
     public void FinishWithoutRow(
         in Ticket ticket, RunState from, RunState state, bool isDeleted = false, long replacedBy = 0)
     {
-        Dequeue(from, in ticket);
+        DequeueRun(from, in ticket);
         var outcome = new OutcomeRecord
         {
             Seq = ticket.Seq,
             State = state,
-            Queue = ticket.Queue,
+            QueueId = ticket.Queue,
             IsDeleted = isDeleted,
-            ReplacedBy = replacedBy,
-            Schedule = runs.ScheduleOf(ticket.Seq),
+            ReplacedBySeq = replacedBy,
+            ScheduleId = runs.GetScheduleId(ticket.Seq),
         };
         WriteOutcome(in outcome);
         queues.RecordOutcome(queues[ticket.Queue], ticket.Seq, state);
@@ -209,14 +209,14 @@ internal sealed partial class RunTransitions(
         Invariant.Holds(outcome.State != state);
         if (state == RunState.Succeeded)
         {
-            queues.RecordSuccess(queues[outcome.Queue]);
+            queues.RecordSuccess(queues[outcome.QueueId]);
         }
 
         // Unknown and Dead are the same death, which gets one follow-up.
         var wasPending = history.InvalidateOutcome(in outcome, isDismissed: state == RunState.Cancelled);
         var hasFollowedUp = state == RunState.Dead && outcome.HasOnDead && !wasPending;
-        WriteOutcome(outcome with { State = state, OnDeadNumber = hasFollowedUp ? outcome.NumberInCluster : 0 });
-        ready.RecordOutcome(outcome.Seq, state);
+        WriteOutcome(outcome with { State = state, OnDeadOutcomeSeq = hasFollowedUp ? outcome.ClusterOutcomeSeq : 0 });
+        ready.BlockOrReleaseKey(outcome.Seq, state);
         scheduleRuns.RecordFinishedBatches();
     }
 
@@ -225,7 +225,7 @@ internal sealed partial class RunTransitions(
     {
         if (runs.UnmarkFailed(slot))
         {
-            queues[runs[slot].Queue].LiveFailed--;
+            queues[runs[slot].QueueId].LiveFailedCount--;
         }
     }
 
@@ -236,9 +236,9 @@ internal sealed partial class RunTransitions(
         Invariant.Holds(row.State == RunState.Leased);
         if (!row.IsCancelling)
         {
-            ref var changed = ref runs.Change(slot);
+            ref var changed = ref runs.EditRow(slot);
             changed.IsCancelling = true;
-            entry.Effects.Notices.Add(new LeaseNotice(
+            entry.Effects.LeaseNotices.Add(new LeaseNotice(
                 changed.Session, changed.Seq, new FencingToken(changed.Token), LeaseNoticeKind.Cancelling));
         }
     }
@@ -251,42 +251,42 @@ internal sealed partial class RunTransitions(
         ref readonly var row = ref runs[slot];
         if (row.State == RunState.Leased)
         {
-            entry.Effects.Notices.Add(
+            entry.Effects.LeaseNotices.Add(
                 new LeaseNotice(row.Session, row.Seq, new FencingToken(row.Token), LeaseNoticeKind.Revoked));
-            Revoke(slot);
+            RevokeFencingToken(slot);
         }
 
-        Finish(slot, RunState.Cancelled, default);
+        FinishRun(slot, RunState.Cancelled, default);
     }
 
     private void WriteOutcome(in OutcomeRecord outcome) =>
         scheduleRuns.RecordOutcome(in outcome, history.WriteOutcome(
-            outcome, scheduleRuns.NewestOutcomeOf(outcome.Schedule), scheduleRuns.SuccessHoursOf(outcome.Schedule),
-            isExempt: ready.WouldBlock(outcome.Seq, outcome.State)));
+            outcome, scheduleRuns.GetNewestOutcomeSeq(outcome.ScheduleId), scheduleRuns.GetSuccessRetentionHours(outcome.ScheduleId),
+            neverExpires: ready.WouldBlockKey(outcome.Seq, outcome.State)));
 
-    private void Dequeue(RunState from, in Ticket ticket)
+    private void DequeueRun(RunState from, in Ticket ticket)
     {
         var queue = queues[ticket.Queue];
         if (from != RunState.Ready)
         {
             Invariant.Holds(from == RunState.Scheduled);
-            queues.CountScheduled(queue, ticket.Due, -1);
+            queues.AdjustScheduledCount(queue, ticket.Due, -1);
         }
         else
         {
-            if (!ready.TryLeaveOrder(queue, in ticket))
+            if (!ready.TryRemoveWaitingRun(queue, in ticket))
             {
-                ready.Withdraw(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
+                ready.RemoveRunAndCompact(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
             }
 
-            ready.ReleaseHead(ticket.Seq, isForced: false);
+            ready.ReleaseKeyHead(ticket.Seq, isForced: false);
         }
     }
 
     private void MarkLive(long seq, uint queue, int sizeClass)
     {
         runs.MarkLive(seq);
-        queues.SpaceOf(queue).CountJob(sizeClass, 1);
+        queues.GetNamespaceOfQueue(queue).AdjustJobUsage(sizeClass, 1);
     }
 
     private void MarkFinished(in Ticket ticket, RunState state, long replacedBy)
@@ -297,23 +297,23 @@ internal sealed partial class RunTransitions(
         {
             // Read the size class from the options row, because the given ticket may be a start deadline timer, which
             // does not carry the size class.
-            sizeClass = runs.OptionRows.Peek(optionSlot).Options.SizeClass;
-            var schedule = runs.OptionRows.Peek(optionSlot).Schedule;
+            sizeClass = runs.OptionRows.GetReadOnly(optionSlot).Options.SizeClass;
+            var schedule = runs.OptionRows.GetReadOnly(optionSlot).ScheduleId;
             runs.RemoveOptionRow(optionSlot);
-            if (history.Batches.FindByRun(seq) is { } batch)
+            if (history.Batches.FindByScheduleRun(seq) is { } batch)
             {
-                batch.Run.IsCounted = schedule != 0;
+                batch.ScheduleRun.IsCountedAsLive = schedule != 0;
             }
             else
             {
                 scheduleRuns.OnRunFinished(schedule, seq, state);
             }
 
-            ready.RecordOutcome(seq, state);
+            ready.BlockOrReleaseKey(seq, state);
             TransferUniqueKey(seq, state, replacedBy);
         }
 
-        queues.SpaceOf(ticket.Queue).CountJob(sizeClass, -1);
+        queues.GetNamespaceOfQueue(ticket.Queue).AdjustJobUsage(sizeClass, -1);
         scheduleRuns.RecordFinishedBatches();
     }
 
@@ -323,47 +323,47 @@ internal sealed partial class RunTransitions(
     /// </summary>
     private void TransferUniqueKey(long seq, RunState state, long replacedBy)
     {
-        var isLost = runs.KeyTakeovers.TryFindNewer(seq, out var lost);
-        if (runs.KeyTakeovers.TryFindOlder(seq, out var taken) && state != RunState.Succeeded)
+        var hasNewer = runs.KeyTakeovers.TryFindByOlderRun(seq, out var toNewer);
+        if (runs.KeyTakeovers.TryFindByNewerRun(seq, out var fromOlder) && state != RunState.Succeeded)
         {
             // This run took the unique key from an older run but did not succeed. Return the key to the older run,
             // unless a newer run holds it, in which case that run becomes the older run's successor.
-            var newer = isLost ? lost.Newer : replacedBy;
+            var newer = hasNewer ? toNewer.NewerRunSeq : replacedBy;
             if (newer > 0)
             {
-                runs.KeyTakeovers.Set(taken with { Newer = newer });
+                runs.KeyTakeovers.Set(fromOlder with { NewerRunSeq = newer });
             }
             else
             {
-                runs.KeyTakeovers.Remove(taken.Older);
-                reads.Put(new NameRecord { Key = taken.Key, Seq = taken.Older, ContentHash = taken.Terms.Bits });
+                runs.KeyTakeovers.Remove(fromOlder.OlderRunSeq);
+                reads.Put(new NameRecord { LookupKey = fromOlder.UniqueKey, JobSeq = fromOlder.OlderRunSeq, ContentHash = fromOlder.OlderRunTerms.PackedBits });
             }
         }
 
-        if (isLost)
+        if (hasNewer)
         {
             runs.KeyTakeovers.Remove(seq);
-            if (lost.MustWait && runs.TryGetSlot(lost.Newer, out var slot) && ReadyRuns.IsParked(in runs[slot]))
+            if (toNewer.NewerMustWait && runs.TryGetSlot(toNewer.NewerRunSeq, out var slot) && ReadyRuns.IsParkedOnUniqueKey(in runs[slot]))
             {
-                Unblock(slot);
+                UnparkRun(slot);
             }
-            else if (lost.MustWait)
+            else if (toNewer.NewerMustWait)
             {
-                ready.Unblock(lost.Newer);
+                ready.UnblockIfFirst(toNewer.NewerRunSeq);
             }
         }
     }
 
-    private void Unblock(int slot)
+    private void UnparkRun(int slot)
     {
-        Dequeue(slot);
-        ref var changed = ref runs.Change(slot);
+        DequeueRun(slot);
+        ref var changed = ref runs.EditRow(slot);
 
         // If the clock was rewound to before the run's absolute due time, the run must wait again.
-        changed.DueMs = changed.DelayEra == RunRow.Absolute
+        changed.DueMs = changed.DueClockEra == RunRow.AbsoluteDueEra
             ? Math.Max(changed.FirstDueMs, entry.ClockMs)
             : entry.ClockMs;
         changed.State = changed.DueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready;
-        Enqueue(slot);
+        EnqueueRun(slot);
     }
 }

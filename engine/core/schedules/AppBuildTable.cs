@@ -7,78 +7,78 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISnapshotPart
 {
-    private const long Gone = -1;
+    private const long StoppedSentinelMs = -1;
 
     // By namespace and name.
-    private readonly SortedDictionary<string, SortedDictionary<string, Set>> _sets = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SortedDictionary<string, Set>> _setsByNamespace = new(StringComparer.Ordinal);
 
     /// <summary>Whether an application has claimed the schedule set, with or without becoming its owner.</summary>
-    public bool Contains(string space, string set) => Find(space, set) is not null;
+    public bool ContainsSet(string space, string set) => FindSet(space, set) is not null;
 
     /// <summary>The owner of a schedule set; 0 if it has none.</summary>
-    public long OwnerOf(string space, string set) => Find(space, set)?.Owner ?? 0;
+    public long GetSetOwner(string space, string set) => FindSet(space, set)?.Owner ?? 0;
 
     /// <summary>The opaque state that the server stored with a schedule set.</summary>
-    public long[] StateOf(string space, string set) => Find(space, set)?.State ?? [];
+    public long[] GetSetState(string space, string set) => FindSet(space, set)?.State ?? [];
 
     /// <summary>
     /// Records that a process is running an application build or is shutting down. The result value is 1 if that build
     /// owns the schedule set.
     /// </summary>
-    public Result Claim(ClaimScheduleSet claim)
+    public Result ClaimSet(ClaimScheduleSet claim)
     {
         if (!queues.TryFindNamespace(claim.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         if (!CommandBounds.IsValid(claim))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var set = Find(claim.Namespace, claim.Set) ?? new Set(claim.Owner, [], []);
+        var set = FindSet(claim.Namespace, claim.Set) ?? new Set(claim.Owner, [], []);
         if (claim.Owner != 0 && set.Owner != 0 && claim.Owner != set.Owner)
         {
-            return Result.Of(ResultCode.NotYourSet);
+            return Result.FromCode(ResultCode.NotYourSet);
         }
 
         if (set.Builds.Length == 0 && claim.IsStopping)
         {
-            return Result.Of(ResultCode.Done);
+            return Result.FromCode(ResultCode.Done);
         }
 
-        if (set.Builds.Length == 0 && MakeRoom(space, claim.Owner) is not ResultCode.Done and var full)
+        if (set.Builds.Length == 0 && ReserveOrEvictSet(space, claim.Owner) is not ResultCode.Done and var rejection)
         {
-            return Result.Of(full);
+            return Result.FromCode(rejection);
         }
 
         var builds = claim.IsStopping
-            ? Array.ConvertAll(set.Builds, build => build.Id == claim.Build ? build.Without(claim.Process) : build)
-            : AddOrUpdate(set.Builds, claim);
-        var newest = Array.FindLastIndex(builds, IsRunning);
+            ? Array.ConvertAll(set.Builds, build => build.Id == claim.Build ? build.WithoutProcess(claim.Process) : build)
+            : AddOrUpdateBuild(set.Builds, claim);
+        var newest = Array.FindLastIndex(builds, IsBuildRunning);
         for (var i = newest + 1; i < builds.Length; i++)
         {
             // Mark the timed-out build as gone, so that a new leader term does not restart its timeout.
-            builds[i] = builds[i] with { SeenMs = Gone };
+            builds[i] = builds[i] with { LastSeenMs = StoppedSentinelMs };
         }
 
-        Store(claim.Namespace, claim.Set, new Set(
+        StoreSet(claim.Namespace, claim.Set, new Set(
             set.Owner == 0 ? claim.Owner : set.Owner,
             builds,
             claim.State.Length > 0 ? claim.State : set.State));
-        return Result.Of(ResultCode.Done, newest >= 0 && builds[newest].Id == claim.Build ? 1 : 0);
+        return Result.FromCode(ResultCode.Done, newest >= 0 && builds[newest].Id == claim.Build ? 1 : 0);
     }
 
     /// <summary>Removes a namespace's sets, so that a recreated namespace does not inherit them.</summary>
-    public void RemoveAll(string space) => _sets.Remove(space);
+    public void RemoveNamespaceSets(string space) => _setsByNamespace.Remove(space);
 
     public void SerializeFields(ref SnapshotFields fields) =>
         fields.SerializeList<(string Space, string Name, Set Value)>(
-            [.. _sets.SelectMany(static space => space.Value.Select(set => (space.Key, set.Key, set.Value)))],
+            [.. _setsByNamespace.SelectMany(static space => space.Value.Select(set => (space.Key, set.Key, set.Value)))],
             ("", "", new Set(0, [], [])),
             SerializeSet,
-            set => Store(set.Space, set.Name, set.Value));
+            set => StoreSet(set.Space, set.Name, set.Value));
 
     private static (string Space, string Name, Set Value) SerializeSet(
         ref SnapshotFields fields, (string Space, string Name, Set Value) set) => (
@@ -91,7 +91,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
                 new AppBuild("", 0, []),
                 static (ref fields, build) => new(
                     fields.Serialize(build.Id),
-                    fields.Serialize(build.SeenMs),
+                    fields.Serialize(build.LastSeenMs),
                     fields.SerializeList(
                         build.Processes,
                         default,
@@ -99,14 +99,14 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
                             fields.Serialize(process.Id), fields.Serialize(process.SeenMs))))),
             fields.SerializeList(set.Value.State, 0L, static (ref fields, number) => fields.Serialize(number))));
 
-    private Set? Find(string space, string name) =>
-        _sets.TryGetValue(space, out var sets) && sets.TryGetValue(name, out var set) ? set : null;
+    private Set? FindSet(string space, string name) =>
+        _setsByNamespace.TryGetValue(space, out var sets) && sets.TryGetValue(name, out var set) ? set : null;
 
-    private void Store(string space, string name, Set set)
+    private void StoreSet(string space, string name, Set set)
     {
-        if (!_sets.TryGetValue(space, out var sets))
+        if (!_setsByNamespace.TryGetValue(space, out var sets))
         {
-            _sets[space] = sets = new(StringComparer.Ordinal);
+            _setsByNamespace[space] = sets = new(StringComparer.Ordinal);
         }
 
         sets[name] = set;
@@ -114,68 +114,68 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
 
     // Counts a new set. In a full namespace, it replaces the first set of the same owner that no running build claims.
     // Another owner's set is never evicted, because the caller could then claim it.
-    private ResultCode MakeRoom(NamespaceState space, long owner)
+    private ResultCode ReserveOrEvictSet(NamespaceState space, long owner)
     {
-        var capacity = !space.HasCapacityForSchedules(1) ? ResultCode.ScheduleQuota
-            : space.ScheduleSets >= Limits.SetsPerNamespace ? ResultCode.TooManySets
+        var code = !space.HasCapacityForSchedules(1) ? ResultCode.ScheduleQuota
+            : space.ScheduleSetCount >= Limits.MaxScheduleSetsPerNamespace ? ResultCode.TooManySets
             : ResultCode.Done;
-        if (capacity == ResultCode.Done)
+        if (code == ResultCode.Done)
         {
-            space.ScheduleSets++;
-            return capacity;
+            space.ScheduleSetCount++;
+            return code;
         }
 
-        var sets = _sets.GetValueOrDefault(space.Name);
-        var idle = sets?.FirstOrDefault(set => set.Value.Owner == owner && !set.Value.Builds.Any(IsRunning)).Key;
-        return idle is not null && sets!.Remove(idle) ? ResultCode.Done : capacity;
+        var sets = _setsByNamespace.GetValueOrDefault(space.Name);
+        var idleSetName = sets?.FirstOrDefault(set => set.Value.Owner == owner && !set.Value.Builds.Any(IsBuildRunning)).Key;
+        return idleSetName is not null && sets!.Remove(idleSetName) ? ResultCode.Done : code;
     }
 
     // Adds the build that made the claim, or updates it in place if it is already listed. If the list is full, the
     // least recently seen build is evicted.
-    private AppBuild[] AddOrUpdate(AppBuild[] builds, ClaimScheduleSet claim)
+    private AppBuild[] AddOrUpdateBuild(AppBuild[] builds, ClaimScheduleSet claim)
     {
-        var known = Array.FindIndex(builds, build => build.Id == claim.Build);
-        var processes = known < 0 ? [] : builds[known].Processes
-            .Where(process => process.Id != claim.Process && IsRecent(process.SeenMs));
-        var seen = new AppBuild(
+        var index = Array.FindIndex(builds, build => build.Id == claim.Build);
+        var processes = index < 0 ? [] : builds[index].Processes
+            .Where(process => process.Id != claim.Process && WasSeenRecently(process.SeenMs));
+        var updated = new AppBuild(
             claim.Build,
             entry.SteadyMs,
-            [.. processes.TakeLast(Limits.ProcessesPerBuild - 1), new Process(claim.Process, entry.SteadyMs)]);
-        if (known >= 0)
+            [.. processes.TakeLast(Limits.MaxProcessesPerAppBuild - 1), new Process(claim.Process, entry.SteadyMs)]);
+        if (index >= 0)
         {
-            return [.. builds[..known], seen, .. builds[(known + 1)..]];
+            return [.. builds[..index], updated, .. builds[(index + 1)..]];
         }
 
-        return builds.Length == Limits.BuildsPerSet
-            ? [.. builds.Except([builds.MinBy(static build => build.SeenMs)]), seen]
-            : [.. builds, seen];
+        return builds.Length == Limits.MaxBuildsPerScheduleSet
+            ? [.. builds.Except([builds.MinBy(static build => build.LastSeenMs)]), updated]
+            : [.. builds, updated];
     }
 
-    private bool IsRunning(AppBuild build) => build.SeenMs != Gone && IsRecent(build.SeenMs);
+    private bool IsBuildRunning(AppBuild build) => build.LastSeenMs != StoppedSentinelMs && WasSeenRecently(build.LastSeenMs);
 
     // Whether a build or process reported recently enough to count as running. The timeout restarts with each leader
     // term, because nothing can report during a cluster outage.
-    private bool IsRecent(long seenMs) =>
-        entry.SteadyMs - Math.Max(seenMs, entry.TermStartMs) <= Limits.BuildTimeoutMs;
+    private bool WasSeenRecently(long seenMs) =>
+        entry.SteadyMs - Math.Max(seenMs, entry.TermStartMs) <= Limits.AppBuildClaimTimeoutMs;
 
     private readonly record struct Set(long Owner, AppBuild[] Builds, long[] State);
 
     /// <param name="Id">The application's identifier for the build.</param>
-    /// <param name="SeenMs">
-    /// The time of the build's last report, measured by <see cref="ApplyContext.SteadyMs"/>; <see cref="Gone"/> after a
+    /// <param name="LastSeenMs">
+    /// The time of the build's last report, measured by <see cref="ApplyContext.SteadyMs"/>; <see cref="StoppedSentinelMs"/> after a
     /// rollback to an older build.
     /// </param>
     /// <param name="Processes">The processes known to run the build.</param>
-    private readonly record struct AppBuild(string Id, long SeenMs, Process[] Processes)
+    private readonly record struct AppBuild(string Id, long LastSeenMs, Process[] Processes)
     {
         /// <summary>
         /// Returns a copy of this build without a process that has shut down. A killed process cannot report its
         /// shutdown, so its build counts as running until it times out.
         /// </summary>
-        public AppBuild Without(long process)
+        public AppBuild WithoutProcess(long process)
         {
             Process[] others = [.. Processes.Where(known => known.Id != process)];
-            return new AppBuild(Id, others.Length == 0 ? Gone : SeenMs, others);
+            return new AppBuild(Id, others.Length == 0 ? StoppedSentinelMs : LastSeenMs, others);
         }
     }
 

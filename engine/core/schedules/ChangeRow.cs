@@ -9,22 +9,22 @@ internal struct ChangeRow : IRow
     /// <summary>The revision that this change replaced or deleted; 0 for none.</summary>
     public long ReplacedRevision;
 
-    /// <summary>A hash of the namespace and name, as in <see cref="ScheduleRow.Name"/>.</summary>
-    public long Name;
+    /// <summary>A hash of the namespace and name, as in <see cref="ScheduleRow.NameHash"/>.</summary>
+    public long ScheduleNameHash;
 
     /// <summary>
     /// For a delete, the sequence number of the schedule's newest run outcome.
-    /// See <see cref="OutcomeRef.PreviousDistance"/>.
+    /// See <see cref="OutcomeRef.PreviousOutcomeDistance"/>.
     /// </summary>
-    public long NewestOutcome;
+    public long NewestOutcomeSeq;
 
     /// <summary>When the schedule was changed, on <see cref="ApplyContext.SteadyMs"/>.</summary>
-    public long AtMs;
+    public long ChangedAtMs;
 
-    public uint Namespace;
+    public uint NamespaceId;
 
     /// <summary>The <see cref="ScheduleSpec.Bytes"/> of the revision <see cref="ReplacedRevision"/>.</summary>
-    public int ReplacedBytes;
+    public int ReplacedRevisionBytes;
 
     /// <summary>
     /// Whether the change created a new revision of the schedule. If so, the store record is kept alive by the
@@ -33,25 +33,25 @@ internal struct ChangeRow : IRow
     public bool IsRevision;
 
     // Links (as slots) in two lists: all changes, and changes with the same schedule name. -1 for none.
-    public int Previous;
-    public int Next;
-    public int PreviousOfName;
-    public int NextOfName;
+    public int PreviousSlot;
+    public int NextSlot;
+    public int PreviousSlotOfSchedule;
+    public int NextSlotOfSchedule;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
         fields.Serialize(ref Seq);
         fields.Serialize(ref ReplacedRevision);
-        fields.Serialize(ref Name);
-        fields.Serialize(ref NewestOutcome);
-        fields.Serialize(ref AtMs);
-        fields.Serialize(ref Namespace);
-        fields.Serialize(ref ReplacedBytes);
+        fields.Serialize(ref ScheduleNameHash);
+        fields.Serialize(ref NewestOutcomeSeq);
+        fields.Serialize(ref ChangedAtMs);
+        fields.Serialize(ref NamespaceId);
+        fields.Serialize(ref ReplacedRevisionBytes);
         fields.Serialize(ref IsRevision);
-        fields.Serialize(ref Previous);
-        fields.Serialize(ref Next);
-        fields.Serialize(ref PreviousOfName);
-        fields.Serialize(ref NextOfName);
+        fields.Serialize(ref PreviousSlot);
+        fields.Serialize(ref NextSlot);
+        fields.Serialize(ref PreviousSlotOfSchedule);
+        fields.Serialize(ref NextSlotOfSchedule);
     }
 }

@@ -9,7 +9,7 @@ internal sealed class FiredRanges(ApplyContext entry)
     private readonly SortedSet<(long Schedule, long FromMs, long ToMs)> _ranges = [];
 
     /// <summary>Lists the fired ranges that end after the given time, in order.</summary>
-    public FiredRange[] Of(long schedule, long afterMs) => _ranges.Count == 0
+    public FiredRange[] ListRangesAfter(long schedule, long afterMs) => _ranges.Count == 0
         ? []
         : [.. _ranges
             .GetViewBetween((schedule, long.MinValue, 0), (schedule, long.MaxValue, 0))
@@ -21,7 +21,7 @@ internal sealed class FiredRanges(ApplyContext entry)
     /// rewound twice over the same period. If the schedule then has too many ranges, the one furthest in the future is
     /// dropped.
     /// </summary>
-    public void Add(long schedule, long fromMs, long toMs)
+    public void AddRange(long schedule, long fromMs, long toMs)
     {
         fromMs = Math.Max(fromMs, entry.ClockMs + 1);
         if (fromMs > toMs)
@@ -29,7 +29,7 @@ internal sealed class FiredRanges(ApplyContext entry)
             return;
         }
 
-        foreach (var range in Of(schedule, long.MinValue))
+        foreach (var range in ListRangesAfter(schedule, long.MinValue))
         {
             if (range.FromMs <= toMs && fromMs <= range.ToMs)
             {
@@ -39,7 +39,7 @@ internal sealed class FiredRanges(ApplyContext entry)
         }
 
         _ranges.Add((schedule, fromMs, toMs));
-        if (Of(schedule, long.MinValue) is { Length: > Limits.FiredRangesPerSchedule } ranges)
+        if (ListRangesAfter(schedule, long.MinValue) is { Length: > Limits.MaxFiredRangesPerSchedule } ranges)
         {
             _ranges.Remove((schedule, ranges[^1].FromMs, ranges[^1].ToMs));
         }
@@ -49,9 +49,9 @@ internal sealed class FiredRanges(ApplyContext entry)
     /// Removes the ranges of already fired occurrences that end by the given time. Ranges are not removed automatically
     /// as the clock passes them, because the clock may be rewound again.
     /// </summary>
-    public void Remove(long schedule, long untilMs)
+    public void RemoveRangesUntil(long schedule, long untilMs)
     {
-        foreach (var range in Of(schedule, long.MinValue))
+        foreach (var range in ListRangesAfter(schedule, long.MinValue))
         {
             if (range.ToMs <= untilMs)
             {

@@ -11,20 +11,20 @@ internal sealed class OccurrencePlanHandler(
     QueueTable queues,
     ScheduleTable schedules,
     ScheduleFiring firing,
-    ZoneTable zones)
+    TimeZoneTable zones)
 {
-    public Result Plan(PlanOccurrences plan)
+    public Result ApplyPlan(PlanOccurrences plan)
     {
         var results = new ItemResult[plan.Steps.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            results[i] = new ItemResult(Plan(in plan.Steps[i], plan.Zones), plan.Steps[i].Schedule);
+            results[i] = new ItemResult(ApplyPlan(in plan.Steps[i], plan.Zones), plan.Steps[i].Schedule);
         }
 
         return new Result(ResultCode.Done, results, []);
     }
 
-    private ResultCode Plan(in ScheduleStep step, int stepZones)
+    private ResultCode ApplyPlan(in ScheduleStep step, int zoneDataVersion)
     {
         if (!schedules.TryGetSlot(step.Schedule, out var slot))
         {
@@ -37,15 +37,15 @@ internal sealed class OccurrencePlanHandler(
         }
 
         ref var row = ref schedules[slot];
-        var precedesPause = row.IsSettling && step.Occurrences.Length > 0;
-        if (precedesPause || row.Revision != step.Revision || stepZones != zones.File.Number
-            || (step.Calendar?.Revision ?? 0) != (schedules.Calendars.Of(in row)?.Revision ?? 0)
-            || !Continues(in row, in step) || !IsInOrder(in row, in step))
+        var precedesPause = row.IsAwaitingPauseSkip && step.Occurrences.Length > 0;
+        if (precedesPause || row.Revision != step.Revision || zoneDataVersion != zones.InstalledFile.InstallCount
+            || (step.Calendar?.CalendarRevision ?? 0) != (schedules.Calendars.FindForSchedule(in row)?.Revision ?? 0)
+            || !ContinuesPreviousStep(in row, in step) || !AreFireTimesInOrder(in row, in step))
         {
             return ResultCode.RevisionConflict;
         }
 
-        if (step.Skipped is not null && row.Armed > 0)
+        if (step.Skipped is not null && row.ArmedCount > 0)
         {
             // The occurrences that are already planned must fire or be dropped first, because they precede the skipped
             // range and may also turn out to be missed.
@@ -55,39 +55,39 @@ internal sealed class OccurrencePlanHandler(
         // From here on the step cannot fail.
         if (step.ReplacesMs is not null)
         {
-            schedules.Disarm(slot);
+            schedules.DisarmOccurrences(slot);
             row.PlannedUntilMs = step.AfterMs;
             row.IsExhausted = false;
         }
 
-        row.Zones = row.Armed == 0 ? stepZones : row.Zones;
+        row.TimeZoneVersion = row.ArmedCount == 0 ? zoneDataVersion : row.TimeZoneVersion;
         if (step.Skipped is { } skipped)
         {
-            Skip(ref row, in skipped, in step);
+            SkipOccurrences(ref row, in skipped, in step);
         }
-        else if (row.IsSettling)
+        else if (row.IsAwaitingPauseSkip)
         {
-            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, schedules.Calendars[row.Seq].SplitMs!.Value);
-            row.IsSettling = false;
+            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, schedules.Calendars[row.ScheduleId].MergeBoundaryMs!.Value);
+            row.IsAwaitingPauseSkip = false;
         }
 
         // Accept occurrences until the log entry's byte budget is spent. The leader plans the remaining occurrences
         // again later.
         var accepted = 0;
         while (accepted < step.Occurrences.Length
-            && (accepted < ScheduleTable.OccurrencesAhead || entry.ScheduleBytesLeft > 0)
-            && TryAccept(slot, in step, accepted))
+            && (accepted < ScheduleTable.MaxArmedOccurrences || entry.ScheduleBytesLeft > 0)
+            && TryAcceptOccurrence(slot, in step, accepted))
         {
             accepted++;
         }
 
         row.IsExhausted |= step.IsLast && accepted == step.Occurrences.Length;
-        if (row.IsBackfill && row.IsExhausted && row.Running == 0)
+        if (row.IsBackfill && row.IsExhausted && row.LiveRunCount == 0)
         {
-            schedules.Timers.Recheck(in row);
+            schedules.Timers.RequestRecheck(in row);
         }
 
-        schedules.Unplanned.Update(ref row);
+        schedules.UnplannedSchedules.UpdateMembership(ref row);
         return ResultCode.Done;
     }
 
@@ -95,17 +95,17 @@ internal sealed class OccurrencePlanHandler(
     /// Whether a planning step starts exactly where the last one ended, or replaces the upcoming occurrences already
     /// planned.
     /// </summary>
-    private static bool Continues(in ScheduleRow row, in ScheduleStep step) => step.ReplacesMs is { } replacedMs
-        ? row.First.Seq != 0 && row.First.FireTimeMs == replacedMs && step.AfterMs < replacedMs
+    private static bool ContinuesPreviousStep(in ScheduleRow row, in ScheduleStep step) => step.ReplacesMs is { } replacedMs
+        ? row.FirstArmed.RunSeq != 0 && row.FirstArmed.FireTimeMs == replacedMs && step.AfterMs < replacedMs
         : row.PlannedUntilMs == step.AfterMs && row.NeedsOccurrences;
 
-    private bool IsInOrder(in ScheduleRow row, in ScheduleStep step)
+    private bool AreFireTimesInOrder(in ScheduleRow row, in ScheduleStep step)
     {
         var lastMs = step.AfterMs;
         if (step.Skipped is { } skipped)
         {
             if (skipped.FirstMs <= lastMs || skipped.LastMs < skipped.FirstMs
-                || (skipped.LastMs > Math.Max(entry.ClockMs, row.PausedUntilMs) && !row.MovesOccurrences))
+                || (skipped.LastMs > Math.Max(entry.ClockMs, row.PausedUntilMs) && !row.CalendarMovesRuns))
             {
                 return false;
             }
@@ -115,7 +115,7 @@ internal sealed class OccurrencePlanHandler(
 
         for (var i = 0; i < step.Occurrences.Length; i++)
         {
-            var (ms, merged) = (step.Occurrences[i].FireTimeMs, MergedOf(in row, in step, i));
+            var (ms, merged) = (step.Occurrences[i].FireTimeMs, GetMergedOccurrences(in row, in step, i));
             if ((merged.Count == 0 ? ms : Math.Min(ms, merged.FirstMs)) <= lastMs)
             {
                 return false;
@@ -127,36 +127,36 @@ internal sealed class OccurrencePlanHandler(
         return true;
     }
 
-    private static SkippedOccurrences MergedOf(in ScheduleRow row, in ScheduleStep step, int index) =>
-        row.MovesOccurrences ? step.Calendar!.Merged.ElementAtOrDefault(index) : default;
+    private static SkippedOccurrences GetMergedOccurrences(in ScheduleRow row, in ScheduleStep step, int index) =>
+        row.CalendarMovesRuns ? step.Calendar!.MergedOccurrences.ElementAtOrDefault(index) : default;
 
-    private void Skip(ref ScheduleRow row, in SkippedOccurrences skipped, in ScheduleStep step)
+    private void SkipOccurrences(ref ScheduleRow row, in SkippedOccurrences skipped, in ScheduleStep step)
     {
-        var outcome = row.MovesOccurrences ? step.Calendar!.SkippedAs
+        var outcome = row.CalendarMovesRuns ? step.Calendar!.SkippedOutcome
             : skipped.LastMs <= row.PausedUntilMs ? ScheduleOutcome.SkippedPaused
             : ScheduleOutcome.SkippedMisfire;
         row.PlannedUntilMs = skipped.LastMs;
         if (outcome != ScheduleOutcome.None)
         {
-            schedules.History.AddSkipped(ref row, outcome, in skipped, step.SkippedDays ?? []);
+            schedules.History.RecordSkipped(ref row, outcome, in skipped, step.SkippedDays ?? []);
         }
 
         if (outcome == ScheduleOutcome.SkippedMisfire)
         {
-            schedules.History.ExpectSuccessSince(ref row, row.MovesOccurrences ? entry.ClockMs : skipped.FirstMs);
+            schedules.History.StartLatenessTimer(ref row, row.CalendarMovesRuns ? entry.ClockMs : skipped.FirstMs);
         }
     }
 
     /// <summary>
     /// Fires an occurrence now, or schedules it to fire later. Returns false if there is no capacity for it yet.
     /// </summary>
-    private bool TryAccept(int slot, in ScheduleStep step, int index)
+    private bool TryAcceptOccurrence(int slot, in ScheduleStep step, int index)
     {
         ref var row = ref schedules[slot];
         ref readonly var occurrence = ref step.Occurrences[index];
         var isMissed = occurrence.Kind != OccurrenceKind.OnTime;
-        var firesNow = (occurrence.DueMs <= entry.ClockMs || isMissed) && row.First.Seq == 0;
-        if (row.IsExhausted || !row.CanArm)
+        var firesNow = (occurrence.DueMs <= entry.ClockMs || isMissed) && row.FirstArmed.RunSeq == 0;
+        if (row.IsExhausted || !row.CanArmOccurrence)
         {
             return false;
         }
@@ -164,11 +164,11 @@ internal sealed class OccurrencePlanHandler(
         // An overdue occurrence may have to wait for an earlier one instead of firing now. In that case, use its due
         // time as its submit time.
         var submittedMs = firesNow ? entry.ClockMs : Math.Clamp(occurrence.DueMs, 0, entry.ClockMs);
-        var seq = firing.WriteRun(in row, step.Job, in occurrence, submittedMs);
-        if (row.MovesOccurrences)
+        var seq = firing.WriteRunRecord(in row, step.Job, in occurrence, submittedMs);
+        if (row.CalendarMovesRuns)
         {
-            schedules.Calendars[row.Seq] =
-                schedules.Calendars[row.Seq] with { Merged = MergedOf(in row, in step, index) };
+            schedules.Calendars[row.ScheduleId] =
+                schedules.Calendars[row.ScheduleId] with { MergedOccurrences = GetMergedOccurrences(in row, in step, index) };
         }
         else
         {
@@ -182,37 +182,37 @@ internal sealed class OccurrencePlanHandler(
             var dueMs = Math.Max(entry.ClockMs, occurrence.DueMs);
             if (occurrence.Kind == OccurrenceKind.CatchUp)
             {
-                schedules.History.SetMissedDue(ref row, dueMs);
+                schedules.History.SetLastCatchUpDue(ref row, dueMs);
             }
 
-            firing.Fire(
-                slot, ArmedOf(in occurrence, dueMs, seq), occurrence.Kind,
+            firing.FireOccurrence(
+                slot, CreateArmedOccurrence(in occurrence, dueMs, seq), occurrence.Kind,
                 occurrence.DueMs > entry.ClockMs ? DueTimeBase.Date : DueTimeBase.Now);
         }
         else
         {
-            Arm(slot, ArmedOf(in occurrence, Math.Max(0, occurrence.DueMs), seq));
+            ArmOccurrence(slot, CreateArmedOccurrence(in occurrence, Math.Max(0, occurrence.DueMs), seq));
         }
 
         return true;
     }
 
-    private static ArmedOccurrence ArmedOf(in PlannedOccurrence occurrence, long dueMs, long seq) =>
-        new() { FireTimeMs = occurrence.FireTimeMs, DueMs = dueMs, Seq = seq, Day = occurrence.Day };
+    private static ArmedOccurrence CreateArmedOccurrence(in PlannedOccurrence occurrence, long dueMs, long seq) =>
+        new() { FireTimeMs = occurrence.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = occurrence.Day };
 
-    private void Arm(int slot, in ArmedOccurrence armed)
+    private void ArmOccurrence(int slot, in ArmedOccurrence armed)
     {
         ref var row = ref schedules[slot];
-        Invariant.Holds(row.Second.Seq == 0);
-        queues.CountDue(armed.DueMs, 1);
-        if (row.First.Seq == 0)
+        Invariant.Holds(row.SecondArmed.RunSeq == 0);
+        queues.AdjustDueCount(armed.DueMs, 1);
+        if (row.FirstArmed.RunSeq == 0)
         {
-            row.First = armed;
-            schedules.Timers.SetNext(in row);
+            row.FirstArmed = armed;
+            schedules.Timers.SetNextArmedTimer(in row);
         }
         else
         {
-            row.Second = armed;
+            row.SecondArmed = armed;
         }
     }
 }

@@ -6,55 +6,55 @@ namespace Sched.Engine;
 /// occurrence started a run, the count field holds the run time (<see cref="PackedDuration"/>) and the second word is
 /// <c>run 48 | final state 4</c>. Times are stored with an offset, because an occurrence may precede the cluster epoch.
 /// </summary>
-internal readonly record struct OccurrenceRow(ulong High, ulong Low)
+internal readonly record struct OccurrenceRow(ulong HighBits, ulong LowBits)
 {
     /// <summary>The earliest representable time: 278 years before the cluster epoch.</summary>
-    public const long FirstMsMin = -TimeOffsetMs;
+    public const long MinFireTimeMs = -TimeOffsetMs;
 
     private const long TimeOffsetMs = 1L << 43;
-    private const int CountMax = ushort.MaxValue;
+    private const int MaxCount = ushort.MaxValue;
 
-    public ScheduleOutcome Outcome => (ScheduleOutcome)((High >> 16) & 15);
-    public long FirstMs => (long)(High >> 20) - TimeOffsetMs;
-    public int Count => IsRun ? 1 : (int)(High & CountMax);
-    public long LastMs => IsRun ? FirstMs : (long)(Low >> 16) - TimeOffsetMs;
-    public bool IsAtLeast => !IsRun && (Low & 1) != 0;
+    public ScheduleOutcome Outcome => (ScheduleOutcome)((HighBits >> 16) & 15);
+    public long FirstFireTimeMs => (long)(HighBits >> 20) - TimeOffsetMs;
+    public int OccurrenceCount => HasRun ? 1 : (int)(HighBits & MaxCount);
+    public long LastFireTimeMs => HasRun ? FirstFireTimeMs : (long)(LowBits >> 16) - TimeOffsetMs;
+    public bool IsCountLowerBound => !HasRun && (LowBits & 1) != 0;
 
-    public long Run => IsRun ? (long)(Low >> 16) : 0;
+    public long RunSeq => HasRun ? (long)(LowBits >> 16) : 0;
 
     /// <summary>The run's final state; None if it is unfinished or there is no run.</summary>
-    public RunState State => IsRun ? (RunState)(Low & 15) : RunState.None;
+    public RunState FinalRunState => HasRun ? (RunState)(LowBits & 15) : RunState.None;
 
-    public int RunMs => IsRun ? PackedDuration.ToMs((uint)(High & CountMax)) : 0;
+    public int RunDurationMs => HasRun ? PackedDuration.ToMs((uint)(HighBits & MaxCount)) : 0;
 
-    private bool IsRun => Outcome is ScheduleOutcome.Fired or ScheduleOutcome.FiredLate;
+    private bool HasRun => Outcome is ScheduleOutcome.Fired or ScheduleOutcome.FiredLate;
 
-    public static OccurrenceRow OfRun(ScheduleOutcome outcome, long fireTimeMs, long seq) =>
-        new(HighOf(outcome, fireTimeMs, 0), (ulong)seq << 16);
+    public static OccurrenceRow ForRun(ScheduleOutcome outcome, long fireTimeMs, long seq) =>
+        new(PackHighBits(outcome, fireTimeMs, 0), (ulong)seq << 16);
 
-    public static OccurrenceRow OfSkipped(ScheduleOutcome outcome, in SkippedOccurrences skipped)
+    public static OccurrenceRow ForSkipped(ScheduleOutcome outcome, in SkippedOccurrences skipped)
     {
-        var isAtLeast = skipped.IsAtLeast || skipped.Count > CountMax;
+        var isAtLeast = skipped.IsAtLeast || skipped.Count > MaxCount;
         return new OccurrenceRow(
-            HighOf(outcome, skipped.FirstMs, Math.Min(skipped.Count, CountMax)),
+            PackHighBits(outcome, skipped.FirstMs, Math.Min(skipped.Count, MaxCount)),
             ((ulong)(skipped.LastMs + TimeOffsetMs) << 16) | (isAtLeast ? 1UL : 0));
     }
 
     /// <summary>
     /// Returns a copy of this row that also covers the given skipped occurrences, which have the same outcome.
     /// </summary>
-    public OccurrenceRow With(in SkippedOccurrences more) => OfSkipped(Outcome, new SkippedOccurrences(
-        Math.Min(FirstMs, more.FirstMs),
-        Math.Max(LastMs, more.LastMs),
-        Count + Math.Min(more.Count, CountMax),
-        IsAtLeast || more.IsAtLeast));
+    public OccurrenceRow MergeSkipped(in SkippedOccurrences more) => ForSkipped(Outcome, new SkippedOccurrences(
+        Math.Min(FirstFireTimeMs, more.FirstMs),
+        Math.Max(LastFireTimeMs, more.LastMs),
+        OccurrenceCount + Math.Min(more.Count, MaxCount),
+        IsCountLowerBound || more.IsAtLeast));
 
     /// <summary>
     /// Returns a copy of this row with the run's final state and duration, replacing any recorded earlier.
     /// </summary>
     public OccurrenceRow WithOutcome(RunState state, int runMs) =>
-        new((High & ~(ulong)CountMax) | PackedDuration.Of(runMs), ((ulong)Run << 16) | (ulong)state);
+        new((HighBits & ~(ulong)MaxCount) | PackedDuration.FromMs(runMs), ((ulong)RunSeq << 16) | (ulong)state);
 
-    private static ulong HighOf(ScheduleOutcome outcome, long firstMs, int count) =>
+    private static ulong PackHighBits(ScheduleOutcome outcome, long firstMs, int count) =>
         ((ulong)(firstMs + TimeOffsetMs) << 20) | ((ulong)outcome << 16) | (uint)count;
 }

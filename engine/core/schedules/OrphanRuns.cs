@@ -6,32 +6,32 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class OrphanRuns
 {
-    private readonly SortedDictionary<long, long> _nameByRun = [];
-    private readonly SortedSet<(long Name, long Run)> _byName = [];
+    private readonly SortedDictionary<long, long> _nameHashByRun = [];
+    private readonly SortedSet<(long Name, long Run)> _runsByNameHash = [];
 
-    /// <param name="name">See <see cref="ScheduleRow.Name"/>.</param>
-    public long[] Of(long name) => _byName.Count == 0
+    /// <param name="nameHash">See <see cref="ScheduleRow.NameHash"/>.</param>
+    public long[] ListByScheduleName(long nameHash) => _runsByNameHash.Count == 0
         ? []
-        : [.. _byName.GetViewBetween((name, 0), (name, long.MaxValue)).Select(static orphan => orphan.Run)];
+        : [.. _runsByNameHash.GetViewBetween((nameHash, 0), (nameHash, long.MaxValue)).Select(static orphan => orphan.Run)];
 
-    public void Add(long name, long run)
+    public void Add(long nameHash, long run)
     {
-        _nameByRun[run] = name;
-        _byName.Add((name, run));
+        _nameHashByRun[run] = nameHash;
+        _runsByNameHash.Add((nameHash, run));
     }
 
     /// <summary>Removes a run that has finished or was adopted. Does nothing if the run is no orphan.</summary>
     public void Remove(long run)
     {
-        if (_nameByRun.TryGetValue(run, out var name))
+        if (_nameHashByRun.TryGetValue(run, out var nameHash))
         {
-            _nameByRun.Remove(run);
-            _byName.Remove((name, run));
+            _nameHashByRun.Remove(run);
+            _runsByNameHash.Remove((nameHash, run));
         }
     }
 
     public void SerializeFields(ref SnapshotFields fields) => fields.SerializeLargeList(
-        _byName,
+        _runsByNameHash,
         default,
         static (ref fields, orphan) => (fields.Serialize(orphan.Name), fields.Serialize(orphan.Run)),
         orphan => Add(orphan.Name, orphan.Run));

@@ -8,19 +8,19 @@ namespace Sched.Engine;
 /// </summary>
 internal static class PackedDuration
 {
-    private const int TimeBits = 11;
+    private const int MantissaBits = 11;
 
-    public static uint Of(int ms)
+    public static uint FromMs(int ms)
     {
-        var shift = Math.Max(0, BitOperations.Log2((uint)ms) + 1 - TimeBits);
-        var time = (uint)((ms + (1L << shift) - 1) >> shift);
+        var shift = Math.Max(0, BitOperations.Log2((uint)ms) + 1 - MantissaBits);
+        var mantissa = (uint)((ms + (1L << shift) - 1) >> shift);
 
         // If rounding up overflowed the mantissa, increase the shift.
-        return time >> TimeBits == 0
-            ? ((uint)shift << TimeBits) | time
-            : ((uint)(shift + 1) << TimeBits) | (time >> 1);
+        return mantissa >> MantissaBits == 0
+            ? ((uint)shift << MantissaBits) | mantissa
+            : ((uint)(shift + 1) << MantissaBits) | (mantissa >> 1);
     }
 
     public static int ToMs(uint bits) => (int)Math.Min(
-        (bits & ((1L << TimeBits) - 1)) << (int)(bits >> TimeBits), int.MaxValue);
+        (bits & ((1L << MantissaBits) - 1)) << (int)(bits >> MantissaBits), int.MaxValue);
 }

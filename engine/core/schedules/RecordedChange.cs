@@ -2,21 +2,21 @@ namespace Sched.Engine;
 
 /// <summary>The part of a record that describes who changed a schedule, and how.</summary>
 /// <param name="Kind">The kind of change.</param>
-/// <param name="By">Who requested it.</param>
-/// <param name="Before">The previous revision; 0 if the schedule did not exist.</param>
+/// <param name="Author">Who requested it.</param>
+/// <param name="PreviousRevision">The previous revision; 0 if the schedule did not exist.</param>
 /// <param name="WasPaused">Whether the schedule was paused before.</param>
-public sealed record RecordedChange(ScheduleChangeKind Kind, ChangeAuthor By, long Before, bool WasPaused)
+public sealed record RecordedChange(ScheduleChangeKind Kind, ChangeAuthor Author, long PreviousRevision, bool WasPaused)
 {
     /// <summary>See <see cref="ChangeSchedules.Note"/>.</summary>
-    public string Note { get; init; } = "";
+    public string PauseNote { get; init; } = "";
 }
 
 /// <summary>Who requested a change.</summary>
 /// <param name="Name">A display name; empty if the engine itself changed the schedule.</param>
-/// <param name="Call">
+/// <param name="RequestId">
 /// The client's request ID; 0 for none. After a lost response, it lets the retrying client recognize its own change.
 /// </param>
-public readonly record struct ChangeAuthor(string Name, long Call = 0);
+public readonly record struct ChangeAuthor(string Name, long RequestId = 0);
 
 public enum ScheduleChangeKind : byte
 {

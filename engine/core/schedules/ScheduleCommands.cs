@@ -8,7 +8,7 @@ namespace Sched.Engine;
 /// <param name="Schedules">The schedules.</param>
 public sealed record PutSchedules(string Namespace, string[] Queues, ScheduleSpec[] Schedules) : Command
 {
-    /// <summary>See <see cref="ChangeAuthor.Call"/>.</summary>
+    /// <summary>See <see cref="ChangeAuthor.RequestId"/>.</summary>
     public long Call { get; init; }
 
     public override int CountItems() => Schedules.Length;
@@ -16,11 +16,11 @@ public sealed record PutSchedules(string Namespace, string[] Queues, ScheduleSpe
     public override Command Slice(Range range)
     {
         var schedules = Schedules[range];
-        var queues = DistinctQueues(schedules.Select(static schedule => schedule.Job.Queue));
+        var queues = DistinctQueues(schedules.Select(static schedule => schedule.Job.QueueIndex));
         foreach (ref var schedule in schedules.AsSpan())
         {
-            var queue = Array.BinarySearch(queues, schedule.Job.Queue);
-            schedule = schedule with { Job = schedule.Job with { Queue = queue } };
+            var queue = Array.BinarySearch(queues, schedule.Job.QueueIndex);
+            schedule = schedule with { Job = schedule.Job with { QueueIndex = queue } };
         }
 
         return this with { Schedules = schedules, Queues = Array.ConvertAll(queues, queue => Queues[queue]) };
@@ -43,7 +43,7 @@ public sealed record ChangeSchedules(string Namespace, ReadOnlyMemory<byte>[] Na
 
     public bool IsDelete => Change is ScheduleChange.Delete or ScheduleChange.DeleteAndCancel;
 
-    /// <summary>See <see cref="ChangeAuthor.Call"/>.</summary>
+    /// <summary>See <see cref="ChangeAuthor.RequestId"/>.</summary>
     public long Call { get; init; }
 
     public override int CountItems() => Names.Length;
@@ -51,7 +51,7 @@ public sealed record ChangeSchedules(string Namespace, ReadOnlyMemory<byte>[] Na
     public override Command Slice(Range range) =>
         this with { Names = Names[range], Versions = Versions.Length == 0 ? [] : Versions[range] };
 
-    internal override Result Apply(JobEngine engine) => engine.ScheduleHandler.Change(this);
+    internal override Result Apply(JobEngine engine) => engine.ScheduleHandler.ApplyChange(this);
 }
 
 /// <summary>
@@ -81,7 +81,7 @@ public sealed record ClaimScheduleSet(string Namespace, string Set, string Build
     /// <summary>Opaque state that the server stores with the set. If empty, the stored state is kept.</summary>
     public long[] State { get; init; } = [];
 
-    internal override Result Apply(JobEngine engine) => engine.AppBuildTable.Claim(this);
+    internal override Result Apply(JobEngine engine) => engine.AppBuildTable.ClaimSet(this);
 }
 
 /// <summary>
@@ -90,14 +90,14 @@ public sealed record ClaimScheduleSet(string Namespace, string Set, string Build
 /// </summary>
 public sealed record PlanOccurrences(ScheduleStep[] Steps) : Command
 {
-    /// <summary>The <see cref="ZoneFile.Number"/> of the time zone data used to compute the occurrences.</summary>
+    /// <summary>The <see cref="ZoneFile.InstallCount"/> of the time zone data used to compute the occurrences.</summary>
     public int Zones { get; init; }
 
     public override int CountItems() => Steps.Length;
 
     public override Command Slice(Range range) => this with { Steps = Steps[range] };
 
-    internal override Result Apply(JobEngine engine) => engine.OccurrencePlanHandler.Plan(this);
+    internal override Result Apply(JobEngine engine) => engine.OccurrencePlanHandler.ApplyPlan(this);
 }
 
 /// <summary>
@@ -113,7 +113,7 @@ public sealed record InstallTimeZoneData(string Version, ReadOnlyMemory<byte> Da
 
     public override Command Slice(Range range)
     {
-        var whole = Part ?? new ZonePart(Data.Length, 0, ContentHash.Hash(Data.Span));
+        var whole = Part ?? new ZonePart(Data.Length, 0, ContentHash.HashBytes(Data.Span));
         return this with { Data = Data[range], Part = whole with { Start = whole.Start + range.Start.Value } };
     }
 
@@ -135,13 +135,13 @@ public sealed record InstallTimeZoneData(string Version, ReadOnlyMemory<byte> Da
 public sealed record ZonePart(int Length, int Start, ulong Hash);
 
 /// <summary>The installed time zone data.</summary>
-/// <param name="Number">
+/// <param name="InstallCount">
 /// The number of times that time zone data has been installed. While it is 0, each leader uses the data built into its
 /// binary.
 /// </param>
 /// <param name="Version">The time zone database version, for display.</param>
 /// <param name="Data">The data.</param>
-public readonly record struct ZoneFile(int Number, string Version, ReadOnlyMemory<byte> Data);
+public readonly record struct ZoneFile(int InstallCount, string Version, ReadOnlyMemory<byte> Data);
 
 public enum ScheduleChange : byte
 {
@@ -211,7 +211,7 @@ public readonly record struct ScheduleSpec
     public long? BackfillAfterMs { get; init; }
 
     /// <summary>The bytes that the definition counts toward its namespace's byte quota.</summary>
-    internal int Bytes => Job.Spec.Bytes + Definition.Length;
+    internal int Bytes => Job.Spec.VariableFieldBytes + Definition.Length;
 }
 
 /// <summary>How a schedule handles overlapping and missed occurrences.</summary>
@@ -294,7 +294,7 @@ public enum ScheduleOverlap : byte
     /// <summary>One occurrence waits; later ones are skipped.</summary>
     BufferOne = 1,
 
-    /// <summary>All occurrences wait, up to <see cref="Limits.WaitingPerSchedule"/>.</summary>
+    /// <summary>All occurrences wait, up to <see cref="Limits.MaxWaitingOccurrences"/>.</summary>
     BufferAll = 2,
 
     /// <summary>The oldest run is asked to stop, and the new run waits for it to finish.</summary>

@@ -3,48 +3,48 @@ using System.Buffers.Binary;
 namespace Sched.Engine;
 
 /// <summary>A schedule's stats for one day in its time zone.</summary>
-/// <param name="Day">Days since 1970-01-01.</param>
+/// <param name="EpochDay">Days since 1970-01-01.</param>
 /// <param name="Outcome">The worst outcome of the day.</param>
-/// <param name="Runs">The number of runs started, capped at <see cref="RunsMax"/>.</param>
-/// <param name="LongestMs">The longest handler duration, rounded up by at most 0.1%; 0 if unknown.</param>
-public readonly record struct ScheduleDay(int Day, DayOutcome Outcome, int Runs, int LongestMs)
+/// <param name="Runs">The number of runs started, capped at <see cref="MaxRunCount"/>.</param>
+/// <param name="LongestRunMs">The longest handler duration, rounded up by at most 0.1%; 0 if unknown.</param>
+public readonly record struct ScheduleDay(int EpochDay, DayOutcome Outcome, int Runs, int LongestRunMs)
 {
-    public const int RunsMax = (1 << RunsBits) - 1;
+    public const int MaxRunCount = (1 << RunCountBits) - 1;
 
     /// <summary>An upper bound for day values, beyond the calendar's range.</summary>
-    public const int DayMax = 100_000;
+    public const int MaxEpochDay = 100_000;
 
     private const int OutcomeBits = 4;
-    private const int RunsBits = 12;
+    private const int RunCountBits = 12;
     private const int BytesPerDay = 4;
 
     /// <summary>Whether no occurrence was due on this day.</summary>
-    public bool IsEmpty => this == new ScheduleDay(Day, DayOutcome.None, 0, 0);
+    public bool IsEmpty => this == new ScheduleDay(EpochDay, DayOutcome.None, 0, 0);
 
     /// <summary>
     /// Returns the keys of the store records that hold a schedule's daily stats for the given range of days.
     /// </summary>
-    public static PeriodKey[] KeysOf(long schedule, int from, int to)
+    public static PeriodKey[] GetRecordKeys(long schedule, int from, int to)
     {
-        var first = from / ScheduleDays.PerRecord;
-        return [.. Enumerable.Range(first, (to / ScheduleDays.PerRecord) + 1 - first)
+        var first = from / ScheduleDays.DaysPerRecord;
+        return [.. Enumerable.Range(first, (to / ScheduleDays.DaysPerRecord) + 1 - first)
             .Select(record => new PeriodKey(PeriodOwner.Schedule, schedule, PeriodLength.Month, record))];
     }
 
     /// <summary>Decodes the daily stats in a store record. Days on which no occurrence was due are omitted.</summary>
-    public static IEnumerable<ScheduleDay> ReadAll(PeriodRecord record)
+    public static IEnumerable<ScheduleDay> DecodeRecord(PeriodRecord record)
     {
-        for (var i = 0; i < record.Data.Length / BytesPerDay; i++)
+        for (var i = 0; i < record.SerializedStats.Length / BytesPerDay; i++)
         {
-            var bits = BinaryPrimitives.ReadUInt32LittleEndian(record.Data.Span[(i * BytesPerDay)..]);
+            var bits = BinaryPrimitives.ReadUInt32LittleEndian(record.SerializedStats.Span[(i * BytesPerDay)..]);
             if (bits != 0)
             {
-                yield return Of((record.Key.Number * ScheduleDays.PerRecord) + i, bits);
+                yield return FromBits((record.Key.PeriodIndex * ScheduleDays.DaysPerRecord) + i, bits);
             }
         }
     }
 
-    internal static byte[] Write(ReadOnlySpan<uint> days)
+    internal static byte[] EncodeDays(ReadOnlySpan<uint> days)
     {
         var data = new byte[days.Length * BytesPerDay];
         for (var i = 0; i < days.Length; i++)
@@ -56,16 +56,16 @@ public readonly record struct ScheduleDay(int Day, DayOutcome Outcome, int Runs,
     }
 
     /// <summary>Decodes a day from 4 bytes: <c>longest run 16 bits | runs 12 | outcome 4</c>.</summary>
-    internal static ScheduleDay Of(int day, uint bits) => new(
-        day, (DayOutcome)(bits & ((1 << OutcomeBits) - 1)), (int)(bits >> OutcomeBits) & RunsMax,
-        PackedDuration.ToMs(bits >> (OutcomeBits + RunsBits)));
+    internal static ScheduleDay FromBits(int day, uint bits) => new(
+        day, (DayOutcome)(bits & ((1 << OutcomeBits) - 1)), (int)(bits >> OutcomeBits) & MaxRunCount,
+        PackedDuration.ToMs(bits >> (OutcomeBits + RunCountBits)));
 
-    internal ScheduleDay With(DayOutcome outcome, int runs, int runMs) => new(
-        Day, (DayOutcome)Math.Max((byte)Outcome, (byte)outcome), Math.Min(Runs + runs, RunsMax),
-        Math.Max(LongestMs, runMs));
+    internal ScheduleDay WithOccurrence(DayOutcome outcome, int runs, int runMs) => new(
+        EpochDay, (DayOutcome)Math.Max((byte)Outcome, (byte)outcome), Math.Min(Runs + runs, MaxRunCount),
+        Math.Max(LongestRunMs, runMs));
 
     internal uint ToBits() =>
-        (PackedDuration.Of(LongestMs) << (OutcomeBits + RunsBits)) | ((uint)Runs << OutcomeBits) | (uint)Outcome;
+        (PackedDuration.FromMs(LongestRunMs) << (OutcomeBits + RunCountBits)) | ((uint)Runs << OutcomeBits) | (uint)Outcome;
 }
 
 /// <summary>

@@ -9,21 +9,21 @@ namespace Sched.Engine;
 /// </summary>
 internal struct ScheduleDays : IRow
 {
-    public const int InMemory = PerRecord + 10;
-    public const int PerRecord = 30;
+    public const int DaysInMemory = DaysPerRecord + 10;
+    public const int DaysPerRecord = 30;
 
-    private int _newest;
-    private Slots _slots;
+    private int _newestDay;
+    private Slots _packedDays;
 
     /// <summary>Lists the days that had occurrences and are not in the store yet, oldest first.</summary>
     public readonly List<ScheduleDay> ToList()
     {
         var days = new List<ScheduleDay>();
-        for (var day = FirstOpen; day <= _newest; day++)
+        for (var day = FirstUnflushedDay; day <= _newestDay; day++)
         {
-            if (BitsOf(day) != 0)
+            if (GetPackedDay(day) != 0)
             {
-                days.Add(ScheduleDay.Of(day, BitsOf(day)));
+                days.Add(ScheduleDay.FromBits(day, GetPackedDay(day)));
             }
         }
 
@@ -33,72 +33,72 @@ internal struct ScheduleDays : IRow
     /// <summary>
     /// Returns the range of 30-day records to flush to the store before recording stats for the given day.
     /// </summary>
-    public readonly (int First, int Count) ClosedBy(int day)
+    public readonly (int First, int Count) GetRecordsToFlush(int day)
     {
         // A schedule that has never fired has no days to write.
-        var first = FirstOpen / PerRecord;
-        return (first, _newest == 0 ? 0 : Math.Max(0, RecordsUntil(Math.Min(day - InMemory, _newest)) - first));
+        var first = FirstUnflushedDay / DaysPerRecord;
+        return (first, _newestDay == 0 ? 0 : Math.Max(0, CountRecordsThrough(Math.Min(day - DaysInMemory, _newestDay)) - first));
     }
 
     /// <summary>Serializes the 30 days of a record.</summary>
-    public readonly byte[] Write(int record)
+    public readonly byte[] EncodeRecord(int record)
     {
-        Span<uint> days = stackalloc uint[PerRecord];
-        for (var i = 0; i < PerRecord; i++)
+        Span<uint> days = stackalloc uint[DaysPerRecord];
+        for (var i = 0; i < DaysPerRecord; i++)
         {
-            days[i] = BitsOf((record * PerRecord) + i);
+            days[i] = GetPackedDay((record * DaysPerRecord) + i);
         }
 
-        return ScheduleDay.Write(days);
+        return ScheduleDay.EncodeDays(days);
     }
 
     /// <summary>
     /// Starts collecting stats for the day of a due occurrence. A day older than the in-memory window means that the
     /// clock was rewound a long way, in which case the stats of later days are discarded.
     /// </summary>
-    public void Begin(int day)
+    public void BeginDay(int day)
     {
-        if (day <= _newest - InMemory || day >= _newest + InMemory)
+        if (day <= _newestDay - DaysInMemory || day >= _newestDay + DaysInMemory)
         {
-            _slots = default;
-            _newest = day;
+            _packedDays = default;
+            _newestDay = day;
         }
 
-        while (_newest < day)
+        while (_newestDay < day)
         {
-            _slots[++_newest % InMemory] = 0;
+            _packedDays[++_newestDay % DaysInMemory] = 0;
         }
     }
 
     /// <summary>Adds an occurrence's outcome to the daily stats, unless that day's stats are final.</summary>
-    public void Add(int day, DayOutcome outcome, int runs, int runMs)
+    public void AddOutcome(int day, DayOutcome outcome, int runs, int runMs)
     {
-        if (day > 0 && day >= FirstOpen && day <= _newest)
+        if (day > 0 && day >= FirstUnflushedDay && day <= _newestDay)
         {
-            _slots[day % InMemory] = ScheduleDay.Of(day, BitsOf(day)).With(outcome, runs, runMs).ToBits();
+            _packedDays[day % DaysInMemory] = ScheduleDay.FromBits(day, GetPackedDay(day)).WithOccurrence(outcome, runs, runMs).ToBits();
         }
     }
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref _newest);
-        foreach (ref var day in (Span<uint>)_slots)
+        fields.Serialize(ref _newestDay);
+        foreach (ref var day in (Span<uint>)_packedDays)
         {
             fields.Serialize(ref day);
         }
     }
 
-    private readonly int FirstOpen => RecordsUntil(_newest - InMemory) * PerRecord;
+    private readonly int FirstUnflushedDay => CountRecordsThrough(_newestDay - DaysInMemory) * DaysPerRecord;
 
     // Returns a day's packed stats. Returns 0 for a day after the newest day, because its ring buffer slot still holds
     // an older day's stats.
-    private readonly uint BitsOf(int day) => day <= _newest ? _slots[day % InMemory] : 0;
+    private readonly uint GetPackedDay(int day) => day <= _newestDay ? _packedDays[day % DaysInMemory] : 0;
 
     /// <summary>The number of 30-day records that start on or before the given day.</summary>
-    private static int RecordsUntil(int day) => day < 0 ? 0 : (day / PerRecord) + 1;
+    private static int CountRecordsThrough(int day) => day < 0 ? 0 : (day / DaysPerRecord) + 1;
 
-    [InlineArray(InMemory)]
+    [InlineArray(DaysInMemory)]
     private struct Slots
     {
         private uint _first;

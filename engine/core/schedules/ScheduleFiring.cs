@@ -8,7 +8,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class ScheduleFiring(
     ApplyContext entry,
-    EntryReads reads,
+    EntryRecordCache reads,
     RunTable runs,
     QueueTable queues,
     ReadyRuns ready,
@@ -19,7 +19,7 @@ internal sealed class ScheduleFiring(
     // A fixed overhead charged per record, so that a log entry's byte budget also limits the number of small records.
     private const int RecordOverheadBytes = 256;
 
-    public bool IsUnfinished => schedules.Timers.Fired.Count > 0;
+    public bool HasLeftoverWork => schedules.Timers.FiredTimers.Count > 0;
 
     // Never due: the timing wheel tracks schedule timers.
     public long NextDueMs => long.MaxValue;
@@ -29,17 +29,17 @@ internal sealed class ScheduleFiring(
     /// </summary>
     public bool DoDueWork()
     {
-        while (schedules.Timers.Fired.TryPeek(out var timer))
+        while (schedules.Timers.FiredTimers.TryPeek(out var timer))
         {
-            if (!entry.TrySpend(Limits.UnitsPerOccurrence))
+            if (!entry.TrySpendWorkUnits(Limits.WorkUnitsPerOccurrence))
             {
                 return false;
             }
 
-            schedules.Timers.Fired.RemoveFirst();
+            schedules.Timers.FiredTimers.RemoveFirst();
             if (schedules.TryGetSlot(timer.Seq, out var slot))
             {
-                Process(slot, timer.Kind);
+                HandleTimer(slot, timer.Kind);
             }
         }
 
@@ -51,27 +51,27 @@ internal sealed class ScheduleFiring(
     /// threshold, disarms them all for replanning, because only the leader can compute which occurrences were missed.
     /// The same applies if the schedule's calendar has changed.
     /// </summary>
-    public void FireArmed(int slot, long dueMs, long fireTimeMs)
+    public void FireArmedOccurrences(int slot, long dueMs, long fireTimeMs)
     {
-        var before = schedules[slot].First.Seq;
-        while (schedules[slot].First is { Seq: > 0 } next && (next.DueMs <= dueMs || next.FireTimeMs <= fireTimeMs))
+        var firstSeqBefore = schedules[slot].FirstArmed.RunSeq;
+        while (schedules[slot].FirstArmed is { RunSeq: > 0 } next && (next.DueMs <= dueMs || next.FireTimeMs <= fireTimeMs))
         {
             if (entry.ClockMs - next.DueMs > schedules[slot].MisfireThresholdMs
-                || schedules.Calendars.IsOutdated(in schedules[slot]))
+                || schedules.Calendars.NeedsReplan(in schedules[slot]))
             {
-                schedules.Disarm(slot);
+                schedules.DisarmOccurrences(slot);
                 return;
             }
 
             ref var row = ref schedules[slot];
-            (row.First, row.Second) = (row.Second, default);
-            queues.CountDue(next.DueMs, -1);
-            Fire(slot, in next, OccurrenceKind.OnTime, DueTimeBase.Date);
+            (row.FirstArmed, row.SecondArmed) = (row.SecondArmed, default);
+            queues.AdjustDueCount(next.DueMs, -1);
+            FireOccurrence(slot, in next, OccurrenceKind.OnTime, DueTimeBase.Date);
         }
 
-        if (schedules[slot].First.Seq != before)
+        if (schedules[slot].FirstArmed.RunSeq != firstSeqBefore)
         {
-            schedules.Timers.SetNext(in schedules[slot]);
+            schedules.Timers.SetNextArmedTimer(in schedules[slot]);
         }
     }
 
@@ -80,19 +80,19 @@ internal sealed class ScheduleFiring(
     /// <param name="armed">The occurrence to fire.</param>
     /// <param name="kind">Whether the occurrence was missed.</param>
     /// <param name="basis">Whether the run is due at its scheduled time, or now because that time has passed.</param>
-    public void Fire(int slot, in ArmedOccurrence armed, OccurrenceKind kind, DueTimeBase basis)
+    public void FireOccurrence(int slot, in ArmedOccurrence armed, OccurrenceKind kind, DueTimeBase basis)
     {
         ref var row = ref schedules[slot];
         schedules.History.RecordFired(ref row, in armed);
-        if (row.MovesOccurrences)
+        if (row.CalendarMovesRuns)
         {
-            RecordMoved(ref row, armed.FireTimeMs);
+            RecordMovedOccurrence(ref row, armed.FireTimeMs);
         }
 
-        var occurrence = RunOf(in row, in armed, isLate: kind != OccurrenceKind.OnTime, basis);
+        var occurrence = CreateWaitingRun(in row, in armed, isLate: kind != OccurrenceKind.OnTime, basis);
         if (runs.IsFull)
         {
-            Skip(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
+            SkipOccurrence(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
             return;
         }
 
@@ -103,33 +103,33 @@ internal sealed class ScheduleFiring(
             return;
         }
 
-        if (isDue && row.HasCapacity && !schedules.Waiting.HasDue(in row, armed.DueMs))
+        if (isDue && row.CanStartRun && !schedules.WaitingOccurrences.HasDueBy(in row, armed.DueMs))
         {
-            Start(slot, in occurrence);
+            StartRun(slot, in occurrence);
             return;
         }
 
-        var waitingMax = !isDue || kind == OccurrenceKind.CatchUp ? Limits.MissedWaitingPerSchedule : row.Overlap switch
+        var maxWaiting = !isDue || kind == OccurrenceKind.CatchUp ? Limits.MaxWaitingMissedOccurrences : row.OverlapPolicy switch
         {
             ScheduleOverlap.BufferOne => 1,
-            ScheduleOverlap.BufferAll => Limits.WaitingPerSchedule,
+            ScheduleOverlap.BufferAll => Limits.MaxWaitingOccurrences,
             _ => 0,
         };
-        if (row.Waiting < waitingMax)
+        if (row.WaitingCount < maxWaiting)
         {
-            schedules.Waiting.Add(ref row, in occurrence);
+            schedules.WaitingOccurrences.Add(ref row, in occurrence);
         }
-        else if (waitingMax > 1)
+        else if (maxWaiting > 1)
         {
-            schedules.Waiting.Drop(ref row, in occurrence, ScheduleOutcome.DroppedBuffer);
+            schedules.WaitingOccurrences.DropAndRecord(ref row, in occurrence, ScheduleOutcome.DroppedBuffer);
         }
-        else if (row.Overlap is ScheduleOverlap.CancelOther or ScheduleOverlap.TerminateOther)
+        else if (row.OverlapPolicy is ScheduleOverlap.CancelOther or ScheduleOverlap.TerminateOther)
         {
-            ReplaceOldest(slot, in occurrence);
+            ReplaceOldestRun(slot, in occurrence);
         }
         else
         {
-            schedules.Waiting.Drop(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
+            schedules.WaitingOccurrences.DropAndRecord(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
         }
     }
 
@@ -141,30 +141,30 @@ internal sealed class ScheduleFiring(
     /// <param name="job">The job to run, with the schedule's name as its ID.</param>
     /// <param name="occurrence">The occurrence.</param>
     /// <param name="submittedMs">The submit time to record for the run.</param>
-    public long WriteRun(in ScheduleRow row, in NewJob job, in PlannedOccurrence occurrence, long submittedMs)
+    public long WriteRunRecord(in ScheduleRow row, in NewJob job, in PlannedOccurrence occurrence, long submittedMs)
     {
         var run = new JobRecord
         {
-            Seq = runs.NextSeq(),
-            Namespace = row.Namespace,
-            Queue = row.Terms.Queue,
+            Seq = runs.AllocateSeq(),
+            NamespaceId = row.NamespaceId,
+            QueueId = row.Terms.OriginalQueueId,
             DueMs = occurrence.DueMs,
             SubmittedMs = submittedMs,
             Spec = job.Spec,
-            Occurrence = new OccurrenceRef(job.Id, row.Seq, occurrence.FireTimeMs),
+            Occurrence = new OccurrenceRef(job.Id, row.ScheduleId, occurrence.FireTimeMs),
         };
         reads.Put(in run);
         history.PinRecord(run.Seq);
-        entry.Spend(Limits.UnitsPerOutcome);
-        entry.ScheduleBytesLeft -= RecordOverheadBytes + job.Spec.Bytes;
+        entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
+        entry.ScheduleBytesLeft -= RecordOverheadBytes + job.Spec.VariableFieldBytes;
         return run.Seq;
     }
 
     /// <summary>Updates waiting occurrences to run the schedule's new job.</summary>
-    public void ChangeWaiting(int slot, in NewJob job)
+    public void RewriteWaitingRuns(int slot, in NewJob job)
     {
-        var waiting = new List<WaitingOccurrence>(schedules[slot].Waiting);
-        while (schedules.Waiting.TryTake(ref schedules[slot], out var next))
+        var waiting = new List<WaitingOccurrence>(schedules[slot].WaitingCount);
+        while (schedules.WaitingOccurrences.TryDequeue(ref schedules[slot], out var next))
         {
             waiting.Add(next);
         }
@@ -172,25 +172,25 @@ internal sealed class ScheduleFiring(
         ref var row = ref schedules[slot];
         foreach (var old in waiting)
         {
-            schedules.Waiting.Release(in old);
+            schedules.WaitingOccurrences.ReleaseResources(in old);
             var (dueMs, basis) = (old.Ticket.Due, old.Ticket.Basis);
             var occurrence = new PlannedOccurrence(old.FireTimeMs, dueMs, OccurrenceKind.OnTime);
-            var seq = WriteRun(in row, in job, in occurrence, Math.Min(dueMs, entry.ClockMs));
-            var day = old.OptionRow.Options.Day;
-            var armed = new ArmedOccurrence { FireTimeMs = old.FireTimeMs, DueMs = dueMs, Seq = seq, Day = day };
-            schedules.Waiting.Add(ref row, RunOf(in row, in armed, old.IsLate, basis));
+            var seq = WriteRunRecord(in row, in job, in occurrence, Math.Min(dueMs, entry.ClockMs));
+            var day = old.OptionRow.Options.OccurrenceDay;
+            var armed = new ArmedOccurrence { FireTimeMs = old.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = day };
+            schedules.WaitingOccurrences.Add(ref row, CreateWaitingRun(in row, in armed, old.IsLate, basis));
         }
     }
 
     /// <summary>Cancels a schedule run and its batch. Unless forced, running jobs are only asked to stop.</summary>
-    public void Stop(long seq, bool isForced)
+    public void CancelRun(long seq, bool isForced)
     {
-        if (history.Batches.FindByRun(seq) is { } batch)
+        if (history.Batches.FindByScheduleRun(seq) is { } batch)
         {
-            history.Cancel(batch, isForced);
+            history.CancelBatch(batch, isForced);
         }
 
-        if (!runs.Live[seq])
+        if (!runs.LiveSeqs[seq])
         {
             return;
         }
@@ -201,7 +201,7 @@ internal sealed class ScheduleFiring(
             var isKnown = runs.TryGetOptionSlot(seq, out var optionSlot);
             Invariant.Holds(isKnown);
             var ticket = Ticket.Create(
-                seq, runs.OptionRows.Peek(optionSlot).Options.Queue, runs.Wheel.Time, 0, 0, TicketKind.Retry,
+                seq, runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId, runs.TimingWheel.Time, 0, 0, TicketKind.Retry,
                 isPlain: false);
             transitions.FinishWithoutRow(in ticket, RunState.Ready, RunState.Cancelled);
         }
@@ -216,31 +216,31 @@ internal sealed class ScheduleFiring(
     }
 
     // The occurrences that land on the same time count as processed together, so that no replan can separate them.
-    private void RecordMoved(ref ScheduleRow row, long fireTimeMs)
+    private void RecordMovedOccurrence(ref ScheduleRow row, long fireTimeMs)
     {
         row.PlannedUntilMs = fireTimeMs;
-        if (schedules.Calendars[row.Seq].Merged is { Count: > 0 } merged)
+        if (schedules.Calendars[row.ScheduleId].MergedOccurrences is { Count: > 0 } merged)
         {
             row.PlannedUntilMs = Math.Max(fireTimeMs, merged.LastMs);
-            schedules.History.AddMerged(ref row, in merged);
+            schedules.History.RecordMerged(ref row, in merged);
         }
     }
 
     // Handles a fired timer. The timer may be stale if the schedule has changed since it was set.
-    private void Process(int slot, TicketKind timer)
+    private void HandleTimer(int slot, TicketKind timer)
     {
-        while (schedules[slot] is { IsPaused: false, HasCapacity: true }
-            && schedules.Waiting.TryTake(ref schedules[slot], out var waiting, runs.Wheel.Time))
+        while (schedules[slot] is { IsPaused: false, CanStartRun: true }
+            && schedules.WaitingOccurrences.TryDequeue(ref schedules[slot], out var waiting, runs.TimingWheel.Time))
         {
             if (!TrySkipForQuota(ref schedules[slot], in waiting))
             {
-                Start(slot, in waiting);
+                StartRun(slot, in waiting);
             }
         }
 
-        FireArmed(slot, runs.Wheel.Time, long.MinValue);
+        FireArmedOccurrences(slot, runs.TimingWheel.Time, long.MinValue);
         ref var row = ref schedules[slot];
-        if (row.IsBackfill && row.IsExhausted && row.Running == 0 && row.Waiting == 0)
+        if (row.IsBackfill && row.IsExhausted && row.LiveRunCount == 0 && row.WaitingCount == 0)
         {
             if (timer == TicketKind.DoneBackfill)
             {
@@ -248,80 +248,80 @@ internal sealed class ScheduleFiring(
                 return;
             }
 
-            KeepDoneBackfill(in row);
+            SetBackfillCleanupTimer(in row);
         }
 
-        schedules.Unplanned.Update(ref row);
+        schedules.UnplannedSchedules.UpdateMembership(ref row);
     }
 
     /// <summary>
     /// Retains a completed backfill for as long as its runs' history, so that a retried request does not start it
     /// again.
     /// </summary>
-    private void KeepDoneBackfill(in ScheduleRow row)
+    private void SetBackfillCleanupTimer(in ScheduleRow row)
     {
-        var untilMs = Math.Min(runs.Wheel.Time + (Limits.FailureKeptHours * RetentionPolicy.HourMs), Ticket.DueMax);
-        runs.Wheel.Insert(Ticket.Create(
-            row.Seq, row.Terms.Queue, untilMs, row.Priority, 0, TicketKind.DoneBackfill, isPlain: false));
+        var untilMs = Math.Min(runs.TimingWheel.Time + (Limits.DefaultFailureRetentionHours * RetentionPolicy.HourMs), Ticket.DueMax);
+        runs.TimingWheel.Insert(Ticket.Create(
+            row.ScheduleId, row.Terms.OriginalQueueId, untilMs, row.Priority, 0, TicketKind.DoneBackfill, isPlain: false));
     }
 
     /// <summary>Builds an occurrence's run with the options that it inherits from its schedule.</summary>
-    private WaitingOccurrence RunOf(in ScheduleRow row, in ArmedOccurrence armed, bool isLate, DueTimeBase basis)
+    private WaitingOccurrence CreateWaitingRun(in ScheduleRow row, in ArmedOccurrence armed, bool isLate, DueTimeBase basis)
     {
-        if (row.Terms.Policy >= 0)
+        if (row.Terms.PolicyIndex >= 0)
         {
-            runs.Policies.Acquire(row.Terms.Policy);
+            runs.Policies.AddReference(row.Terms.PolicyIndex);
         }
 
         var ticket = Ticket.Create(
-            armed.Seq, row.Terms.Queue, armed.DueMs, row.Priority, row.Terms.SizeClass, TicketKind.Retry,
+            armed.RunSeq, row.Terms.OriginalQueueId, armed.DueMs, row.Priority, row.Terms.SizeClass, TicketKind.Retry,
             isPlain: false).With(basis);
         var optionRow = new RunOptionsRow
         {
-            Seq = armed.Seq,
-            Schedule = row.Seq,
-            Options = row.Terms with { Day = armed.Day },
+            RunSeq = armed.RunSeq,
+            ScheduleId = row.ScheduleId,
+            Options = row.Terms with { OccurrenceDay = armed.EpochDay },
         };
-        return new WaitingOccurrence(row.Seq, armed.FireTimeMs, ticket, optionRow, isLate);
+        return new WaitingOccurrence(row.ScheduleId, armed.FireTimeMs, ticket, optionRow, isLate);
     }
 
     /// <summary>
     /// The newest occurrence replaces all waiting occurrences, and the oldest run is stopped to free capacity.
     /// </summary>
-    private void ReplaceOldest(int slot, in WaitingOccurrence occurrence)
+    private void ReplaceOldestRun(int slot, in WaitingOccurrence occurrence)
     {
         ref var row = ref schedules[slot];
-        schedules.Waiting.DropAll(ref row, ScheduleOutcome.DroppedBuffer, occurrence.Ticket.Due);
-        if (!row.HasCapacity)
+        schedules.WaitingOccurrences.DropAllDueBy(ref row, ScheduleOutcome.DroppedBuffer, occurrence.Ticket.Due);
+        if (!row.CanStartRun)
         {
-            Stop(row.OldestRun, isForced: row.Overlap == ScheduleOverlap.TerminateOther);
+            CancelRun(row.OldestLiveRunSeq, isForced: row.OverlapPolicy == ScheduleOverlap.TerminateOther);
         }
 
-        if (row.HasCapacity)
+        if (row.CanStartRun)
         {
-            Start(slot, in occurrence);
+            StartRun(slot, in occurrence);
         }
         else
         {
-            schedules.Waiting.Add(ref row, in occurrence);
+            schedules.WaitingOccurrences.Add(ref row, in occurrence);
         }
     }
 
     /// <summary>Skips a due occurrence if its namespace is far above a quota.</summary>
     private bool TrySkipForQuota(ref ScheduleRow row, in WaitingOccurrence occurrence)
     {
-        var space = queues.Namespace(row.Namespace);
-        if (space.CapacityForRun == ResultCode.Done)
+        var space = queues.GetNamespace(row.NamespaceId);
+        if (space.ScheduleRunQuotaResult == ResultCode.Done)
         {
             return false;
         }
 
-        space.LastSkip = (space.CapacityForRun, entry.SteadyMs);
-        Skip(ref row, in occurrence, ScheduleOutcome.SkippedQuota);
+        space.LastQuotaSkip = (space.ScheduleRunQuotaResult, entry.SteadyMs);
+        SkipOccurrence(ref row, in occurrence, ScheduleOutcome.SkippedQuota);
         return true;
     }
 
-    private void Skip(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
+    private void SkipOccurrence(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
     {
         // Without a new finish time, a schedule with a fixed delay would be due again immediately.
         if (row.HasFixedDelay)
@@ -329,33 +329,33 @@ internal sealed class ScheduleFiring(
             schedules.History.RecordFinish(ref row);
         }
 
-        schedules.Waiting.Drop(ref row, in occurrence, outcome);
+        schedules.WaitingOccurrences.DropAndRecord(ref row, in occurrence, outcome);
     }
 
     /// <summary>Starts the run of an occurrence.</summary>
-    private void Start(int slot, in WaitingOccurrence occurrence)
+    private void StartRun(int slot, in WaitingOccurrence occurrence)
     {
         var ticket = occurrence.Ticket;
         transitions.MarkLive(occurrence.OptionRow);
-        history.UnpinRecord(occurrence.Seq);
-        if (ticket.Due > runs.Wheel.Time)
+        history.UnpinRecord(occurrence.RunSeq);
+        if (ticket.Due > runs.TimingWheel.Time)
         {
             // Give the run a row that marks it Ready. Without a row it would count as Scheduled, because the timing
             // wheel has not reached its due time.
-            transitions.Enqueue(runs.AddRow(in ticket, RunState.Ready));
+            transitions.EnqueueRun(runs.AddRow(in ticket, RunState.Ready));
         }
         else
         {
-            ready.Add(queues[ticket.Queue], in ticket);
+            ready.AddRun(queues[ticket.Queue], in ticket);
         }
 
-        runs.StartDeadlines.Arm(in ticket, occurrence.OptionRow.Options.StartDeadlineMs);
+        runs.StartDeadlines.SetTimer(in ticket, occurrence.OptionRow.Options.StartDeadlineMs);
         ref var row = ref schedules[slot];
         var outcome = occurrence.IsLate ? ScheduleOutcome.FiredLate : ScheduleOutcome.Fired;
-        schedules.History.AddRun(ref row, outcome, in occurrence);
-        if (row.RunsLeft > 0 && --row.RunsLeft == 0)
+        schedules.History.RecordRunStart(ref row, outcome, in occurrence);
+        if (row.RemainingRunCount > 0 && --row.RemainingRunCount == 0)
         {
-            schedules.Exhaust(slot);
+            schedules.MarkRunLimitReached(slot);
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class ScheduleHandler(
     ApplyContext entry,
-    EntryReads reads,
+    EntryRecordCache reads,
     RunTable runs,
     QueueTable queues,
     RunHistory history,
@@ -14,44 +14,44 @@ internal sealed partial class ScheduleHandler(
     ScheduleRuns scheduleRuns,
     ScheduleFiring firing)
 {
-    public Result Change(ChangeSchedules change)
+    public Result ApplyChange(ChangeSchedules change)
     {
         if (!queues.TryFindNamespace(change.Namespace, out var space))
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
+            return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
         if (!CommandBounds.IsValid(change))
         {
-            return Result.Of(ResultCode.OutOfBounds);
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
         var results = new ItemResult[change.Names.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            results[i] = Change(space, change.Names[i].Span, change.Versions.ElementAtOrDefault(i), change);
+            results[i] = ApplyChange(space, change.Names[i].Span, change.Versions.ElementAtOrDefault(i), change);
         }
 
         return new Result(ResultCode.Done, results, []);
     }
 
-    private ItemResult Change(NamespaceState space, ReadOnlySpan<byte> name, long number, ChangeSchedules change)
+    private ItemResult ApplyChange(NamespaceState space, ReadOnlySpan<byte> name, long versionNumber, ChangeSchedules change)
     {
-        var version = queues.Versions.StampForSchedule(space, name, number, change.VersionOwner);
+        var version = queues.Versions.CreateScheduleStamp(space, name, versionNumber, change.VersionOwner);
         if (queues.Versions.IsSuperseded(in version))
         {
             return new ItemResult(ResultCode.Superseded);
         }
 
-        var isKnown = schedules.TryGetSlotByName(JobIds.KeyNumberOf(entry.HashKey, space.Number, name), out var slot);
-        if (isKnown && entry.Restrictions.IsUnchecked(schedules[slot].Revision))
+        var isKnown = schedules.TryGetSlotByName(JobIds.ComputeKeyHash(entry.HashKey, space.Number, name), out var slot);
+        if (isKnown && entry.Restrictions.IsNewerThanAuthorized(schedules[slot].Revision))
         {
             return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
         var capacity = isKnown
-            ? queues.Versions.CapacityForRow(space, in version, isRemoval: true)
-            : queues.Versions.CapacityFor(space, in version);
+            ? queues.Versions.CheckRowQuota(space, in version, isRemoval: true)
+            : queues.Versions.CheckQuotas(space, in version);
         if (capacity != ResultCode.Done)
         {
             return new ItemResult(capacity);
@@ -59,18 +59,18 @@ internal sealed partial class ScheduleHandler(
 
         // A versioned delete of a missing schedule succeeds, because it may have overtaken the put.
         var result = isKnown
-            ? Change(slot, change, new ChangeAuthor(entry.Caller, change.Call))
+            ? ApplyChange(slot, change, new ChangeAuthor(entry.CallerName, change.Call))
             : new ItemResult(version.IsNone ? ResultCode.ScheduleNotFound : ResultCode.Done);
         if (result.Code == ResultCode.Done)
         {
-            queues.Versions.Record(space, in version, isSubmission: !isKnown);
+            queues.Versions.RecordVersion(space, in version, isSubmission: !isKnown);
         }
 
         return result;
     }
 
     /// <summary>Returns the change's sequence number; 0 if nothing changed.</summary>
-    private ItemResult Change(int slot, ChangeSchedules command, ChangeAuthor by)
+    private ItemResult ApplyChange(int slot, ChangeSchedules command, ChangeAuthor author)
     {
         var change = command.Change;
 
@@ -83,18 +83,18 @@ internal sealed partial class ScheduleHandler(
 
         if (change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared)
         {
-            return new ItemResult(ResultCode.Done, Resume(slot, change == ScheduleChange.ResumeAndCatchUp, by));
+            return new ItemResult(ResultCode.Done, Resume(slot, change == ScheduleChange.ResumeAndCatchUp, author));
         }
 
         // There is no need to fire due occurrences before a delete, because the delete would cancel them anyway.
         if (command.IsDelete)
         {
-            return Delete(slot, change == ScheduleChange.DeleteAndCancel, by);
+            return Delete(slot, change == ScheduleChange.DeleteAndCancel, author);
         }
 
         // Fire due occurrences before pausing, so that they are not lost. A backfill does not need this, because it
         // resumes where it left off.
-        if (!schedules[slot].IsBackfill && !TrySettle(slot))
+        if (!schedules[slot].IsBackfill && !TryFireDueOccurrences(slot))
         {
             return new ItemResult(ResultCode.NotSettled);
         }
@@ -104,14 +104,14 @@ internal sealed partial class ScheduleHandler(
         schedules[slot].IsPausedBySet = change == ScheduleChange.PauseUndeclared;
         if (!wasPaused || command.Note.Length > 0)
         {
-            schedules.SetNote(slot, command.Note);
+            schedules.SetPauseNote(slot, command.Note);
         }
 
         return new ItemResult(
-            ResultCode.Done, wasPaused ? 0 : schedules.WriteChange(slot, ScheduleChangeKind.Pause, by, command.Note));
+            ResultCode.Done, wasPaused ? 0 : schedules.WriteChange(slot, ScheduleChangeKind.Pause, author, command.Note));
     }
 
-    private long Resume(int slot, bool catchesUp, ChangeAuthor by)
+    private long Resume(int slot, bool catchesUp, ChangeAuthor author)
     {
         ref var row = ref schedules[slot];
         if (!row.IsPaused)
@@ -119,28 +119,28 @@ internal sealed partial class ScheduleHandler(
             return 0;
         }
 
-        row.IsPaused = row.IsPausedBySet = row.IsDeleting = row.IsSettling = false;
-        row.Failures = 0;
-        schedules.SetNote(slot, "");
-        schedules.History.RejectOlderPlans(ref row);
-        if (row.MovesOccurrences)
+        row.IsPaused = row.IsPausedBySet = row.IsDeleting = row.IsAwaitingPauseSkip = false;
+        row.ConsecutiveFailures = 0;
+        schedules.SetPauseNote(slot, "");
+        schedules.History.InvalidateOlderPlans(ref row);
+        if (row.CalendarMovesRuns)
         {
-            schedules.Calendars[row.Seq] = schedules.Calendars[row.Seq] with { SplitMs = null };
+            schedules.Calendars[row.ScheduleId] = schedules.Calendars[row.ScheduleId] with { MergeBoundaryMs = null };
         }
 
-        if (!catchesUp && !row.CatchesUp && !row.IsBackfill)
+        if (!catchesUp && !row.CatchesUpOnResume && !row.IsBackfill)
         {
-            row.PausedUntilMs = entry.RequestMs;
-            schedules.Waiting.DropAll(ref row, ScheduleOutcome.SkippedPaused, entry.ClockMs);
+            row.PausedUntilMs = entry.RequestTimeMs;
+            schedules.WaitingOccurrences.DropAllDueBy(ref row, ScheduleOutcome.SkippedPaused, entry.ClockMs);
         }
 
-        if (row.Waiting > 0)
+        if (row.WaitingCount > 0)
         {
-            schedules.Timers.Recheck(in row);
+            schedules.Timers.RequestRecheck(in row);
         }
 
-        schedules.Unplanned.Update(ref row);
-        return schedules.WriteChange(slot, ScheduleChangeKind.Resume, by);
+        schedules.UnplannedSchedules.UpdateMembership(ref row);
+        return schedules.WriteChange(slot, ScheduleChangeKind.Resume, author);
     }
 
     /// <summary>
@@ -148,28 +148,28 @@ internal sealed partial class ScheduleHandler(
     /// <see cref="ResultCode.Partial"/> and the command must be proposed again. The schedule is paused first, so that
     /// no new occurrences fire between the proposals.
     /// </summary>
-    private ItemResult Delete(int slot, bool cancelsAll, ChangeAuthor by)
+    private ItemResult Delete(int slot, bool cancelsAll, ChangeAuthor author)
     {
         schedules[slot].IsDeleting |= !schedules[slot].IsPaused;
         schedules.Pause(slot);
-        for (var isFirst = true; schedules[slot] is { Waiting: > 0 } or { Running: > 0 }; isFirst = false)
+        for (var isFirst = true; schedules[slot] is { WaitingCount: > 0 } or { LiveRunCount: > 0 }; isFirst = false)
         {
-            if (entry.UnitsLeft == 0 && !isFirst)
+            if (entry.WorkUnitsLeft == 0 && !isFirst)
             {
                 return new ItemResult(ResultCode.Partial);
             }
 
-            if (schedules.Waiting.TryTake(ref schedules[slot], out var waiting))
+            if (schedules.WaitingOccurrences.TryDequeue(ref schedules[slot], out var waiting))
             {
-                schedules.Waiting.Release(in waiting);
+                schedules.WaitingOccurrences.ReleaseResources(in waiting);
             }
             else
             {
-                CancelOrDetach(slot, schedules[slot].OldestRun, cancelsAll);
+                CancelOrDetachRun(slot, schedules[slot].OldestLiveRunSeq, cancelsAll);
             }
         }
 
-        var change = schedules.WriteChange(slot, ScheduleChangeKind.Delete, by);
+        var change = schedules.WriteChange(slot, ScheduleChangeKind.Delete, author);
         schedules.Remove(slot);
         return new ItemResult(ResultCode.Done, change);
     }
@@ -178,31 +178,31 @@ internal sealed partial class ScheduleHandler(
     /// Cancels a run of a deleted schedule. If the run has already started, it is allowed to finish unless isCancelled
     /// is set.
     /// </summary>
-    private void CancelOrDetach(int schedule, long run, bool isCancelled)
+    private void CancelOrDetachRun(int schedule, long run, bool isCancelled)
     {
-        entry.Spend(1);
-        var hasBatch = history.Batches.FindByRun(run) is not null;
+        entry.SpendWorkUnits(1);
+        var hasBatch = history.Batches.FindByScheduleRun(run) is not null;
         if (isCancelled || !(hasBatch || (runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased)))
         {
-            firing.Stop(run, isForced: false);
+            firing.CancelRun(run, isForced: false);
         }
 
-        scheduleRuns.Detach(schedule, run);
+        scheduleRuns.DetachRun(schedule, run);
     }
 
     /// <summary>
     /// Fires all due occurrences before a schedule is changed. Returns false if the change must wait for the leader to
     /// plan more occurrences.
     /// </summary>
-    private bool TrySettle(int slot)
+    private bool TryFireDueOccurrences(int slot)
     {
         if (schedules[slot].IsPaused)
         {
             return true;
         }
 
-        firing.FireArmed(slot, entry.ClockMs, schedules[slot].MovesOccurrences ? long.MinValue : entry.ClockMs);
-        schedules.Unplanned.Update(ref schedules[slot]);
-        return schedules[slot] is { Armed: > 0 } or { IsExhausted: true } or { HasFixedDelay: true };
+        firing.FireArmedOccurrences(slot, entry.ClockMs, schedules[slot].CalendarMovesRuns ? long.MinValue : entry.ClockMs);
+        schedules.UnplannedSchedules.UpdateMembership(ref schedules[slot]);
+        return schedules[slot] is { ArmedCount: > 0 } or { IsExhausted: true } or { HasFixedDelay: true };
     }
 }

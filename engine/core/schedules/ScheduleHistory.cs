@@ -3,36 +3,36 @@ namespace Sched.Engine;
 /// <summary>
 /// What happened to each schedule's occurrences: the recent outcomes, their totals, and a year of daily stats.
 /// </summary>
-internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : IDisposable
+internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads) : IDisposable
 {
     // How long a record of daily stats is retained after it is written. A record is written at least ten days after the
     // last day that it covers.
-    private const long DaysKeptMs = 366 * 24 * 3_600_000L;
+    private const long DailyStatsRetentionMs = 366 * 24 * 3_600_000L;
 
-    private static readonly OccurrenceHistory[] Empty = [default];
+    private static readonly OccurrenceHistory[] EmptyHistory = [default];
 
     private readonly PagedTable<OccurrenceHistory> _histories = new();
 
-    public long Bytes => _histories.Bytes;
+    public long MemoryBytes => _histories.AllocatedBytes;
 
     /// <summary>A schedule's history. It is all zeros before the first occurrence.</summary>
-    public ref readonly OccurrenceHistory Of(in ScheduleRow row) =>
-        ref row.History < 0 ? ref Empty[0] : ref _histories.Peek(row.History);
+    public ref readonly OccurrenceHistory GetHistory(in ScheduleRow row) =>
+        ref row.HistorySlot < 0 ? ref EmptyHistory[0] : ref _histories.GetReadOnly(row.HistorySlot);
 
     /// <summary>Lists the recent occurrences, newest first.</summary>
-    public List<OccurrenceEntry> RecentOf(in ScheduleRow row)
+    public List<OccurrenceEntry> ListRecentOccurrences(in ScheduleRow row)
     {
-        ref readonly var history = ref Of(in row);
+        ref readonly var history = ref GetHistory(in row);
         var entries = new List<OccurrenceEntry>();
-        for (var i = history.Written - 1; i >= 0 && i >= history.Written - OccurrenceHistory.RecentMax; i--)
+        for (var i = history.WrittenRowCount - 1; i >= 0 && i >= history.WrittenRowCount - OccurrenceHistory.RecentMax; i--)
         {
-            var occurrence = history.Recent[IndexOf(i)];
+            var occurrence = history.RecentOccurrences[GetRingIndex(i)];
             entries.Add(new OccurrenceEntry(
-                occurrence.Outcome, occurrence.FirstMs, occurrence.LastMs, occurrence.Count, occurrence.IsAtLeast,
-                occurrence.Run)
+                occurrence.Outcome, occurrence.FirstFireTimeMs, occurrence.LastFireTimeMs, occurrence.OccurrenceCount, occurrence.IsCountLowerBound,
+                occurrence.RunSeq)
             {
-                State = occurrence.State,
-                RunMs = occurrence.RunMs,
+                FinalRunState = occurrence.FinalRunState,
+                RunDurationMs = occurrence.RunDurationMs,
             });
         }
 
@@ -43,79 +43,79 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     /// The time after which a replan starts: the current time, or the later fire time of an occurrence that was
     /// processed early. A fixed delay has no fire times that could repeat.
     /// </summary>
-    public long OpenAfterMs(in ScheduleRow row) =>
-        row.HasFixedDelay ? entry.ClockMs : Math.Max(entry.ClockMs, Of(in row).ProcessedMs);
+    public long GetReplanAfterMs(in ScheduleRow row) =>
+        row.HasFixedDelay ? entry.ClockMs : Math.Max(entry.ClockMs, GetHistory(in row).LastProcessedFireMs);
 
     /// <summary>Records that an occurrence fired, whatever its outcome.</summary>
     public void RecordFired(ref ScheduleRow row, in ArmedOccurrence armed)
     {
-        ref var history = ref Change(ref row);
-        if (history.FiredInEra != entry.Era)
+        ref var history = ref EditHistory(ref row);
+        if (history.LastFiredClockEra != entry.ClockEra)
         {
-            (history.PreviousFromMs, history.PreviousToMs) = (history.FiredFromMs, history.FiredToMs);
-            (history.FiredInEra, history.FiredFromMs) = (entry.Era, armed.FireTimeMs);
+            (history.PreviousFiredFromMs, history.PreviousFiredToMs) = (history.FiredFromMs, history.FiredToMs);
+            (history.LastFiredClockEra, history.FiredFromMs) = (entry.ClockEra, armed.FireTimeMs);
         }
 
         history.FiredToMs = armed.FireTimeMs;
-        history.ProcessedMs = Math.Max(history.ProcessedMs, armed.FireTimeMs);
-        BeginDay(ref row, armed.Day);
-        ExpectSuccessSince(ref row, row.MovesOccurrences ? armed.DueMs : armed.FireTimeMs);
+        history.LastProcessedFireMs = Math.Max(history.LastProcessedFireMs, armed.FireTimeMs);
+        BeginDailyStats(ref row, armed.EpochDay);
+        StartLatenessTimer(ref row, row.CalendarMovesRuns ? armed.DueMs : armed.FireTimeMs);
     }
 
     /// <summary>Records the occurrences that were moved to the time of the occurrence that has just fired.</summary>
-    public void AddMerged(ref ScheduleRow row, in SkippedOccurrences merged)
+    public void RecordMerged(ref ScheduleRow row, in SkippedOccurrences merged)
     {
-        ref var history = ref Change(ref row);
+        ref var history = ref EditHistory(ref row);
         history.FiredFromMs = Math.Min(history.FiredFromMs, merged.FirstMs);
         history.FiredToMs = Math.Max(history.FiredToMs, merged.LastMs);
-        history.ProcessedMs = Math.Max(history.ProcessedMs, merged.LastMs);
-        AddSkipped(ref row, ScheduleOutcome.Merged, in merged);
+        history.LastProcessedFireMs = Math.Max(history.LastProcessedFireMs, merged.LastMs);
+        RecordSkipped(ref row, ScheduleOutcome.Merged, in merged);
     }
 
     /// <summary>Records an occurrence that has started a run.</summary>
-    public void AddRun(ref ScheduleRow row, ScheduleOutcome outcome, in WaitingOccurrence run)
+    public void RecordRunStart(ref ScheduleRow row, ScheduleOutcome outcome, in WaitingOccurrence run)
     {
-        AddRecent(ref row, outcome, 1, OccurrenceRow.OfRun(outcome, run.FireTimeMs, run.Seq));
-        Change(ref row).Days.Add(run.OptionRow.Options.Day, DayOutcomeOf(outcome), runs: 1, runMs: 0);
-        entry.AddResult((ulong)run.Seq ^ (ulong)outcome);
+        AddRecentOccurrence(ref row, outcome, 1, OccurrenceRow.ForRun(outcome, run.FireTimeMs, run.RunSeq));
+        EditHistory(ref row).DailyStats.AddOutcome(run.OptionRow.Options.OccurrenceDay, ToDayOutcome(outcome), runs: 1, runMs: 0);
+        entry.AddToResultsHash((ulong)run.RunSeq ^ (ulong)outcome);
     }
 
     /// <summary>
     /// Records occurrences skipped during a pause or outage, and updates the daily stats for their dates.
     /// </summary>
-    public void AddSkipped(ref ScheduleRow row, ScheduleOutcome outcome, in SkippedOccurrences skipped, int[] days)
+    public void RecordSkipped(ref ScheduleRow row, ScheduleOutcome outcome, in SkippedOccurrences skipped, int[] days)
     {
-        AddSkipped(ref row, outcome, in skipped);
-        Change(ref row).ProcessedMs = Math.Max(Of(in row).ProcessedMs, skipped.LastMs);
+        RecordSkipped(ref row, outcome, in skipped);
+        EditHistory(ref row).LastProcessedFireMs = Math.Max(GetHistory(in row).LastProcessedFireMs, skipped.LastMs);
         foreach (var day in days)
         {
-            BeginDay(ref row, day);
-            Change(ref row).Days.Add(day, DayOutcomeOf(outcome), runs: 0, runMs: 0);
+            BeginDailyStats(ref row, day);
+            EditHistory(ref row).DailyStats.AddOutcome(day, ToDayOutcome(outcome), runs: 0, runMs: 0);
         }
     }
 
     /// <summary>Records an occurrence that fired but starts no run.</summary>
-    public void AddDropped(ref ScheduleRow row, ScheduleOutcome outcome, in WaitingOccurrence occurrence)
+    public void RecordDropped(ref ScheduleRow row, ScheduleOutcome outcome, in WaitingOccurrence occurrence)
     {
         var fireTimeMs = occurrence.FireTimeMs;
-        AddSkipped(ref row, outcome, new SkippedOccurrences(fireTimeMs, fireTimeMs, 1, IsAtLeast: false));
-        Change(ref row).Days.Add(occurrence.OptionRow.Options.Day, DayOutcomeOf(outcome), runs: 0, runMs: 0);
+        RecordSkipped(ref row, outcome, new SkippedOccurrences(fireTimeMs, fireTimeMs, 1, IsAtLeast: false));
+        EditHistory(ref row).DailyStats.AddOutcome(occurrence.OptionRow.Options.OccurrenceDay, ToDayOutcome(outcome), runs: 0, runMs: 0);
     }
 
     /// <summary>Records the final state and the duration of a run.</summary>
     public void RecordOutcome(ref ScheduleRow row, long run, RunState state, int runMs, int day)
     {
-        ref var history = ref Change(ref row);
+        ref var history = ref EditHistory(ref row);
         if (state == RunState.Succeeded)
         {
-            (history.SucceededMs, history.ExpectedSinceMs) = (entry.ClockMs, 0);
-            row.Failures = 0;
+            (history.LastSucceededMs, history.AwaitingSuccessSinceMs) = (entry.ClockMs, 0);
+            row.ConsecutiveFailures = 0;
         }
 
-        history.Days.Add(day, DayOutcomeOf(state), runs: 0, runMs);
-        foreach (ref var occurrence in (Span<OccurrenceRow>)history.Recent)
+        history.DailyStats.AddOutcome(day, ToDayOutcome(state), runs: 0, runMs);
+        foreach (ref var occurrence in (Span<OccurrenceRow>)history.RecentOccurrences)
         {
-            if (occurrence.Run == run && (state != RunState.Cancelled || occurrence.State == RunState.None))
+            if (occurrence.RunSeq == run && (state != RunState.Cancelled || occurrence.FinalRunState == RunState.None))
             {
                 occurrence = occurrence.WithOutcome(state, runMs);
             }
@@ -125,15 +125,15 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     /// <summary>Records that a run has finished, together with its retries and its batch.</summary>
     public void RecordFinish(ref ScheduleRow row)
     {
-        Change(ref row).FinishedMs = entry.ClockMs;
-        RejectOlderPlans(ref row);
+        EditHistory(ref row).LastFinishedMs = entry.ClockMs;
+        InvalidateOlderPlans(ref row);
     }
 
     /// <summary>
     /// Advances the position of a schedule with a fixed delay, so that a plan from an earlier finish is rejected.
     /// During a pause the position stays, because fire times that are put during the pause count from there.
     /// </summary>
-    public void RejectOlderPlans(ref ScheduleRow row)
+    public void InvalidateOlderPlans(ref ScheduleRow row)
     {
         if (row is { HasFixedDelay: true, IsPaused: false })
         {
@@ -142,33 +142,33 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     }
 
     /// <summary>Keeps a later change during the cluster's pause from planning times before the creation.</summary>
-    public void RecordCreatedDuringPause(ref ScheduleRow row) => Change(ref row).ProcessedMs = entry.RequestMs;
+    public void RecordCreatedDuringPause(ref ScheduleRow row) => EditHistory(ref row).LastProcessedFireMs = entry.RequestTimeMs;
 
-    public void RecordFailure(ref ScheduleRow row) => Change(ref row).FailedMs = entry.ClockMs;
+    public void RecordFailure(ref ScheduleRow row) => EditHistory(ref row).LastFailedMs = entry.ClockMs;
 
     /// <summary>
     /// Starts the lateness timer at this occurrence, unless the schedule is already waiting for a success.
     /// </summary>
-    public void ExpectSuccessSince(ref ScheduleRow row, long fireTimeMs)
+    public void StartLatenessTimer(ref ScheduleRow row, long fireTimeMs)
     {
-        ref var history = ref Change(ref row);
-        if (history.ExpectedSinceMs == 0)
+        ref var history = ref EditHistory(ref row);
+        if (history.AwaitingSuccessSinceMs == 0)
         {
-            history.ExpectedSinceMs = Math.Max(1, fireTimeMs);
-            history.NextExpectedMs = row.First.Seq == 0 ? 0 : row.First.FireTimeMs;
+            history.AwaitingSuccessSinceMs = Math.Max(1, fireTimeMs);
+            history.NextAwaitedFireTimeMs = row.FirstArmed.RunSeq == 0 ? 0 : row.FirstArmed.FireTimeMs;
         }
-        else if (history.NextExpectedMs == 0)
+        else if (history.NextAwaitedFireTimeMs == 0)
         {
-            history.NextExpectedMs = fireTimeMs;
+            history.NextAwaitedFireTimeMs = fireTimeMs;
         }
     }
 
     /// <summary>Stops the lateness timer, because a paused schedule is never late.</summary>
-    public void StopExpectingSuccess(in ScheduleRow row)
+    public void StopLatenessTimer(in ScheduleRow row)
     {
-        if (row.History >= 0)
+        if (row.HistorySlot >= 0)
         {
-            _histories[row.History].ExpectedSinceMs = 0;
+            _histories[row.HistorySlot].AwaitingSuccessSinceMs = 0;
         }
     }
 
@@ -176,46 +176,46 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     /// Records the due time of the latest catch-up run, so that the next catch-up run can be scheduled the configured
     /// interval after it.
     /// </summary>
-    public void SetMissedDue(ref ScheduleRow row, long dueMs) => Change(ref row).MissedDueMs = dueMs;
+    public void SetLastCatchUpDue(ref ScheduleRow row, long dueMs) => EditHistory(ref row).LastCatchUpDueMs = dueMs;
 
     /// <summary>Moves the occurrences that have fired but are in the future again to the fired ranges.</summary>
     /// <param name="row">The schedule.</param>
     /// <param name="era">The clock era that the rewind ended.</param>
     /// <param name="firedToMs">The time up to which the schedule's occurrences were processed in that era.</param>
     /// <param name="fired">Receives the ranges.</param>
-    public void Rewind(in ScheduleRow row, int era, long firedToMs, FiredRanges fired)
+    public void ApplyClockRewind(in ScheduleRow row, int era, long firedToMs, FiredRanges fired)
     {
-        if (row.History < 0)
+        if (row.HistorySlot < 0)
         {
             return;
         }
 
-        ref var history = ref _histories[row.History];
-        fired.Add(row.Seq, history.FiredFromMs, history.FiredInEra == era ? firedToMs : history.FiredToMs);
-        fired.Add(row.Seq, history.PreviousFromMs, history.PreviousToMs);
+        ref var history = ref _histories[row.HistorySlot];
+        fired.AddRange(row.ScheduleId, history.FiredFromMs, history.LastFiredClockEra == era ? firedToMs : history.FiredToMs);
+        fired.AddRange(row.ScheduleId, history.PreviousFiredFromMs, history.PreviousFiredToMs);
         history.FiredToMs = Math.Min(history.FiredToMs, entry.ClockMs);
-        history.PreviousToMs = Math.Min(history.PreviousToMs, entry.ClockMs);
-        history.ExpectedSinceMs = history.ExpectedSinceMs > entry.ClockMs ? 0 : history.ExpectedSinceMs;
-        history.MissedDueMs = Math.Min(history.MissedDueMs, entry.ClockMs);
-        history.ProcessedMs = Math.Min(history.ProcessedMs, entry.ClockMs);
-        history.FinishedMs = Math.Min(history.FinishedMs, entry.ClockMs);
+        history.PreviousFiredToMs = Math.Min(history.PreviousFiredToMs, entry.ClockMs);
+        history.AwaitingSuccessSinceMs = history.AwaitingSuccessSinceMs > entry.ClockMs ? 0 : history.AwaitingSuccessSinceMs;
+        history.LastCatchUpDueMs = Math.Min(history.LastCatchUpDueMs, entry.ClockMs);
+        history.LastProcessedFireMs = Math.Min(history.LastProcessedFireMs, entry.ClockMs);
+        history.LastFinishedMs = Math.Min(history.LastFinishedMs, entry.ClockMs);
     }
 
     /// <summary>Forgets up to which time the schedule's occurrences have fired.</summary>
     public void ClearFiredRanges(in ScheduleRow row)
     {
-        if (row.History >= 0)
+        if (row.HistorySlot >= 0)
         {
-            ref var history = ref _histories[row.History];
-            (history.FiredInEra, history.FiredToMs, history.PreviousToMs) = (0, long.MinValue, long.MinValue);
+            ref var history = ref _histories[row.HistorySlot];
+            (history.LastFiredClockEra, history.FiredToMs, history.PreviousFiredToMs) = (0, long.MinValue, long.MinValue);
         }
     }
 
-    public void Remove(in ScheduleRow row)
+    public void RemoveHistory(in ScheduleRow row)
     {
-        if (row.History >= 0)
+        if (row.HistorySlot >= 0)
         {
-            _histories.Remove(row.History);
+            _histories.Remove(row.HistorySlot);
         }
     }
 
@@ -226,22 +226,22 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     /// <summary>
     /// Records occurrences that start no run. Consecutive occurrences with the same outcome share a row.
     /// </summary>
-    private void AddSkipped(ref ScheduleRow row, ScheduleOutcome outcome, in SkippedOccurrences skipped)
+    private void RecordSkipped(ref ScheduleRow row, ScheduleOutcome outcome, in SkippedOccurrences skipped)
     {
-        entry.AddResult((ulong)skipped.LastMs ^ (ulong)outcome);
-        var history = row.History;
-        if (history >= 0 && _histories[history].Written > 0)
+        entry.AddToResultsHash((ulong)skipped.LastMs ^ (ulong)outcome);
+        var history = row.HistorySlot;
+        if (history >= 0 && _histories[history].WrittenRowCount > 0)
         {
-            ref var last = ref _histories[history].Recent[IndexOf(_histories[history].Written - 1)];
+            ref var last = ref _histories[history].RecentOccurrences[GetRingIndex(_histories[history].WrittenRowCount - 1)];
             if (last.Outcome == outcome)
             {
-                last = last.With(in skipped);
-                _histories[history].Totals[(int)outcome - 1] += skipped.Count;
+                last = last.MergeSkipped(in skipped);
+                _histories[history].CountsByOutcome[(int)outcome - 1] += skipped.Count;
                 return;
             }
         }
 
-        AddRecent(ref row, outcome, skipped.Count, OccurrenceRow.OfSkipped(outcome, in skipped));
+        AddRecentOccurrence(ref row, outcome, skipped.Count, OccurrenceRow.ForSkipped(outcome, in skipped));
     }
 
     /// <summary>
@@ -250,46 +250,46 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     /// </summary>
     /// <param name="row">The schedule.</param>
     /// <param name="day">The occurrence's local date; 0 if unknown.</param>
-    private void BeginDay(ref ScheduleRow row, int day)
+    private void BeginDailyStats(ref ScheduleRow row, int day)
     {
         if (day == 0)
         {
             return;
         }
 
-        ref var history = ref Change(ref row);
-        var (first, count) = history.Days.ClosedBy(day);
+        ref var history = ref EditHistory(ref row);
+        var (first, count) = history.DailyStats.GetRecordsToFlush(day);
         for (var record = first; record < first + count; record++)
         {
-            var key = new PeriodKey(PeriodOwner.Schedule, row.Seq, PeriodLength.Month, record);
-            reads.Put(new PeriodRecord(key, entry.SteadyMs + DaysKeptMs, history.Days.Write(record)));
-            entry.Spend(Limits.UnitsPerOutcome);
+            var key = new PeriodKey(PeriodOwner.Schedule, row.ScheduleId, PeriodLength.Month, record);
+            reads.Put(new PeriodRecord(key, entry.SteadyMs + DailyStatsRetentionMs, history.DailyStats.EncodeRecord(record)));
+            entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
         }
 
-        history.Days.Begin(day);
+        history.DailyStats.BeginDay(day);
     }
 
-    private ref OccurrenceHistory Change(ref ScheduleRow row)
+    private ref OccurrenceHistory EditHistory(ref ScheduleRow row)
     {
-        if (row.History < 0)
+        if (row.HistorySlot < 0)
         {
-            row.History = _histories.Add();
+            row.HistorySlot = _histories.Add();
         }
 
-        return ref _histories[row.History];
+        return ref _histories[row.HistorySlot];
     }
 
-    private void AddRecent(ref ScheduleRow row, ScheduleOutcome outcome, int count, OccurrenceRow occurrence)
+    private void AddRecentOccurrence(ref ScheduleRow row, ScheduleOutcome outcome, int count, OccurrenceRow occurrence)
     {
-        ref var history = ref Change(ref row);
-        history.Recent[IndexOf(history.Written++)] = occurrence;
-        history.Written -= history.Written == 2 * OccurrenceHistory.RecentMax ? OccurrenceHistory.RecentMax : 0;
-        history.Totals[(int)outcome - 1] += count;
+        ref var history = ref EditHistory(ref row);
+        history.RecentOccurrences[GetRingIndex(history.WrittenRowCount++)] = occurrence;
+        history.WrittenRowCount -= history.WrittenRowCount == 2 * OccurrenceHistory.RecentMax ? OccurrenceHistory.RecentMax : 0;
+        history.CountsByOutcome[(int)outcome - 1] += count;
     }
 
-    private static int IndexOf(long occurrence) => (int)(occurrence % OccurrenceHistory.RecentMax);
+    private static int GetRingIndex(long occurrence) => (int)(occurrence % OccurrenceHistory.RecentMax);
 
-    private static DayOutcome DayOutcomeOf(ScheduleOutcome outcome) => outcome switch
+    private static DayOutcome ToDayOutcome(ScheduleOutcome outcome) => outcome switch
     {
         ScheduleOutcome.FiredLate => DayOutcome.Late,
         ScheduleOutcome.SkippedMisfire => DayOutcome.Missed,
@@ -299,7 +299,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         _ => DayOutcome.None,
     };
 
-    private static DayOutcome DayOutcomeOf(RunState state) => state switch
+    private static DayOutcome ToDayOutcome(RunState state) => state switch
     {
         RunState.Succeeded => DayOutcome.Succeeded,
         RunState.Cancelled => DayOutcome.Cancelled,

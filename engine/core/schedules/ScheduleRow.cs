@@ -7,19 +7,19 @@ namespace Sched.Engine;
 internal struct ScheduleRow : IRow
 {
     /// <summary>The schedule ID, which is the sequence number of its first revision. 0 marks a free slot.</summary>
-    public long Seq;
+    public long ScheduleId;
 
     /// <summary>The current revision's sequence number, which is also its record's key.</summary>
     public long Revision;
 
     /// <summary>A hash of the namespace and name.</summary>
-    public long Name;
+    public long NameHash;
 
     public ulong ContentHash;
 
     /// <summary>
     /// Occurrences have been planned up to this time. Each of them is already processed, waiting to start, or scheduled
-    /// in the timing wheel. With <see cref="MovesOccurrences"/>, it excludes the armed occurrence: it is the last
+    /// in the timing wheel. With <see cref="CalendarMovesRuns"/>, it excludes the armed occurrence: it is the last
     /// occurrence that was processed, so that a replan neither repeats nor loses one.
     /// </summary>
     public long PlannedUntilMs;
@@ -31,61 +31,61 @@ internal struct ScheduleRow : IRow
     public long FixedDelayMs;
 
     /// <summary>The next armed occurrences, in order. <c>Seq</c> 0 means none.</summary>
-    public ArmedOccurrence First;
+    public ArmedOccurrence FirstArmed;
 
-    public ArmedOccurrence Second;
+    public ArmedOccurrence SecondArmed;
 
     /// <summary>The oldest live run; 0 for none. Newer runs are in <see cref="ScheduleRuns"/>.</summary>
-    public long OldestRun;
+    public long OldestLiveRunSeq;
 
     /// <summary>
     /// Sequence number of the newest outcome. Older outcomes are linked through
-    /// <see cref="OutcomeRef.PreviousDistance"/>.
+    /// <see cref="OutcomeRef.PreviousOutcomeDistance"/>.
     /// </summary>
-    public long NewestOutcome;
+    public long NewestOutcomeSeq;
 
     public RunOptions Terms;
-    public uint Namespace;
+    public uint NamespaceId;
     public byte Priority;
     public bool HasCalendar;
-    public bool MovesOccurrences;
+    public bool CalendarMovesRuns;
 
     /// <summary>True if the schedule is paused only by <see cref="ScheduleChange.PauseUndeclared"/>.</summary>
     public bool IsPausedBySet;
 
     /// <summary>The slot of the occurrence history; -1 before the first occurrence.</summary>
-    public int History;
+    public int HistorySlot;
 
     /// <summary>How many more runs the schedule may start; 0 for no limit.</summary>
-    public int RunsLeft;
+    public int RemainingRunCount;
 
     /// <summary>
     /// The version of the time zone data used to compute the armed occurrences. If the two occurrences used different
     /// versions, this is the older version.
     /// </summary>
-    public int Zones;
+    public int TimeZoneVersion;
 
     /// <summary>The current definition's <see cref="ScheduleSpec.Bytes"/>.</summary>
-    public int Bytes;
+    public int DefinitionBytes;
 
     public int MisfireThresholdMs;
 
     /// <summary>
     /// The schedule is late if no run has succeeded this long after an occurrence; 0 uses the default in
-    /// <see cref="ScheduleQueries.LateAfterMs"/>.
+    /// <see cref="ScheduleQueries.GetDefaultLateAfterMs"/>.
     /// </summary>
     public int LateAfterSeconds;
 
     /// <summary>The number of live runs. Requeuing dead runs can push it above the concurrency limit.</summary>
-    public int Running;
+    public int LiveRunCount;
 
-    public short ConcurrentMax;
-    public short Waiting;
+    public short MaxConcurrency;
+    public short WaitingCount;
     public short PauseAfterFailures;
-    public short Failures;
-    public ScheduleOverlap Overlap;
+    public short ConsecutiveFailures;
+    public ScheduleOverlap OverlapPolicy;
     public bool IsPaused;
-    public bool CatchesUp;
+    public bool CatchesUpOnResume;
     public bool IsBackfill;
 
     /// <summary>
@@ -95,9 +95,9 @@ internal struct ScheduleRow : IRow
 
     /// <summary>
     /// The schedule is paused, and a put waits for the leader to skip the occurrences up to
-    /// <see cref="CalendarLink.SplitMs"/>.
+    /// <see cref="CalendarLink.MergeBoundaryMs"/>.
     /// </summary>
-    public bool IsSettling;
+    public bool IsAwaitingPauseSkip;
 
     /// <summary>The definition has no further occurrences, or the schedule has reached its run limit.</summary>
     public bool IsExhausted;
@@ -109,83 +109,83 @@ internal struct ScheduleRow : IRow
     /// The index of the needs-planning list that this schedule is on; -1 for none. The lists are indexed by the number
     /// of armed occurrences.
     /// </summary>
-    public sbyte UnplannedList;
+    public sbyte UnplannedListIndex;
 
-    public readonly int Armed => First.Seq == 0 ? 0 : Second.Seq == 0 ? 1 : 2;
+    public readonly int ArmedCount => FirstArmed.RunSeq == 0 ? 0 : SecondArmed.RunSeq == 0 ? 1 : 2;
 
     public readonly bool HasFixedDelay => FixedDelayMs > 0;
 
-    public readonly bool HasCapacity => Overlap == ScheduleOverlap.AllowAll
-        ? Running < Limits.RunsPerSchedule
-        : Running < ConcurrentMax;
+    public readonly bool CanStartRun => OverlapPolicy == ScheduleOverlap.AllowAll
+        ? LiveRunCount < Limits.MaxLiveRunsPerSchedule
+        : LiveRunCount < MaxConcurrency;
 
     /// <summary>Whether the schedule can take another occurrence.</summary>
-    public readonly bool CanArm =>
-        HasFixedDelay ? Armed + Running + Waiting == 0 : (MovesOccurrences ? First : Second).Seq == 0;
+    public readonly bool CanArmOccurrence =>
+        HasFixedDelay ? ArmedCount + LiveRunCount + WaitingCount == 0 : (CalendarMovesRuns ? FirstArmed : SecondArmed).RunSeq == 0;
 
     /// <summary>The time after which the armed occurrences would be planned again.</summary>
-    /// <param name="nowMs">See <see cref="ScheduleHistory.OpenAfterMs"/>.</param>
-    public readonly long ArmedAfterMs(long nowMs) =>
-        First.Seq == 0 || MovesOccurrences ? PlannedUntilMs : Math.Min(First.FireTimeMs - 1, nowMs);
+    /// <param name="nowMs">See <see cref="ScheduleHistory.GetReplanAfterMs"/>.</param>
+    public readonly long GetReplanFromMs(long nowMs) =>
+        FirstArmed.RunSeq == 0 || CalendarMovesRuns ? PlannedUntilMs : Math.Min(FirstArmed.FireTimeMs - 1, nowMs);
 
     public readonly bool NeedsOccurrences =>
-        (!IsPaused || IsSettling) && !IsExhausted && CanArm && (!IsBackfill || Waiting == 0);
+        (!IsPaused || IsAwaitingPauseSkip) && !IsExhausted && CanArmOccurrence && (!IsBackfill || WaitingCount == 0);
 
-    public void SetRules(in SchedulePolicy rules)
+    public void SetPolicy(in SchedulePolicy policy)
     {
-        Overlap = rules.Overlap;
-        ConcurrentMax = (short)Math.Max(1, rules.ConcurrentMax);
-        MisfireThresholdMs = rules.MisfireThresholdMs == 0
-            ? Limits.MisfireThresholdMsDefault
-            : (int)rules.MisfireThresholdMs;
-        LateAfterSeconds = (int)((rules.LateAfterMs + 999) / 1_000);
-        RunsLeft = rules.RunsMax;
-        PauseAfterFailures = (short)rules.PauseAfterFailures;
-        CatchesUp = rules.CatchesUp;
-        FixedDelayMs = rules.FixedDelayMs;
-        HasCalendar = rules.Calendar is not null;
-        MovesOccurrences = rules.MovesOccurrences;
+        OverlapPolicy = policy.Overlap;
+        MaxConcurrency = (short)Math.Max(1, policy.ConcurrentMax);
+        MisfireThresholdMs = policy.MisfireThresholdMs == 0
+            ? Limits.DefaultMisfireThresholdMs
+            : (int)policy.MisfireThresholdMs;
+        LateAfterSeconds = (int)((policy.LateAfterMs + 999) / 1_000);
+        RemainingRunCount = policy.RunsMax;
+        PauseAfterFailures = (short)policy.PauseAfterFailures;
+        CatchesUpOnResume = policy.CatchesUp;
+        FixedDelayMs = policy.FixedDelayMs;
+        HasCalendar = policy.Calendar is not null;
+        CalendarMovesRuns = policy.MovesOccurrences;
     }
 
-    /// <summary>Omits <see cref="OldestRun"/> and <see cref="Running"/>, which are recomputed on restore.</summary>
+    /// <summary>Omits <see cref="OldestLiveRunSeq"/> and <see cref="LiveRunCount"/>, which are recomputed on restore.</summary>
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref Seq);
+        fields.Serialize(ref ScheduleId);
         fields.Serialize(ref Revision);
-        fields.Serialize(ref Name);
+        fields.Serialize(ref NameHash);
         fields.Serialize(ref ContentHash);
         fields.Serialize(ref PlannedUntilMs);
         fields.Serialize(ref PausedUntilMs);
-        First.SerializeFields(ref fields);
-        Second.SerializeFields(ref fields);
-        fields.Serialize(ref NewestOutcome);
+        FirstArmed.SerializeFields(ref fields);
+        SecondArmed.SerializeFields(ref fields);
+        fields.Serialize(ref NewestOutcomeSeq);
         Terms.SerializeFields(ref fields);
-        fields.Serialize(ref Namespace);
+        fields.Serialize(ref NamespaceId);
         fields.Serialize(ref Priority);
-        fields.Serialize(ref History);
-        fields.Serialize(ref RunsLeft);
+        fields.Serialize(ref HistorySlot);
+        fields.Serialize(ref RemainingRunCount);
         fields.Serialize(ref MisfireThresholdMs);
         fields.Serialize(ref LateAfterSeconds);
-        fields.Serialize(ref ConcurrentMax);
-        fields.Serialize(ref Waiting);
+        fields.Serialize(ref MaxConcurrency);
+        fields.Serialize(ref WaitingCount);
         fields.Serialize(ref PauseAfterFailures);
-        fields.Serialize(ref Failures);
-        fields.Serialize(ref Overlap);
+        fields.Serialize(ref ConsecutiveFailures);
+        fields.Serialize(ref OverlapPolicy);
         fields.Serialize(ref IsPaused);
         fields.Serialize(ref IsPausedBySet);
-        fields.Serialize(ref CatchesUp);
+        fields.Serialize(ref CatchesUpOnResume);
         fields.Serialize(ref IsBackfill);
         fields.Serialize(ref FixedDelayMs);
         fields.Serialize(ref HasCalendar);
-        fields.Serialize(ref MovesOccurrences);
+        fields.Serialize(ref CalendarMovesRuns);
         fields.Serialize(ref IsDeleting);
-        fields.Serialize(ref IsSettling);
+        fields.Serialize(ref IsAwaitingPauseSkip);
         fields.Serialize(ref IsExhausted);
         fields.Serialize(ref HasReachedRunLimit);
-        fields.Serialize(ref UnplannedList);
-        fields.Serialize(ref Zones);
-        fields.Serialize(ref Bytes);
+        fields.Serialize(ref UnplannedListIndex);
+        fields.Serialize(ref TimeZoneVersion);
+        fields.Serialize(ref DefinitionBytes);
     }
 }
 
@@ -195,18 +195,18 @@ internal struct ArmedOccurrence : IRow
 {
     public long FireTimeMs;
     public long DueMs;
-    public long Seq;
+    public long RunSeq;
 
     /// <summary>See <see cref="PlannedOccurrence.Day"/>.</summary>
-    public int Day;
+    public int EpochDay;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
         fields.Serialize(ref FireTimeMs);
         fields.Serialize(ref DueMs);
-        fields.Serialize(ref Seq);
-        fields.Serialize(ref Day);
+        fields.Serialize(ref RunSeq);
+        fields.Serialize(ref EpochDay);
     }
 }
 
@@ -219,66 +219,66 @@ internal struct OccurrenceHistory : IRow
     public const int RecentMax = 20;
 
     /// <summary>When a run last succeeded, and when a run last failed permanently; 0 for never.</summary>
-    public long SucceededMs;
+    public long LastSucceededMs;
 
-    public long FailedMs;
+    public long LastFailedMs;
 
     /// <summary>When a run last finished, whatever its outcome; 0 for never. A fixed delay counts from here.</summary>
-    public long FinishedMs;
+    public long LastFinishedMs;
 
     /// <summary>
     /// Fire time of the first occurrence since the last successful run; 0 if there is none or the schedule is paused.
     /// </summary>
-    public long ExpectedSinceMs;
+    public long AwaitingSuccessSinceMs;
 
-    /// <summary>The occurrence after <see cref="ExpectedSinceMs"/>; 0 while it is not known.</summary>
-    public long NextExpectedMs;
+    /// <summary>The occurrence after <see cref="AwaitingSuccessSinceMs"/>; 0 while it is not known.</summary>
+    public long NextAwaitedFireTimeMs;
 
     /// <summary>Due time of the most recent catch-up run.</summary>
-    public long MissedDueMs;
+    public long LastCatchUpDueMs;
 
     /// <summary>
     /// The latest fire time of any occurrence that has fired or has an outcome. It is in the future if a calendar or an
     /// external job made the occurrence due early.
     /// </summary>
-    public long ProcessedMs;
+    public long LastProcessedFireMs;
 
     /// <summary>
     /// The number of history rows written, less a multiple of <see cref="RecentMax"/> once the rows are all in use. The
     /// rows form a ring buffer, in which a new row overwrites the oldest.
     /// </summary>
-    public int Written;
+    public int WrittenRowCount;
 
     /// <summary>
-    /// The last clock era (<see cref="ApplyContext.Era"/>) in which an occurrence fired. The fields below hold the
+    /// The last clock era (<see cref="ApplyContext.ClockEra"/>) in which an occurrence fired. The fields below hold the
     /// range of fire times in that era and in the era before it. After a clock rewind, the schedule skips these ranges
     /// so that no occurrence fires twice.
     /// </summary>
-    public int FiredInEra;
+    public int LastFiredClockEra;
 
     public long FiredFromMs;
     public long FiredToMs;
-    public long PreviousFromMs;
-    public long PreviousToMs;
+    public long PreviousFiredFromMs;
+    public long PreviousFiredToMs;
 
-    public OccurrenceRows Recent;
-    public ScheduleDays Days;
+    public OccurrenceRows RecentOccurrences;
+    public ScheduleDays DailyStats;
 
     /// <summary>Totals since the schedule was created, by <see cref="ScheduleOutcome"/> minus 1.</summary>
-    public OutcomeTotals Totals;
+    public OutcomeTotals CountsByOutcome;
 
     /// <summary>The median duration of recent successful runs; 0 if there are none.</summary>
-    public readonly int TypicalRunMs
+    public readonly int MedianRunMs
     {
         get
         {
             var count = 0;
             Span<int> times = stackalloc int[RecentMax];
-            foreach (ref readonly var occurrence in (ReadOnlySpan<OccurrenceRow>)Recent)
+            foreach (ref readonly var occurrence in (ReadOnlySpan<OccurrenceRow>)RecentOccurrences)
             {
-                if (occurrence.State == RunState.Succeeded && occurrence.RunMs > 0)
+                if (occurrence.FinalRunState == RunState.Succeeded && occurrence.RunDurationMs > 0)
                 {
-                    times[count++] = occurrence.RunMs;
+                    times[count++] = occurrence.RunDurationMs;
                 }
             }
 
@@ -290,26 +290,26 @@ internal struct OccurrenceHistory : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref SucceededMs);
-        fields.Serialize(ref FailedMs);
-        fields.Serialize(ref FinishedMs);
-        fields.Serialize(ref ExpectedSinceMs);
-        fields.Serialize(ref NextExpectedMs);
-        fields.Serialize(ref MissedDueMs);
-        fields.Serialize(ref ProcessedMs);
-        fields.Serialize(ref FiredInEra);
+        fields.Serialize(ref LastSucceededMs);
+        fields.Serialize(ref LastFailedMs);
+        fields.Serialize(ref LastFinishedMs);
+        fields.Serialize(ref AwaitingSuccessSinceMs);
+        fields.Serialize(ref NextAwaitedFireTimeMs);
+        fields.Serialize(ref LastCatchUpDueMs);
+        fields.Serialize(ref LastProcessedFireMs);
+        fields.Serialize(ref LastFiredClockEra);
         fields.Serialize(ref FiredFromMs);
         fields.Serialize(ref FiredToMs);
-        fields.Serialize(ref PreviousFromMs);
-        fields.Serialize(ref PreviousToMs);
-        fields.Serialize(ref Written);
-        Days.SerializeFields(ref fields);
-        foreach (ref var occurrence in (Span<OccurrenceRow>)Recent)
+        fields.Serialize(ref PreviousFiredFromMs);
+        fields.Serialize(ref PreviousFiredToMs);
+        fields.Serialize(ref WrittenRowCount);
+        DailyStats.SerializeFields(ref fields);
+        foreach (ref var occurrence in (Span<OccurrenceRow>)RecentOccurrences)
         {
             fields.Serialize(ref occurrence);
         }
 
-        foreach (ref var total in (Span<long>)Totals)
+        foreach (ref var total in (Span<long>)CountsByOutcome)
         {
             fields.Serialize(ref total);
         }
@@ -318,12 +318,12 @@ internal struct OccurrenceHistory : IRow
     [InlineArray(RecentMax)]
     internal struct OccurrenceRows
     {
-        private OccurrenceRow _first;
+        private OccurrenceRow _element0;
     }
 
     [InlineArray((int)ScheduleOutcome.SkippedQuota)]
     internal struct OutcomeTotals
     {
-        private long _first;
+        private long _element0;
     }
 }

@@ -5,21 +5,21 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
 {
     // Each schedule's live runs except the oldest. The oldest is stored in the schedule's row, so the common case of a
     // single run needs no entry here.
-    private readonly SortedSet<(long Schedule, long Seq)> _youngerRuns = [];
+    private readonly SortedSet<(long Schedule, long Seq)> _liveRunsExceptOldest = [];
 
     /// <summary>
     /// The schedule that a run belongs to; 0 for none. A manually requeued run may have outlived its schedule; the
     /// current schedule with that name then adopts it.
     /// </summary>
-    public long OwnerOf(in JobRecord job)
+    public long GetOwningScheduleId(in JobRecord job)
     {
-        if (job.Occurrence is not { } occurrence || schedules.TryGetSlot(occurrence.Schedule, out _))
+        if (job.Occurrence is not { } occurrence || schedules.TryGetSlot(occurrence.ScheduleId, out _))
         {
-            return job.Occurrence?.Schedule ?? 0;
+            return job.Occurrence?.ScheduleId ?? 0;
         }
 
-        return schedules.TryGetSlotByName(job.Namespace, occurrence.Name.Span, out var slot)
-            ? schedules.Peek(slot).Seq
+        return schedules.TryGetSlotByName(job.NamespaceId, occurrence.ScheduleName.Span, out var slot)
+            ? schedules.PeekRow(slot).ScheduleId
             : 0;
     }
 
@@ -35,50 +35,50 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
             return new ItemResult(ResultCode.ScheduleNotFound);
         }
 
-        ref readonly var row = ref schedules.Peek(slot);
-        if (entry.Restrictions.IsUnchecked(row.Revision))
+        ref readonly var row = ref schedules.PeekRow(slot);
+        if (entry.Restrictions.IsNewerThanAuthorized(row.Revision))
         {
             return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
-        if (!row.HasCapacity)
+        if (!row.CanStartRun)
         {
-            return new ItemResult(ResultCode.InvalidState, row.OldestRun);
+            return new ItemResult(ResultCode.InvalidState, row.OldestLiveRunSeq);
         }
 
-        occurrence = new OccurrenceRef(name, row.Seq, entry.RequestMs);
+        occurrence = new OccurrenceRef(name, row.ScheduleId, entry.RequestTimeMs);
         return null;
     }
 
     /// <summary>Whether a requeue of this finished job would overlap a run of a schedule with a fixed delay.</summary>
     public bool WouldOverlap(in JobRecord job)
     {
-        if (OwnerOf(in job) is not (> 0 and var schedule) || !schedules.TryGetSlot(schedule, out var slot))
+        if (GetOwningScheduleId(in job) is not (> 0 and var schedule) || !schedules.TryGetSlot(schedule, out var slot))
         {
             return false;
         }
 
         // The job itself still counts as a live run while its batch is unfinished.
-        ref readonly var row = ref schedules.Peek(slot);
-        return row.HasFixedDelay && row.Running > (row.OldestRun == job.Seq ? 1 : 0);
+        ref readonly var row = ref schedules.PeekRow(slot);
+        return row.HasFixedDelay && row.LiveRunCount > (row.OldestLiveRunSeq == job.Seq ? 1 : 0);
     }
 
     /// <summary>Adds a new run to its schedule's live runs.</summary>
     /// <param name="optionSlot">The slot of the run's option row.</param>
     public void AddRun(int optionSlot) =>
-        AddRun(runs.OptionRows.Peek(optionSlot).Schedule, runs.OptionRows.Peek(optionSlot).Seq);
+        AddRun(runs.OptionRows.GetReadOnly(optionSlot).ScheduleId, runs.OptionRows.GetReadOnly(optionSlot).RunSeq);
 
     /// <summary>Rebuilds the lists from the runs and batches, after the schedules were read from a snapshot.</summary>
-    public void Restore()
+    public void RebuildFromSnapshot()
     {
-        foreach (var optionSlot in runs.OptionRows.Between(0, runs.OptionRows.SlotCount))
+        foreach (var optionSlot in runs.OptionRows.EnumerateUsedSlots(0, runs.OptionRows.SlotCount))
         {
             AddRun(optionSlot);
         }
 
-        foreach (var batch in batches.Index.All)
+        foreach (var batch in batches.Index.AllBatches)
         {
-            AddRun(batch.Run.IsCounted ? batch.Run.Schedule : 0, batch.Number);
+            AddRun(batch.ScheduleRun.IsCountedAsLive ? batch.ScheduleRun.ScheduleSeq : 0, batch.Number);
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     {
         if (schedule == 0)
         {
-            schedules.Orphans.Remove(seq);
+            schedules.OrphanRuns.Remove(seq);
             return;
         }
 
@@ -99,17 +99,17 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         ref var row = ref schedules[slot];
         RemoveRun(ref row, seq);
         schedules.History.RecordFinish(ref row);
-        schedules.Unplanned.Update(ref row);
-        if (row.Waiting > 0 || row.IsBackfill)
+        schedules.UnplannedSchedules.UpdateMembership(ref row);
+        if (row.WaitingCount > 0 || row.IsBackfill)
         {
-            schedules.Timers.Recheck(in row);
+            schedules.Timers.RequestRecheck(in row);
         }
 
         if (state.IsFinalFailure())
         {
             schedules.History.RecordFailure(ref row);
-            row.Failures = (short)Math.Min(row.Failures + 1, short.MaxValue);
-            if (row.Failures == row.PauseAfterFailures && !row.IsPaused)
+            row.ConsecutiveFailures = (short)Math.Min(row.ConsecutiveFailures + 1, short.MaxValue);
+            if (row.ConsecutiveFailures == row.PauseAfterFailures && !row.IsPaused)
             {
                 schedules.Pause(slot);
                 schedules.WriteChange(slot, ScheduleChangeKind.Pause, new ChangeAuthor(""));
@@ -123,28 +123,28 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     /// outcome.
     /// </summary>
     /// <param name="outcome">The outcome.</param>
-    /// <param name="number">The outcome's cluster-wide sequence number.</param>
-    public void RecordOutcome(in OutcomeRecord outcome, long number)
+    /// <param name="outcomeSeq">The outcome's cluster-wide sequence number.</param>
+    public void RecordOutcome(in OutcomeRecord outcome, long outcomeSeq)
     {
-        if (!schedules.TryGetSlot(outcome.Schedule, out var slot))
+        if (!schedules.TryGetSlot(outcome.ScheduleId, out var slot))
         {
-            batches.FindByRun(outcome.Seq)?.Run.StartedMs = entry.ClockMs - outcome.RunMs;
+            batches.FindByScheduleRun(outcome.Seq)?.ScheduleRun.LastAttemptStartedAtMs = entry.ClockMs - outcome.DurationMs;
             return;
         }
 
-        schedules[slot].NewestOutcome = number;
+        schedules[slot].NewestOutcomeSeq = outcomeSeq;
         var day = runs.TryGetOptionSlot(outcome.Seq, out var optionSlot)
-            ? runs.OptionRows.Peek(optionSlot).Options.Day
+            ? runs.OptionRows.GetReadOnly(optionSlot).Options.OccurrenceDay
             : 0;
-        if (batches.FindByRun(outcome.Seq) is { } batch)
+        if (batches.FindByScheduleRun(outcome.Seq) is { } batch)
         {
-            batch.Run.Schedule = outcome.Schedule;
-            batch.Run.StartedMs = entry.ClockMs - outcome.RunMs;
-            batch.Run.Day = day == 0 ? batch.Run.Day : day;
+            batch.ScheduleRun.ScheduleSeq = outcome.ScheduleId;
+            batch.ScheduleRun.LastAttemptStartedAtMs = entry.ClockMs - outcome.DurationMs;
+            batch.ScheduleRun.StatsDay = day == 0 ? batch.ScheduleRun.StatsDay : day;
             return;
         }
 
-        schedules.History.RecordOutcome(ref schedules[slot], outcome.Seq, outcome.State, outcome.RunMs, day);
+        schedules.History.RecordOutcome(ref schedules[slot], outcome.Seq, outcome.State, outcome.DurationMs, day);
     }
 
     /// <summary>
@@ -153,23 +153,23 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     /// </summary>
     public void RecordFinishedBatches()
     {
-        while (batches.TryTakeFinishedRun(out var batch))
+        while (batches.TryDequeueFinishedRunBatch(out var batch))
         {
-            schedules.Orphans.Remove(batch.Number);
+            schedules.OrphanRuns.Remove(batch.Number);
             RecordOutcome(batch);
         }
     }
 
     /// <summary>Detaches a live run from its schedule, which is about to be deleted. The run continues.</summary>
-    public void Detach(int slot, long run)
+    public void DetachRun(int slot, long run)
     {
         if (runs.TryGetOptionSlot(run, out var optionSlot))
         {
-            runs.OptionRows[optionSlot].Schedule = 0;
+            runs.OptionRows[optionSlot].ScheduleId = 0;
         }
-        else if (batches.FindByRun(run) is { Run.IsCounted: true } batch)
+        else if (batches.FindByScheduleRun(run) is { ScheduleRun.IsCountedAsLive: true } batch)
         {
-            (batch.Run.IsCounted, batch.Run.Schedule) = (false, 0);
+            (batch.ScheduleRun.IsCountedAsLive, batch.ScheduleRun.ScheduleSeq) = (false, 0);
         }
         else
         {
@@ -177,35 +177,35 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         }
 
         RemoveRun(ref schedules[slot], run);
-        schedules.Orphans.Add(schedules[slot].Name, run);
+        schedules.OrphanRuns.Add(schedules[slot].NameHash, run);
     }
 
     /// <summary>Lists a requeued run as an orphan if its schedule was deleted and no other has that name.</summary>
     public void RecordIfOrphan(in JobRecord job)
     {
-        if (job.Occurrence is { } occurrence && OwnerOf(in job) == 0)
+        if (job.Occurrence is { } occurrence && GetOwningScheduleId(in job) == 0)
         {
-            schedules.Orphans.Add(JobIds.KeyNumberOf(entry.HashKey, job.Namespace, occurrence.Name.Span), job.Seq);
+            schedules.OrphanRuns.Add(JobIds.ComputeKeyHash(entry.HashKey, job.NamespaceId, occurrence.ScheduleName.Span), job.Seq);
         }
     }
 
     /// <summary>Makes the orphans of a schedule's name its live runs. They count toward no day's stats.</summary>
     public void AdoptOrphans(int slot)
     {
-        var schedule = schedules.Peek(slot).Seq;
-        foreach (var run in schedules.Orphans.Of(schedules.Peek(slot).Name))
+        var schedule = schedules.PeekRow(slot).ScheduleId;
+        foreach (var run in schedules.OrphanRuns.ListByScheduleName(schedules.PeekRow(slot).NameHash))
         {
-            entry.Spend(1);
-            var batch = batches.FindByRun(run);
-            batch?.Run.Day = 0;
+            entry.SpendWorkUnits(1);
+            var batch = batches.FindByScheduleRun(run);
+            batch?.ScheduleRun.StatsDay = 0;
             if (runs.TryGetOptionSlot(run, out var optionSlot))
             {
-                runs.OptionRows[optionSlot].Schedule = schedule;
-                runs.OptionRows[optionSlot].Options = runs.OptionRows.Peek(optionSlot).Options with { Day = 0 };
+                runs.OptionRows[optionSlot].ScheduleId = schedule;
+                runs.OptionRows[optionSlot].Options = runs.OptionRows.GetReadOnly(optionSlot).Options with { OccurrenceDay = 0 };
             }
             else
             {
-                (batch!.Run.IsCounted, batch.Run.Schedule) = (true, schedule);
+                (batch!.ScheduleRun.IsCountedAsLive, batch.ScheduleRun.ScheduleSeq) = (true, schedule);
             }
 
             AddRun(schedule, run);
@@ -213,37 +213,37 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     }
 
     /// <summary>Lists the live runs of a schedule, oldest first.</summary>
-    public long[] Of(in ScheduleRow row) => row.Running switch
+    public long[] ListLiveRuns(in ScheduleRow row) => row.LiveRunCount switch
     {
         0 => [],
-        1 => [row.OldestRun],
-        _ => [row.OldestRun, .. YoungerRunsOf(row.Seq).Select(static run => run.Seq)],
+        1 => [row.OldestLiveRunSeq],
+        _ => [row.OldestLiveRunSeq, .. GetRunsExceptOldest(row.ScheduleId).Select(static run => run.Seq)],
     };
 
-    public bool IsManual(long run) =>
-        !runs.TryGetOptionSlot(run, out var optionSlot) || runs.OptionRows.Peek(optionSlot).Options.IsManual;
+    public bool IsManualRun(long run) =>
+        !runs.TryGetOptionSlot(run, out var optionSlot) || runs.OptionRows.GetReadOnly(optionSlot).Options.IsManualTrigger;
 
     /// <summary>Sequence number of the schedule's newest outcome; 0 for none.</summary>
     /// <param name="schedule">The schedule ID. May be 0 or refer to a deleted schedule.</param>
-    public long NewestOutcomeOf(long schedule) =>
-        schedules.TryGetSlot(schedule, out var slot) ? schedules.Peek(slot).NewestOutcome : 0;
+    public long GetNewestOutcomeSeq(long schedule) =>
+        schedules.TryGetSlot(schedule, out var slot) ? schedules.PeekRow(slot).NewestOutcomeSeq : 0;
 
     /// <summary>
     /// How many hours to retain a successful run: three times the interval since the previous success, so that it is
     /// still available for comparison if the next run fails.
     /// </summary>
     /// <param name="schedule">The schedule ID. May be 0 or refer to a deleted schedule.</param>
-    public int SuccessHoursOf(long schedule) =>
+    public int GetSuccessRetentionHours(long schedule) =>
         schedules.TryGetSlot(schedule, out var slot)
-            && schedules.History.Of(in schedules.Peek(slot)).SucceededMs is > 0 and var lastMs
+            && schedules.History.GetHistory(in schedules.PeekRow(slot)).LastSucceededMs is > 0 and var lastMs
             ? (int)(3 * (entry.ClockMs - lastMs) / RetentionPolicy.HourMs) + 1
             : 0;
 
     /// <summary>When the oldest run started; 0 if it is waiting.</summary>
-    public long RunningSinceMs(in ScheduleRow row) => row.OldestRun switch
+    public long GetOldestRunStartMs(in ScheduleRow row) => row.OldestLiveRunSeq switch
     {
         0 => 0,
-        var run when batches.FindByRun(run) is { Run.IsCounted: true } batch => batch.Run.StartedMs,
+        var run when batches.FindByScheduleRun(run) is { ScheduleRun.IsCountedAsLive: true } batch => batch.ScheduleRun.LastAttemptStartedAtMs,
         var run when runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased => runs[slot].LeasedMs,
         _ => 0,
     };
@@ -252,47 +252,47 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     /// <param name="run">The run.</param>
     /// <param name="failedMs">When its attempt failed.</param>
     /// <param name="waitMs">How long it would wait for the retry.</param>
-    public bool IsRetryTooLate(long run, long failedMs, long waitMs)
+    public bool IsRetryAfterNextRun(long run, long failedMs, long waitMs)
     {
-        var schedule = runs.ScheduleOf(run);
+        var schedule = runs.GetScheduleId(run);
         if (schedule == 0 || !schedules.TryGetSlot(schedule, out var slot))
         {
             return false;
         }
 
-        ref readonly var row = ref schedules.Peek(slot);
+        ref readonly var row = ref schedules.PeekRow(slot);
         return row.HasFixedDelay
             ? waitMs >= row.FixedDelayMs
-            : row is { Overlap: not ScheduleOverlap.AllowAll, IsBackfill: false, Armed: > 0 }
-                && failedMs + waitMs >= row.First.DueMs;
+            : row is { OverlapPolicy: not ScheduleOverlap.AllowAll, IsBackfill: false, ArmedCount: > 0 }
+                && failedMs + waitMs >= row.FirstArmed.DueMs;
     }
 
     private void RecordOutcome(BatchState batch)
     {
         // Skip an outcome that was already recorded. This happens when a batch was accepted as successful despite dead
         // jobs, and those jobs are later cleaned up.
-        ref var run = ref batch.Run;
-        if (!run.IsCounted && run.Recorded == batch.RunOutcome)
+        ref var run = ref batch.ScheduleRun;
+        if (!run.IsCountedAsLive && run.RecordedOutcome == batch.ScheduleRunOutcome)
         {
             return;
         }
 
-        run.Recorded = batch.RunOutcome;
-        if (run.IsCounted)
+        run.RecordedOutcome = batch.ScheduleRunOutcome;
+        if (run.IsCountedAsLive)
         {
-            run.RunMs = (int)Math.Clamp(entry.ClockMs - run.StartedMs, 0, int.MaxValue);
+            run.TotalDurationMs = (int)Math.Clamp(entry.ClockMs - run.LastAttemptStartedAtMs, 0, int.MaxValue);
         }
 
-        if (schedules.TryGetSlot(run.Schedule, out var slot))
+        if (schedules.TryGetSlot(run.ScheduleSeq, out var slot))
         {
-            schedules.History.RecordOutcome(ref schedules[slot], batch.Number, batch.RunOutcome, run.RunMs, run.Day);
+            schedules.History.RecordOutcome(ref schedules[slot], batch.Number, batch.ScheduleRunOutcome, run.TotalDurationMs, run.StatsDay);
         }
 
-        run.Day = 0;
-        if (run.IsCounted)
+        run.StatsDay = 0;
+        if (run.IsCountedAsLive)
         {
-            run.IsCounted = false;
-            OnRunFinished(run.Schedule, batch.Number, batch.RunOutcome);
+            run.IsCountedAsLive = false;
+            OnRunFinished(run.ScheduleSeq, batch.Number, batch.ScheduleRunOutcome);
         }
     }
 
@@ -307,38 +307,38 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         Invariant.Holds(isKnown);
         ref var row = ref schedules[slot];
         Invariant.Holds(seq > 0);
-        schedules.Orphans.Remove(seq);
+        schedules.OrphanRuns.Remove(seq);
 
         // A run that is requeued manually may be older than the others.
-        var isOldest = row.OldestRun == 0 || seq < row.OldestRun;
-        var younger = isOldest ? row.OldestRun : seq;
-        row.OldestRun = isOldest ? seq : row.OldestRun;
+        var isOldest = row.OldestLiveRunSeq == 0 || seq < row.OldestLiveRunSeq;
+        var younger = isOldest ? row.OldestLiveRunSeq : seq;
+        row.OldestLiveRunSeq = isOldest ? seq : row.OldestLiveRunSeq;
         if (younger != 0)
         {
-            _youngerRuns.Add((row.Seq, younger));
+            _liveRunsExceptOldest.Add((row.ScheduleId, younger));
         }
 
-        row.Running++;
+        row.LiveRunCount++;
         if (row.HasFixedDelay)
         {
-            schedules.Disarm(slot);
-            schedules.Unplanned.Update(ref row);
+            schedules.DisarmOccurrences(slot);
+            schedules.UnplannedSchedules.UpdateMembership(ref row);
         }
     }
 
     private void RemoveRun(ref ScheduleRow row, long seq)
     {
-        row.Running--;
-        Invariant.Holds(row.Running >= 0);
-        if (seq == row.OldestRun)
+        row.LiveRunCount--;
+        Invariant.Holds(row.LiveRunCount >= 0);
+        if (seq == row.OldestLiveRunSeq)
         {
-            seq = row.OldestRun = row.Running == 0 ? 0 : YoungerRunsOf(row.Seq).Min.Seq;
+            seq = row.OldestLiveRunSeq = row.LiveRunCount == 0 ? 0 : GetRunsExceptOldest(row.ScheduleId).Min.Seq;
         }
 
-        var isKnown = seq == 0 || _youngerRuns.Remove((row.Seq, seq));
+        var isKnown = seq == 0 || _liveRunsExceptOldest.Remove((row.ScheduleId, seq));
         Invariant.Holds(isKnown);
     }
 
-    private SortedSet<(long Schedule, long Seq)> YoungerRunsOf(long schedule) =>
-        _youngerRuns.GetViewBetween((schedule, 0), (schedule + 1, 0));
+    private SortedSet<(long Schedule, long Seq)> GetRunsExceptOldest(long schedule) =>
+        _liveRunsExceptOldest.GetViewBetween((schedule, 0), (schedule + 1, 0));
 }

@@ -9,41 +9,41 @@ namespace Sched.Engine;
 internal sealed class ScheduleTable : ISnapshotPart, IDisposable
 {
     /// <summary>Maximum armed occurrences per schedule: one can fire while the leader plans the next.</summary>
-    public const int OccurrencesAhead = 2;
+    public const int MaxArmedOccurrences = 2;
 
-    private readonly ApplyContext _entry;
+    private readonly ApplyContext _applyContext;
     private readonly RunTable _runs;
     private readonly QueueTable _queues;
-    private readonly RunHistory _history;
+    private readonly RunHistory _runHistory;
     private readonly PagedTable<ScheduleRow> _rows = new();
-    private readonly SeqIndex _slots = new();
-    private readonly SeqIndex _names = new();
+    private readonly SeqIndex _slotById = new();
+    private readonly SeqIndex _slotByNameHash = new();
 
     // Pause reasons by schedule ID. Stored outside the row, because most schedules have none.
-    private readonly SortedDictionary<long, string> _notes = [];
+    private readonly SortedDictionary<long, string> _pauseNoteById = [];
 
     public ScheduleTable(
-        ApplyContext entry, EntryReads reads, ChunkPool pool, RunTable runs, QueueTable queues, RunHistory history,
-        ChangeLog changes)
+        ApplyContext entry, EntryRecordCache reads, ChunkPool pool, RunTable runs, QueueTable queues, RunHistory history,
+        ScheduleChangeLog changes)
     {
-        (_entry, _runs, _queues, _history, Changes) = (entry, runs, queues, history, changes);
+        (_applyContext, _runs, _queues, _runHistory, ChangeLog) = (entry, runs, queues, history, changes);
         Timers = new ScheduleTimers(pool, runs);
         History = new ScheduleHistory(entry, reads);
-        Waiting = new WaitingOccurrences(entry, runs, history, Timers, History);
-        Unplanned = new UnplannedSchedules(entry);
+        WaitingOccurrences = new WaitingOccurrences(entry, runs, history, Timers, History);
+        UnplannedSchedules = new UnplannedSchedules(entry);
         FiredRanges = new FiredRanges(entry);
     }
 
     public ScheduleTimers Timers { get; }
     public ScheduleHistory History { get; }
-    public WaitingOccurrences Waiting { get; }
-    public UnplannedSchedules Unplanned { get; }
+    public WaitingOccurrences WaitingOccurrences { get; }
+    public UnplannedSchedules UnplannedSchedules { get; }
     public FiredRanges FiredRanges { get; }
     public CalendarTable Calendars { get; } = new();
-    public OrphanRuns Orphans { get; } = new();
+    public OrphanRuns OrphanRuns { get; } = new();
 
     /// <summary>The log of changes that can be undone. Changes to backfills are not logged.</summary>
-    public ChangeLog Changes { get; }
+    public ScheduleChangeLog ChangeLog { get; }
 
     public int Count => _rows.Count;
     public int SlotCount => _rows.SlotCount;
@@ -51,44 +51,44 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     /// <summary>
     /// An upper bound on the number of schedule timers: one per schedule and one per waiting occurrence.
     /// </summary>
-    public long TimersMax => (long)_rows.Count + Waiting.Count;
+    public long MaxTimerCount => (long)_rows.Count + WaitingOccurrences.Count;
 
     public ref ScheduleRow this[int slot] => ref _rows[slot];
 
-    /// <inheritdoc cref="PagedTable{T}.Peek"/>
-    public ref readonly ScheduleRow Peek(int slot) => ref _rows.Peek(slot);
+    /// <inheritdoc cref="PagedTable{T}.GetReadOnly"/>
+    public ref readonly ScheduleRow PeekRow(int slot) => ref _rows.GetReadOnly(slot);
 
     /// <summary>The first used slot at or after the given slot; -1 if there is none.</summary>
-    public int Next(int slot) => _rows.Next(slot);
+    public int FindNextUsedSlot(int slot) => _rows.FindNextUsedSlot(slot);
 
-    public IEnumerable<int> Between(int from, int end) => _rows.Between(from, end);
+    public IEnumerable<int> ListUsedSlots(int from, int end) => _rows.EnumerateUsedSlots(from, end);
 
-    public bool TryGetSlot(long seq, out int slot) => _slots.TryGet(seq, out slot);
+    public bool TryGetSlot(long seq, out int slot) => _slotById.TryGetSlot(seq, out slot);
 
-    /// <param name="name">A hash of the namespace and name: <see cref="JobIds.KeyNumberOf"/>.</param>
-    public bool TryGetSlotByName(long name, out int slot) => _names.TryGet(name, out slot);
+    /// <param name="name">A hash of the namespace and name: <see cref="JobIds.ComputeKeyHash"/>.</param>
+    public bool TryGetSlotByName(long name, out int slot) => _slotByNameHash.TryGetSlot(name, out slot);
 
     public bool TryGetSlotByName(uint space, ReadOnlySpan<byte> name, out int slot) =>
-        _names.TryGet(JobIds.KeyNumberOf(_entry.HashKey, space, name), out slot);
+        _slotByNameHash.TryGetSlot(JobIds.ComputeKeyHash(_applyContext.HashKey, space, name), out slot);
 
-    public int Add(long name, NamespaceState space, long seq, in ScheduleSpec spec)
+    public int Add(long nameHash, NamespaceState space, long seq, in ScheduleSpec spec)
     {
-        Invariant.Holds(!TryGetSlotByName(name, out _));
-        space.Schedules++;
+        Invariant.Holds(!TryGetSlotByName(nameHash, out _));
+        space.ScheduleCount++;
         var slot = _rows.Add();
         ref var row = ref _rows[slot];
-        row.Seq = seq;
-        row.Name = name;
-        row.PlannedUntilMs = spec.BackfillAfterMs ?? _entry.RequestMs;
+        row.ScheduleId = seq;
+        row.NameHash = nameHash;
+        row.PlannedUntilMs = spec.BackfillAfterMs ?? _applyContext.RequestTimeMs;
         row.IsBackfill = spec.BackfillAfterMs is not null;
         row.IsPaused = spec.IsPaused;
         row.PausedUntilMs = long.MinValue;
-        row.Terms.Policy = row.History = -1;
-        row.UnplannedList = -1;
-        row.NewestOutcome = Changes.NewestOutcomeOf(name);
-        _slots.Add(seq, slot);
-        _names.Add(name, slot);
-        if (_entry.RequestMs > _entry.ClockMs && !row.IsBackfill)
+        row.Terms.PolicyIndex = row.HistorySlot = -1;
+        row.UnplannedListIndex = -1;
+        row.NewestOutcomeSeq = ChangeLog.GetNewestOutcomeSeq(nameHash);
+        _slotById.Add(seq, slot);
+        _slotByNameHash.Add(nameHash, slot);
+        if (_applyContext.RequestTimeMs > _applyContext.ClockMs && !row.IsBackfill)
         {
             History.RecordCreatedDuringPause(ref row);
         }
@@ -100,64 +100,64 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public void Remove(int slot)
     {
         ref var row = ref _rows[slot];
-        Invariant.Holds(row.Waiting == 0);
-        Invariant.Holds(row.Running == 0);
-        Disarm(slot);
-        _queues.Namespace(row.Namespace).Schedules--;
-        _queues.Namespace(row.Namespace).ScheduleBytes -= row.Bytes;
-        _queues.CountSchedule(row.Terms.Queue, -1);
+        Invariant.Holds(row.WaitingCount == 0);
+        Invariant.Holds(row.LiveRunCount == 0);
+        DisarmOccurrences(slot);
+        _queues.GetNamespace(row.NamespaceId).ScheduleCount--;
+        _queues.GetNamespace(row.NamespaceId).ScheduleBytes -= row.DefinitionBytes;
+        _queues.AdjustScheduleCount(row.Terms.OriginalQueueId, -1);
         row.IsExhausted = true;
-        Unplanned.Update(ref row);
-        FiredRanges.Remove(row.Seq, long.MaxValue);
-        Calendars.Unlink(in row);
+        UnplannedSchedules.UpdateMembership(ref row);
+        FiredRanges.RemoveRangesUntil(row.ScheduleId, long.MaxValue);
+        Calendars.UnlinkSchedule(in row);
         if (row.IsBackfill)
         {
-            _history.UnpinRecord(row.Revision);
+            _runHistory.UnpinRecord(row.Revision);
         }
 
-        _runs.ReleasePolicy(row.Terms.Policy);
-        History.Remove(in row);
-        SetNote(slot, "");
-        _slots.Remove(row.Seq);
-        _names.Remove(row.Name);
+        _runs.ReleasePolicy(row.Terms.PolicyIndex);
+        History.RemoveHistory(in row);
+        SetPauseNote(slot, "");
+        _slotById.Remove(row.ScheduleId);
+        _slotByNameHash.Remove(row.NameHash);
         _rows.Remove(slot);
     }
 
     public void Pause(int slot)
     {
         ref var row = ref _rows[slot];
-        Disarm(slot);
+        DisarmOccurrences(slot);
         if (row is { IsPaused: false, IsBackfill: false })
         {
             MarkPauseStart(ref row);
         }
 
         row.IsPaused = true;
-        History.StopExpectingSuccess(in row);
-        Unplanned.Update(ref row);
+        History.StopLatenessTimer(in row);
+        UnplannedSchedules.UpdateMembership(ref row);
     }
 
-    public string NoteOf(long schedule) => _notes.GetValueOrDefault(schedule, "");
+    public string GetPauseNote(long schedule) => _pauseNoteById.GetValueOrDefault(schedule, "");
 
     /// <summary>Sets the reason for a pause. An empty string removes the note.</summary>
-    public void SetNote(int slot, string note)
+    public void SetPauseNote(int slot, string note)
     {
         if (note.Length > 0)
         {
-            _notes[_rows[slot].Seq] = note;
+            _pauseNoteById[_rows[slot].ScheduleId] = note;
         }
         else
         {
-            _notes.Remove(_rows[slot].Seq);
+            _pauseNoteById.Remove(_rows[slot].ScheduleId);
         }
     }
 
     /// <summary>Records a pause, resume or delete. Returns the change's sequence number; 0 for a backfill.</summary>
-    public long WriteChange(int slot, ScheduleChangeKind kind, ChangeAuthor by, string note = "")
+    public long WriteChange(int slot, ScheduleChangeKind kind, ChangeAuthor author, string note = "")
     {
-        ref readonly var row = ref _rows.Peek(slot);
+        ref readonly var row = ref _rows.GetReadOnly(slot);
         var wasPaused = kind == ScheduleChangeKind.Delete ? !row.IsDeleting : kind == ScheduleChangeKind.Resume;
-        return row.IsBackfill ? 0 : Changes.Write(in row, kind, by, wasPaused, note);
+        return row.IsBackfill ? 0 : ChangeLog.WriteChange(in row, kind, author, wasPaused, note);
     }
 
     /// <summary>Whether a schedule's next armed occurrence, or a waiting occurrence, is due at this time.</summary>
@@ -168,39 +168,39 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
             return false;
         }
 
-        ref readonly var row = ref _rows.Peek(slot);
-        return (row.First.Seq != 0 && row.First.DueMs == dueMs) || Waiting.HasDueAt(in row, dueMs);
+        ref readonly var row = ref _rows.GetReadOnly(slot);
+        return (row.FirstArmed.RunSeq != 0 && row.FirstArmed.DueMs == dueMs) || WaitingOccurrences.HasDueAt(in row, dueMs);
     }
 
     /// <summary>Disarms the armed occurrences. The leader will replan them.</summary>
-    public void Disarm(int slot)
+    public void DisarmOccurrences(int slot)
     {
         ref var row = ref _rows[slot];
-        if (row.First.Seq == 0)
+        if (row.FirstArmed.RunSeq == 0)
         {
             return;
         }
 
         // Replan from the current time, because a new definition may fire before the armed occurrence.
-        row.PlannedUntilMs = row.ArmedAfterMs(History.OpenAfterMs(in row));
+        row.PlannedUntilMs = row.GetReplanFromMs(History.GetReplanAfterMs(in row));
 
         // The schedule's last occurrence may be among the armed ones.
         row.IsExhausted = false;
-        Release(in row.First);
-        if (row.Second.Seq != 0)
+        ReleaseOccurrence(in row.FirstArmed);
+        if (row.SecondArmed.RunSeq != 0)
         {
-            Release(in row.Second);
+            ReleaseOccurrence(in row.SecondArmed);
         }
 
-        row.First = row.Second = default;
+        row.FirstArmed = row.SecondArmed = default;
     }
 
     /// <summary>Marks a schedule that reached its run limit as having no further occurrences.</summary>
-    public void Exhaust(int slot)
+    public void MarkRunLimitReached(int slot)
     {
         ref var row = ref _rows[slot];
-        Disarm(slot);
-        Waiting.DropAll(ref row, ScheduleOutcome.DroppedBuffer);
+        DisarmOccurrences(slot);
+        WaitingOccurrences.DropAllDueBy(ref row, ScheduleOutcome.DroppedBuffer);
         row.IsExhausted = row.HasReachedRunLimit = true;
     }
 
@@ -210,29 +210,29 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     /// </summary>
     /// <param name="slot">The schedule.</param>
     /// <param name="era">The clock era that just ended.</param>
-    public void Replan(int slot, int era)
+    public void ReplanAfterRewind(int slot, int era)
     {
         ref var row = ref _rows[slot];
-        Waiting.SetTimers(in row);
+        WaitingOccurrences.SetTimers(in row);
         if (row.IsBackfill)
         {
             return;
         }
 
-        FiredRanges.Remove(row.Seq, _entry.ClockMs);
-        var firedToMs = row.ArmedAfterMs(long.MaxValue);
-        Disarm(slot);
-        row.PlannedUntilMs = Math.Min(row.PlannedUntilMs, _entry.ClockMs);
-        row.PausedUntilMs = Math.Min(row.PausedUntilMs, _entry.ClockMs);
+        FiredRanges.RemoveRangesUntil(row.ScheduleId, _applyContext.ClockMs);
+        var firedToMs = row.GetReplanFromMs(long.MaxValue);
+        DisarmOccurrences(slot);
+        row.PlannedUntilMs = Math.Min(row.PlannedUntilMs, _applyContext.ClockMs);
+        row.PausedUntilMs = Math.Min(row.PausedUntilMs, _applyContext.ClockMs);
         row.IsExhausted = row.HasReachedRunLimit;
-        if (row.MovesOccurrences)
+        if (row.CalendarMovesRuns)
         {
-            Calendars[row.Seq] = Calendars[row.Seq].Rewind(_entry.ClockMs);
+            Calendars[row.ScheduleId] = Calendars[row.ScheduleId].WithClockRewoundTo(_applyContext.ClockMs);
         }
 
-        History.Rewind(in row, era, firedToMs, FiredRanges);
-        Waiting.RemoveFuture(ref row, FiredRanges);
-        Unplanned.Update(ref row);
+        History.ApplyClockRewind(in row, era, firedToMs, FiredRanges);
+        WaitingOccurrences.RemoveFutureOccurrences(ref row, FiredRanges);
+        UnplannedSchedules.UpdateMembership(ref row);
     }
 
     /// <summary>
@@ -240,51 +240,51 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     /// </summary>
     public void ClearFiredRanges(ref ScheduleRow row)
     {
-        FiredRanges.Remove(row.Seq, long.MaxValue);
+        FiredRanges.RemoveRangesUntil(row.ScheduleId, long.MaxValue);
         History.ClearFiredRanges(in row);
-        Waiting.RemoveFuture(ref row, FiredRanges);
+        WaitingOccurrences.RemoveFutureOccurrences(ref row, FiredRanges);
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.Serialize(_rows, Restore);
+        fields.Serialize(_rows, RestoreRow);
         History.SerializeFields(ref fields);
-        Waiting.SerializeFields(ref fields);
+        WaitingOccurrences.SerializeFields(ref fields);
         FiredRanges.SerializeFields(ref fields);
         Calendars.SerializeFields(ref fields);
-        Orphans.SerializeFields(ref fields);
+        OrphanRuns.SerializeFields(ref fields);
         fields.SerializeLargeList(
-            _notes,
+            _pauseNoteById,
             new(0, ""),
             static (ref fields, note) => new(fields.Serialize(note.Key), fields.Serialize(note.Value)),
-            note => _notes.Add(note.Key, note.Value));
-        fields.Serialize(Timers.Fired);
+            note => _pauseNoteById.Add(note.Key, note.Value));
+        fields.Serialize(Timers.FiredTimers);
     }
 
     public void Dispose()
     {
         _rows.Dispose();
         History.Dispose();
-        _slots.Dispose();
-        _names.Dispose();
-        Unplanned.Dispose();
+        _slotById.Dispose();
+        _slotByNameHash.Dispose();
+        UnplannedSchedules.Dispose();
     }
 
     /// <summary>Rebuilds the state derived from a schedule's row.</summary>
-    private void Restore(int slot)
+    private void RestoreRow(int slot)
     {
-        ref readonly var row = ref _rows.Peek(slot);
-        _slots.Add(row.Seq, slot);
-        _names.Add(row.Name, slot);
-        foreach (var record in (ReadOnlySpan<long>)[row.Revision, row.First.Seq, row.Second.Seq])
+        ref readonly var row = ref _rows.GetReadOnly(slot);
+        _slotById.Add(row.ScheduleId, slot);
+        _slotByNameHash.Add(row.NameHash, slot);
+        foreach (var record in (ReadOnlySpan<long>)[row.Revision, row.FirstArmed.RunSeq, row.SecondArmed.RunSeq])
         {
             if (record != 0)
             {
-                _history.PinRecord(record);
+                _runHistory.PinRecord(record);
             }
         }
 
-        Unplanned.Restore(in row);
+        UnplannedSchedules.RestoreMembership(in row);
     }
 
     // A definition that is put during the pause applies from the start of the pause, and not earlier.
@@ -292,18 +292,18 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     {
         if (row.IsExhausted || row.HasFixedDelay)
         {
-            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, _entry.ClockMs);
+            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, _applyContext.ClockMs);
         }
 
-        if (row.MovesOccurrences)
+        if (row.CalendarMovesRuns)
         {
-            Calendars[row.Seq] = Calendars[row.Seq] with { SplitMs = _entry.ClockMs };
+            Calendars[row.ScheduleId] = Calendars[row.ScheduleId] with { MergeBoundaryMs = _applyContext.ClockMs };
         }
     }
 
-    private void Release(in ArmedOccurrence armed)
+    private void ReleaseOccurrence(in ArmedOccurrence armed)
     {
-        _queues.CountDue(armed.DueMs, -1);
-        _history.UnpinRecord(armed.Seq);
+        _queues.AdjustDueCount(armed.DueMs, -1);
+        _runHistory.UnpinRecord(armed.RunSeq);
     }
 }

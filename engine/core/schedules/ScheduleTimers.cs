@@ -9,39 +9,39 @@ internal sealed class ScheduleTimers(ChunkPool pool, RunTable runs)
     /// Schedule timers that have fired but are not processed yet. They are queued here because starting a run is
     /// expensive, so each log entry processes only a few of them.
     /// </summary>
-    public TicketList Fired { get; } = new(pool);
+    public TicketList FiredTimers { get; } = new(pool);
 
     /// <summary>Sets the timer of the next armed occurrence, if there is one.</summary>
-    public void SetNext(in ScheduleRow row)
+    public void SetNextArmedTimer(in ScheduleRow row)
     {
-        if (row.First.Seq == 0)
+        if (row.FirstArmed.RunSeq == 0)
         {
             return;
         }
 
-        var timer = TimerOf(in row, row.First.DueMs);
-        if (timer.Due > runs.Wheel.Time)
+        var timer = CreateTimer(in row, row.FirstArmed.DueMs);
+        if (timer.Due > runs.TimingWheel.Time)
         {
-            runs.Wheel.Insert(in timer);
+            runs.TimingWheel.Insert(in timer);
         }
         else
         {
-            Fired.Append(in timer);
+            FiredTimers.Append(in timer);
         }
     }
 
     /// <summary>Sets the timer of a waiting occurrence, unless it is already due.</summary>
-    public void Set(in ScheduleRow row, in WaitingOccurrence occurrence)
+    public void SetWaitingTimer(in ScheduleRow row, in WaitingOccurrence occurrence)
     {
-        if (occurrence.Ticket.Due > runs.Wheel.Time)
+        if (occurrence.Ticket.Due > runs.TimingWheel.Time)
         {
-            runs.Wheel.Insert(TimerOf(in row, occurrence.Ticket.Due));
+            runs.TimingWheel.Insert(CreateTimer(in row, occurrence.Ticket.Due));
         }
     }
 
     /// <summary>Queues the schedule to be rechecked on the next time advance.</summary>
-    public void Recheck(in ScheduleRow row) => Fired.Append(TimerOf(in row, runs.Wheel.Time));
+    public void RequestRecheck(in ScheduleRow row) => FiredTimers.Append(CreateTimer(in row, runs.TimingWheel.Time));
 
-    private static Ticket TimerOf(in ScheduleRow row, long dueMs) =>
-        Ticket.Create(row.Seq, row.Terms.Queue, dueMs, row.Priority, 0, TicketKind.Schedule, isPlain: false);
+    private static Ticket CreateTimer(in ScheduleRow row, long dueMs) =>
+        Ticket.Create(row.ScheduleId, row.Terms.OriginalQueueId, dueMs, row.Priority, 0, TicketKind.Schedule, isPlain: false);
 }

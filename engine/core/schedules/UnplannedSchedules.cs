@@ -9,42 +9,42 @@ namespace Sched.Engine;
 internal sealed class UnplannedSchedules(ApplyContext entry) : IDisposable
 {
     // The schedules that need planning, indexed by how many armed occurrences they have (0 or 1).
-    private readonly SeqBits[] _byArmed = [new(), new()];
+    private readonly SeqBits[] _idsByArmedCount = [new(), new()];
 
     /// <summary>The next listed schedule with this number of armed occurrences; 0 if there is none.</summary>
-    public long Next(int armed, long afterSeq) => _byArmed[armed].Next(afterSeq);
+    public long FindNextScheduleId(int armedCount, long afterSeq) => _idsByArmedCount[armedCount].Next(afterSeq);
 
     /// <summary>Adds a schedule to the list if it needs more occurrences, and removes it otherwise.</summary>
-    public void Update(ref ScheduleRow row)
+    public void UpdateMembership(ref ScheduleRow row)
     {
-        var list = row.NeedsOccurrences ? row.Armed : -1;
-        if (list == row.UnplannedList)
+        var list = row.NeedsOccurrences ? row.ArmedCount : -1;
+        if (list == row.UnplannedListIndex)
         {
             return;
         }
 
-        if (row.UnplannedList >= 0)
+        if (row.UnplannedListIndex >= 0)
         {
-            _byArmed[row.UnplannedList].Clear(row.Seq);
+            _idsByArmedCount[row.UnplannedListIndex].Clear(row.ScheduleId);
         }
 
         if (list >= 0)
         {
-            _byArmed[list].Set(row.Seq);
-            entry.Effects.NeedsOccurrences = true;
+            _idsByArmedCount[list].Set(row.ScheduleId);
+            entry.Effects.NeedsSchedulePlanning = true;
         }
 
-        row.UnplannedList = (sbyte)list;
+        row.UnplannedListIndex = (sbyte)list;
     }
 
     /// <summary>Lists a schedule that was read from a snapshot.</summary>
-    public void Restore(in ScheduleRow row)
+    public void RestoreMembership(in ScheduleRow row)
     {
-        if (row.UnplannedList >= 0)
+        if (row.UnplannedListIndex >= 0)
         {
-            _byArmed[row.UnplannedList].Set(row.Seq);
+            _idsByArmedCount[row.UnplannedListIndex].Set(row.ScheduleId);
         }
     }
 
-    public void Dispose() => Array.ForEach(_byArmed, static schedules => schedules.Dispose());
+    public void Dispose() => Array.ForEach(_idsByArmedCount, static schedules => schedules.Dispose());
 }

@@ -7,14 +7,14 @@ namespace Sched.Engine;
 /// limit. Ordered by schedule, due time and fire time.
 /// </summary>
 internal readonly record struct WaitingOccurrence(
-    long Schedule, long FireTimeMs, Ticket Ticket, RunOptionsRow OptionRow, bool IsLate)
+    long ScheduleId, long FireTimeMs, Ticket Ticket, RunOptionsRow OptionRow, bool IsLate)
     : IComparable<WaitingOccurrence>
 {
-    public long Seq => OptionRow.Seq;
+    public long RunSeq => OptionRow.RunSeq;
 
-    public static WaitingOccurrence FirstOf(long schedule) => new(schedule, long.MinValue, default, default, false);
+    public static WaitingOccurrence CreateLowerBound(long schedule) => new(schedule, long.MinValue, default, default, false);
 
     public int CompareTo(WaitingOccurrence other) =>
-        (Schedule, Ticket.Due, FireTimeMs, Seq).CompareTo(
-            (other.Schedule, other.Ticket.Due, other.FireTimeMs, other.Seq));
+        (ScheduleId, Ticket.Due, FireTimeMs, RunSeq).CompareTo(
+            (other.ScheduleId, other.Ticket.Due, other.FireTimeMs, other.RunSeq));
 }

@@ -4,80 +4,80 @@ namespace Sched.Engine;
 
 /// <summary>Occurrences that have fired, and whose runs wait for their due time or for schedule capacity.</summary>
 internal sealed class WaitingOccurrences(
-    ApplyContext entry, RunTable runs, RunHistory history, ScheduleTimers timers, ScheduleHistory outcomes)
+    ApplyContext entry, RunTable runs, RunHistory history, ScheduleTimers timers, ScheduleHistory scheduleHistory)
 {
-    private readonly SortedSet<WaitingOccurrence> _waiting = [];
+    private readonly SortedSet<WaitingOccurrence> _occurrences = [];
 
-    public int Count => _waiting.Count;
+    public int Count => _occurrences.Count;
 
     /// <summary>Buffers an occurrence until it is due and its schedule has capacity.</summary>
     public void Add(ref ScheduleRow row, in WaitingOccurrence occurrence)
     {
-        Invariant.Holds(row.Seq == occurrence.Schedule);
-        _waiting.Add(occurrence);
-        row.Waiting++;
-        timers.Set(in row, in occurrence);
+        Invariant.Holds(row.ScheduleId == occurrence.ScheduleId);
+        _occurrences.Add(occurrence);
+        row.WaitingCount++;
+        timers.SetWaitingTimer(in row, in occurrence);
     }
 
     /// <summary>Whether a waiting occurrence was due by the given time.</summary>
-    public bool HasDue(in ScheduleRow row, long dueMs) => row.Waiting > 0 && Of(in row).Min.Ticket.Due <= dueMs;
+    public bool HasDueBy(in ScheduleRow row, long dueMs) => row.WaitingCount > 0 && GetForSchedule(in row).Min.Ticket.Due <= dueMs;
 
     /// <summary>Whether a waiting occurrence is due at exactly the given time.</summary>
     public bool HasDueAt(in ScheduleRow row, long dueMs)
     {
-        var first = WaitingOccurrence.FirstOf(row.Seq) with { Ticket = default(Ticket).At(dueMs) };
-        return row.Waiting > 0
-            && _waiting.GetViewBetween(first, first with { FireTimeMs = long.MaxValue }).Min.Schedule == row.Seq;
+        var first = WaitingOccurrence.CreateLowerBound(row.ScheduleId) with { Ticket = default(Ticket).At(dueMs) };
+        return row.WaitingCount > 0
+            && _occurrences.GetViewBetween(first, first with { FireTimeMs = long.MaxValue }).Min.ScheduleId == row.ScheduleId;
     }
 
     /// <summary>Dequeues a schedule's first waiting occurrence, if it was due by the given time.</summary>
-    public bool TryTake(ref ScheduleRow row, out WaitingOccurrence first, long dueMs = long.MaxValue)
+    public bool TryDequeue(ref ScheduleRow row, out WaitingOccurrence first, long dueMs = long.MaxValue)
     {
         first = default;
-        if (!HasDue(in row, dueMs))
+        if (!HasDueBy(in row, dueMs))
         {
             return false;
         }
 
-        first = Of(in row).Min;
-        Invariant.Holds(first.Schedule == row.Seq);
-        _waiting.Remove(first);
-        row.Waiting--;
-        entry.Spend(Limits.UnitsPerOccurrence);
+        first = GetForSchedule(in row).Min;
+        Invariant.Holds(first.ScheduleId == row.ScheduleId);
+        _occurrences.Remove(first);
+        row.WaitingCount--;
+        entry.SpendWorkUnits(Limits.WorkUnitsPerOccurrence);
         return true;
     }
 
     /// <summary>Releases the resources of a waiting occurrence that will not run.</summary>
-    public void Release(in WaitingOccurrence occurrence)
+    public void ReleaseResources(in WaitingOccurrence occurrence)
     {
-        history.UnpinRecord(occurrence.Seq);
-        runs.ReleasePolicy(occurrence.OptionRow.Options.Policy);
+        history.UnpinRecord(occurrence.RunSeq);
+        runs.ReleasePolicy(occurrence.OptionRow.Options.PolicyIndex);
     }
 
     /// <summary>Releases an occurrence that will not run, and records why.</summary>
-    public void Drop(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
+    public void DropAndRecord(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
     {
-        Release(in occurrence);
-        outcomes.AddDropped(ref row, outcome, in occurrence);
+        ReleaseResources(in occurrence);
+        scheduleHistory.RecordDropped(ref row, outcome, in occurrence);
     }
 
     /// <summary>Drops the waiting occurrences that were due by the given time.</summary>
-    public void DropAll(ref ScheduleRow row, ScheduleOutcome outcome, long dueMs = long.MaxValue)
+    public void DropAllDueBy(ref ScheduleRow row, ScheduleOutcome outcome, long dueMs = long.MaxValue)
     {
-        while (TryTake(ref row, out var waiting, dueMs))
+        while (TryDequeue(ref row, out var waiting, dueMs))
         {
-            Drop(ref row, in waiting, outcome);
+            DropAndRecord(ref row, in waiting, outcome);
         }
     }
 
     /// <summary>Sets the timers again after a clock rewind, because the due times may now be in the future.</summary>
     public void SetTimers(in ScheduleRow row)
     {
-        if (row.Waiting > 0)
+        if (row.WaitingCount > 0)
         {
-            foreach (var waiting in Of(in row))
+            foreach (var waiting in GetForSchedule(in row))
             {
-                timers.Set(in row, in waiting);
+                timers.SetWaitingTimer(in row, in waiting);
             }
         }
     }
@@ -85,42 +85,42 @@ internal sealed class WaitingOccurrences(
     /// <summary>
     /// Drops waiting occurrences that are now in the future and will fire again, so that they are counted only once.
     /// </summary>
-    public void RemoveFuture(ref ScheduleRow row, FiredRanges fired)
+    public void RemoveFutureOccurrences(ref ScheduleRow row, FiredRanges fired)
     {
-        if (row.Waiting == 0 || row.IsBackfill)
+        if (row.WaitingCount == 0 || row.IsBackfill)
         {
             return;
         }
 
-        var ranges = fired.Of(row.Seq, entry.ClockMs);
-        var afterMs = Math.Max(entry.ClockMs, outcomes.Of(in row).ProcessedMs);
-        foreach (var waiting in Of(in row).Where(waiting => waiting.FireTimeMs > afterMs).ToArray())
+        var ranges = fired.ListRangesAfter(row.ScheduleId, entry.ClockMs);
+        var afterMs = Math.Max(entry.ClockMs, scheduleHistory.GetHistory(in row).LastProcessedFireMs);
+        foreach (var waiting in GetForSchedule(in row).Where(waiting => waiting.FireTimeMs > afterMs).ToArray())
         {
             if (!Array.Exists(ranges, range => range.Contains(waiting.FireTimeMs)))
             {
-                _waiting.Remove(waiting);
-                row.Waiting--;
-                Release(in waiting);
+                _occurrences.Remove(waiting);
+                row.WaitingCount--;
+                ReleaseResources(in waiting);
             }
         }
     }
 
     public void SerializeFields(ref SnapshotFields fields) =>
-        fields.SerializeLargeList(_waiting, default, SerializeWaiting, Restore);
+        fields.SerializeLargeList(_occurrences, default, SerializeWaiting, RestoreOccurrence);
 
     private static WaitingOccurrence SerializeWaiting(ref SnapshotFields fields, WaitingOccurrence waiting) => new(
-        fields.Serialize(waiting.Schedule),
+        fields.Serialize(waiting.ScheduleId),
         fields.Serialize(waiting.FireTimeMs),
         fields.Serialize(waiting.Ticket),
         fields.SerializeRow(waiting.OptionRow),
         fields.Serialize(waiting.IsLate));
 
-    private void Restore(WaitingOccurrence waiting)
+    private void RestoreOccurrence(WaitingOccurrence waiting)
     {
-        _waiting.Add(waiting);
-        history.PinRecord(waiting.Seq);
+        _occurrences.Add(waiting);
+        history.PinRecord(waiting.RunSeq);
     }
 
-    private SortedSet<WaitingOccurrence> Of(in ScheduleRow row) =>
-        _waiting.GetViewBetween(WaitingOccurrence.FirstOf(row.Seq), WaitingOccurrence.FirstOf(row.Seq + 1));
+    private SortedSet<WaitingOccurrence> GetForSchedule(in ScheduleRow row) =>
+        _occurrences.GetViewBetween(WaitingOccurrence.CreateLowerBound(row.ScheduleId), WaitingOccurrence.CreateLowerBound(row.ScheduleId + 1));
 }

@@ -9,15 +9,15 @@ namespace Sched.Engine;
 /// </summary>
 public sealed class EngineSnapshot
 {
-    private readonly List<IPinned> _pinned;
-    private readonly SnapshotPieces[] _sections;
+    private readonly List<IPinned> _pinnedTables;
+    private readonly SnapshotPieces[] _piecesBySection;
 
     /// <param name="partOf">Returns the engine component for a section.</param>
     /// <param name="pinned">Receives the tables that must be unpinned after the last use of the snapshot.</param>
     internal EngineSnapshot(Func<EngineSection, ISnapshotPart> partOf, List<IPinned> pinned)
     {
-        _pinned = pinned;
-        _sections = Array.ConvertAll(Sections, section =>
+        _pinnedTables = pinned;
+        _piecesBySection = Array.ConvertAll(Sections, section =>
         {
             var pieces = new SnapshotPieces();
             var fields = new SnapshotFields(pieces, pinned);
@@ -30,11 +30,11 @@ public sealed class EngineSnapshot
     public static EngineSection[] Sections { get; } = Enum.GetValues<EngineSection>();
 
     /// <summary>Bytes that the engine has copied so far to preserve this snapshot.</summary>
-    public long CopiedBytes => _pinned.Sum(static table => table.CopiedBytes);
+    public long CopyOnWriteBytes => _pinnedTables.Sum(static table => table.CopiedBytes);
 
-    public long LengthOf(EngineSection section) => PiecesOf(section).Length;
+    public long GetSectionLength(EngineSection section) => GetSectionPieces(section).Length;
 
-    public void Write(EngineSection section, IBufferWriter<byte> output) => PiecesOf(section).WriteTo(output);
+    public void WriteSection(EngineSection section, IBufferWriter<byte> output) => GetSectionPieces(section).WriteTo(output);
 
-    private SnapshotPieces PiecesOf(EngineSection section) => _sections[Array.IndexOf(Sections, section)];
+    private SnapshotPieces GetSectionPieces(EngineSection section) => _piecesBySection[Array.IndexOf(Sections, section)];
 }

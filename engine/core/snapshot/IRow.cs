@@ -14,7 +14,7 @@ internal interface IRow
 }
 
 /// <summary>A row with a ticket list, which follows the row's fields in a snapshot.</summary>
-internal interface IListRow : IRow
+internal interface ITicketListRow : IRow
 {
     ChunkList Tickets { get; }
 

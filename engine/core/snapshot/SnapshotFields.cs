@@ -14,14 +14,14 @@ namespace Sched.Engine;
 internal ref struct SnapshotFields
 {
     private readonly SnapshotPieces? _output;
-    private readonly List<IPinned> _pinned = [];
+    private readonly List<IPinned> _pinnedTables = [];
     private SnapshotInput _input;
 
     /// <param name="output">Receives the fields.</param>
     /// <param name="pinned">
     /// Receives the tables that were pinned. The caller must unpin them once the snapshot is no longer needed.
     /// </param>
-    public SnapshotFields(SnapshotPieces output, List<IPinned> pinned) => (_output, _pinned) = (output, pinned);
+    public SnapshotFields(SnapshotPieces output, List<IPinned> pinned) => (_output, _pinnedTables) = (output, pinned);
 
     public SnapshotFields(SnapshotInput input) => _input = input;
 
@@ -29,7 +29,7 @@ internal ref struct SnapshotFields
     public readonly bool IsReading => _output is null;
 
     /// <summary>See <see cref="SnapshotInput.IsCheck"/>.</summary>
-    public readonly bool IsCheck => _input.IsCheck;
+    public readonly bool IsVerifyOnly => _input.IsCheck;
 
     /// <summary>True once all input has been read.</summary>
     public bool IsAtEnd => _input.IsAtEnd;
@@ -95,14 +95,14 @@ internal ref struct SnapshotFields
 
     /// <summary>Serializes a short list: its length, then each item.</summary>
     /// <param name="items">The items to write.</param>
-    /// <param name="blank">
+    /// <param name="placeholder">
     /// A placeholder item that is given to the callback when reading, because no real item exists yet.
     /// </param>
     /// <param name="serialize">Serializes an item's fields and returns the resulting item.</param>
     /// <param name="add">
     /// Receives each item read, even during verification, so that duplicate keys are detected.
     /// </param>
-    public void SerializeList<T>(IReadOnlyCollection<T> items, T blank, ItemSerializer<T> serialize, Action<T> add)
+    public void SerializeList<T>(IReadOnlyCollection<T> items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
     {
         if (!IsReading)
         {
@@ -119,14 +119,14 @@ internal ref struct SnapshotFields
         Invariant.Holds(count >= 0);
         for (var left = count; left > 0; left--)
         {
-            add(serialize(ref this, blank));
+            add(serialize(ref this, placeholder));
         }
     }
 
-    public T[] SerializeList<T>(T[] items, T blank, ItemSerializer<T> serialize)
+    public T[] SerializeList<T>(T[] items, T placeholder, ItemSerializer<T> serialize)
     {
         var read = new List<T>();
-        SerializeList(items, blank, serialize, read.Add);
+        SerializeList(items, placeholder, serialize, read.Add);
         return IsReading ? [.. read] : items;
     }
 
@@ -134,10 +134,10 @@ internal ref struct SnapshotFields
     /// Serializes a potentially long list. When a snapshot is only being verified, the items are discarded to save
     /// memory.
     /// </summary>
-    public void SerializeLargeList<T>(IReadOnlyCollection<T> items, T blank, ItemSerializer<T> serialize, Action<T> add)
+    public void SerializeLargeList<T>(IReadOnlyCollection<T> items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
     {
-        var isKept = !IsCheck;
-        SerializeList(items, blank, serialize, item =>
+        var isKept = !IsVerifyOnly;
+        SerializeList(items, placeholder, serialize, item =>
         {
             if (isKept)
             {
@@ -150,51 +150,51 @@ internal ref struct SnapshotFields
     /// Serializes a list of immutable items. Encoding is deferred until the snapshot is written out, so that it does
     /// not delay applying log entries.
     /// </summary>
-    public void SerializeDeferred<T>(IEnumerable<T> items, T blank, ItemSerializer<T> serialize, Action<T> add)
+    public void SerializeDeferred<T>(IEnumerable<T> items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
     {
         if (IsReading)
         {
-            SerializeLargeList([], blank, serialize, add);
+            SerializeLargeList([], placeholder, serialize, add);
             return;
         }
 
         T[] snapshot = [.. items];
-        var encoded = new Lazy<ReadOnlyMemory<byte>>(() => Encode(snapshot, blank, serialize));
+        var encoded = new Lazy<ReadOnlyMemory<byte>>(() => EncodeList(snapshot, placeholder, serialize));
         _output.Add(() => encoded.Value.Length, writer => writer.Write(encoded.Value.Span));
     }
 
     /// <summary>Serializes a table: the row count, then each slot and its row.</summary>
     /// <param name="table">The table, which is pinned when a snapshot is taken.</param>
-    /// <param name="added">Called with the slot of each row that was read.</param>
-    public void Serialize<T>(PagedTable<T> table, Action<int>? added = null)
+    /// <param name="onRowRead">Called with the slot of each row that was read.</param>
+    public void Serialize<T>(PagedTable<T> table, Action<int>? onRowRead = null)
         where T : unmanaged, IRow
     {
         if (IsReading)
         {
-            SnapshotRows.Read(ref _input, table, added);
+            SnapshotRows.ReadTable(ref _input, table, onRowRead);
         }
         else
         {
-            SnapshotRows.Write(_output, table.Pin());
-            _pinned.Add(table);
+            SnapshotRows.WriteTable(_output, table.Pin());
+            _pinnedTables.Add(table);
         }
     }
 
     /// <summary>Serializes a table whose rows have ticket lists. Each list follows its row.</summary>
     /// <param name="table">The table, which is pinned when a snapshot is taken.</param>
     /// <param name="pool">Holds the tickets of the lists.</param>
-    /// <param name="added">Called with the slot of each row that was read.</param>
-    public void Serialize<T>(PagedTable<T> table, ChunkPool pool, Action<int>? added = null)
-        where T : unmanaged, IListRow
+    /// <param name="onRowRead">Called with the slot of each row that was read.</param>
+    public void Serialize<T>(PagedTable<T> table, ChunkPool pool, Action<int>? onRowRead = null)
+        where T : unmanaged, ITicketListRow
     {
         if (IsReading)
         {
-            SnapshotRows.ReadLists(ref _input, table, pool, added);
+            SnapshotRows.ReadTableWithTickets(ref _input, table, pool, onRowRead);
         }
         else
         {
-            SnapshotRows.WriteLists(_output, table.Pin());
-            _pinned.Add(table);
+            SnapshotRows.WriteTableWithTickets(_output, table.Pin());
+            _pinnedTables.Add(table);
         }
     }
 
@@ -236,11 +236,11 @@ internal ref struct SnapshotFields
     }
 
     /// <summary>Encodes a list in snapshot format.</summary>
-    public static ReadOnlyMemory<byte> Encode<T>(T[] items, T blank, ItemSerializer<T> serialize)
+    public static ReadOnlyMemory<byte> EncodeList<T>(T[] items, T placeholder, ItemSerializer<T> serialize)
     {
         var (pieces, output) = (new SnapshotPieces(), new ArrayBufferWriter<byte>());
         var fields = new SnapshotFields(pieces, []);
-        fields.SerializeList(items, blank, serialize);
+        fields.SerializeList(items, placeholder, serialize);
         pieces.WriteTo(output);
         return output.WrittenMemory;
     }

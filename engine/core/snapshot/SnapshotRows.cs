@@ -9,14 +9,14 @@ namespace Sched.Engine;
 /// </summary>
 internal static class SnapshotRows
 {
-    public static void Write<T>(SnapshotPieces output, PinnedRows<T> rows)
+    public static void WriteTable<T>(SnapshotPieces output, PinnedRows<T> rows)
         where T : unmanaged, IRow =>
         output.Add(
-            () => sizeof(long) + ((long)rows.Count * LengthOf<SlottedRow<T>>()),
+            () => sizeof(long) + ((long)rows.Count * GetRowLength<SlottedRow<T>>()),
             writer =>
             {
                 writer.WriteInt64(rows.Count);
-                for (var slot = rows.Next(0); slot >= 0; slot = rows.Next(slot + 1))
+                for (var slot = rows.FindNextUsedSlot(0); slot >= 0; slot = rows.FindNextUsedSlot(slot + 1))
                 {
                     WriteRow(writer, new SlottedRow<T>(slot, rows[slot]));
                 }
@@ -26,8 +26,8 @@ internal static class SnapshotRows
     /// <param name="table">
     /// Receives each row as it is read. Nothing is preallocated, so a corrupt row count cannot cause a huge allocation.
     /// </param>
-    /// <param name="added">Called with the slot of each row.</param>
-    public static void Read<T>(ref SnapshotInput input, PagedTable<T> table, Action<int>? added)
+    /// <param name="onRowRead">Called with the slot of each row.</param>
+    public static void ReadTable<T>(ref SnapshotInput input, PagedTable<T> table, Action<int>? onRowRead)
         where T : unmanaged, IRow
     {
         for (var left = input.ReadInt64(); left > 0; left--)
@@ -35,19 +35,19 @@ internal static class SnapshotRows
             var row = ReadRow<SlottedRow<T>>(ref input);
             if (!input.IsCheck)
             {
-                table.Restore(row.Slot, in row.Row);
-                added?.Invoke(row.Slot);
+                table.RestoreRow(row.Slot, in row.Row);
+                onRowRead?.Invoke(row.Slot);
             }
         }
     }
 
     /// <summary>Writes rows that have ticket lists. Each list follows its row.</summary>
-    public static void WriteLists<T>(SnapshotPieces output, PinnedRows<T> rows)
-        where T : unmanaged, IListRow =>
-        output.Add(() => LengthWithLists(rows), writer =>
+    public static void WriteTableWithTickets<T>(SnapshotPieces output, PinnedRows<T> rows)
+        where T : unmanaged, ITicketListRow =>
+        output.Add(() => GetLengthWithTickets(rows), writer =>
         {
             writer.WriteInt64(rows.Count);
-            for (var slot = rows.Next(0); slot >= 0; slot = rows.Next(slot + 1))
+            for (var slot = rows.FindNextUsedSlot(0); slot >= 0; slot = rows.FindNextUsedSlot(slot + 1))
             {
                 var tickets = rows[slot].Tickets.Prefix;
                 WriteRow(writer, new SlottedRow<T>(slot, rows[slot]));
@@ -59,10 +59,10 @@ internal static class SnapshotRows
     /// <param name="input">The source of the rows.</param>
     /// <param name="table">Receives each row as it is read.</param>
     /// <param name="pool">Holds the tickets of the lists.</param>
-    /// <param name="added">Called with the slot of each row.</param>
-    public static void ReadLists<T>(
-        ref SnapshotInput input, PagedTable<T> table, ChunkPool pool, Action<int>? added)
-        where T : unmanaged, IListRow
+    /// <param name="onRowRead">Called with the slot of each row.</param>
+    public static void ReadTableWithTickets<T>(
+        ref SnapshotInput input, PagedTable<T> table, ChunkPool pool, Action<int>? onRowRead)
+        where T : unmanaged, ITicketListRow
     {
         for (var left = input.ReadInt64(); left > 0; left--)
         {
@@ -70,8 +70,8 @@ internal static class SnapshotRows
             row.Row.ReadTickets(ref input, input.ReadInt64(), pool);
             if (!input.IsCheck)
             {
-                table.Restore(row.Slot, in row.Row);
-                added?.Invoke(row.Slot);
+                table.RestoreRow(row.Slot, in row.Row);
+                onRowRead?.Invoke(row.Slot);
             }
         }
     }
@@ -79,25 +79,25 @@ internal static class SnapshotRows
     public static void WriteRow<T>(IBufferWriter<byte> output, T row)
         where T : unmanaged, IRow
     {
-        var fields = new RowOutput(output.GetSpan(RowOutput.BytesMax));
+        var fields = new RowFieldWriter(output.GetSpan(RowFieldWriter.MaxRowBytes));
         row.SerializeFields(ref fields);
-        output.Advance(fields.Written);
+        output.Advance(fields.BytesWritten);
     }
 
     public static T ReadRow<T>(ref SnapshotInput input)
         where T : unmanaged, IRow
     {
         var row = default(T);
-        var fields = new RowInput(input.ReadPiece(LengthOf<T>()));
+        var fields = new RowFieldReader(input.ReadPiece(GetRowLength<T>()));
         row.SerializeFields(ref fields);
         return row;
     }
 
-    private static long LengthWithLists<T>(PinnedRows<T> rows)
-        where T : unmanaged, IListRow
+    private static long GetLengthWithTickets<T>(PinnedRows<T> rows)
+        where T : unmanaged, ITicketListRow
     {
-        var length = sizeof(long) + (rows.Count * ((long)LengthOf<SlottedRow<T>>() + sizeof(long)));
-        for (var slot = rows.Next(0); slot >= 0; slot = rows.Next(slot + 1))
+        var length = sizeof(long) + (rows.Count * ((long)GetRowLength<SlottedRow<T>>() + sizeof(long)));
+        for (var slot = rows.FindNextUsedSlot(0); slot >= 0; slot = rows.FindNextUsedSlot(slot + 1))
         {
             length += rows[slot].Tickets.Prefix.Length;
         }
@@ -105,19 +105,19 @@ internal static class SnapshotRows
         return length;
     }
 
-    private static int LengthOf<T>()
+    private static int GetRowLength<T>()
         where T : unmanaged, IRow => RowLength<T>.Bytes;
 
     private static class RowLength<T>
         where T : unmanaged, IRow
     {
-        public static readonly int Bytes = Measure();
+        public static readonly int Bytes = MeasureBytes();
 
-        private static int Measure()
+        private static int MeasureBytes()
         {
-            var fields = new RowOutput(stackalloc byte[RowOutput.BytesMax]);
+            var fields = new RowFieldWriter(stackalloc byte[RowFieldWriter.MaxRowBytes]);
             default(T).SerializeFields(ref fields);
-            return fields.Written;
+            return fields.BytesWritten;
         }
     }
 

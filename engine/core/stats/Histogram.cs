@@ -7,24 +7,24 @@ namespace Sched.Engine;
 public record struct Histogram
 {
     /// <summary>The upper bound of each bucket, in ms. The last bucket is unbounded.</summary>
-    public static ReadOnlySpan<long> BoundsMs =>
+    public static ReadOnlySpan<long> BucketBoundsMs =>
         [10, 50, 250, 1_000, 5_000, 20_000, 60_000, 300_000, 1_200_000, 3_600_000, 14_400_000];
 
-    private HistogramCounts _counts;
+    private HistogramCounts _bucketCounts;
 
     /// <summary>The sum of all durations, in the caller's unit.</summary>
     public long Sum { get; private set; }
 
     /// <summary>The count in each bucket, including a final overflow bucket.</summary>
     [UnscopedRef]
-    public readonly ReadOnlySpan<long> Counts => _counts;
+    public readonly ReadOnlySpan<long> BucketCounts => _bucketCounts;
 
-    public readonly long Count
+    public readonly long SampleCount
     {
         get
         {
             long count = 0;
-            foreach (var each in Counts)
+            foreach (var each in BucketCounts)
             {
                 count += each;
             }
@@ -37,22 +37,22 @@ public record struct Histogram
     /// The upper bound, in ms, of the bucket that contains the given percentile; 0 if there are no samples.
     /// </summary>
     /// <param name="percent">The percentile, for example 50 for the median.</param>
-    public readonly long PercentileMs(int percent)
+    public readonly long GetPercentileMs(int percent)
     {
-        var (count, reached) = (Count, 0L);
-        for (var i = 0; i < BoundsMs.Length; i++)
+        var (count, cumulativeCount) = (SampleCount, 0L);
+        for (var i = 0; i < BucketBoundsMs.Length; i++)
         {
-            reached += Counts[i];
-            if (reached * 100 >= count * percent)
+            cumulativeCount += BucketCounts[i];
+            if (cumulativeCount * 100 >= count * percent)
             {
-                return count == 0 ? 0 : BoundsMs[i];
+                return count == 0 ? 0 : BucketBoundsMs[i];
             }
         }
 
-        return BoundsMs[^1];
+        return BucketBoundsMs[^1];
     }
 
-    public readonly bool Equals(Histogram other) => Sum == other.Sum && Counts.SequenceEqual(other.Counts);
+    public readonly bool Equals(Histogram other) => Sum == other.Sum && BucketCounts.SequenceEqual(other.BucketCounts);
 
     public override readonly int GetHashCode() => Sum.GetHashCode();
 
@@ -62,12 +62,12 @@ public record struct Histogram
     internal void Add(long ms, long duration, int samples = 1)
     {
         var bucket = 0;
-        while (bucket < BoundsMs.Length && ms > BoundsMs[bucket])
+        while (bucket < BucketBoundsMs.Length && ms > BucketBoundsMs[bucket])
         {
             bucket++;
         }
 
-        _counts[bucket] += samples;
+        _bucketCounts[bucket] += samples;
         Sum = Math.Min(Sum, long.MaxValue - (duration * samples)) + (duration * samples);
     }
 }
@@ -75,5 +75,5 @@ public record struct Histogram
 [InlineArray(12)]
 internal struct HistogramCounts
 {
-    private long _first;
+    private long _element0;
 }

@@ -10,28 +10,28 @@ namespace Sched.Engine;
 [StructLayout(LayoutKind.Sequential)]
 public record struct JobStats
 {
-    internal WorkCounts Work;
-    internal Histogram Delays;
-    internal Histogram RunTimes;
+    internal WorkCounts MutableCounts;
+    internal Histogram StartDelayHistogram;
+    internal Histogram RunTimeHistogram;
 
-    public readonly WorkCounts Counts => Work;
+    public readonly WorkCounts Counts => MutableCounts;
 
     /// <summary>The delay between each attempt's due time and its start. The sum is in ms.</summary>
-    public readonly Histogram StartDelays => Delays;
+    public readonly Histogram StartDelays => StartDelayHistogram;
 
     /// <summary>Durations of successful handlers. The sum is in microseconds.</summary>
-    public readonly Histogram RunTimesUs => RunTimes;
+    public readonly Histogram RunTimesUs => RunTimeHistogram;
 
     /// <summary>All fields, as 64-bit integers.</summary>
     [UnscopedRef]
-    internal Span<long> Numbers => MemoryMarshal.Cast<JobStats, long>(new Span<JobStats>(ref this));
+    internal Span<long> RawFields => MemoryMarshal.Cast<JobStats, long>(new Span<JobStats>(ref this));
 
-    internal readonly JobStats Since(in JobStats earlier)
+    internal readonly JobStats Subtract(in JobStats earlier)
     {
         var (difference, before) = (this, earlier);
-        for (var i = 0; i < difference.Numbers.Length; i++)
+        for (var i = 0; i < difference.RawFields.Length; i++)
         {
-            difference.Numbers[i] -= before.Numbers[i];
+            difference.RawFields[i] -= before.RawFields[i];
         }
 
         return difference;

@@ -1,57 +1,57 @@
 namespace Sched.Engine;
 
-/// <summary>The stats of an hour or day, as stored in <see cref="PeriodRecord.Data"/>.</summary>
-/// <param name="Sum">The totals for the whole period.</param>
+/// <summary>The stats of an hour or day, as stored in <see cref="PeriodRecord.SerializedStats"/>.</summary>
+/// <param name="Totals">The totals for the whole period.</param>
 /// <param name="Quarters">The counts for each quarter hour; empty if the period is a day.</param>
-public sealed record PeriodStats(JobStats Sum, WorkCounts[] Quarters)
+public sealed record PeriodStats(JobStats Totals, WorkCounts[] Quarters)
 {
     public const int QuartersPerHour = 4;
 
-    private const int NumbersPerQuarter = 5;
+    private const int CountersPerQuarter = 5;
 
     // The continuation bit of the varint encoding (seven bits per byte, low bits first). Varints are used because most
     // values are zero.
-    private const int ContinuationBit = 0x80;
+    private const int VarintContinuationBit = 0x80;
 
     /// <summary>Decodes the stats of a queue or namespace. The store has already verified the bytes.</summary>
-    public static PeriodStats Read(ReadOnlySpan<byte> data)
+    public static PeriodStats Decode(ReadOnlySpan<byte> data)
     {
         JobStats sum = default;
-        foreach (ref var number in sum.Numbers)
+        foreach (ref var number in sum.RawFields)
         {
-            number = ReadNumber(ref data);
+            number = ReadVarint(ref data);
         }
 
         var quarters = new WorkCounts[data.IsEmpty ? 0 : QuartersPerHour];
         foreach (ref var quarter in quarters.AsSpan())
         {
-            quarter.Started = ReadNumber(ref data);
-            quarter.Succeeded = ReadNumber(ref data);
-            quarter.Failed = ReadNumber(ref data);
-            quarter.Dead = ReadNumber(ref data);
-            quarter.Expired = ReadNumber(ref data);
+            quarter.StartedAttempts = ReadVarint(ref data);
+            quarter.Succeeded = ReadVarint(ref data);
+            quarter.FailedAttempts = ReadVarint(ref data);
+            quarter.Dead = ReadVarint(ref data);
+            quarter.Expired = ReadVarint(ref data);
         }
 
         return new PeriodStats(sum, quarters);
     }
 
-    internal byte[] Write()
+    internal byte[] Encode()
     {
-        var sum = Sum;
-        var numbers = new List<long>(sum.Numbers.Length + (QuartersPerHour * NumbersPerQuarter));
-        numbers.AddRange(sum.Numbers);
+        var sum = Totals;
+        var numbers = new List<long>(sum.RawFields.Length + (QuartersPerHour * CountersPerQuarter));
+        numbers.AddRange(sum.RawFields);
         foreach (var quarter in Quarters)
         {
-            numbers.AddRange([quarter.Started, quarter.Succeeded, quarter.Failed, quarter.Dead, quarter.Expired]);
+            numbers.AddRange([quarter.StartedAttempts, quarter.Succeeded, quarter.FailedAttempts, quarter.Dead, quarter.Expired]);
         }
 
         var data = new List<byte>(numbers.Count * 2);
         foreach (var number in numbers)
         {
             var left = (ulong)number;
-            for (; left >= ContinuationBit; left >>= 7)
+            for (; left >= VarintContinuationBit; left >>= 7)
             {
-                data.Add((byte)(left | ContinuationBit));
+                data.Add((byte)(left | VarintContinuationBit));
             }
 
             data.Add((byte)left);
@@ -60,15 +60,15 @@ public sealed record PeriodStats(JobStats Sum, WorkCounts[] Quarters)
         return [.. data];
     }
 
-    private static long ReadNumber(ref ReadOnlySpan<byte> data)
+    private static long ReadVarint(ref ReadOnlySpan<byte> data)
     {
         ulong number = 0;
         for (var shift = 0; ; shift += 7)
         {
             var next = data[0];
             data = data[1..];
-            number |= (ulong)(next & (ContinuationBit - 1)) << shift;
-            if (next < ContinuationBit)
+            number |= (ulong)(next & (VarintContinuationBit - 1)) << shift;
+            if (next < VarintContinuationBit)
             {
                 return (long)number;
             }

@@ -8,90 +8,90 @@ namespace Sched.Engine;
 /// </summary>
 internal struct StatsRow : IRow
 {
-    public const long QuarterMs = 900_000;
+    public const long QuarterHourMs = 900_000;
     public const long HourMs = 3_600_000;
     public const int QuartersPerDay = 96;
 
     /// <summary>The quarter hour being recorded, numbered from 1 at the epoch; 0 if the row is unused.</summary>
-    public long QuarterNumber;
+    public long QuarterIndexPlusOne;
 
     /// <summary>When the first sample was recorded.</summary>
-    public long SinceMs;
+    public long FirstSampleMs;
 
     /// <summary>When a job last succeeded; 0 for never.</summary>
-    public long SucceededMs;
+    public long LastSucceededMs;
 
-    public JobStats Now;
-    public JobStats AtHour;
-    public JobStats AtLastHour;
-    public JobStats AtDay;
-    public QuarterHourCounts AtQuarters;
+    public JobStats Totals;
+    public JobStats TotalsAtHourStart;
+    public JobStats TotalsAtLastHourStart;
+    public JobStats TotalsAtDayStart;
+    public QuarterHourCounts CountsAtQuarterStarts;
 
-    public readonly long Quarter => QuarterNumber - 1;
+    public readonly long QuarterIndex => QuarterIndexPlusOne - 1;
 
-    public readonly int Hour => (int)(Quarter / PeriodStats.QuartersPerHour);
+    public readonly int HourIndex => (int)(QuarterIndex / PeriodStats.QuartersPerHour);
 
-    public readonly int Day => (int)(Quarter / QuartersPerDay);
+    public readonly int DayIndex => (int)(QuarterIndex / QuartersPerDay);
 
-    private readonly int QuarterInHour => (int)(Quarter % PeriodStats.QuartersPerHour);
+    private readonly int QuarterInHour => (int)(QuarterIndex % PeriodStats.QuartersPerHour);
 
     /// <summary>The stats of the current and previous hour.</summary>
     /// <param name="hour">
     /// The current hour. It may be later than the row's own hour if the row has had no recent samples.
     /// </param>
-    public readonly JobStats Recent(long hour) =>
-        hour == Hour ? Now.Since(in AtLastHour) : hour == Hour + 1 ? Now.Since(in AtHour) : default;
+    public readonly JobStats GetLastTwoHours(long hour) =>
+        hour == HourIndex ? Totals.Subtract(in TotalsAtLastHourStart) : hour == HourIndex + 1 ? Totals.Subtract(in TotalsAtHourStart) : default;
 
     /// <summary>The number of attempts started in the current and previous hour.</summary>
-    public readonly long RecentStarts(long hour) =>
-        hour == Hour ? Now.Work.Started - AtLastHour.Work.Started
-        : hour == Hour + 1 ? Now.Work.Started - AtHour.Work.Started
+    public readonly long CountRecentStarts(long hour) =>
+        hour == HourIndex ? Totals.MutableCounts.StartedAttempts - TotalsAtLastHourStart.MutableCounts.StartedAttempts
+        : hour == HourIndex + 1 ? Totals.MutableCounts.StartedAttempts - TotalsAtHourStart.MutableCounts.StartedAttempts
         : 0;
 
-    public readonly PeriodStats OpenDay() => new(Now.Since(in AtDay), []);
+    public readonly PeriodStats GetCurrentDayStats() => new(Totals.Subtract(in TotalsAtDayStart), []);
 
-    public readonly PeriodStats OpenHour()
+    public readonly PeriodStats GetCurrentHourStats()
     {
         var quarters = new WorkCounts[PeriodStats.QuartersPerHour];
         for (var i = 0; i <= QuarterInHour; i++)
         {
-            var end = i == QuarterInHour ? Now.Work : AtQuarters[i + 1];
-            quarters[i] = end.Since(AtQuarters[i]);
+            var end = i == QuarterInHour ? Totals.MutableCounts : CountsAtQuarterStarts[i + 1];
+            quarters[i] = end.Subtract(CountsAtQuarterStarts[i]);
         }
 
-        return new PeriodStats(Now.Since(in AtHour), quarters);
+        return new PeriodStats(Totals.Subtract(in TotalsAtHourStart), quarters);
     }
 
     /// <summary>Starts collecting stats for a quarter hour, and also for its hour and day if those are new.</summary>
-    public void Begin(long quarter)
+    public void BeginQuarterHour(long quarter)
     {
-        var (hour, day, next) = (Hour, Day, QuarterNumber == 0 ? 0 : QuarterInHour + 1);
-        QuarterNumber = quarter + 1;
-        if (Hour != hour)
+        var (hour, day, next) = (HourIndex, DayIndex, QuarterIndexPlusOne == 0 ? 0 : QuarterInHour + 1);
+        QuarterIndexPlusOne = quarter + 1;
+        if (HourIndex != hour)
         {
-            AtLastHour = Hour == hour + 1 ? AtHour : Now;
-            AtHour = Now;
+            TotalsAtLastHourStart = HourIndex == hour + 1 ? TotalsAtHourStart : Totals;
+            TotalsAtHourStart = Totals;
             next = 0;
         }
 
-        AtDay = Day == day ? AtDay : Now;
+        TotalsAtDayStart = DayIndex == day ? TotalsAtDayStart : Totals;
         for (var i = next; i <= QuarterInHour; i++)
         {
-            AtQuarters[i] = Now.Work;
+            CountsAtQuarterStarts[i] = Totals.MutableCounts;
         }
     }
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref QuarterNumber);
-        fields.Serialize(ref SinceMs);
-        fields.Serialize(ref SucceededMs);
-        fields.Serialize(ref Now);
-        fields.Serialize(ref AtHour);
-        fields.Serialize(ref AtLastHour);
-        fields.Serialize(ref AtDay);
-        fields.Serialize(ref AtQuarters);
+        fields.Serialize(ref QuarterIndexPlusOne);
+        fields.Serialize(ref FirstSampleMs);
+        fields.Serialize(ref LastSucceededMs);
+        fields.Serialize(ref Totals);
+        fields.Serialize(ref TotalsAtHourStart);
+        fields.Serialize(ref TotalsAtLastHourStart);
+        fields.Serialize(ref TotalsAtDayStart);
+        fields.Serialize(ref CountsAtQuarterStarts);
     }
 }
 
@@ -99,5 +99,5 @@ internal struct StatsRow : IRow
 [InlineArray(PeriodStats.QuartersPerHour)]
 internal struct QuarterHourCounts
 {
-    private WorkCounts _first;
+    private WorkCounts _element0;
 }

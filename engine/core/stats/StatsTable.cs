@@ -4,14 +4,14 @@ namespace Sched.Engine;
 /// Holds stats for either queues or namespaces, with a row for each one that has had any activity. Stats for completed
 /// hours and days are written to the store.
 /// </summary>
-internal sealed class StatsTable(ApplyContext entry, EntryReads reads, PeriodOwner kind) : IDisposable
+internal sealed class StatsTable(ApplyContext entry, EntryRecordCache reads, PeriodOwner kind) : IDisposable
 {
-    private const long HourKeptMs = 7 * 24 * StatsRow.HourMs;
-    private const long DayKeptMs = 5 * 7 * 24 * StatsRow.HourMs;
+    private const long HourlyRetentionMs = 7 * 24 * StatsRow.HourMs;
+    private const long DailyRetentionMs = 5 * 7 * 24 * StatsRow.HourMs;
 
     private readonly PagedTable<StatsRow> _rows = new();
 
-    public long Bytes => _rows.Bytes;
+    public long MemoryBytes => _rows.AllocatedBytes;
 
     /// <summary>
     /// Returns a writable reference to the stats of a queue or namespace, after writing any completed hour or day to
@@ -21,49 +21,49 @@ internal sealed class StatsTable(ApplyContext entry, EntryReads reads, PeriodOwn
     {
         get
         {
-            var (slot, quarter) = ((int)owner - 1, entry.ClockMs / StatsRow.QuarterMs);
-            if (!IsInUse(slot))
+            var (slot, quarter) = ((int)owner - 1, entry.ClockMs / StatsRow.QuarterHourMs);
+            if (!IsSlotInUse(slot))
             {
-                _rows.Restore(slot, new StatsRow { SinceMs = entry.ClockMs });
-                _rows[slot].Begin(quarter);
+                _rows.RestoreRow(slot, new StatsRow { FirstSampleMs = entry.ClockMs });
+                _rows[slot].BeginQuarterHour(quarter);
             }
-            else if (_rows.Peek(slot).Quarter != quarter)
+            else if (_rows.GetReadOnly(slot).QuarterIndex != quarter)
             {
-                Close(owner, quarter);
-                _rows[slot].Begin(quarter);
+                WriteCompletedPeriods(owner, quarter);
+                _rows[slot].BeginQuarterHour(quarter);
             }
 
             return ref _rows[slot];
         }
     }
 
-    public StatsView ViewOf(uint owner)
+    public StatsView GetView(uint owner)
     {
         var slot = (int)owner - 1;
-        if (!IsInUse(slot))
+        if (!IsSlotInUse(slot))
         {
             return default;
         }
 
-        ref readonly var row = ref _rows.Peek(slot);
-        return new StatsView(row.SinceMs, row.SucceededMs, row.Now, row.Recent(entry.ClockMs / StatsRow.HourMs));
+        ref readonly var row = ref _rows.GetReadOnly(slot);
+        return new StatsView(row.FirstSampleMs, row.LastSucceededMs, row.Totals, row.GetLastTwoHours(entry.ClockMs / StatsRow.HourMs));
     }
 
     /// <summary>The number of jobs started in the current and previous hour.</summary>
-    public long RecentStarts(uint owner) => IsInUse((int)owner - 1)
-        ? _rows.Peek((int)owner - 1).RecentStarts(entry.ClockMs / StatsRow.HourMs)
+    public long CountRecentStarts(uint owner) => IsSlotInUse((int)owner - 1)
+        ? _rows.GetReadOnly((int)owner - 1).CountRecentStarts(entry.ClockMs / StatsRow.HourMs)
         : 0;
 
     /// <summary>
     /// Returns the partial stats for the current hour and day; empty if the queue or namespace has had no activity.
     /// </summary>
-    public PeriodRecord[] OpenPeriods(uint owner) =>
-        IsInUse((int)owner - 1) ? [HourOf(owner), DayOf(owner)] : [];
+    public PeriodRecord[] GetCurrentPeriodRecords(uint owner) =>
+        IsSlotInUse((int)owner - 1) ? [CreateHourRecord(owner), CreateDayRecord(owner)] : [];
 
     /// <summary>Clears the stats of a queue or namespace, so that its ID can be reused.</summary>
-    public void Forget(uint owner)
+    public void ClearStats(uint owner)
     {
-        if (IsInUse((int)owner - 1))
+        if (IsSlotInUse((int)owner - 1))
         {
             _rows.Remove((int)owner - 1);
         }
@@ -73,36 +73,36 @@ internal sealed class StatsTable(ApplyContext entry, EntryReads reads, PeriodOwn
 
     public void Dispose() => _rows.Dispose();
 
-    private bool IsInUse(int slot) => slot < _rows.SlotCount && _rows.Peek(slot).QuarterNumber > 0;
+    private bool IsSlotInUse(int slot) => slot < _rows.SlotCount && _rows.GetReadOnly(slot).QuarterIndexPlusOne > 0;
 
-    private void Close(uint owner, long quarter)
+    private void WriteCompletedPeriods(uint owner, long quarter)
     {
-        ref readonly var row = ref _rows.Peek((int)owner - 1);
-        if (row.Hour != quarter / PeriodStats.QuartersPerHour)
+        ref readonly var row = ref _rows.GetReadOnly((int)owner - 1);
+        if (row.HourIndex != quarter / PeriodStats.QuartersPerHour)
         {
-            reads.Put(HourOf(owner));
-            entry.Spend(Limits.UnitsPerOutcome);
+            reads.Put(CreateHourRecord(owner));
+            entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
         }
 
-        if (row.Day != quarter / StatsRow.QuartersPerDay)
+        if (row.DayIndex != quarter / StatsRow.QuartersPerDay)
         {
-            reads.Put(DayOf(owner));
-            entry.Spend(Limits.UnitsPerOutcome);
+            reads.Put(CreateDayRecord(owner));
+            entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
         }
     }
 
-    private PeriodRecord HourOf(uint owner)
+    private PeriodRecord CreateHourRecord(uint owner)
     {
-        ref readonly var row = ref _rows.Peek((int)owner - 1);
-        return Record(owner, PeriodLength.Hour, row.Hour, HourKeptMs, row.OpenHour());
+        ref readonly var row = ref _rows.GetReadOnly((int)owner - 1);
+        return CreatePeriodRecord(owner, PeriodLength.Hour, row.HourIndex, HourlyRetentionMs, row.GetCurrentHourStats());
     }
 
-    private PeriodRecord DayOf(uint owner)
+    private PeriodRecord CreateDayRecord(uint owner)
     {
-        ref readonly var row = ref _rows.Peek((int)owner - 1);
-        return Record(owner, PeriodLength.Day, row.Day, DayKeptMs, row.OpenDay());
+        ref readonly var row = ref _rows.GetReadOnly((int)owner - 1);
+        return CreatePeriodRecord(owner, PeriodLength.Day, row.DayIndex, DailyRetentionMs, row.GetCurrentDayStats());
     }
 
-    private PeriodRecord Record(uint owner, PeriodLength length, int number, long keptMs, PeriodStats stats) =>
-        new(new PeriodKey(kind, owner, length, number), entry.SteadyMs + keptMs, stats.Write());
+    private PeriodRecord CreatePeriodRecord(uint owner, PeriodLength length, int number, long retentionMs, PeriodStats stats) =>
+        new(new PeriodKey(kind, owner, length, number), entry.SteadyMs + retentionMs, stats.Encode());
 }

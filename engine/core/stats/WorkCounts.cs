@@ -4,12 +4,12 @@ namespace Sched.Engine;
 public record struct WorkCounts
 {
     /// <summary>The number of leases granted. Each retry counts as another start.</summary>
-    public long Started { get; internal set; }
+    public long StartedAttempts { get; internal set; }
 
     public long Succeeded { get; internal set; }
 
     /// <summary>The number of failed attempts, including those that were retried.</summary>
-    public long Failed { get; internal set; }
+    public long FailedAttempts { get; internal set; }
 
     /// <summary>The number of jobs that failed permanently, ending in the Dead or Unknown state.</summary>
     public long Dead { get; internal set; }
@@ -18,18 +18,18 @@ public record struct WorkCounts
 
     internal void Add(in WorkCounts more)
     {
-        Started += more.Started;
+        StartedAttempts += more.StartedAttempts;
         Succeeded += more.Succeeded;
-        Failed += more.Failed;
+        FailedAttempts += more.FailedAttempts;
         Dead += more.Dead;
         Expired += more.Expired;
     }
 
-    internal readonly WorkCounts Since(in WorkCounts earlier) => new()
+    internal readonly WorkCounts Subtract(in WorkCounts earlier) => new()
     {
-        Started = Started - earlier.Started,
+        StartedAttempts = StartedAttempts - earlier.StartedAttempts,
         Succeeded = Succeeded - earlier.Succeeded,
-        Failed = Failed - earlier.Failed,
+        FailedAttempts = FailedAttempts - earlier.FailedAttempts,
         Dead = Dead - earlier.Dead,
         Expired = Expired - earlier.Expired,
     };

@@ -13,16 +13,16 @@ public sealed class JobBlock
     /// Blocks are split into parts of this many jobs. A block's first ID is always aligned to this size, so two blocks
     /// with overlapping IDs always share the first ID of a part.
     /// </summary>
-    public const int PartJobs = 256;
+    public const int JobsPerPart = 256;
 
-    public const int HashBytes = sizeof(ulong);
-    public const int DueOffsetBytes = sizeof(uint);
-    public const int LengthBytes = sizeof(ushort);
+    public const int BytesPerHash = sizeof(ulong);
+    public const int BytesPerDueOffset = sizeof(uint);
+    public const int BytesPerLength = sizeof(ushort);
 
     // Cached Spec.Body and Spec.Bytes. Reading them through the property would copy the whole struct for each job.
-    private readonly ReadOnlyMemory<byte> _common;
-    private readonly int _commonBytes;
-    private int[]? _starts;
+    private readonly ReadOnlyMemory<byte> _bodyPrefix;
+    private readonly int _sharedSpecBytes;
+    private int[]? _bodyOffsets;
 
     /// <summary>The first eight bytes of the first job's UUID. They are the same for all jobs in the block.</summary>
     public required ulong IdHigh { get; init; }
@@ -39,7 +39,7 @@ public sealed class JobBlock
     public required JobSpec Spec
     {
         get;
-        init => (field, _common, _commonBytes) = (value, value.Body, value.Bytes);
+        init => (field, _bodyPrefix, _sharedSpecBytes) = (value, value.Body, value.VariableFieldBytes);
     }
 
     /// <summary>See <see cref="NewJob.ContentHash"/>; 8 bytes for each job.</summary>
@@ -54,60 +54,60 @@ public sealed class JobBlock
     /// <summary>The body suffixes (the parts after the common prefix) of all jobs, concatenated.</summary>
     public required ReadOnlyMemory<byte> Bodies { get; init; }
 
-    public int Count => Lengths.Length / LengthBytes;
+    public int Count => Lengths.Length / BytesPerLength;
 
     /// <summary>
     /// The number of job IDs that the block reserves: the job count rounded up to a multiple of PartJobs, the size of
     /// the store's ID groups.
     /// </summary>
-    public int ReservedIds => Parts * PartJobs;
+    public int ReservedIdCount => PartCount * JobsPerPart;
 
     /// <summary>
     /// The total size of the jobs in bytes. The shared fields are counted once per job, because the store may keep a
     /// copy for each job.
     /// </summary>
-    public long Bytes => ((long)Count * _commonBytes) + Bodies.Length;
+    public long Bytes => ((long)Count * _sharedSpecBytes) + Bodies.Length;
 
-    public int Parts => (Count + PartJobs - 1) / PartJobs;
+    public int PartCount => (Count + JobsPerPart - 1) / JobsPerPart;
 
     /// <summary>The position of the first job's ID in its series of consecutive IDs.</summary>
-    public int Position => (int)(IdLow & ((1 << JobIds.PositionBits) - 1));
+    public int FirstIdSeriesPosition => (int)(IdLow & ((1 << JobIds.SeriesPositionBits) - 1));
 
     // The start offset of each body, plus the end offset of the last.
-    private int[] Starts => _starts ??= ComputeStarts();
+    private int[] BodyOffsets => _bodyOffsets ??= ComputeBodyOffsets();
 
-    public ulong HashAt(int i) => BinaryPrimitives.ReadUInt64LittleEndian(Hashes.Span[(i * HashBytes)..]);
+    public ulong GetContentHash(int i) => BinaryPrimitives.ReadUInt64LittleEndian(Hashes.Span[(i * BytesPerHash)..]);
 
-    public uint DueOffsetAt(int i) =>
-        DueOffsets.IsEmpty ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(DueOffsets.Span[(i * DueOffsetBytes)..]);
+    public uint GetDueOffsetMs(int i) =>
+        DueOffsets.IsEmpty ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(DueOffsets.Span[(i * BytesPerDueOffset)..]);
 
-    public byte[] IdAt(int i) => JobIds.TextOf(IdHigh, IdLow + (uint)i);
+    public byte[] GetJobId(int i) => JobIds.FormatUuid(IdHigh, IdLow + (uint)i);
 
     /// <summary>The length of a job's whole body.</summary>
-    public int BodyBytesAt(int i) => _common.Length + Starts[i + 1] - Starts[i];
+    public int GetBodyBytes(int i) => _bodyPrefix.Length + BodyOffsets[i + 1] - BodyOffsets[i];
 
-    /// <summary>A job's size, like <see cref="JobSpec.Bytes"/>.</summary>
-    public int BytesAt(int i) => _commonBytes + Starts[i + 1] - Starts[i];
+    /// <summary>A job's size, like <see cref="JobSpec.VariableFieldBytes"/>.</summary>
+    public int GetJobBytes(int i) => _sharedSpecBytes + BodyOffsets[i + 1] - BodyOffsets[i];
 
     /// <summary>A job's spec as if it were submitted individually. Its body is a copy.</summary>
-    public JobSpec SpecAt(int i)
+    public JobSpec GetJobSpec(int i)
     {
-        var body = new byte[BodyBytesAt(i)];
+        var body = new byte[GetBodyBytes(i)];
         Spec.Body.Span.CopyTo(body);
-        Bodies.Span[Starts[i]..Starts[i + 1]].CopyTo(body.AsSpan(Spec.Body.Length));
+        Bodies.Span[BodyOffsets[i]..BodyOffsets[i + 1]].CopyTo(body.AsSpan(Spec.Body.Length));
         return Spec with { Body = body };
     }
 
     /// <summary>A job's body suffix: the bytes after the common prefix in <see cref="Spec"/>.</summary>
-    public ReadOnlySpan<byte> BodySuffixAt(int i) => Bodies.Span[Starts[i]..Starts[i + 1]];
+    public ReadOnlySpan<byte> GetBodySuffix(int i) => Bodies.Span[BodyOffsets[i]..BodyOffsets[i + 1]];
 
-    public NewJob JobAt(int i) => new()
+    public NewJob GetJob(int i) => new()
     {
-        Id = IdAt(i),
-        ContentHash = HashAt(i),
-        DueMs = DueMs + DueOffsetAt(i),
+        Id = GetJobId(i),
+        ContentHash = GetContentHash(i),
+        DueMs = DueMs + GetDueOffsetMs(i),
         DueIsDelay = DueIsDelay,
-        Spec = SpecAt(i),
+        Spec = GetJobSpec(i),
     };
 
     public JobBlock Slice(int start, int count) => new()
@@ -117,27 +117,27 @@ public sealed class JobBlock
         DueMs = DueMs,
         DueIsDelay = DueIsDelay,
         Spec = Spec,
-        Hashes = Hashes.Slice(start * HashBytes, count * HashBytes),
-        DueOffsets = DueOffsets.IsEmpty ? default : DueOffsets.Slice(start * DueOffsetBytes, count * DueOffsetBytes),
-        Lengths = Lengths.Slice(start * LengthBytes, count * LengthBytes),
-        Bodies = Bodies[Starts[start]..Starts[start + count]],
+        Hashes = Hashes.Slice(start * BytesPerHash, count * BytesPerHash),
+        DueOffsets = DueOffsets.IsEmpty ? default : DueOffsets.Slice(start * BytesPerDueOffset, count * BytesPerDueOffset),
+        Lengths = Lengths.Slice(start * BytesPerLength, count * BytesPerLength),
+        Bodies = Bodies[BodyOffsets[start]..BodyOffsets[start + count]],
     };
 
     /// <summary>Whether the column lengths agree with the job count, and all job IDs fit in one ID series.</summary>
-    public bool Holds() =>
+    public bool IsWellFormed() =>
         Count > 0
-        && Position + Count <= 1 << JobIds.PositionBits
-        && Hashes.Length == Count * HashBytes
-        && Lengths.Length == Count * LengthBytes
-        && (DueOffsets.IsEmpty || DueOffsets.Length == Count * DueOffsetBytes)
-        && Starts[^1] == Bodies.Length;
+        && FirstIdSeriesPosition + Count <= 1 << JobIds.SeriesPositionBits
+        && Hashes.Length == Count * BytesPerHash
+        && Lengths.Length == Count * BytesPerLength
+        && (DueOffsets.IsEmpty || DueOffsets.Length == Count * BytesPerDueOffset)
+        && BodyOffsets[^1] == Bodies.Length;
 
-    private int[] ComputeStarts()
+    private int[] ComputeBodyOffsets()
     {
         var starts = new int[Count + 1];
         for (var i = 0; i < Count; i++)
         {
-            starts[i + 1] = starts[i] + BinaryPrimitives.ReadUInt16LittleEndian(Lengths.Span[(i * LengthBytes)..]);
+            starts[i + 1] = starts[i] + BinaryPrimitives.ReadUInt16LittleEndian(Lengths.Span[(i * BytesPerLength)..]);
         }
 
         return starts;

@@ -14,31 +14,31 @@ namespace Sched.Engine;
 public static class JobIds
 {
     // The fixed bits around the 48-bit sequence number: UUID version 8 ("custom"), variant 10 and a Sched marker.
-    private const ulong ServerHigh = 0x53_63_68_65_64_00_80_00UL;   // "Sched", then 00, version 8
-    private const ulong ServerLow = 0x80_00_000000000000UL;
-    private const int UuidChars = 36;
+    private const ulong GeneratedIdHighBits = 0x53_63_68_65_64_00_80_00UL;   // "Sched", then 00, version 8
+    private const ulong GeneratedIdLowBits = 0x80_00_000000000000UL;
+    private const int UuidTextLength = 36;
 
     /// <summary>The number of low bits in a series ID that hold its position in the series.</summary>
-    public const int PositionBits = 10;
+    public const int SeriesPositionBits = 10;
 
     // Identifies a series ID: UUID version 7 followed by twelve fixed bits. Other UUIDs may match by chance, which is
     // harmless.
-    private const ulong SeriesMark = 0x75B1;
+    private const ulong SeriesIdMarker = 0x75B1;
 
-    private const ulong NameBit = 1UL << 63;
-    private const ulong SeriesBit = 1UL << 62;
+    private const ulong NameKeyFlag = 1UL << 63;
+    private const ulong SeriesKeyFlag = 1UL << 62;
 
     // These constants tag the kind of name being hashed, so that, for example, a unique key and a job ID with the same
     // text get different hashes.
-    private const byte UuidKind = 1;
-    private const byte TextKind = 2;
-    private const byte UniqueKind = 3;
-    private const byte SeriesKind = 4;
-    private const byte KeyVersionKind = 5;
-    private const byte ScheduleVersionKind = 6;
+    private const byte UuidHashTag = 1;
+    private const byte TextIdHashTag = 2;
+    private const byte UniqueKeyHashTag = 3;
+    private const byte SeriesHashTag = 4;
+    private const byte KeyVersionHashTag = 5;
+    private const byte ScheduleVersionHashTag = 6;
 
     // The longest prefix of a hashed name: a namespace, a kind and an owner.
-    private const int HeadBytesMax = 4 + 1 + 8;
+    private const int MaxHashPrefixBytes = 4 + 1 + 8;
 
     /// <summary>Generates the ID for a job submitted without an ID.</summary>
     public static Guid FromSeq(long seq)
@@ -46,26 +46,26 @@ public static class JobIds
         Invariant.Holds(seq is > 0 and <= Ticket.SeqMax);
 
         Span<byte> bytes = stackalloc byte[16];
-        BinaryPrimitives.WriteUInt64BigEndian(bytes, ServerHigh);
-        BinaryPrimitives.WriteUInt64BigEndian(bytes[8..], ServerLow | (ulong)seq);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, GeneratedIdHighBits);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes[8..], GeneratedIdLowBits | (ulong)seq);
         return new Guid(bytes, bigEndian: true);
     }
 
     /// <summary><see cref="FromSeq"/> as a UTF-8 string.</summary>
-    public static byte[] TextFromSeq(long seq)
+    public static byte[] FormatFromSeq(long seq)
     {
         Invariant.Holds(seq is > 0 and <= Ticket.SeqMax);
 
-        return TextOf(ServerHigh, ServerLow | (ulong)seq);
+        return FormatUuid(GeneratedIdHighBits, GeneratedIdLowBits | (ulong)seq);
     }
 
     /// <summary>Formats a UUID as UTF-8.</summary>
-    public static byte[] TextOf(ulong high, ulong low)
+    public static byte[] FormatUuid(ulong high, ulong low)
     {
         Span<byte> uuid = stackalloc byte[16];
         BinaryPrimitives.WriteUInt64BigEndian(uuid, high);
         BinaryPrimitives.WriteUInt64BigEndian(uuid[8..], low);
-        var text = new byte[UuidChars];
+        var text = new byte[UuidTextLength];
         var fits = Utf8Formatter.TryFormat(new Guid(uuid, bigEndian: true), text, out _);
         Invariant.Holds(fits);
         return text;
@@ -76,19 +76,19 @@ public static class JobIds
     /// following IDs in the series.
     /// </summary>
     public static bool IsInSeries(ReadOnlySpan<byte> id, out ulong high, out ulong low) =>
-        TryParseUuid(id, out high, out low) && (high & 0xFFFF) == SeriesMark;
+        TryParseUuid(id, out high, out low) && (high & 0xFFFF) == SeriesIdMarker;
 
     /// <summary>A follow-up's ID. It is deterministic, so that a retried submission creates no duplicate.</summary>
-    public static byte[] FollowUpIdOf(HashKey key, in FollowUp followUp)
+    public static byte[] CreateFollowUpId(HashKey key, in FollowUp followUp)
     {
         Span<byte> message = stackalloc byte[17];
-        BinaryPrimitives.WriteInt64LittleEndian(message, followUp.Seq);
-        BinaryPrimitives.WriteInt64LittleEndian(message[8..], followUp.Number);
+        BinaryPrimitives.WriteInt64LittleEndian(message, followUp.ParentSeq);
+        BinaryPrimitives.WriteInt64LittleEndian(message[8..], followUp.OutcomeNumber);
         message[16] = (byte)followUp.Kind;
         var (low, high) = SipHash.Hash128(key, message);
 
         // A version 8, variant 10 UUID, like all server-generated IDs.
-        return TextOf((high & ~0xF000UL) | 0x8000, (low >> 2) | (1UL << 63));
+        return FormatUuid((high & ~0xF000UL) | 0x8000, (low >> 2) | (1UL << 63));
     }
 
     /// <summary>Extracts the run's sequence number from an ID generated by <see cref="FromSeq"/>.</summary>
@@ -96,8 +96,8 @@ public static class JobIds
     {
         seq = 0;
         if (!TryParseUuid(id, out var high, out var low)
-            || high != ServerHigh
-            || (low & ~(ulong)Ticket.SeqMax) != ServerLow)
+            || high != GeneratedIdHighBits
+            || (low & ~(ulong)Ticket.SeqMax) != GeneratedIdLowBits)
         {
             return false;
         }
@@ -113,81 +113,81 @@ public static class JobIds
     /// The key of an ID's record in the store. The namespace is part of it, so the same ID in two namespaces means two
     /// jobs.
     /// </summary>
-    public static NameKey KeyOf(HashKey key, uint namespaceNumber, ReadOnlySpan<byte> id)
+    public static NameKey ComputeIdKey(HashKey key, uint namespaceNumber, ReadOnlySpan<byte> id)
     {
         // UUIDs and other strings are hashed with different tags, so that a UUID cannot collide with a string that has
         // the same 16 bytes.
         return TryParseUuid(id, out var high, out var low)
-            ? KeyOf(key, namespaceNumber, high, low)
-            : NameKeyOf(key, namespaceNumber, TextKind, id);
+            ? ComputeIdKey(key, namespaceNumber, high, low)
+            : ComputeNameKey(key, namespaceNumber, TextIdHashTag, id);
     }
 
     /// <summary>The store key of an ID that is a UUID.</summary>
-    public static NameKey KeyOf(HashKey key, uint namespaceNumber, ulong high, ulong low)
+    public static NameKey ComputeIdKey(HashKey key, uint namespaceNumber, ulong high, ulong low)
     {
-        const ulong positions = (1 << PositionBits) - 1;
-        var isInSeries = (high & 0xFFFF) == SeriesMark;
+        const ulong positions = (1 << SeriesPositionBits) - 1;
+        var isInSeries = (high & 0xFFFF) == SeriesIdMarker;
         Span<byte> uuid = stackalloc byte[16];
         BinaryPrimitives.WriteUInt64BigEndian(uuid, high);
         BinaryPrimitives.WriteUInt64BigEndian(uuid[8..], isInSeries ? low & ~positions : low);
         if (!isInSeries)
         {
-            return NameKeyOf(key, namespaceNumber, UuidKind, uuid);
+            return ComputeNameKey(key, namespaceNumber, UuidHashTag, uuid);
         }
 
-        var series = NameKeyOf(key, namespaceNumber, SeriesKind, uuid);
-        return new NameKey(series.High | SeriesBit, (series.Low & ~positions) | (low & positions));
+        var series = ComputeNameKey(key, namespaceNumber, SeriesHashTag, uuid);
+        return new NameKey(series.High | SeriesKeyFlag, (series.Low & ~positions) | (low & positions));
     }
 
     /// <summary>The store key for a unique key's record.</summary>
-    public static NameKey UniqueKeyOf(HashKey key, uint namespaceNumber, ReadOnlySpan<byte> unique) =>
-        NameKeyOf(key, namespaceNumber, UniqueKind, unique);
+    public static NameKey HashUniqueKey(HashKey key, uint namespaceNumber, ReadOnlySpan<byte> unique) =>
+        ComputeNameKey(key, namespaceNumber, UniqueKeyHashTag, unique);
 
     /// <summary>A positive number that identifies one fairness key in one queue.</summary>
-    public static long KeyNumberOf(HashKey key, uint queue, ReadOnlySpan<byte> name)
+    public static long ComputeKeyHash(HashKey key, uint queue, ReadOnlySpan<byte> name)
     {
-        Span<byte> head = stackalloc byte[4];
-        BinaryPrimitives.WriteUInt32LittleEndian(head, queue);
-        return (long)(HashOf(key, head, name).Low >> 1) | 1;
+        Span<byte> prefix = stackalloc byte[4];
+        BinaryPrimitives.WriteUInt32LittleEndian(prefix, queue);
+        return (long)(HashWithPrefix(key, prefix, name).Low >> 1) | 1;
     }
 
     /// <summary>A positive number that identifies one owner's version of a unique key or schedule name.</summary>
-    internal static long VersionNameOf(
+    internal static long HashVersionName(
         HashKey key, uint namespaceNumber, bool isSchedule, long owner, ReadOnlySpan<byte> name)
     {
-        Span<byte> head = stackalloc byte[HeadBytesMax];
-        BinaryPrimitives.WriteUInt32LittleEndian(head, namespaceNumber);
-        head[4] = isSchedule ? ScheduleVersionKind : KeyVersionKind;
-        BinaryPrimitives.WriteInt64LittleEndian(head[5..], owner);
-        return (long)(HashOf(key, head, name).Low >> 1) | 1;
+        Span<byte> prefix = stackalloc byte[MaxHashPrefixBytes];
+        BinaryPrimitives.WriteUInt32LittleEndian(prefix, namespaceNumber);
+        prefix[4] = isSchedule ? ScheduleVersionHashTag : KeyVersionHashTag;
+        BinaryPrimitives.WriteInt64LittleEndian(prefix[5..], owner);
+        return (long)(HashWithPrefix(key, prefix, name).Low >> 1) | 1;
     }
 
-    private static NameKey NameKeyOf(HashKey key, uint namespaceNumber, byte kind, ReadOnlySpan<byte> name)
+    private static NameKey ComputeNameKey(HashKey key, uint namespaceNumber, byte tag, ReadOnlySpan<byte> name)
     {
-        Span<byte> head = stackalloc byte[5];
-        BinaryPrimitives.WriteUInt32LittleEndian(head, namespaceNumber);
-        head[4] = kind;
-        var hash = HashOf(key, head, name);
-        return new NameKey((hash.High | NameBit) & ~SeriesBit, hash.Low);
+        Span<byte> prefix = stackalloc byte[5];
+        BinaryPrimitives.WriteUInt32LittleEndian(prefix, namespaceNumber);
+        prefix[4] = tag;
+        var hash = HashWithPrefix(key, prefix, name);
+        return new NameKey((hash.High | NameKeyFlag) & ~SeriesKeyFlag, hash.Low);
     }
 
     // Hashes a prefix followed by a name. Any valid job, key or schedule name fits in the stack buffer, but a lookup
     // may pass a longer name, which needs a heap buffer.
-    private static (ulong Low, ulong High) HashOf(HashKey key, ReadOnlySpan<byte> head, ReadOnlySpan<byte> name)
+    private static (ulong Low, ulong High) HashWithPrefix(HashKey key, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> name)
     {
-        var length = head.Length + name.Length;
-        Span<byte> text = name.Length <= CommandBounds.NameBytesMax
-            ? stackalloc byte[HeadBytesMax + CommandBounds.NameBytesMax]
+        var length = prefix.Length + name.Length;
+        Span<byte> text = name.Length <= CommandBounds.MaxNameBytes
+            ? stackalloc byte[MaxHashPrefixBytes + CommandBounds.MaxNameBytes]
             : new byte[length];
-        head.CopyTo(text);
-        name.CopyTo(text[head.Length..]);
+        prefix.CopyTo(text);
+        name.CopyTo(text[prefix.Length..]);
         return SipHash.Hash128(key, text[..length]);
     }
 
     private static bool TryParseUuid(ReadOnlySpan<byte> id, out ulong high, out ulong low)
     {
         high = low = 0;
-        if (id.Length != UuidChars
+        if (id.Length != UuidTextLength
             || id[8] != '-'
             || id[13] != '-'
             || id[18] != '-'

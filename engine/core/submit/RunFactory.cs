@@ -5,7 +5,7 @@ namespace Sched.Engine;
 /// <summary>Writes the records of jobs that <see cref="SubmitHandler"/> has accepted, and creates their runs.</summary>
 internal sealed class RunFactory(
     ApplyContext entry,
-    EntryReads reads,
+    EntryRecordCache reads,
     RunTable runs,
     QueueTable queues,
     ReadyRuns ready,
@@ -13,24 +13,24 @@ internal sealed class RunFactory(
     UniqueKeys uniqueKeys,
     JobMutationHandler mutations)
 {
-    public ItemResult Accept(
+    public ItemResult CreateRuns(
         QueueState queue,
         in NewJob request,
         OccurrenceRef? occurrence,
         long dueMs,
         NameKey key,
         int policy,
-        in KeyClaim claim)
+        in UniqueKeyClaim claim)
     {
         var job = new JobRecord
         {
-            Seq = runs.NextSeq(),
+            Seq = runs.AllocateSeq(),
             Id = request.Id,
-            Namespace = queue.Namespace,
-            Queue = queue.Number,
+            NamespaceId = queue.NamespaceNumber,
+            QueueId = queue.Number,
             DueMs = dueMs,
             DueIsDelay = request.DueIsDelay && request.DueMs > 0,
-            SubmittedMs = entry.RequestMs,
+            SubmittedMs = entry.RequestTimeMs,
             Spec = claim.InheritedOwner == 0
                 ? request.Spec
                 : request.Spec with { Unique = request.Spec.Unique! with { Owner = claim.InheritedOwner } },
@@ -40,34 +40,34 @@ internal sealed class RunFactory(
         if (!request.Id.IsEmpty)
         {
             var id = JobIds.IsUuid(request.Id.Span) ? default : request.Id;
-            reads.Put(new NameRecord { Key = key, Seq = job.Seq, ContentHash = request.ContentHash, Id = id });
+            reads.Put(new NameRecord { LookupKey = key, JobSeq = job.Seq, ContentHash = request.ContentHash, FullJobId = id });
         }
 
-        if (claim.Replaced > 0)
+        if (claim.ReplacedJobSeq > 0)
         {
-            mutations.Replace(claim.Replaced, job.Seq);
+            mutations.CancelReplacedJob(claim.ReplacedJobSeq, job.Seq);
         }
 
-        return Begin(queue, in job, policy, in claim, request.Follows);
+        return ActivateRun(queue, in job, policy, in claim, request.SourceFollowUp);
     }
 
-    public ItemResult[] Accept(QueueState queue, JobBlock jobs, NameKey firstName, int policy)
+    public ItemResult[] CreateRuns(QueueState queue, JobBlock jobs, NameKey firstName, int policy)
     {
         var block = new BlockRecord
         {
             FirstSeq = runs.LastSeq + 1,
-            Namespace = queue.Namespace,
-            Queue = queue.Number,
-            DueMs = entry.DueOf(jobs.DueMs, jobs.DueIsDelay),
-            SubmittedMs = entry.RequestMs,
-            FirstName = firstName,
+            NamespaceId = queue.NamespaceNumber,
+            QueueId = queue.Number,
+            DueMs = entry.ResolveDueMs(jobs.DueMs, jobs.DueIsDelay),
+            SubmittedMs = entry.RequestTimeMs,
+            FirstIdKey = firstName,
             Jobs = jobs,
         };
         reads.Put(in block);
         var results = new ItemResult[jobs.Count];
-        if (jobs.Spec.IsPlain && block.DueMs > entry.RequestMs)
+        if (jobs.Spec.HasOnlyBasicOptions && block.DueMs > entry.RequestTimeMs)
         {
-            BeginPlain(queue, jobs, block.DueMs, results);
+            SchedulePlainRuns(queue, jobs, block.DueMs, results);
             return results;
         }
 
@@ -76,12 +76,12 @@ internal sealed class RunFactory(
             // Each job holds a reference to the policy. The caller already added the first job's reference.
             if (i > 0 && policy >= 0)
             {
-                runs.Policies.Acquire(policy);
+                runs.Policies.AddReference(policy);
             }
 
-            var (job, seq) = (block.HeadAt(i), runs.NextSeq());
+            var (job, seq) = (block.GetJobHeader(i), runs.AllocateSeq());
             Invariant.Holds(job.Seq == seq);
-            results[i] = Begin(queue, in job, policy);
+            results[i] = ActivateRun(queue, in job, policy);
         }
 
         return results;
@@ -89,57 +89,57 @@ internal sealed class RunFactory(
 
     // A faster version of Begin for jobs that have no special options and are not yet due. It avoids building a record
     // for each job.
-    private void BeginPlain(QueueState queue, JobBlock jobs, long firstDueMs, ItemResult[] results)
+    private void SchedulePlainRuns(QueueState queue, JobBlock jobs, long firstDueMs, ItemResult[] results)
     {
-        var (space, priority) = (queues.SpaceOf(queue.Number), jobs.Spec.Priority);
+        var (space, priority) = (queues.GetNamespaceOfQueue(queue.Number), jobs.Spec.Priority);
         var basis = jobs.DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date;
         for (var i = 0; i < results.Length; i++)
         {
-            var (seq, dueMs) = (runs.NextSeq(), firstDueMs + jobs.DueOffsetAt(i));
-            var sizeClass = Ticket.SizeClassOf(jobs.BytesAt(i));
+            var (seq, dueMs) = (runs.AllocateSeq(), firstDueMs + jobs.GetDueOffsetMs(i));
+            var sizeClass = Ticket.SizeClassOf(jobs.GetJobBytes(i));
             runs.MarkLive(seq);
-            space.CountJob(sizeClass, 1);
-            queues.CountScheduled(queue, dueMs, 1);
+            space.AdjustJobUsage(sizeClass, 1);
+            queues.AdjustScheduledCount(queue, dueMs, 1);
             var ticket = Ticket.Create(seq, queue.Number, dueMs, priority, sizeClass, TicketKind.Job, isPlain: true);
-            runs.Wheel.Insert(ticket.With(basis));
+            runs.TimingWheel.Insert(ticket.With(basis));
             results[i] = new ItemResult(ResultCode.Done, seq, RunState.Scheduled, DueMs: dueMs);
         }
     }
 
     // Makes a stored job live and adds it to the wheel or a ready list.
-    private ItemResult Begin(
-        QueueState queue, in JobRecord job, int policy, in KeyClaim claim = default, FollowUp? follows = null)
+    private ItemResult ActivateRun(
+        QueueState queue, in JobRecord job, int policy, in UniqueKeyClaim claim = default, FollowUp? follows = null)
     {
-        var ticket = job.Ticket;
+        var ticket = job.InitialTicket;
         transitions.MarkLive(in job, queue, policy);
-        uniqueKeys.Acquire(in job, in claim);
-        runs.StartDeadlines.Arm(ticket, job.Spec.StartDeadlineMs);
-        if (follows is not null && queue.BlockedKeys > 0)
+        uniqueKeys.AcquireKey(in job, in claim);
+        runs.StartDeadlines.SetTimer(ticket, job.Spec.StartDeadlineMs);
+        if (follows is not null && queue.BlockedKeyCount > 0)
         {
             transitions.BypassBlockingRun(queue, job.Seq, follows);
         }
 
-        if (job.DueMs > entry.RequestMs)
+        if (job.DueMs > entry.RequestTimeMs)
         {
-            queues.CountScheduled(queue, job.DueMs, 1);
-            runs.Wheel.Insert(ticket);
+            queues.AdjustScheduledCount(queue, job.DueMs, 1);
+            runs.TimingWheel.Insert(ticket);
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 
-        var isOrdered = ready.IsOrdered(in ticket);
-        if (entry.RequestMs > entry.ClockMs
-            || (isOrdered && runs.Wheel.Time < entry.ClockMs && runs.Wheel.NextDue <= entry.ClockMs))
+        var isOrdered = ready.HasOrderedKey(in ticket);
+        if (entry.RequestTimeMs > entry.ClockMs
+            || (isOrdered && runs.TimingWheel.Time < entry.ClockMs && runs.TimingWheel.NextDue <= entry.ClockMs))
         {
             // The clock of a paused cluster has not reached the job yet. Or the wheel may still hold an overdue job of
             // the same key, which this job must not overtake.
-            var slot = runs.AddRow(ticket.At(entry.RequestMs), RunState.Scheduled);
-            runs.Change(slot).DelayEra = entry.Era;
-            transitions.Enqueue(slot);
+            var slot = runs.AddRow(ticket.At(entry.RequestTimeMs), RunState.Scheduled);
+            runs.EditRow(slot).DueClockEra = entry.ClockEra;
+            transitions.EnqueueRun(slot);
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 
-        ready.Add(queue, ticket);
-        var state = claim.MustWait && !isOrdered ? RunState.Scheduled : RunState.Ready;
+        ready.AddRun(queue, ticket);
+        var state = claim.MustWaitForHolder && !isOrdered ? RunState.Scheduled : RunState.Ready;
         return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
     }
 }

@@ -7,7 +7,7 @@ namespace Sched.Engine;
 public static class SubmitOrder
 {
     /// <summary>Whether a job was rejected by a limit that may allow it later.</summary>
-    public static bool IsLimit(ResultCode code) => code
+    public static bool IsLimitRejection(ResultCode code) => code
         is ResultCode.JobQuota or ResultCode.PayloadQuota or ResultCode.SubmitQuota or ResultCode.VersionQuota
         or ResultCode.QueueQuota or ResultCode.TooManyJobs or ResultCode.TooManyPolicies or ResultCode.TooManyQueues;
 
@@ -15,17 +15,17 @@ public static class SubmitOrder
     /// <param name="submit">The request.</param>
     /// <param name="results">The results of its first jobs.</param>
     /// <param name="index">The position of a later job.</param>
-    public static ResultCode RejectionOf(SubmitJobs submit, ReadOnlySpan<ItemResult> results, int index)
+    public static ResultCode FindEarlierRejection(SubmitJobs submit, ReadOnlySpan<ItemResult> results, int index)
     {
         ref readonly var job = ref submit.Jobs[index];
-        if (job is { Follows: not null } or { Spec: { Key.IsEmpty: true, Unique: null } })
+        if (job is { SourceFollowUp: not null } or { Spec: { Key.IsEmpty: true, Unique: null } })
         {
             return ResultCode.Done;
         }
 
         for (var i = results.Length - 1; i >= 0; i--)
         {
-            if (IsLimit(results[i].Code) && ShareKey(submit.Queues, in submit.Jobs[i], in job))
+            if (IsLimitRejection(results[i].Code) && HaveSameKey(submit.Queues, in submit.Jobs[i], in job))
             {
                 return results[i].Code;
             }
@@ -34,9 +34,9 @@ public static class SubmitOrder
         return ResultCode.Done;
     }
 
-    private static bool ShareKey(string[] queues, in NewJob one, in NewJob other) =>
+    private static bool HaveSameKey(string[] queues, in NewJob one, in NewJob other) =>
         (!one.Spec.Key.IsEmpty && one.Spec.Key.Span.SequenceEqual(other.Spec.Key.Span)
-            && queues[one.Queue] == queues[other.Queue])
+            && queues[one.QueueIndex] == queues[other.QueueIndex])
         || (one.Spec.Unique is { } first && other.Spec.Unique is { } second
             && first.Key.Span.SequenceEqual(second.Key.Span));
 }

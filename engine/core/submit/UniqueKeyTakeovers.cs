@@ -4,56 +4,56 @@ namespace Sched.Engine;
 /// Records that a newer job has taken over a unique key from an older job that is leased. If the newer job finishes
 /// unsuccessfully, the key reverts to the older job.
 /// </summary>
-/// <param name="Older">The run that previously held the key.</param>
-/// <param name="Newer">The run that took over the key. It may have succeeded since.</param>
-/// <param name="MustWait">Whether the newer run must wait for the older run to finish.</param>
-/// <param name="Key">The key.</param>
-/// <param name="Terms">The terms on which the older run holds the key.</param>
+/// <param name="OlderRunSeq">The run that previously held the key.</param>
+/// <param name="NewerRunSeq">The run that took over the key. It may have succeeded since.</param>
+/// <param name="NewerMustWait">Whether the newer run must wait for the older run to finish.</param>
+/// <param name="UniqueKey">The key.</param>
+/// <param name="OlderRunTerms">The terms on which the older run holds the key.</param>
 internal readonly record struct UniqueKeyTakeover(
-    long Older, long Newer, bool MustWait, NameKey Key, KeyTerms Terms);
+    long OlderRunSeq, long NewerRunSeq, bool NewerMustWait, NameKey UniqueKey, UniqueKeyTerms OlderRunTerms);
 
 /// <summary>
 /// Tracks the leased runs whose unique key has been taken over by a newer job. Each run has at most one takeover.
 /// </summary>
 internal sealed class UniqueKeyTakeovers
 {
-    private readonly SortedDictionary<long, UniqueKeyTakeover> _byOlder = [];
-    private readonly SortedDictionary<long, long> _olderByNewer = [];
+    private readonly SortedDictionary<long, UniqueKeyTakeover> _takeoverByOlderSeq = [];
+    private readonly SortedDictionary<long, long> _olderSeqByNewerSeq = [];
 
-    public bool TryFindNewer(long older, out UniqueKeyTakeover takeover) => _byOlder.TryGetValue(older, out takeover);
+    public bool TryFindByOlderRun(long older, out UniqueKeyTakeover takeover) => _takeoverByOlderSeq.TryGetValue(older, out takeover);
 
-    public bool TryFindOlder(long newer, out UniqueKeyTakeover takeover)
+    public bool TryFindByNewerRun(long newer, out UniqueKeyTakeover takeover)
     {
         takeover = default;
-        return _olderByNewer.TryGetValue(newer, out var older) && _byOlder.TryGetValue(older, out takeover);
+        return _olderSeqByNewerSeq.TryGetValue(newer, out var older) && _takeoverByOlderSeq.TryGetValue(older, out takeover);
     }
 
     /// <summary>Whether a run must wait for an older run to finish.</summary>
-    public bool MustWait(long seq) => TryFindOlder(seq, out var takeover) && takeover.MustWait;
+    public bool MustWaitForOlderRun(long seq) => TryFindByNewerRun(seq, out var takeover) && takeover.NewerMustWait;
 
     public void Set(in UniqueKeyTakeover takeover)
     {
-        Remove(takeover.Older);
-        _byOlder.Add(takeover.Older, takeover);
-        _olderByNewer[takeover.Newer] = takeover.Older;
+        Remove(takeover.OlderRunSeq);
+        _takeoverByOlderSeq.Add(takeover.OlderRunSeq, takeover);
+        _olderSeqByNewerSeq[takeover.NewerRunSeq] = takeover.OlderRunSeq;
     }
 
     public void Remove(long older)
     {
-        if (_byOlder.Remove(older, out var removed) && _olderByNewer.GetValueOrDefault(removed.Newer) == older)
+        if (_takeoverByOlderSeq.Remove(older, out var removed) && _olderSeqByNewerSeq.GetValueOrDefault(removed.NewerRunSeq) == older)
         {
-            _olderByNewer.Remove(removed.Newer);
+            _olderSeqByNewerSeq.Remove(removed.NewerRunSeq);
         }
     }
 
     public void SerializeFields(ref SnapshotFields fields) => fields.SerializeList(
-        _byOlder.Values,
+        _takeoverByOlderSeq.Values,
         default,
         static (ref fields, each) => new UniqueKeyTakeover(
-            fields.Serialize(each.Older),
-            fields.Serialize(each.Newer),
-            fields.Serialize(each.MustWait),
-            fields.Serialize(each.Key),
-            fields.Serialize(each.Terms)),
+            fields.Serialize(each.OlderRunSeq),
+            fields.Serialize(each.NewerRunSeq),
+            fields.Serialize(each.NewerMustWait),
+            fields.Serialize(each.UniqueKey),
+            fields.Serialize(each.OlderRunTerms)),
         each => Set(in each));
 }

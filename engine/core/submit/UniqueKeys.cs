@@ -4,28 +4,28 @@ namespace Sched.Engine;
 /// Unique keys: at most one live job may hold a key. A key's record points to the last job that acquired it and is
 /// valid only while that job is live, so keys are never explicitly released.
 /// </summary>
-internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable runs, RunLookup lookup)
+internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, RunTable runs, RunLookup lookup)
 {
     /// <summary>
     /// Checks a new job against the live job that last acquired its unique key. Returns a result if the new job must
     /// not be submitted.
     /// </summary>
-    public ItemResult? Check(uint space, UniqueRule? unique, out KeyClaim claim)
+    public ItemResult? CheckConflict(uint space, UniqueRule? unique, out UniqueKeyClaim claim)
     {
         claim = default;
-        if (unique is not { } rule || !TryFindHolder(space, rule.Key.Span, out var last, out var terms))
+        if (unique is not { } rule || !TryFindHolder(space, rule.Key.Span, out var holder, out var terms))
         {
             return null;
         }
 
-        var result = lookup.ResultOf(last);
+        var result = lookup.GetResult(holder);
         var isLeased = result.State == RunState.Leased;
         var isReplacing = rule.OnConflict is UniqueConflict.Replace or UniqueConflict.Latest;
 
         // A job that has released its key, or is being cancelled, holds the key against nobody.
         var isReleased = terms.Scope == UniqueScope.WhilePending;
         var isFree = isLeased && (isReleased || result.IsCancelling);
-        if (isReplacing && !isFree && !terms.MayBeChangedBy(rule.Owner))
+        if (isReplacing && !isFree && !terms.CanBeChangedBy(rule.Owner))
         {
             return new ItemResult(ResultCode.NotYourKey);
         }
@@ -33,7 +33,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
         var inheritedOwner = isReplacing && rule.Owner == 0 ? terms.Owner : 0;
         if (isFree || (isLeased && rule.OnConflict == UniqueConflict.Latest))
         {
-            claim = new KeyClaim(Running: last, terms, MustWait: !isReleased, inheritedOwner);
+            claim = new UniqueKeyClaim(LeasedHolderSeq: holder, terms, MustWaitForHolder: !isReleased, inheritedOwner);
             return null;
         }
 
@@ -41,8 +41,8 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
         {
             // The new job replaces the existing one. If the existing job was blocked by a running job, so is the new
             // one.
-            runs.KeyTakeovers.TryFindOlder(last, out var takeover);
-            claim = new KeyClaim(takeover.Older, takeover.Terms, takeover.MustWait, inheritedOwner, Replaced: last);
+            runs.KeyTakeovers.TryFindByNewerRun(holder, out var takeover);
+            claim = new UniqueKeyClaim(takeover.OlderRunSeq, takeover.OlderRunTerms, takeover.NewerMustWait, inheritedOwner, ReplacedJobSeq: holder);
             return null;
         }
 
@@ -55,39 +55,39 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
     }
 
     /// <summary>Whether the last job to acquire this job's unique key is still live.</summary>
-    public bool IsTaken(in JobRecord job) =>
-        job.Spec.Unique is { } rule && TryFindHolder(job.Namespace, rule.Key.Span, out _, out _);
+    public bool IsKeyHeld(in JobRecord job) =>
+        job.Spec.Unique is { } rule && TryFindHolder(job.NamespaceId, rule.Key.Span, out _, out _);
 
     /// <summary>Assigns the unique key to a job that has just become live.</summary>
-    public void Acquire(in JobRecord job, in KeyClaim claim = default)
+    public void AcquireKey(in JobRecord job, in UniqueKeyClaim claim = default)
     {
         if (job.Spec.Unique is not { } rule)
         {
             return;
         }
 
-        var key = JobIds.UniqueKeyOf(entry.HashKey, job.Namespace, rule.Key.Span);
-        reads.Put(new NameRecord { Key = key, Seq = job.Seq, ContentHash = KeyTerms.Of(rule).Bits });
-        if (claim.Running > 0)
+        var key = JobIds.HashUniqueKey(entry.HashKey, job.NamespaceId, rule.Key.Span);
+        reads.Put(new NameRecord { LookupKey = key, JobSeq = job.Seq, ContentHash = UniqueKeyTerms.FromRule(rule).PackedBits });
+        if (claim.LeasedHolderSeq > 0)
         {
-            runs.KeyTakeovers.Set(new UniqueKeyTakeover(claim.Running, job.Seq, claim.MustWait, key, claim.Terms));
+            runs.KeyTakeovers.Set(new UniqueKeyTakeover(claim.LeasedHolderSeq, job.Seq, claim.MustWaitForHolder, key, claim.HolderTerms));
         }
     }
 
     /// <summary>Finds the last job to acquire a key; false if there is none, or it has finished.</summary>
-    public bool TryFindHolder(uint space, ReadOnlySpan<byte> name, out long seq, out KeyTerms terms)
+    public bool TryFindHolder(uint space, ReadOnlySpan<byte> name, out long seq, out UniqueKeyTerms terms)
     {
-        var isKnown = reads.TryGetName(JobIds.UniqueKeyOf(entry.HashKey, space, name), out var key);
-        (seq, terms) = (key.Seq, new KeyTerms(key.ContentHash));
-        return isKnown && runs.Live[key.Seq];
+        var isKnown = reads.TryGetName(JobIds.HashUniqueKey(entry.HashKey, space, name), out var key);
+        (seq, terms) = (key.JobSeq, new UniqueKeyTerms(key.ContentHash));
+        return isKnown && runs.LiveSeqs[key.JobSeq];
     }
 }
 
 /// <summary>What happens to other jobs when a new job takes their unique key.</summary>
-/// <param name="Running">The leased job whose key is taken over; 0 for none.</param>
-/// <param name="Terms">The terms on which the leased job holds the key.</param>
-/// <param name="MustWait">Whether the new job must wait for the leased job to finish.</param>
+/// <param name="LeasedHolderSeq">The leased job whose key is taken over; 0 for none.</param>
+/// <param name="HolderTerms">The terms on which the leased job holds the key.</param>
+/// <param name="MustWaitForHolder">Whether the new job must wait for the leased job to finish.</param>
 /// <param name="InheritedOwner">The owner that keeps the key when an operator replaces its job; 0 for none.</param>
-/// <param name="Replaced">The job that the new job replaces; 0 for none.</param>
-internal readonly record struct KeyClaim(
-    long Running, KeyTerms Terms, bool MustWait, long InheritedOwner, long Replaced = 0);
+/// <param name="ReplacedJobSeq">The job that the new job replaces; 0 for none.</param>
+internal readonly record struct UniqueKeyClaim(
+    long LeasedHolderSeq, UniqueKeyTerms HolderTerms, bool MustWaitForHolder, long InheritedOwner, long ReplacedJobSeq = 0);

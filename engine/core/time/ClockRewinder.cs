@@ -15,62 +15,62 @@ internal sealed class ClockRewinder(
     ReadyRuns ready,
     ScheduleTable schedules) : ISnapshotPart, IDisposable
 {
-    private const int AllPlanned = -1;
+    private const int ReplanDoneSentinel = -1;
 
     // Runs that the rewind moved from Ready back to Scheduled and that have no row to record it. Only needed during the
     // scan after a rewind.
-    private SeqBits _rescheduled = new();
+    private SeqBits _rescheduledSeqs = new();
 
     // These four fields describe the current rewind: its size in ms, the clock era that it ended, and the first and
     // last run sequence numbers of that era.
-    private long _byMs;
-    private int _era;
-    private long _firstSeq;
-    private long _lastSeq;
+    private long _rewindMs;
+    private int _endedClockEra;
+    private long _eraFirstSeq;
+    private long _eraLastSeq;
 
     // Tickets of runs that were ready before the rewind are scanned first. _firedLeft counts those still to scan, and
     // _firedToMs is the timing wheel's time before the rewind.
-    private long _firedLeft;
-    private long _firedToMs;
-    private int _nextSchedule = AllPlanned;
+    private long _readyTicketsToScan;
+    private long _wheelTimeBeforeMs;
+    private int _nextScheduleSlot = ReplanDoneSentinel;
 
     /// <summary>Whether any tickets or schedules remain to be scanned.</summary>
-    public bool IsUnfinished => runs.Wheel.IsDisplaced || _nextSchedule != AllPlanned;
+    public bool IsScanUnfinished => runs.TimingWheel.IsDisplaced || _nextScheduleSlot != ReplanDoneSentinel;
 
     /// <summary>
     /// Whether a run without a row is still ready although its due time is now in the future. This is the case if it
     /// became ready before the rewind and the scan has not reached it yet.
     /// </summary>
     public bool IsStillReady(in Ticket run) =>
-        _firedLeft > 0 && run.Seq <= _lastSeq && run.Due <= _firedToMs && !_rescheduled[run.Seq];
+        _readyTicketsToScan > 0 && run.Seq <= _eraLastSeq && run.Due <= _wheelTimeBeforeMs && !_rescheduledSeqs[run.Seq];
 
     /// <summary>Starts the scan after a rewind. Call <see cref="ContinueScan"/> until it finishes.</summary>
     /// <param name="byMs">How far the clock was rewound.</param>
-    /// <param name="ended">The clock era before the rewind, and the sequence number of that era's first run.</param>
-    public void Begin(long byMs, (int Era, long FirstSeq) ended)
+    /// <param name="endedEra">The clock era before the rewind, and the sequence number of that era's first run.</param>
+    public void BeginScan(long byMs, (int Era, long FirstSeq) endedEra)
     {
-        Invariant.Holds(!IsUnfinished);
-        (_byMs, (_era, _firstSeq), _lastSeq) = (byMs, ended, runs.LastSeq);
-        var fired = new TicketList(pool);
-        ready.Drain(fired);
-        (_firedLeft, _firedToMs) = (fired.Count, runs.Wheel.Time);
-        runs.Wheel.Rewind(Math.Min(runs.Wheel.Time, entry.ClockMs), fired);
-        _nextSchedule = 0;
+        Invariant.Holds(!IsScanUnfinished);
+        (_rewindMs, (_endedClockEra, _eraFirstSeq), _eraLastSeq) = (byMs, endedEra, runs.LastSeq);
+        var readyTickets = new TicketList(pool);
+        ready.DrainTickets(readyTickets);
+        (_readyTicketsToScan, _wheelTimeBeforeMs) = (readyTickets.Count, runs.TimingWheel.Time);
+        runs.TimingWheel.Rewind(Math.Min(runs.TimingWheel.Time, entry.ClockMs), readyTickets);
+        _nextScheduleSlot = 0;
 
         // Runs behind the head of an ordered key are put back at once, so that no new run can get between them.
         var ordered = new TicketList(pool);
-        ready.DrainOrdered(ordered);
+        ready.DrainOrderedTickets(ordered);
         var noLongerDue = new List<long>();
         while (ordered.Count > 0)
         {
             var ticket = ordered.RemoveFirst();
-            if (runs.IsReadyFor(in ticket) && ready.IsBehindHead(in ticket) && !ReinsertFired(in ticket))
+            if (runs.IsReadyTicketValid(in ticket) && ready.IsWaitingBehindHead(in ticket) && !ReinsertReadyTicket(in ticket))
             {
                 noLongerDue.Add(ticket.Seq);
             }
         }
 
-        noLongerDue.ForEach(seq => ready.ReleaseHead(seq, isForced: false));
+        noLongerDue.ForEach(seq => ready.ReleaseKeyHead(seq, isForced: false));
     }
 
     /// <summary>
@@ -79,64 +79,64 @@ internal sealed class ClockRewinder(
     /// </summary>
     public bool ContinueScan()
     {
-        while (runs.Wheel.IsDisplaced)
+        while (runs.TimingWheel.IsDisplaced)
         {
-            if (!entry.TrySpend(1))
+            if (!entry.TrySpendWorkUnits(1))
             {
                 return false;
             }
 
-            runs.Wheel.TryTakeDisplaced(out var ticket);
-            if (_firedLeft == 0)
+            runs.TimingWheel.TryTakeDisplaced(out var ticket);
+            if (_readyTicketsToScan == 0)
             {
-                PutBack(in ticket);
+                ReinsertWheelTicket(in ticket);
                 continue;
             }
 
-            if (runs.IsReadyFor(in ticket) && !ReinsertFired(in ticket))
+            if (runs.IsReadyTicketValid(in ticket) && !ReinsertReadyTicket(in ticket))
             {
-                ready.ReleaseHead(ticket.Seq, isForced: false);
+                ready.ReleaseKeyHead(ticket.Seq, isForced: false);
             }
 
-            _firedLeft--;
-            if (_firedLeft == 0)
+            _readyTicketsToScan--;
+            if (_readyTicketsToScan == 0)
             {
-                _rescheduled.Dispose();
-                _rescheduled = new SeqBits();
+                _rescheduledSeqs.Dispose();
+                _rescheduledSeqs = new SeqBits();
             }
         }
 
-        return PlanSchedules();
+        return ReplanSchedules();
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _byMs = fields.Serialize(_byMs);
-        _era = fields.Serialize(_era);
-        _firstSeq = fields.Serialize(_firstSeq);
-        _lastSeq = fields.Serialize(_lastSeq);
-        _firedLeft = fields.Serialize(_firedLeft);
-        _firedToMs = fields.Serialize(_firedToMs);
-        _nextSchedule = fields.Serialize(_nextSchedule);
-        fields.Serialize(_rescheduled);
+        _rewindMs = fields.Serialize(_rewindMs);
+        _endedClockEra = fields.Serialize(_endedClockEra);
+        _eraFirstSeq = fields.Serialize(_eraFirstSeq);
+        _eraLastSeq = fields.Serialize(_eraLastSeq);
+        _readyTicketsToScan = fields.Serialize(_readyTicketsToScan);
+        _wheelTimeBeforeMs = fields.Serialize(_wheelTimeBeforeMs);
+        _nextScheduleSlot = fields.Serialize(_nextScheduleSlot);
+        fields.Serialize(_rescheduledSeqs);
     }
 
-    public void Dispose() => _rescheduled.Dispose();
+    public void Dispose() => _rescheduledSeqs.Dispose();
 
-    private bool PlanSchedules()
+    private bool ReplanSchedules()
     {
-        while (_nextSchedule != AllPlanned)
+        while (_nextScheduleSlot != ReplanDoneSentinel)
         {
-            if (!entry.TrySpend(Limits.UnitsPerOccurrence))
+            if (!entry.TrySpendWorkUnits(Limits.WorkUnitsPerOccurrence))
             {
                 return false;
             }
 
-            var slot = schedules.Next(_nextSchedule);
-            _nextSchedule = slot < 0 ? AllPlanned : slot + 1;
+            var slot = schedules.FindNextUsedSlot(_nextScheduleSlot);
+            _nextScheduleSlot = slot < 0 ? ReplanDoneSentinel : slot + 1;
             if (slot >= 0)
             {
-                schedules.Replan(slot, _era);
+                schedules.ReplanAfterRewind(slot, _endedClockEra);
             }
         }
 
@@ -144,17 +144,17 @@ internal sealed class ClockRewinder(
     }
 
     // Returns whether the run is still ready.
-    private bool ReinsertFired(in Ticket ticket)
+    private bool ReinsertReadyTicket(in Ticket ticket)
     {
         var queue = queues[ticket.Queue];
         if (ticket.Due <= entry.ClockMs)
         {
-            ready.PutBack(queue, in ticket);
+            ready.ReinsertTicket(queue, in ticket);
             return true;
         }
 
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
-        if (hasRow ? runs[slot].DelayEra == RunRow.Immediate || runs[slot].DelayEra == _era : StaysReady(in ticket))
+        if (hasRow ? runs[slot].DueClockEra == RunRow.ImmediateDueEra || runs[slot].DueClockEra == _endedClockEra : StaysReadyAfterRewind(in ticket))
         {
             // The run's due time moves back with the clock, so add a row to override the stale time in its stored
             // record. A plain run submitted without a delay needs no row, because it is ready regardless of that time.
@@ -165,52 +165,52 @@ internal sealed class ClockRewinder(
 
             if (hasRow)
             {
-                RewindRow(slot, ticket.Due);
+                RewindDueTime(slot, ticket.Due);
             }
 
-            ready.PutBack(queue, ticket.At(Math.Max(0, ticket.Due - _byMs)));
+            ready.ReinsertTicket(queue, ticket.At(Math.Max(0, ticket.Due - _rewindMs)));
             return true;
         }
 
         // If the run has a row, use the row's ticket, so that the timing wheel delivers it individually. Only runs
         // without a row may be delivered in bulk.
         var waiting = hasRow ? runs[slot].Ticket : ticket;
-        if (!ready.TryLeaveOrder(queue, in ticket))
+        if (!ready.TryRemoveWaitingRun(queue, in ticket))
         {
-            ready.Leave(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
+            ready.UncountReadyRun(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
         }
 
-        queues.CountScheduled(queue, ticket.Due, 1);
+        queues.AdjustScheduledCount(queue, ticket.Due, 1);
         if (hasRow)
         {
             runs.MarkScheduled(slot);
         }
-        else if (runs.ScheduleOf(ticket.Seq) != 0)
+        else if (runs.GetScheduleId(ticket.Seq) != 0)
         {
             // This run needs a row in the run table, because a schedule run without one is assumed to be ready.
             runs.AddRow(in ticket, RunState.Scheduled);
         }
         else
         {
-            _rescheduled.Set(ticket.Seq);
+            _rescheduledSeqs.Set(ticket.Seq);
         }
 
-        runs.Wheel.PutBack(in waiting);
+        runs.TimingWheel.PutBack(in waiting);
         return false;
     }
 
-    private bool StaysReady(in Ticket ticket) => ticket.Basis == DueTimeBase.Now || IsDelayInRewoundEra(in ticket);
+    private bool StaysReadyAfterRewind(in Ticket ticket) => ticket.Basis == DueTimeBase.Now || IsDelayInRewoundEra(in ticket);
 
     private bool IsDelayInRewoundEra(in Ticket ticket) =>
-        ticket.Basis == DueTimeBase.Delay && ticket.Seq >= _firstSeq && ticket.Seq <= _lastSeq;
+        ticket.Basis == DueTimeBase.Delay && ticket.Seq >= _eraFirstSeq && ticket.Seq <= _eraLastSeq;
 
-    private void PutBack(in Ticket ticket)
+    private void ReinsertWheelTicket(in Ticket ticket)
     {
         if (ticket.Kind is TicketKind.Job or TicketKind.Retry)
         {
             if (!TryRewindDelay(in ticket))
             {
-                runs.Wheel.PutBack(in ticket);
+                runs.TimingWheel.PutBack(in ticket);
             }
 
             return;
@@ -218,8 +218,8 @@ internal sealed class ClockRewinder(
 
         // A completed backfill's cleanup timer is relative, so it moves back with the clock. All other timers are
         // absolute and stay unchanged.
-        runs.Wheel.PutBack(ticket.Kind == TicketKind.DoneBackfill
-            ? ticket.At(Math.Max(ticket.Due - _byMs, runs.Wheel.Time + 1))
+        runs.TimingWheel.PutBack(ticket.Kind == TicketKind.DoneBackfill
+            ? ticket.At(Math.Max(ticket.Due - _rewindMs, runs.TimingWheel.Time + 1))
             : ticket);
     }
 
@@ -230,39 +230,39 @@ internal sealed class ClockRewinder(
     private bool TryRewindDelay(in Ticket ticket)
     {
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
-        if (!runs.Live[ticket.Seq] || ticket.Due == Ticket.DueMax
-            || !(hasRow ? runs[slot].DelayEra == _era && runs.IsWaitingFor(in ticket) : IsDelayInRewoundEra(in ticket)))
+        if (!runs.LiveSeqs[ticket.Seq] || ticket.Due == Ticket.DueMax
+            || !(hasRow ? runs[slot].DueClockEra == _endedClockEra && runs.IsWheelTicketValid(in ticket) : IsDelayInRewoundEra(in ticket)))
         {
             return false;
         }
 
         var queue = queues[ticket.Queue];
-        queues.CountScheduled(queue, ticket.Due, -1);
+        queues.AdjustScheduledCount(queue, ticket.Due, -1);
         slot = hasRow ? slot : runs.AddRow(in ticket, RunState.Scheduled);
-        RewindRow(slot, ticket.Due);
+        RewindDueTime(slot, ticket.Due);
         var moved = runs[slot].Ticket;
-        if (moved.Due > runs.Wheel.Time)
+        if (moved.Due > runs.TimingWheel.Time)
         {
-            queues.CountScheduled(queue, moved.Due, 1);
-            runs.Wheel.PutBack(in moved);
+            queues.AdjustScheduledCount(queue, moved.Due, 1);
+            runs.TimingWheel.PutBack(in moved);
         }
         else
         {
             runs.MarkReady(slot);
-            ready.Add(queue, in moved);
+            ready.AddRun(queue, in moved);
         }
 
         return true;
     }
 
-    private void RewindRow(int slot, long dueMs)
+    private void RewindDueTime(int slot, long dueMs)
     {
-        ref var row = ref runs.Change(slot);
-        row.DueMs = Math.Max(0, dueMs - _byMs);
+        ref var row = ref runs.EditRow(slot);
+        row.DueMs = Math.Max(0, dueMs - _rewindMs);
         row.FirstDueMs = Math.Min(row.FirstDueMs, row.DueMs);
 
         // Tag the delay with the new era, in case the clock is still wrong and is rewound again.
-        row.DelayEra = row.DelayEra == RunRow.Immediate ? RunRow.Immediate : entry.Era;
-        runs.StartDeadlines.Arm(slot);
+        row.DueClockEra = row.DueClockEra == RunRow.ImmediateDueEra ? RunRow.ImmediateDueEra : entry.ClockEra;
+        runs.StartDeadlines.SetTimer(slot);
     }
 }

@@ -13,30 +13,30 @@ internal sealed class DueTicketHandler(RunTable runs, QueueTable queues, ReadyRu
     {
         if (ticket.Kind == TicketKind.StartDeadline)
         {
-            runs.StartDeadlines.Fire(in ticket);
+            runs.StartDeadlines.OnTimerFired(in ticket);
         }
         else if (ticket.Kind is TicketKind.Schedule or TicketKind.DoneBackfill)
         {
-            schedules.Timers.Fired.Append(in ticket);
+            schedules.Timers.FiredTimers.Append(in ticket);
         }
-        else if (runs.IsWaitingFor(in ticket))
+        else if (runs.IsWheelTicketValid(in ticket))
         {
             if (runs.TryGetSlot(ticket.Seq, out var slot))
             {
                 runs.MarkReady(slot);
             }
 
-            runs.ReportChange(ticket.Seq);
+            runs.NotifyWatchers(ticket.Seq);
             var queue = queues[ticket.Queue];
-            queues.CountScheduled(queue, ticket.Due, -1);
-            ready.Add(queue, in ticket);
+            queues.AdjustScheduledCount(queue, ticket.Due, -1);
+            ready.AddRun(queue, in ticket);
         }
     }
 
     public void DueTogether(uint queue, int priority, TicketList tickets, long live)
     {
-        queues.CountScheduled(queues[queue], runs.Wheel.Time + 1, -live);
-        ready.AddAll(queues[queue], priority, tickets, live);
-        runs.ReportChange(StateChange.AnyRun);
+        queues.AdjustScheduledCount(queues[queue], runs.TimingWheel.Time + 1, -live);
+        ready.AddPlainRuns(queues[queue], priority, tickets, live);
+        runs.NotifyWatchers(StateChange.AnyRunSeq);
     }
 }

@@ -4,7 +4,7 @@ namespace Sched.Engine;
 internal interface ITimedPart
 {
     /// <summary>Whether work is left over from an earlier log entry.</summary>
-    bool IsUnfinished { get; }
+    bool HasLeftoverWork { get; }
 
     /// <summary>
     /// When the next work is due. <see cref="long.MaxValue"/> if never, or if a wheel timer tracks it.

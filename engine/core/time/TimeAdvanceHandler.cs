@@ -11,7 +11,7 @@ internal sealed class TimeAdvanceHandler(
     RunTable runs,
     RunHistory history,
     ClockRewinder clockRewinder,
-    DueTicketHandler due,
+    DueTicketHandler dueHandler,
     ITimedPart[] parts,
     Action[] cleanups)
 {
@@ -23,69 +23,69 @@ internal sealed class TimeAdvanceHandler(
     {
         get
         {
-            var next = IsUnfinished || history.HasExpiredPayloads() ? 0 : runs.Wheel.NextDue;
+            var next = HasLeftoverWork || history.HasExpiredPayloads() ? 0 : runs.TimingWheel.NextDue;
             foreach (var part in parts)
             {
                 next = Math.Min(next, part.NextDueMs);
             }
 
-            return next > Limits.DueMsMax ? long.MaxValue : Math.Max(next, runs.Wheel.Time + 1);
+            return next > Limits.MaxDueMs ? long.MaxValue : Math.Max(next, runs.TimingWheel.Time + 1);
         }
     }
 
-    private bool IsUnfinished => clockRewinder.IsUnfinished || Array.Exists(parts, static part => part.IsUnfinished);
+    private bool HasLeftoverWork => clockRewinder.IsScanUnfinished || Array.Exists(parts, static part => part.HasLeftoverWork);
 
     public Result Advance(AdvanceTime advance)
     {
         if (!clockRewinder.ContinueScan())
         {
-            return Result.Of(ResultCode.Partial, runs.Wheel.Time);
+            return Result.FromCode(ResultCode.Partial, runs.TimingWheel.Time);
         }
 
-        var fromMs = runs.Wheel.Time;
-        var target = Math.Clamp(Math.Min(advance.ToMs, entry.ClockMs), runs.Wheel.Time, Ticket.DueMax);
-        if (target > runs.Wheel.Time && entry.UnitsLeft > 0)
+        var fromMs = runs.TimingWheel.Time;
+        var target = Math.Clamp(Math.Min(advance.ToMs, entry.ClockMs), runs.TimingWheel.Time, Ticket.DueMax);
+        if (target > runs.TimingWheel.Time && entry.WorkUnitsLeft > 0)
         {
-            var units = runs.Wheel.Advance(target, entry.UnitsLeft, due);
-            Invariant.Holds(units <= entry.UnitsLeft);
-            entry.Spend(units);
+            var units = runs.TimingWheel.Advance(target, entry.WorkUnitsLeft, dueHandler);
+            Invariant.Holds(units <= entry.WorkUnitsLeft);
+            entry.SpendWorkUnits(units);
         }
 
-        var isDone = runs.Wheel.Time == target && Array.TrueForAll(parts, static part => part.DoDueWork());
-        history.PurgePayloads(runs.Wheel.Time - fromMs);
+        var isDone = runs.TimingWheel.Time == target && Array.TrueForAll(parts, static part => part.DoDueWork());
+        history.PurgeExpiredPayloads(runs.TimingWheel.Time - fromMs);
         Array.ForEach(cleanups, static cleanup => cleanup());
-        return Result.Of(isDone ? ResultCode.Done : ResultCode.Partial, runs.Wheel.Time);
+        return Result.FromCode(isDone ? ResultCode.Done : ResultCode.Partial, runs.TimingWheel.Time);
     }
 
     /// <summary>Steps the clock forward to correct it. Leases keep their remaining time.</summary>
-    public Result Step(StepTime step)
+    public Result StepClockForward(StepTime step)
     {
-        var target = Math.Clamp(step.ToMs, entry.ClockMs, Limits.DueMsMax);
-        entry.Step(target, runs.LastSeq, history.LastOutcome);
-        return Result.Of(ResultCode.Done, entry.ClockMs);
+        var target = Math.Clamp(step.ToMs, entry.ClockMs, Limits.MaxDueMs);
+        entry.StepClockForward(target, runs.LastSeq, history.LastOutcomeNumber);
+        return Result.FromCode(ResultCode.Done, entry.ClockMs);
     }
 
     /// <summary>
     /// Rewinds the clock. Idempotent. Returns Partial while time-driven work is pending; the command must then be
     /// proposed again.
     /// </summary>
-    public Result Rewind(RewindTime rewind)
+    public Result RewindClock(RewindTime rewind)
     {
-        if (rewind.Number != entry.Rewinds || rewind.ByMs <= 0 || rewind.ByMs > entry.ClockMs)
+        if (rewind.Number != entry.ClockRewindCount || rewind.ByMs <= 0 || rewind.ByMs > entry.ClockMs)
         {
-            return Result.Of(ResultCode.StepRejected, entry.ClockMs);
+            return Result.FromCode(ResultCode.StepRejected, entry.ClockMs);
         }
 
-        if (IsUnfinished || runs.Wheel.IsPartlyFired)
+        if (HasLeftoverWork || runs.TimingWheel.IsPartlyFired)
         {
-            return Result.Of(ResultCode.Partial, entry.ClockMs);
+            return Result.FromCode(ResultCode.Partial, entry.ClockMs);
         }
 
-        var ended = (entry.Era, entry.EraFirstSeq);
-        entry.Rewind(rewind.ByMs, runs.LastSeq, history.LastOutcome);
-        clockRewinder.Begin(rewind.ByMs, ended);
-        history.BeginSegment();
+        var endedEra = (entry.ClockEra, entry.EraFirstRunSeq);
+        entry.RewindClock(rewind.ByMs, runs.LastSeq, history.LastOutcomeNumber);
+        clockRewinder.BeginScan(rewind.ByMs, endedEra);
+        history.BeginRewindSegment();
         clockRewinder.ContinueScan();
-        return Result.Of(ResultCode.Done, entry.ClockMs);
+        return Result.FromCode(ResultCode.Done, entry.ClockMs);
     }
 }

@@ -8,21 +8,21 @@ namespace Sched.Engine;
 internal sealed class WheelSweeper(RunTable runs, ScheduleTable schedules)
 {
     // Allow this many extra stale tickets (1 MiB) before sweeping, so that a small wheel is never swept.
-    private const int SurplusTicketsMax = 65_536;
+    private const int MaxSurplusTickets = 65_536;
 
     // Detects duplicate tickets in the bucket being swept.
-    private DuplicateTickets? _duplicates;
+    private DuplicateTickets? _duplicateDetector;
 
     /// <summary>Sweeps some buckets if the wheel has far more tickets than its jobs and schedules need.</summary>
     public void SweepIfWasteful()
     {
-        if (runs.Wheel.SweepableCount > (2 * (runs.Live.Count + schedules.TimersMax)) + SurplusTicketsMax)
+        if (runs.TimingWheel.SweepableCount > (2 * (runs.LiveSeqs.Count + schedules.MaxTimerCount)) + MaxSurplusTickets)
         {
-            runs.Wheel.Sweep(IsNeeded, EndBucket);
+            runs.TimingWheel.Sweep(IsTicketNeeded, OnBucketSwept);
         }
     }
 
-    private bool IsNeeded(in Ticket ticket)
+    private bool IsTicketNeeded(in Ticket ticket)
     {
         // A job without a row has never been changed, so its ticket cannot be stale.
         if (ticket.Kind is not (TicketKind.Schedule or TicketKind.DoneBackfill) && !runs.TryGetSlot(ticket.Seq, out _))
@@ -34,15 +34,15 @@ internal sealed class WheelSweeper(RunTable runs, ScheduleTable schedules)
         {
             TicketKind.Schedule => schedules.NeedsTimer(ticket.Seq, ticket.Due),
             TicketKind.DoneBackfill => schedules.TryGetSlot(ticket.Seq, out _),
-            TicketKind.StartDeadline => runs.StartDeadlines.IsCurrent(in ticket),
-            _ => runs.IsWaitingFor(in ticket),
+            TicketKind.StartDeadline => runs.StartDeadlines.IsTimerCurrent(in ticket),
+            _ => runs.IsWheelTicketValid(in ticket),
         };
-        return isCurrent && (_duplicates ??= new DuplicateTickets()).TryAdd(in ticket);
+        return isCurrent && (_duplicateDetector ??= new DuplicateTickets()).TryAdd(in ticket);
     }
 
-    private void EndBucket()
+    private void OnBucketSwept()
     {
-        _duplicates?.Dispose();
-        _duplicates = null;
+        _duplicateDetector?.Dispose();
+        _duplicateDetector = null;
     }
 }

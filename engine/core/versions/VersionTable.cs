@@ -7,24 +7,24 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISnapshotPart, IDisposable
 {
-    private const int ExpiredPerEntry = 1_024;
+    private const int MaxExpiredPerEntry = 1_024;
 
     private readonly PagedTable<VersionRow> _rows = new();
-    private readonly SeqIndex _slots = new();
-    private int _oldest = -1;
-    private int _newest = -1;
+    private readonly SeqIndex _slotByNameHash = new();
+    private int _oldestSlot = -1;
+    private int _newestSlot = -1;
 
-    public VersionStamp StampForKey(NamespaceState space, ReadOnlySpan<byte> key, long version, long owner) =>
+    public VersionStamp CreateKeyStamp(NamespaceState space, ReadOnlySpan<byte> key, long version, long owner) =>
         CreateStamp(space, isSchedule: false, key, version, owner);
 
-    public VersionStamp StampForSchedule(NamespaceState space, ReadOnlySpan<byte> name, long version, long owner) =>
+    public VersionStamp CreateScheduleStamp(NamespaceState space, ReadOnlySpan<byte> name, long version, long owner) =>
         CreateStamp(space, isSchedule: true, name, version, owner);
 
     public bool IsSuperseded(in VersionStamp stamp) =>
-        _slots.TryGet(stamp.Name, out var slot) && _rows.Peek(slot).Version >= stamp.Version;
+        _slotByNameHash.TryGetSlot(stamp.NameHash, out var slot) && _rows.GetReadOnly(slot).Version >= stamp.Version;
 
     /// <summary>Whether recording the version would add a row.</summary>
-    public bool IsNew(in VersionStamp stamp) => !stamp.IsNone && !_slots.TryGet(stamp.Name, out _);
+    public bool NeedsNewRow(in VersionStamp stamp) => !stamp.IsNone && !_slotByNameHash.TryGetSlot(stamp.NameHash, out _);
 
     /// <summary>
     /// Checks the quotas for an operation that neither submits nor removes anything. A new row counts as a submission.
@@ -32,12 +32,12 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     /// <param name="space">The version's namespace.</param>
     /// <param name="stamp">The version.</param>
     /// <param name="needsBytes">Whether the byte quota can reject a new row.</param>
-    public ResultCode CapacityFor(NamespaceState space, in VersionStamp stamp, bool needsBytes = true) =>
-        IsNew(in stamp)
-        && space.CapacityForChange(needsBytes ? Limits.VersionBytes : 0, entry.SteadyMs)
-            is not ResultCode.Done and var full
-            ? full
-            : CapacityForRow(space, in stamp);
+    public ResultCode CheckQuotas(NamespaceState space, in VersionStamp stamp, bool needsBytes = true) =>
+        NeedsNewRow(in stamp)
+        && space.CheckChangeQuotas(needsBytes ? Limits.QuotaBytesPerVersion : 0, entry.SteadyMs)
+            is not ResultCode.Done and var rejection
+            ? rejection
+            : CheckRowQuota(space, in stamp);
 
     /// <summary>Checks only the number of versions.</summary>
     /// <param name="space">The version's namespace.</param>
@@ -46,17 +46,17 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     /// Whether the operation cancels a job or deletes a schedule. It may then use twice the quota, so that a full
     /// namespace can be emptied, but creating and removing in a loop cannot add versions without bound.
     /// </param>
-    public ResultCode CapacityForRow(NamespaceState space, in VersionStamp stamp, bool isRemoval = false) =>
-        !IsNew(in stamp) ? ResultCode.Done
-        : _rows.Count >= Limits.JobsMax ? ResultCode.TooManyJobs
-        : space.Versions >= space.Quotas.Versions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
+    public ResultCode CheckRowQuota(NamespaceState space, in VersionStamp stamp, bool isRemoval = false) =>
+        !NeedsNewRow(in stamp) ? ResultCode.Done
+        : _rows.Count >= Limits.MaxLiveJobs ? ResultCode.TooManyJobs
+        : space.RetainedVersionCount >= space.Quotas.MaxVersions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
         : ResultCode.Done;
 
     /// <summary>Records the version of an operation that was applied. Does nothing if it has no version.</summary>
     /// <param name="space">The version's namespace.</param>
     /// <param name="stamp">The version.</param>
     /// <param name="isSubmission">Whether a new row counts toward the submission rate.</param>
-    public void Record(NamespaceState space, in VersionStamp stamp, bool isSubmission)
+    public void RecordVersion(NamespaceState space, in VersionStamp stamp, bool isSubmission)
     {
         if (stamp.IsNone)
         {
@@ -64,13 +64,13 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         }
 
         Invariant.Holds(!IsSuperseded(in stamp));
-        if (_slots.TryGet(stamp.Name, out var known))
+        if (_slotByNameHash.TryGetSlot(stamp.NameHash, out var existingSlot))
         {
-            Remove(known);
+            RemoveRow(existingSlot);
         }
         else if (isSubmission)
         {
-            space.CountSubmits(entry.SteadyMs);
+            space.ChargeSubmitRate(entry.SteadyMs);
         }
 
         // One entry can add more rows than it expires at its start, so each new row also removes an expired row.
@@ -78,69 +78,69 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         var slot = _rows.Add();
         _rows[slot] = new VersionRow
         {
-            Name = stamp.Name,
+            NameHash = stamp.NameHash,
             Version = stamp.Version,
-            ExpiresMs = entry.SteadyMs + Limits.VersionKeptMs,
-            Namespace = space.Number,
-            Previous = _newest,
-            Next = -1,
+            ExpiresMs = entry.SteadyMs + Limits.KeyVersionRetentionMs,
+            NamespaceId = space.Number,
+            PreviousSlot = _newestSlot,
+            NextSlot = -1,
         };
-        Link(_newest, slot);
-        _newest = slot;
-        Index(slot);
-        entry.ToggleStateHash(HashOf(slot));
+        LinkRows(_newestSlot, slot);
+        _newestSlot = slot;
+        IndexRow(slot);
+        entry.ToggleStateHash(ComputeRowHash(slot));
     }
 
-    public void RemoveExpired(int countMax = ExpiredPerEntry)
+    public void RemoveExpired(int countMax = MaxExpiredPerEntry)
     {
-        for (var i = 0; i < countMax && _oldest >= 0 && _rows.Peek(_oldest).ExpiresMs <= entry.SteadyMs; i++)
+        for (var i = 0; i < countMax && _oldestSlot >= 0 && _rows.GetReadOnly(_oldestSlot).ExpiresMs <= entry.SteadyMs; i++)
         {
-            Remove(_oldest);
+            RemoveRow(_oldestSlot);
         }
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _oldest = fields.Serialize(_oldest);
-        _newest = fields.Serialize(_newest);
-        fields.Serialize(_rows, Index);
+        _oldestSlot = fields.Serialize(_oldestSlot);
+        _newestSlot = fields.Serialize(_newestSlot);
+        fields.Serialize(_rows, IndexRow);
     }
 
     public void Dispose()
     {
         _rows.Dispose();
-        _slots.Dispose();
+        _slotByNameHash.Dispose();
     }
 
     private VersionStamp CreateStamp(
         NamespaceState space, bool isSchedule, ReadOnlySpan<byte> name, long version, long owner) =>
         version == 0
             ? default
-            : new VersionStamp(JobIds.VersionNameOf(entry.HashKey, space.Number, isSchedule, owner, name), version);
+            : new VersionStamp(JobIds.HashVersionName(entry.HashKey, space.Number, isSchedule, owner, name), version);
 
-    private void Index(int slot)
+    private void IndexRow(int slot)
     {
-        ref readonly var row = ref _rows.Peek(slot);
-        _slots.Add(row.Name, slot);
-        queues.Namespace(row.Namespace).Versions++;
+        ref readonly var row = ref _rows.GetReadOnly(slot);
+        _slotByNameHash.Add(row.NameHash, slot);
+        queues.GetNamespace(row.NamespaceId).RetainedVersionCount++;
     }
 
-    private void Remove(int slot)
+    private void RemoveRow(int slot)
     {
-        var row = _rows.Peek(slot);
-        entry.ToggleStateHash(HashOf(slot));
-        Link(row.Previous, row.Next);
-        _slots.Remove(row.Name);
+        var row = _rows.GetReadOnly(slot);
+        entry.ToggleStateHash(ComputeRowHash(slot));
+        LinkRows(row.PreviousSlot, row.NextSlot);
+        _slotByNameHash.Remove(row.NameHash);
         _rows.Remove(slot);
-        queues.Namespace(row.Namespace).Versions--;
+        queues.GetNamespace(row.NamespaceId).RetainedVersionCount--;
     }
 
     // Makes two rows neighbors. A slot of -1 stands for the start or the end of the list.
-    private void Link(int previous, int next)
+    private void LinkRows(int previous, int next)
     {
-        (previous < 0 ? ref _oldest : ref _rows[previous].Next) = next;
-        (next < 0 ? ref _newest : ref _rows[next].Previous) = previous;
+        (previous < 0 ? ref _oldestSlot : ref _rows[previous].NextSlot) = next;
+        (next < 0 ? ref _newestSlot : ref _rows[next].PreviousSlot) = previous;
     }
 
-    private ulong HashOf(int slot) => HashMixer.Chain((ulong)_rows.Peek(slot).Name, (ulong)_rows.Peek(slot).Version);
+    private ulong ComputeRowHash(int slot) => HashMixer.Combine((ulong)_rows.GetReadOnly(slot).NameHash, (ulong)_rows.GetReadOnly(slot).Version);
 }

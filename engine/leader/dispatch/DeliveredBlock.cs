@@ -8,7 +8,7 @@ namespace Sched.Leader;
 /// incomplete or redelivered, because the engine would reject a bitmap ack for it.
 /// </param>
 public sealed record DeliveredBlock(
-    uint Queue, string QueueName, string NamespaceName, FencingToken FirstToken, DeliveredRun[] Runs)
+    uint QueueId, string QueueName, string NamespaceName, FencingToken FirstToken, DeliveredRun[] Runs)
 {
     /// <summary>If set, <see cref="Runs"/> is built lazily from these leases.</summary>
     public ColumnarLeases? Columnar { get; init; }
@@ -20,15 +20,15 @@ public sealed record DeliveredBlock(
     } = Runs;
 
     /// <summary>Leases omitted because their job records are corrupt.</summary>
-    internal LeaseView[] Unreadable { get; init; } = [];
+    internal LeaseView[] UnreadableLeases { get; init; } = [];
 
-    public int Count => Columnar?.Leases.Length ?? Runs.Length;
+    public int RunCount => Columnar?.Leases.Length ?? Runs.Length;
 
     /// <summary>
     /// Splits a redelivered block into parts no larger than a normal grant, because workers reject oversized messages.
     /// A first delivery is returned whole.
     /// </summary>
-    public IEnumerable<DeliveredBlock> Split()
+    public IEnumerable<DeliveredBlock> SplitForRedelivery()
     {
         if (!FirstToken.IsNone)
         {
@@ -39,11 +39,11 @@ public sealed record DeliveredBlock(
         var bytes = 0L;
         foreach (var run in Runs)
         {
-            bytes += run.Job.Spec.Bytes;
-            if (parts.Count == 0 || bytes > Limits.BytesPerGrant)
+            bytes += run.Job.Spec.VariableFieldBytes;
+            if (parts.Count == 0 || bytes > Limits.MaxBytesPerGrant)
             {
                 parts.Add([]);
-                bytes = run.Job.Spec.Bytes;
+                bytes = run.Job.Spec.VariableFieldBytes;
             }
 
             parts[^1].Add(run);
@@ -54,12 +54,12 @@ public sealed record DeliveredBlock(
 }
 
 /// <summary>A leased run and its job.</summary>
-/// <param name="RemainingMs">The time in milliseconds until the lease's deadline. Keep-alives do not extend it.</param>
-public sealed record DeliveredRun(LeaseView Lease, JobRecord Job, long RemainingMs)
+/// <param name="LeaseRemainingMs">The time in milliseconds until the lease's deadline. Keep-alives do not extend it.</param>
+public sealed record DeliveredRun(LeaseView Lease, JobRecord Job, long LeaseRemainingMs)
 {
     /// <summary>The name of the job's batch; empty for none.</summary>
-    public string Batch { get; init; } = "";
+    public string BatchName { get; init; } = "";
 
-    public static DeliveredRun At(long nowMs, in LeaseView lease, in JobRecord job, string batch = "") =>
-        new(lease, job, Math.Max(0, lease.DeadlineMs - nowMs)) { Batch = batch };
+    public static DeliveredRun Create(long nowMs, in LeaseView lease, in JobRecord job, string batch = "") =>
+        new(lease, job, Math.Max(0, lease.DeadlineMs - nowMs)) { BatchName = batch };
 }

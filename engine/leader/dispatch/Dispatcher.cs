@@ -9,145 +9,145 @@ namespace Sched.Leader;
 /// have ready jobs, or are about to, are scanned, so idle sessions cost nothing.
 /// </summary>
 internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOptions options)
-    : ILeaderPart, ICommandSource
+    : ILeaderComponent, ICommandSource
 {
     // When a log entry advances time, the dispatcher assumes that JobsEstimated jobs become ready in each of the next
     // queues due, up to NextQueuesMax queues. Any further jobs are granted in the following entry.
-    private const int NextQueuesMax = 64;
-    private const int JobsEstimated = Limits.RunsPerGrant;
+    private const int MaxUpcomingQueues = 64;
+    private const int EstimatedJobsPerDueQueue = Limits.MaxRunsPerGrant;
 
-    private readonly Dictionary<uint, LiveSession> _sessions = [];
-    private readonly Dictionary<uint, QueueDemand> _demands = [];
+    private readonly Dictionary<uint, LiveSession> _sessionsByNumber = [];
+    private readonly Dictionary<uint, QueueDemand> _demandsByQueueId = [];
     private readonly Dictionary<(string Namespace, string Name), QueueDemand> _demandsByName = [];
 
     // The queues that may have ready jobs. They are served round-robin by namespace, then by queue within a namespace.
-    private readonly RoundRobinQueue<uint, QueueDemand> _hot = new();
-    private TaskCompletionSource? _idle;
+    private readonly RoundRobinQueue<uint, QueueDemand> _candidateQueues = new();
+    private TaskCompletionSource? _idleSignal;
 
     /// <summary>Queues that have waiting sessions and may have ready jobs.</summary>
-    public IEnumerable<uint> HotQueues => _hot.Select(static demand => demand.Queue);
+    public IEnumerable<uint> CandidateQueueIds => _candidateQueues.Select(static demand => demand.QueueId);
 
-    public bool HasHotQueues => _hot.Count > 0;
+    public bool HasCandidateQueues => _candidateQueues.Count > 0;
 
     /// <summary>Completes when no queue has both ready jobs and worker sessions waiting for them.</summary>
     public Task WhenIdleAsync() =>
-        HasHotQueues ? (_idle ??= new TaskCompletionSource()).Task : Task.CompletedTask;
+        HasCandidateQueues ? (_idleSignal ??= new TaskCompletionSource()).Task : Task.CompletedTask;
 
     // Clear leftover state: a connection may have been added after the previous term ended.
-    public void Begin(in TermStart start) => End();
+    public void OnTermStarted(in TermStart start) => OnTermEnded();
 
-    public void End()
+    public void OnTermEnded()
     {
-        _sessions.Clear();
-        _demands.Clear();
+        _sessionsByNumber.Clear();
+        _demandsByQueueId.Clear();
         _demandsByName.Clear();
-        _hot.Clear();
+        _candidateQueues.Clear();
         SignalIfIdle();
     }
 
     /// <summary>
     /// Starts offering jobs to a session. Call this when its worker is connected and has announced capacity for jobs.
     /// </summary>
-    public void Join(LiveSession session)
+    public void AddSession(LiveSession session)
     {
-        session.IsFull = false;
-        if (_sessions.TryAdd(session.Number, session))
+        session.HasNoFreeSlots = false;
+        if (_sessionsByNumber.TryAdd(session.Number, session))
         {
-            foreach (var queue in session.Queues)
+            foreach (var queue in session.QueueIds)
             {
-                var demand = DemandOf(queue);
-                demand.Add(session);
-                MarkHot(demand);
+                var demand = GetOrAddDemand(queue);
+                demand.AddSession(session);
+                MarkAsCandidate(demand);
             }
         }
 
-        lanes.Wake();
+        lanes.ScheduleFlush();
     }
 
     /// <summary>Stops offering jobs to a session.</summary>
-    public void Leave(LiveSession session)
+    public void RemoveSession(LiveSession session)
     {
-        if (!_sessions.Remove(session.Number))
+        if (!_sessionsByNumber.Remove(session.Number))
         {
             return;
         }
 
-        foreach (var queue in session.Queues)
+        foreach (var queue in session.QueueIds)
         {
-            var demand = _demands[queue];
-            demand.Remove(session);
-            if (demand.Count == 0)
+            var demand = _demandsByQueueId[queue];
+            demand.RemoveSession(session);
+            if (demand.SessionCount == 0)
             {
-                _demands.Remove(queue);
-                _demandsByName.Remove(demand.Name);
+                _demandsByQueueId.Remove(queue);
+                _demandsByName.Remove(demand.QualifiedName);
             }
         }
 
-        if (_demands.Count == 0)
+        if (_demandsByQueueId.Count == 0)
         {
-            _hot.Clear();
+            _candidateQueues.Clear();
             SignalIfIdle();
         }
     }
 
     public void OnApplied(AppliedEntry applied)
     {
-        foreach (var number in applied.FullSessions)
+        foreach (var number in applied.SessionsWithoutFreeSlots)
         {
-            if (_sessions.TryGetValue(number, out var session))
+            if (_sessionsByNumber.TryGetValue(number, out var session))
             {
-                session.IsFull = true;
+                session.HasNoFreeSlots = true;
             }
         }
 
         foreach (var command in applied.Entry.Commands)
         {
-            FreeCapacity(command switch { AckRuns ack => ack.Session, ReleaseRuns release => release.Session, _ => 0 });
+            MarkSessionNotFull(command switch { AckRuns ack => ack.Session, ReleaseRuns release => release.Session, _ => 0 });
         }
 
-        foreach (var notice in applied.Effects.Notices)
+        foreach (var notice in applied.Effects.LeaseNotices)
         {
-            FreeCapacity(notice.Session);
+            MarkSessionNotFull(notice.SessionNumber);
         }
 
-        foreach (var queue in applied.Effects.Activated)
+        foreach (var queue in applied.Effects.NewlyLeasableQueues)
         {
-            if (_demands.TryGetValue(queue, out var demand))
+            if (_demandsByQueueId.TryGetValue(queue, out var demand))
             {
-                MarkHot(demand);
+                MarkAsCandidate(demand);
             }
         }
     }
 
     /// <summary>
     /// Retries dispatching. Call this every second, because a worker whose grants were throttled becomes eligible again
-    /// without any event. See <see cref="SessionQueries.HasRunsFor"/>.
+    /// without any event. See <see cref="SessionQueries.CanLeaseFromQueue"/>.
     /// </summary>
-    public void Recheck()
+    public void RetryDispatch()
     {
-        if (HasHotQueues)
+        if (HasCandidateQueues)
         {
-            lanes.Wake();
+            lanes.ScheduleFlush();
         }
     }
 
-    public void AddFirst(PendingEntry entry)
+    public void AddLeadingCommands(PendingEntry entry)
     {
     }
 
-    public void AddLast(PendingEntry entry)
+    public void AddTrailingCommands(PendingEntry entry)
     {
-        if (_demands.Count > 0)
+        if (_demandsByQueueId.Count > 0)
         {
-            ExpectSubmits(entry);
-            host.Locked(engine => Grant(engine, entry));
+            CountSubmittedJobs(entry);
+            host.RunLocked(engine => AddLeaseGrants(engine, entry));
             SignalIfIdle();
         }
     }
 
-    public void Release(PendingEntry entry)
+    public void OnEntryFinished(PendingEntry entry)
     {
-        foreach (var session in entry.Granted)
+        foreach (var session in entry.GrantedSessions)
         {
             session.IsGrantProposed = false;
         }
@@ -155,121 +155,121 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
 
     // If this log entry submits jobs that are due immediately, counts them as available. They will be ready by the time
     // the entry's grants are applied.
-    private void ExpectSubmits(PendingEntry entry)
+    private void CountSubmittedJobs(PendingEntry entry)
     {
-        foreach (var submit in entry.Submits)
+        foreach (var submit in entry.SubmitJobsCommands)
         {
-            for (var position = 0; position < submit.Queues.Length; position++)
+            for (var queueIndex = 0; queueIndex < submit.Queues.Length; queueIndex++)
             {
-                if (_demandsByName.TryGetValue((submit.Namespace, submit.Queues[position]), out var demand))
+                if (_demandsByName.TryGetValue((submit.Namespace, submit.Queues[queueIndex]), out var demand))
                 {
-                    Expect(demand, CountDue(submit, position, entry.NowMs));
+                    AddExpectedJobs(demand, CountDueJobs(submit, queueIndex, entry.NowMs));
                 }
             }
         }
 
-        foreach (var submit in entry.Blocks)
+        foreach (var submit in entry.SubmitBlockCommands)
         {
             var isDue = submit.Jobs.DueMs <= (submit.Jobs.DueIsDelay ? 0 : entry.NowMs);
             if (isDue && _demandsByName.TryGetValue((submit.Namespace, submit.Queue), out var demand))
             {
-                Expect(demand, submit.Jobs.Count);
+                AddExpectedJobs(demand, submit.Jobs.Count);
             }
         }
     }
 
-    private void Grant(JobEngine engine, PendingEntry entry)
+    private void AddLeaseGrants(JobEngine engine, PendingEntry entry)
     {
-        Span<uint> next = stackalloc uint[NextQueuesMax];
-        foreach (var queue in next[..(entry.HasAdvance ? engine.Due.NextQueues(next) : 0)])
+        Span<uint> upcomingQueues = stackalloc uint[MaxUpcomingQueues];
+        foreach (var queue in upcomingQueues[..(entry.HasTimeAdvance ? engine.DueRuns.GetNextDueQueues(upcomingQueues) : 0)])
         {
-            if (_demands.TryGetValue(queue, out var demand))
+            if (_demandsByQueueId.TryGetValue(queue, out var demand))
             {
-                Expect(demand, JobsEstimated);
+                AddExpectedJobs(demand, EstimatedJobsPerDueQueue);
             }
         }
 
-        for (var left = _hot.Count; left > 0 && entry.Granted.Count < options.GrantsPerEntry; left--)
+        for (var queuesLeft = _candidateQueues.Count; queuesLeft > 0 && entry.GrantedSessions.Count < options.GrantsPerEntry; queuesLeft--)
         {
             // Each namespace gets a fair share of the entry's grants, so one with many workers cannot starve the rest.
-            var share = Math.Max(1, (options.GrantsPerEntry - entry.Granted.Count) / _hot.Owners);
-            var demand = _hot.Take();
-            var jobs = demand.Count > 0 ? engine.Queues.GrantableCount(demand.Queue) + demand.Expected : 0;
-            demand.IsHot = jobs > 0;
-            if (demand.IsHot)
+            var share = Math.Max(1, (options.GrantsPerEntry - entry.GrantedSessions.Count) / _candidateQueues.OwnerCount);
+            var demand = _candidateQueues.Dequeue();
+            var jobs = demand.SessionCount > 0 ? engine.Queues.CountLeasableRuns(demand.QueueId) + demand.ExpectedJobCount : 0;
+            demand.MayHaveReadyJobs = jobs > 0;
+            if (demand.MayHaveReadyJobs)
             {
-                _hot.Add(demand.Namespace, demand);
-                demand.Grant(engine, entry, jobs, share, (session, grant) => Add(entry, session, grant));
+                _candidateQueues.Enqueue(demand.NamespaceId, demand);
+                demand.AddLeaseGrants(engine, entry, jobs, share, (session, grant) => AddGrantCommand(entry, session, grant));
             }
 
-            demand.Expected = 0;
+            demand.ExpectedJobCount = 0;
         }
     }
 
     private void SignalIfIdle()
     {
-        if (!HasHotQueues && _idle is { } idle)
+        if (!HasCandidateQueues && _idleSignal is { } idle)
         {
-            _idle = null;
+            _idleSignal = null;
             idle.SetResult();
         }
     }
 
-    private void Add(PendingEntry entry, LiveSession session, Command grant)
+    private void AddGrantCommand(PendingEntry entry, LiveSession session, Command grant)
     {
         session.IsGrantProposed = true;
-        entry.Granted.Add(session);
-        entry.Add(lanes.NewOwnProposal(grant));
+        entry.GrantedSessions.Add(session);
+        entry.AddLeaderProposal(lanes.CreateLeaderProposal(grant));
     }
 
-    private void FreeCapacity(uint number)
+    private void MarkSessionNotFull(uint number)
     {
-        if (_sessions.TryGetValue(number, out var session))
+        if (_sessionsByNumber.TryGetValue(number, out var session))
         {
-            session.IsFull = false;
+            session.HasNoFreeSlots = false;
         }
     }
 
-    private void Expect(QueueDemand demand, long jobs)
+    private void AddExpectedJobs(QueueDemand demand, long jobs)
     {
         if (jobs > 0)
         {
-            demand.Expected += jobs;
-            MarkHot(demand);
+            demand.ExpectedJobCount += jobs;
+            MarkAsCandidate(demand);
         }
     }
 
-    private void MarkHot(QueueDemand demand)
+    private void MarkAsCandidate(QueueDemand demand)
     {
-        if (!demand.IsHot)
+        if (!demand.MayHaveReadyJobs)
         {
-            demand.IsHot = true;
-            _hot.Add(demand.Namespace, demand);
+            demand.MayHaveReadyJobs = true;
+            _candidateQueues.Enqueue(demand.NamespaceId, demand);
         }
     }
 
-    private QueueDemand DemandOf(uint queue)
+    private QueueDemand GetOrAddDemand(uint queue)
     {
-        if (!_demands.TryGetValue(queue, out var demand))
+        if (!_demandsByQueueId.TryGetValue(queue, out var demand))
         {
             demand = host.Read(engine =>
             {
-                var view = engine.Queues.Get(queue);
-                return new QueueDemand(queue, view.Namespace, (engine.Namespaces.NameOf(view.Namespace), view.Name));
+                var view = engine.Queues.GetView(queue);
+                return new QueueDemand(queue, view.NamespaceNumber, (engine.Namespaces.GetName(view.NamespaceNumber), view.Name));
             });
-            _demands.Add(queue, demand);
-            _demandsByName.Add(demand.Name, demand);
+            _demandsByQueueId.Add(queue, demand);
+            _demandsByName.Add(demand.QualifiedName, demand);
         }
 
         return demand;
     }
 
-    private static long CountDue(SubmitJobs submit, int position, long nowMs)
+    private static long CountDueJobs(SubmitJobs submit, int queueIndex, long nowMs)
     {
         var count = 0L;
         foreach (ref readonly var job in submit.Jobs.AsSpan())
         {
-            if (job.Queue == position && (job.DueIsDelay ? job.DueMs <= 0 : job.DueMs <= nowMs))
+            if (job.QueueIndex == queueIndex && (job.DueIsDelay ? job.DueMs <= 0 : job.DueMs <= nowMs))
             {
                 count++;
             }

@@ -19,7 +19,7 @@ public interface IPayloadReader
     /// Returns the jobs in the given order, as slices of their submission blocks. Returns null if any job is not stored
     /// in a block.
     /// </summary>
-    Task<BlockRecord[]?> ReadSlicesAsync(long[] seqs) => Task.FromResult<BlockRecord[]?>(null);
+    Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) => Task.FromResult<BlockRecord[]?>(null);
 
     /// <summary>Returns a run's outcome, or a default record if it has not finished.</summary>
     /// <exception cref="CorruptRecordException">The record is corrupt.</exception>

@@ -9,36 +9,36 @@ namespace Sched.Leader;
 /// queue with waiting workers. No cursor is kept; each scan starts over and skips jobs that are already cached.
 /// <see cref="PayloadSource"/> reads any job that was not prefetched.
 /// </summary>
-internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
+internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
 {
     private const long LookaheadMs = 10_000;
 
     // Limits on the jobs and queues examined per scan, chosen so that a scan holds the engine lock for only tens of
     // microseconds.
-    private const int DueMax = 4_096;
-    private const int ReadyMax = 1_024;
-    private const int QueuesMax = 16;
+    private const int MaxDueJobsPerScan = 4_096;
+    private const int MaxReadyJobsPerQueue = 1_024;
+    private const int MaxQueuesPerScan = 16;
     private const int JobsPerRead = 512;
 
     // Each scan prefetches due jobs up to this fraction of the cache, and the same amount of ready jobs, so that both
     // fit in it.
-    private const int ScansPerCache = 12;
+    private const int CacheShareDivisor = 12;
 
     private static readonly TimeSpan ScanInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromMinutes(10);
 
-    private readonly EngineHost _host;
+    private readonly EngineHost _engineHost;
     private readonly Dispatcher _dispatcher;
     private readonly IPayloadReader _reader;
     private readonly LeaderClock _clock;
-    private readonly BackgroundTasks _tasks;
+    private readonly BackgroundTasks _backgroundTasks;
     private readonly ILogger _logger;
-    private readonly ITimer _timer;
-    private readonly long[] _scanned = new long[DueMax + (QueuesMax * ReadyMax)];
+    private readonly ITimer _scanTimer;
+    private readonly long[] _scannedSeqs = new long[MaxDueJobsPerScan + (MaxQueuesPerScan * MaxReadyJobsPerQueue)];
     private long _nextDueMs = long.MaxValue;
-    private bool _isActive;
+    private bool _isLeading;
     private bool _isReading;
-    private bool _isArmed;
+    private bool _isScanScheduled;
 
     public PayloadPrefetcher(
         EngineHost host,
@@ -48,60 +48,60 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         BackgroundTasks tasks,
         ILogger logger)
     {
-        (_host, _dispatcher, _reader, _clock, _tasks, _logger) = (host, dispatcher, reader, clock, tasks, logger);
-        _timer = tasks.NewTimer(OnTimer);
+        (_engineHost, _dispatcher, _reader, _clock, _backgroundTasks, _logger) = (host, dispatcher, reader, clock, tasks, logger);
+        _scanTimer = tasks.CreateTimer(OnTimer);
     }
 
-    public void Begin(in TermStart start)
+    public void OnTermStarted(in TermStart start)
     {
-        _isActive = true;
+        _isLeading = true;
         _nextDueMs = start.NextDueMs;
-        Scan();
+        ScanUpcomingJobs();
     }
 
-    public void End() => _isActive = false;
+    public void OnTermEnded() => _isLeading = false;
 
     public void OnApplied(AppliedEntry applied)
     {
         _nextDueMs = applied.NextDueMs;
-        Arm();
+        ScheduleNextScan();
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _scanTimer.Dispose();
 
     private void OnTimer()
     {
-        _isArmed = false;
-        Scan();
+        _isScanScheduled = false;
+        ScanUpcomingJobs();
     }
 
-    private void Scan()
+    private void ScanUpcomingJobs()
     {
-        if (!_isActive || _isReading)
+        if (!_isLeading || _isReading)
         {
             return;
         }
 
-        var missing = FindMissing();
+        var missing = FindUncachedJobs();
         if (missing.Length == 0)
         {
-            Arm();
+            ScheduleNextScan();
             return;
         }
 
         _isReading = true;
-        _tasks.Watch(ReadAsync(missing));
+        _backgroundTasks.ObserveFailure(PrefetchAsync(missing));
     }
 
     // Returns the uncached jobs in submit order, so that records adjacent on disk are read together.
-    private long[] FindMissing()
+    private long[] FindUncachedJobs()
     {
         var count = 0;
-        _host.Locked(engine => count = Scan(engine));
+        _engineHost.RunLocked(engine => count = ScanUpcomingJobs(engine));
         var missing = new List<long>();
-        foreach (var seq in _scanned.AsSpan(0, count))
+        foreach (var seq in _scannedSeqs.AsSpan(0, count))
         {
-            if (!_host.Jobs.Has(seq))
+            if (!_engineHost.JobCache.Contains(seq))
             {
                 missing.Add(seq);
             }
@@ -111,19 +111,19 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         return [.. missing];
     }
 
-    private int Scan(JobEngine engine)
+    private int ScanUpcomingJobs(JobEngine engine)
     {
-        var bytesMax = _host.Jobs.BytesMax / ScansPerCache;
-        var count = engine.Due.NextRuns(_clock.NowMs() + LookaheadMs, _scanned.AsSpan(0, DueMax), bytesMax);
-        foreach (var queue in _dispatcher.HotQueues.Take(QueuesMax))
+        var maxBytes = _engineHost.JobCache.MaxBytes / CacheShareDivisor;
+        var count = engine.DueRuns.GetNextDueRuns(_clock.NowMs() + LookaheadMs, _scannedSeqs.AsSpan(0, MaxDueJobsPerScan), maxBytes);
+        foreach (var queue in _dispatcher.CandidateQueueIds.Take(MaxQueuesPerScan))
         {
-            count += engine.Queues.FirstReadyRuns(queue, _scanned.AsSpan(count, ReadyMax), bytesMax / QueuesMax);
+            count += engine.Queues.PeekReadyRuns(queue, _scannedSeqs.AsSpan(count, MaxReadyJobsPerQueue), maxBytes / MaxQueuesPerScan);
         }
 
         return count;
     }
 
-    private async Task ReadAsync(long[] seqs)
+    private async Task PrefetchAsync(long[] seqs)
     {
         try
         {
@@ -139,7 +139,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         }
 
         _isReading = false;
-        Arm();
+        ScheduleNextScan();
     }
 
     private void AddToCache(JobRecord[] jobs)
@@ -148,30 +148,30 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         {
             if (job.Seq != 0)
             {
-                _host.Jobs.Add(in job);
+                _engineHost.JobCache.Add(in job);
             }
         }
     }
 
-    private void Arm()
+    private void ScheduleNextScan()
     {
-        if (!_isActive || _isReading || _isArmed)
+        if (!_isLeading || _isReading || _isScanScheduled)
         {
             return;
         }
 
-        var isNear = _nextDueMs <= _clock.NowMs() + LookaheadMs || _dispatcher.HasHotQueues;
+        var isNear = _nextDueMs <= _clock.NowMs() + LookaheadMs || _dispatcher.HasCandidateQueues;
         if (isNear)
         {
-            _isArmed = true;
-            _timer.Change(ScanInterval, Timeout.InfiniteTimeSpan);
+            _isScanScheduled = true;
+            _scanTimer.Change(ScanInterval, Timeout.InfiniteTimeSpan);
         }
         else if (_nextDueMs < long.MaxValue)
         {
             // _isArmed stays false, so that every applied log entry resets this timer in case the next due time has
             // moved earlier.
-            var wait = _clock.Until(_nextDueMs - LookaheadMs);
-            _timer.Change(wait < WaitMax ? wait : WaitMax, Timeout.InfiniteTimeSpan);
+            var wait = _clock.GetTimeUntil(_nextDueMs - LookaheadMs);
+            _scanTimer.Change(wait < MaxTimerDelay ? wait : MaxTimerDelay, Timeout.InfiniteTimeSpan);
         }
     }
 

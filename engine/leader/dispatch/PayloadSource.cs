@@ -17,11 +17,11 @@ internal sealed partial class PayloadSource(
     /// Loads the jobs for a block of leases. Retries failed reads until the worker disconnects, because giving up would
     /// leave the runs leased but undelivered.
     /// </summary>
-    public async Task<DeliveredBlock> ReadAsync(FencingToken firstToken, LeaseView[] leases, Func<bool> isConnected)
+    public async Task<DeliveredBlock> LoadLeasedJobsAsync(FencingToken firstToken, LeaseView[] leases, Func<bool> isConnected)
     {
         // Look up the names now rather than caching them, because queue IDs can be reused.
-        var queue = leases[0].Queue;
-        var (queueName, namespaceName) = NamesOf(queue);
+        var queue = leases[0].QueueNumber;
+        var (queueName, namespaceName) = GetQueueAndNamespaceNames(queue);
         if (!firstToken.IsNone && await TryReadColumnarAsync(leases) is { } columnar)
         {
             return new DeliveredBlock(queue, queueName, namespaceName, firstToken, []) { Columnar = columnar };
@@ -33,7 +33,7 @@ internal sealed partial class PayloadSource(
         {
             try
             {
-                Fill(jobs, await reader.ReadJobsAsync(missing));
+                FillMissingJobs(jobs, await reader.ReadJobsAsync(missing));
                 break;
             }
             catch (Exception error)
@@ -43,11 +43,11 @@ internal sealed partial class PayloadSource(
             }
         }
 
-        var joined = Join(leases, jobs);
-        var isComplete = joined.Length == leases.Length;
-        return new DeliveredBlock(queue, queueName, namespaceName, isComplete ? firstToken : FencingToken.None, joined)
+        var runs = PairLeasesWithJobs(leases, jobs);
+        var isComplete = runs.Length == leases.Length;
+        return new DeliveredBlock(queue, queueName, namespaceName, isComplete ? firstToken : FencingToken.None, runs)
         {
-            Unreadable = isComplete ? [] : host.Read(
+            UnreadableLeases = isComplete ? [] : host.Read(
                 engine => leases.Where((lease, i) => jobs[i].Seq == 0 && engine.Runs.IsLive(lease.Run.Seq)).ToArray()),
         };
     }
@@ -56,14 +56,14 @@ internal sealed partial class PayloadSource(
     // they must be read one by one.
     private async ValueTask<ColumnarLeases?> TryReadColumnarAsync(LeaseView[] leases)
     {
-        if (leases.Length < ColumnarLeases.CountMin || host.Jobs.Has(leases[0].Run.Seq))
+        if (leases.Length < ColumnarLeases.MinLeaseCount || host.JobCache.Contains(leases[0].Run.Seq))
         {
             return null;
         }
 
         try
         {
-            var slices = await reader.ReadSlicesAsync(Array.ConvertAll(leases, static lease => lease.Run.Seq));
+            var slices = await reader.ReadBlockSlicesAsync(Array.ConvertAll(leases, static lease => lease.Run.Seq));
             return slices is null ? null : new ColumnarLeases(leases, slices, clock.NowMs());
         }
         catch (Exception error)
@@ -79,7 +79,7 @@ internal sealed partial class PayloadSource(
         for (var i = 0; i < leases.Length; i++)
         {
             var seq = leases[i].Run.Seq;
-            if (!host.Jobs.TryTake(seq, out jobs[i]))
+            if (!host.JobCache.TryTake(seq, out jobs[i]))
             {
                 missing.Add(seq);
             }
@@ -88,7 +88,7 @@ internal sealed partial class PayloadSource(
         return [.. missing];
     }
 
-    private static void Fill(JobRecord[] jobs, JobRecord[] read)
+    private static void FillMissingJobs(JobRecord[] jobs, JobRecord[] read)
     {
         var next = 0;
         for (var i = 0; i < jobs.Length; i++)
@@ -102,24 +102,24 @@ internal sealed partial class PayloadSource(
 
     // Pairs each lease with its job. Leases without a job record are omitted: the run may have finished in the
     // meantime, and then there is nothing to deliver.
-    private DeliveredRun[] Join(LeaseView[] leases, JobRecord[] jobs)
+    private DeliveredRun[] PairLeasesWithJobs(LeaseView[] leases, JobRecord[] jobs)
     {
         var nowMs = clock.NowMs();
-        var batches = host.Read(engine => Array.ConvertAll(leases, lease => engine.Batches.NameOf(lease.Run.Seq)));
-        var joined = new List<DeliveredRun>(leases.Length);
+        var batches = host.Read(engine => Array.ConvertAll(leases, lease => engine.Batches.GetBatchNameOfRun(lease.Run.Seq)));
+        var runs = new List<DeliveredRun>(leases.Length);
         for (var i = 0; i < leases.Length; i++)
         {
             if (jobs[i].Seq != 0)
             {
-                joined.Add(DeliveredRun.At(nowMs, leases[i], jobs[i], batches[i]));
+                runs.Add(DeliveredRun.Create(nowMs, leases[i], jobs[i], batches[i]));
             }
         }
 
-        return [.. joined];
+        return [.. runs];
     }
 
-    private (string Queue, string Namespace) NamesOf(uint queue) => host.Read(engine =>
-        (engine.Queues.Get(queue).Name, engine.Namespaces.NameOf(engine.Queues.NamespaceOf(queue))));
+    private (string Queue, string Namespace) GetQueueAndNamespaceNames(uint queue) => host.Read(engine =>
+        (engine.Queues.GetView(queue).Name, engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue))));
 
     private static partial class Log
     {

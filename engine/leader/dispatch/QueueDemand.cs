@@ -3,63 +3,63 @@ using Sched.Engine;
 namespace Sched.Leader;
 
 /// <summary>The worker sessions that are accepting jobs from one queue. They are served round-robin.</summary>
-internal sealed class QueueDemand(uint queue, uint space, (string Namespace, string Name) name)
+internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespace, string Name) name)
 {
     // The maximum number of grants to one session per log entry (1,024 jobs in total). The session gets no more until
     // the entry is committed.
-    private const int GrantsPerOfferMax = 4;
+    private const int MaxGrantsPerOffer = 4;
 
     private readonly List<LiveSession> _sessions = [];
-    private readonly List<(LiveSession Session, int Leased)> _eligible = [];
-    private uint _turn;
+    private readonly List<(LiveSession Session, int Leased)> _prefetchCandidates = [];
+    private uint _roundRobinOffset;
 
-    public uint Queue => queue;
+    public uint QueueId => queue;
 
-    public uint Namespace => space;
+    public uint NamespaceId => namespaceId;
 
-    public (string Namespace, string Name) Name => name;
+    public (string Namespace, string Name) QualifiedName => name;
 
-    public int Count => _sessions.Count;
+    public int SessionCount => _sessions.Count;
 
     /// <summary>True if the queue may have jobs and is in the dispatcher's round-robin queue.</summary>
-    public bool IsHot { get; set; }
+    public bool MayHaveReadyJobs { get; set; }
 
     /// <summary>An estimate of how many more jobs will be ready after the pending log entry is applied.</summary>
-    public long Expected { get; set; }
+    public long ExpectedJobCount { get; set; }
 
-    public void Add(LiveSession session) => _sessions.Add(session);
+    public void AddSession(LiveSession session) => _sessions.Add(session);
 
-    public void Remove(LiveSession session) => _sessions.Remove(session);
+    public void RemoveSession(LiveSession session) => _sessions.Remove(session);
 
     /// <summary>
     /// Adds lease grants for the queue's sessions, round-robin, until no jobs are left. All free slots are filled
     /// before any worker prefetches, so that no job waits on a busy worker while another is idle. Workers that recently
     /// rejected a job as an unsupported type come last, because another worker may support that type.
     /// </summary>
-    public void Grant(JobEngine engine, PendingEntry entry, long jobs, int grantsMax, Action<LiveSession, Command> add)
+    public void AddLeaseGrants(JobEngine engine, PendingEntry entry, long jobsLeft, int grantsLeft, Action<LiveSession, Command> addGrant)
     {
         // Rotate the starting session for each log entry. The job count may be an overestimate, so with a fixed order
         // the later sessions could starve.
-        _turn++;
-        _eligible.Clear();
+        _roundRobinOffset++;
+        _prefetchCandidates.Clear();
         OfferSlots(toRejecters: false);
         OfferSlots(toRejecters: true);
-        foreach (var (session, leased) in _eligible)
+        foreach (var (session, leased) in _prefetchCandidates)
         {
-            Offer(session, session.WindowJobs(entry.NowMs), leased);
+            Offer(session, session.GetMaxLeaseCount(entry.NowMs), leased);
         }
 
         void OfferSlots(bool toRejecters)
         {
-            for (var i = 0; i < _sessions.Count && jobs > 0 && grantsMax > 0; i++)
+            for (var i = 0; i < _sessions.Count && jobsLeft > 0 && grantsLeft > 0; i++)
             {
-                var session = _sessions[(int)((_turn + i) % _sessions.Count)];
-                if (!session.IsGrantProposed && !session.IsFull && session.HasRejectedType(entry.NowMs) == toRejecters
-                    && engine.Sessions.HasRunsFor(session.Number, queue, Expected, entry.NowMs))
+                var session = _sessions[(int)((_roundRobinOffset + i) % _sessions.Count)];
+                if (!session.IsGrantProposed && !session.HasNoFreeSlots && session.HasRecentlyRejectedType(entry.NowMs) == toRejecters
+                    && engine.Sessions.CanLeaseFromQueue(session.Number, queue, ExpectedJobCount, entry.NowMs))
                 {
-                    var leased = (engine.Sessions.Find(session.Number)?.Leased ?? 0)
-                        - entry.LeasesFreedBy(session.Number);
-                    _eligible.Add((session, Math.Max(leased, session.Slots)));
+                    var leased = (engine.Sessions.Find(session.Number)?.LeasedCount ?? 0)
+                        - entry.CountLeasesFreedBy(session.Number);
+                    _prefetchCandidates.Add((session, Math.Max(leased, session.Slots)));
                     Offer(session, session.Slots, leased);
                 }
             }
@@ -67,12 +67,12 @@ internal sealed class QueueDemand(uint queue, uint space, (string Namespace, str
 
         void Offer(LiveSession session, int window, int leased)
         {
-            for (var i = 0; i < GrantsPerOfferMax && window > leased && jobs > 0 && grantsMax > 0; i++)
+            for (var i = 0; i < MaxGrantsPerOffer && window > leased && jobsLeft > 0 && grantsLeft > 0; i++)
             {
-                add(session, new GrantLeases(session.Number, session.Slots, window, session.WindowBytes));
-                var granted = Math.Min(window - leased, Limits.RunsPerGrant);
-                (jobs, leased) = (jobs - granted, leased + granted);
-                grantsMax--;
+                addGrant(session, new GrantLeases(session.Number, session.Slots, window, session.MaxLeasedBytes));
+                var granted = Math.Min(window - leased, Limits.MaxRunsPerGrant);
+                (jobsLeft, leased) = (jobsLeft - granted, leased + granted);
+                grantsLeft--;
             }
         }
     }

@@ -15,15 +15,15 @@ namespace Sched.Leader;
 internal sealed partial class WorkerSendQueue(
     IWorkerSink sink, PayloadSource payloads, Func<LeaseView[], Task> snooze, ILogger logger)
 {
-    private readonly Queue<(LeaseNotice[] Notices, long Blocks)> _notices = new();
+    private readonly Queue<(LeaseNotice[] Notices, long Blocks)> _pendingNotices = new();
 
     // Sequence numbers of the blocks whose payloads are being read. Only notices queued before the oldest of these
     // blocks may be sent.
-    private readonly SortedSet<long> _reading = [];
-    private long _blocks;
+    private readonly SortedSet<long> _loadingBlockNumbers = [];
+    private long _lastBlockNumber;
     private bool _isClosed;
 
-    public void Add(LeaseBlock block)
+    public void Enqueue(LeaseBlock block)
     {
         var leases = new LeaseView[block.Runs.Length];
         for (var i = 0; i < leases.Length; i++)
@@ -32,108 +32,108 @@ internal sealed partial class WorkerSendQueue(
                 block.Queue, block.Runs[i], block.FirstToken.Plus(i), block.RunTimeoutMs, block.DeadlineMs);
         }
 
-        Add(block.FirstToken, leases);
+        Enqueue(block.FirstToken, leases);
     }
 
     /// <summary>Resends leases from one queue.</summary>
-    public void Add(LeaseView[] leases) => Add(FencingToken.None, leases);
+    public void Enqueue(LeaseView[] leases) => Enqueue(FencingToken.None, leases);
 
     /// <summary>Tells the worker to release its unstarted jobs from these queues.</summary>
-    public void Recall(IReadOnlyList<string> queues)
+    public void SendRecall(IReadOnlyList<string> queues)
     {
         if (!_isClosed)
         {
-            sink.Recall(queues);
+            sink.SendRecall(queues);
         }
     }
 
-    public void Drain()
+    public void SendDrain()
     {
         if (!_isClosed)
         {
-            sink.Drain();
+            sink.SendDrain();
         }
     }
 
-    public void Add(LeaseNotice[] notices)
+    public void Enqueue(LeaseNotice[] notices)
     {
-        _notices.Enqueue((notices, _blocks));
-        SendNotices();
+        _pendingNotices.Enqueue((notices, _lastBlockNumber));
+        SendReadyNotices();
     }
 
     /// <summary>Closes the connection and sends the worker the reason.</summary>
-    public void End(string reason)
+    public void CloseWithReason(string reason)
     {
         if (!_isClosed)
         {
-            Close();
+            CloseSilently();
             sink.OnClosed(reason);
         }
     }
 
     /// <summary>Stops sending without notifying the worker. Used when the connection is already gone.</summary>
-    public void Close()
+    public void CloseSilently()
     {
         _isClosed = true;
-        _notices.Clear();
+        _pendingNotices.Clear();
     }
 
-    private void Add(FencingToken firstToken, LeaseView[] leases)
+    private void Enqueue(FencingToken firstToken, LeaseView[] leases)
     {
         if (!_isClosed)
         {
-            _ = SendAsync(firstToken, leases);
+            _ = LoadAndSendLeasesAsync(firstToken, leases);
         }
     }
 
-    private async Task SendAsync(FencingToken firstToken, LeaseView[] leases)
+    private async Task LoadAndSendLeasesAsync(FencingToken firstToken, LeaseView[] leases)
     {
-        var number = ++_blocks;
-        _reading.Add(number);
+        var number = ++_lastBlockNumber;
+        _loadingBlockNumbers.Add(number);
         try
         {
-            var block = await payloads.ReadAsync(firstToken, leases, () => !_isClosed);
-            foreach (var part in block.Split().Where(part => !_isClosed && part.Count > 0))
+            var block = await payloads.LoadLeasedJobsAsync(firstToken, leases, () => !_isClosed);
+            foreach (var part in block.SplitForRedelivery().Where(part => !_isClosed && part.RunCount > 0))
             {
-                sink.Deliver(part);
+                sink.SendLeases(part);
             }
 
-            if (!_isClosed && block.Unreadable.Length > 0)
+            if (!_isClosed && block.UnreadableLeases.Length > 0)
             {
-                await snooze(block.Unreadable);
+                await snooze(block.UnreadableLeases);
             }
         }
         catch (Exception error)
         {
-            Fail(error);
+            CloseOnError(error);
         }
 
-        _reading.Remove(number);
-        SendNotices();
+        _loadingBlockNumbers.Remove(number);
+        SendReadyNotices();
     }
 
-    private void SendNotices()
+    private void SendReadyNotices()
     {
-        var readUpTo = _reading.Count == 0 ? _blocks : _reading.Min - 1;
-        while (!_isClosed && _notices.TryPeek(out var next) && next.Blocks <= readUpTo)
+        var readUpTo = _loadingBlockNumbers.Count == 0 ? _lastBlockNumber : _loadingBlockNumbers.Min - 1;
+        while (!_isClosed && _pendingNotices.TryPeek(out var next) && next.Blocks <= readUpTo)
         {
-            _notices.Dequeue();
+            _pendingNotices.Dequeue();
             try
             {
-                sink.Notify(next.Notices);
+                sink.SendLeaseNotices(next.Notices);
             }
             catch (Exception error)
             {
-                Fail(error);
+                CloseOnError(error);
             }
         }
     }
 
     // Closes the connection. The worker will reconnect, and any leases that it missed are then resent.
-    private void Fail(Exception error)
+    private void CloseOnError(Exception error)
     {
         Log.CannotSend(logger, error);
-        End(DisconnectReason.NotLeader);
+        CloseWithReason(DisconnectReason.NotLeader);
     }
 
     private static partial class Log

@@ -4,14 +4,14 @@ namespace Sched.Leader;
 internal interface ICommandSource
 {
     /// <summary>Adds commands at the start of a log entry, before the queued client commands.</summary>
-    void AddFirst(PendingEntry entry);
+    void AddLeadingCommands(PendingEntry entry);
 
     /// <summary>
     /// Adds commands at the end of a log entry, after the queued client commands, so that they can depend on the
     /// entry's contents.
     /// </summary>
-    void AddLast(PendingEntry entry);
+    void AddTrailingCommands(PendingEntry entry);
 
     /// <summary>Called when the entry is no longer in flight, regardless of outcome.</summary>
-    void Release(PendingEntry entry);
+    void OnEntryFinished(PendingEntry entry);
 }

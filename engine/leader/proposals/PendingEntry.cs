@@ -13,10 +13,10 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 {
     // The bytes reserved in each entry for the leader's own commands: enough for one time advance and 64 grants of 34
     // bytes each.
-    private const int OwnBytesMax = 4 * 1024;
+    private const int ReservedLeaderBytes = 4 * 1024;
 
     private readonly List<Proposal> _proposals = [];
-    private readonly Dictionary<uint, int> _freed = [];
+    private readonly Dictionary<uint, int> _freedLeasesBySession = [];
     private bool _hasClientCommand;
 
     public long Term => term;
@@ -25,32 +25,32 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     public IReadOnlyList<Proposal> Proposals => _proposals;
 
     /// <summary>True if the entry contains a time advance.</summary>
-    public bool HasAdvance { get; private set; }
+    public bool HasTimeAdvance { get; private set; }
 
     /// <summary>The sessions that get grants in this entry.</summary>
-    public List<LiveSession> Granted { get; } = [];
+    public List<LiveSession> GrantedSessions { get; } = [];
 
-    public List<SubmitJobs> Submits { get; } = [];
+    public List<SubmitJobs> SubmitJobsCommands { get; } = [];
 
-    public List<SubmitBlock> Blocks { get; } = [];
+    public List<SubmitBlock> SubmitBlockCommands { get; } = [];
 
     /// <summary>True once the command sources have been notified that this entry is no longer in flight.</summary>
-    public bool IsReleased { get; set; }
+    public bool AreSourcesNotified { get; set; }
 
     /// <summary>
     /// Adds one of the leader's own commands. It always fits, because space is reserved for such commands.
     /// </summary>
-    public void Add(Proposal proposal) => TryWrite(proposal, reservedBytes: 0);
+    public void AddLeaderProposal(Proposal proposal) => TryEncodeProposal(proposal, reservedBytes: 0);
 
     /// <summary>
     /// Adds a client command; returns false if it does not fit. The first client command in an entry is always
     /// accepted, and is split if it is too large. An encoding error fails only that command.
     /// </summary>
-    public bool TryAdd(Proposal proposal)
+    public bool TryAddClientProposal(Proposal proposal)
     {
         try
         {
-            return TryAddParts(proposal);
+            return TryAddOrSplit(proposal);
         }
         catch (Exception error)
         {
@@ -60,10 +60,10 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     }
 
     /// <summary>How many of a session's leases this entry frees, if all its acks are accepted.</summary>
-    public int LeasesFreedBy(uint session) => _freed.GetValueOrDefault(session);
+    public int CountLeasesFreedBy(uint session) => _freedLeasesBySession.GetValueOrDefault(session);
 
     /// <summary>Passes the engine's results to the callers.</summary>
-    public void Complete(AppliedEntry applied)
+    public void CompleteProposals(AppliedEntry applied)
     {
         for (var i = 0; i < _proposals.Count; i++)
         {
@@ -72,12 +72,12 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
                 throw new InvalidOperationException($"Entry {applied.Index} was matched to another entry's callers.");
             }
 
-            _proposals[i].Complete(applied.Results[i], applied.Index, applied.ClockMs);
+            _proposals[i].RecordResult(applied.Results[i], applied.Index, applied.ClockMs);
         }
     }
 
     /// <summary>Fails all callers that are still waiting for a result.</summary>
-    public void Fail(ProposalOutcome outcome)
+    public void FailProposals(ProposalOutcome outcome)
     {
         foreach (var proposal in _proposals)
         {
@@ -85,16 +85,16 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
         }
     }
 
-    private bool TryAddParts(Proposal proposal)
+    private bool TryAddOrSplit(Proposal proposal)
     {
-        while (!TryWrite(proposal, OwnBytesMax))
+        while (!TryEncodeProposal(proposal, ReservedLeaderBytes))
         {
             if (_hasClientCommand)
             {
                 return false;
             }
 
-            if (!proposal.TryHalve())
+            if (!proposal.TryHalveCommand())
             {
                 throw new InvalidOperationException(
                     $"One item of {proposal.Command.GetType().Name} is larger than a log entry.");
@@ -104,7 +104,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
         return true;
     }
 
-    private bool TryWrite(Proposal proposal, int reservedBytes)
+    private bool TryEncodeProposal(Proposal proposal, int reservedBytes)
     {
         if (!writer.TryAdd(proposal.Id, proposal.Caller, proposal.Command, reservedBytes))
         {
@@ -113,35 +113,35 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
         _proposals.Add(proposal);
         _hasClientCommand |= reservedBytes > 0;
-        Track(proposal.Command);
+        TrackCommand(proposal.Command);
         return true;
     }
 
-    private void Track(Command command)
+    private void TrackCommand(Command command)
     {
         switch (command)
         {
             case AdvanceTime:
-                HasAdvance = true;
+                HasTimeAdvance = true;
                 break;
             case SubmitJobs submit:
-                Submits.Add(submit);
+                SubmitJobsCommands.Add(submit);
                 break;
             case SubmitBlock submit:
-                Blocks.Add(submit);
+                SubmitBlockCommands.Add(submit);
                 break;
             case AckRuns ack:
-                Free(ack.Session, ack.Items.Length + CountBits(ack.Bitmap.Span));
+                AddFreedLeases(ack.Session, ack.Items.Length + CountSetBits(ack.Bitmap.Span));
                 break;
             case ReleaseRuns release:
-                Free(release.Session, release.Runs.Length);
+                AddFreedLeases(release.Session, release.Runs.Length);
                 break;
         }
     }
 
-    private void Free(uint session, int count) => _freed[session] = LeasesFreedBy(session) + count;
+    private void AddFreedLeases(uint session, int count) => _freedLeasesBySession[session] = CountLeasesFreedBy(session) + count;
 
-    private static int CountBits(ReadOnlySpan<byte> bitmap)
+    private static int CountSetBits(ReadOnlySpan<byte> bitmap)
     {
         var count = 0;
         foreach (var bits in bitmap)

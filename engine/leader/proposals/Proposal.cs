@@ -10,14 +10,14 @@ namespace Sched.Leader;
 internal sealed class Proposal(ulong id, string caller, Command command)
 {
     // Fixed overhead per submitted job, excluding its strings.
-    private const int BytesPerJob = 32;
+    private const int OverheadBytesPerJob = 32;
 
     private readonly TaskCompletionSource<AppliedCommand> _completion = new();
-    private Command _original = command;
+    private Command _originalCommand = command;
 
     // The combined result and item count of the parts applied so far.
     private Result? _partialResult;
-    private int _appliedItems;
+    private int _appliedItemCount;
 
     public ulong Id => id;
     public string Caller => caller;
@@ -26,7 +26,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     public Command Command { get; private set; } = command;
 
     /// <summary>The number of jobs, runs or items in the command.</summary>
-    public int Items { get; } = command switch
+    public int ItemCount { get; } = command switch
     {
         AckRuns ack => ack.Count + ack.Items.Length,
         InstallTimeZoneData => 1,
@@ -38,13 +38,13 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     /// The command's approximate size in bytes; 0 for command types that clients cannot make large. Overestimates the
     /// encoded size of a SubmitBlock.
     /// </summary>
-    public long Bytes { get; } = command switch
+    public long EstimatedBytes { get; } = command switch
     {
-        SubmitJobs submit => BytesOf(submit),
-        SubmitBlock submit => submit.Jobs.Bytes + (submit.Jobs.Count * BytesPerJob),
-        OpenBatch open => open.Batch.Spec.Bytes,
+        SubmitJobs submit => EstimateBytes(submit),
+        SubmitBlock submit => submit.Jobs.Bytes + (submit.Jobs.Count * OverheadBytesPerJob),
+        OpenBatch open => open.Batch.Spec.VariableFieldBytes,
         PutSchedules put => put.Schedules.Sum(
-            static schedule => schedule.Name.Length + schedule.Definition.Length + schedule.Job.Spec.Bytes),
+            static schedule => schedule.Name.Length + schedule.Definition.Length + schedule.Job.Spec.VariableFieldBytes),
         InstallTimeZoneData install => install.Data.Length,
         _ => 0,
     };
@@ -54,7 +54,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     /// <summary>
     /// Halves the command, deferring the rest to later entries. Returns false if it has only one item.
     /// </summary>
-    public bool TryHalve()
+    public bool TryHalveCommand()
     {
         var half = Command.CountItems() / 2;
         if (half > 0)
@@ -69,20 +69,20 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     /// Records the engine's result. Any remaining items become the next <see cref="Command"/>; otherwise the caller
     /// gets the result.
     /// </summary>
-    public void Complete(Result result, long index, long clockMs)
+    public void RecordResult(Result result, long index, long clockMs)
     {
-        if (!ReferenceEquals(Command, _original))
+        if (!ReferenceEquals(Command, _originalCommand))
         {
             _partialResult = _partialResult is null ? result : new Result(
                 result.Code, [.. _partialResult.Items, .. result.Items],
-                [.. _partialResult.Rejected, .. result.Rejected],
-                result.Number);
+                [.. _partialResult.RejectedAcks, .. result.RejectedAcks],
+                result.ReturnValue);
             var count = Command.CountItems();
-            _appliedItems += count;
+            _appliedItemCount += count;
 
             // Items are usually of similar size, so start the next part at three times the previous item count.
             // TryHalve then halves it until it fits.
-            if (result.Code == ResultCode.Done && NextPart(3 * count) is { } next)
+            if (result.Code == ResultCode.Done && GetNextCommandPart(3 * count) is { } next)
             {
                 Command = next;
                 return;
@@ -99,55 +99,55 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         // If part of the command was already applied, do not report NotLeader, which implies that nothing was
         // committed.
         if (_completion.TrySetException(error is NotLeaderException
-            && _appliedItems > 0 ? new CommitUnknownException() : error))
+            && _appliedItemCount > 0 ? new CommitUnknownException() : error))
         {
             // Mark the exception as observed, in case the caller is no longer awaiting the task.
             _ = _completion.Task.Exception;
         }
     }
 
-    private Command? NextPart(int itemsMax)
+    private Command? GetNextCommandPart(int maxItems)
     {
         var results = _partialResult!.Items;
-        if (_original is SubmitJobs or SubmitBlock
-            && Array.Exists(results, static item => SubmitOrder.IsLimit(item.Code)))
+        if (_originalCommand is SubmitJobs or SubmitBlock
+            && Array.Exists(results, static item => SubmitOrder.IsLimitRejection(item.Code)))
         {
-            if (_original is SubmitBlock block)
+            if (_originalCommand is SubmitBlock block)
             {
-                (_original, _appliedItems, itemsMax) = (block.Split(), results.Length, itemsMax * JobBlock.PartJobs);
+                (_originalCommand, _appliedItemCount, maxItems) = (block.Split(), results.Length, maxItems * JobBlock.JobsPerPart);
             }
 
-            itemsMax = RejectOvertaking((SubmitJobs)_original, itemsMax);
+            maxItems = RejectOutOfOrderJobs((SubmitJobs)_originalCommand, maxItems);
         }
 
-        var end = Math.Min(_original.CountItems(), _appliedItems + itemsMax);
-        return _appliedItems < end ? _original.Slice(_appliedItems..end) : null;
+        var end = Math.Min(_originalCommand.CountItems(), _appliedItemCount + maxItems);
+        return _appliedItemCount < end ? _originalCommand.Slice(_appliedItemCount..end) : null;
     }
 
     // The engine applies SubmitOrder only within a part. This rejects the next jobs that would overtake a job of an
     // earlier part, and returns how many jobs follow before another such job.
-    private int RejectOvertaking(SubmitJobs submit, int jobsMax)
+    private int RejectOutOfOrderJobs(SubmitJobs submit, int maxJobs)
     {
         var results = new ItemResult[submit.Jobs.Length];
         _partialResult!.Items.CopyTo(results, 0);
-        while (_appliedItems < results.Length && RejectionOf(_appliedItems) is not ResultCode.Done and var code)
+        while (_appliedItemCount < results.Length && RejectionOf(_appliedItemCount) is not ResultCode.Done and var code)
         {
-            results[_appliedItems++] = new ItemResult(code);
+            results[_appliedItemCount++] = new ItemResult(code);
         }
 
-        _partialResult = _partialResult with { Items = results[.._appliedItems] };
-        return Enumerable.Range(_appliedItems, Math.Min(jobsMax, results.Length - _appliedItems))
+        _partialResult = _partialResult with { Items = results[.._appliedItemCount] };
+        return Enumerable.Range(_appliedItemCount, Math.Min(maxJobs, results.Length - _appliedItemCount))
             .TakeWhile(job => RejectionOf(job) == ResultCode.Done).Count();
 
-        ResultCode RejectionOf(int job) => SubmitOrder.RejectionOf(submit, results.AsSpan(0, _appliedItems), job);
+        ResultCode RejectionOf(int job) => SubmitOrder.FindEarlierRejection(submit, results.AsSpan(0, _appliedItemCount), job);
     }
 
-    private static int BytesOf(SubmitJobs submit)
+    private static int EstimateBytes(SubmitJobs submit)
     {
         var bytes = 0;
         foreach (ref readonly var job in submit.Jobs.AsSpan())
         {
-            bytes += BytesPerJob + job.Id.Length + job.Spec.Bytes;
+            bytes += OverheadBytesPerJob + job.Id.Length + job.Spec.VariableFieldBytes;
         }
 
         return bytes;

@@ -13,27 +13,27 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed partial class ProposalLanes : IDisposable
 {
-    private readonly IReplicatedLog _log;
+    private readonly IReplicatedLog _replicatedLog;
     private readonly LeaderClock _clock;
     private readonly LeaderOptions _options;
     private readonly ILogger _logger;
-    private readonly BackgroundTasks _tasks;
+    private readonly BackgroundTasks _backgroundTasks;
     private readonly ITimer _resumeTimer;
-    private readonly Queue<Proposal> _control = new();
-    private long _controlBytes;
-    private readonly SubmitBacklog _bulk;
+    private readonly Queue<Proposal> _controlQueue = new();
+    private long _controlQueueBytes;
+    private readonly SubmitBacklog _submitBacklog;
 
     // Commands that did not fit into the last entry, and the remaining parts of commands that are too large for one
     // entry.
-    private readonly Queue<Proposal> _carryOver = new();
-    private readonly Stack<EntryWriter> _writers = new();
-    private ICommandSource[] _sources = [];
-    private ulong _proposalIds;
+    private readonly Queue<Proposal> _carryOverQueue = new();
+    private readonly Stack<EntryWriter> _freeEntryWriters = new();
+    private ICommandSource[] _commandSources = [];
+    private ulong _lastProposalId;
     private long _term = -1;
-    private int _level;
+    private int _featureLevel;
     private bool _isServing;
     private bool _isPaused;
-    private bool _isPumpScheduled;
+    private bool _isFlushScheduled;
 
     public ProposalLanes(
         IReplicatedLog log,
@@ -42,58 +42,58 @@ internal sealed partial class ProposalLanes : IDisposable
         LeaderOptions options,
         ILogger logger)
     {
-        (_log, _tasks, _clock, _options, _logger) = (log, tasks, clock, options, logger);
-        _bulk = new SubmitBacklog(options);
-        _resumeTimer = tasks.NewTimer(Resume);
+        (_replicatedLog, _backgroundTasks, _clock, _options, _logger) = (log, tasks, clock, options, logger);
+        _submitBacklog = new SubmitBacklog(options);
+        _resumeTimer = tasks.CreateTimer(ResumeProposing);
         for (var i = 0; i < options.EntriesInFlightMax; i++)
         {
-            _writers.Push(new EntryWriter());
+            _freeEntryWriters.Push(new EntryWriter());
         }
     }
 
     /// <summary>Raised when the log has rejected an entry because the term has ended.</summary>
     public event Action<long>? TermLost;
 
-    /// <inheritdoc cref="IReplicatedLog.QuorumContactAt"/>
-    public long QuorumContactAt => _log.QuorumContactAt;
+    /// <inheritdoc cref="IReplicatedLog.LastQuorumTimestamp"/>
+    public long LastQuorumTimestamp => _replicatedLog.LastQuorumTimestamp;
 
     /// <summary>Sets the sources that add the leader's own commands to each entry, in this order.</summary>
-    public void Attach(params ICommandSource[] sources) => _sources = sources;
+    public void SetCommandSources(params ICommandSource[] sources) => _commandSources = sources;
 
     /// <summary>
-    /// Starts queuing commands for a term. They are not proposed until <see cref="Serve"/> is called.
+    /// Starts queuing commands for a term. They are not proposed until <see cref="StartProposing"/> is called.
     /// </summary>
-    public void Open(long term)
+    public void OpenTerm(long term)
     {
         Invariant.Holds(_term < 0);
         _term = term;
     }
 
     /// <summary>Starts proposing. Call this after the first command of the term was applied.</summary>
-    public void Serve(int level)
+    public void StartProposing(int level)
     {
-        _level = level;
+        _featureLevel = level;
         _isServing = true;
-        Wake();
+        ScheduleFlush();
     }
 
     /// <summary>The feature level of the next entries.</summary>
-    public int Level => _level;
+    public int FeatureLevel => _featureLevel;
 
     /// <summary>Raises the feature level of subsequent entries to at least this level.</summary>
-    public void RaiseLevel(int level) => _level = Math.Max(_level, level);
+    public void RaiseFeatureLevel(int level) => _featureLevel = Math.Max(_featureLevel, level);
 
     /// <summary>Call this when the term ends. Queued commands fail with <see cref="NotLeaderException"/>.</summary>
-    public void Close()
+    public void CloseTerm()
     {
         _term = -1;
         _isServing = false;
         _isPaused = false;
-        Proposal[] waiting = [.. _carryOver, .. _control, .. _bulk];
-        _carryOver.Clear();
-        _control.Clear();
-        _controlBytes = 0;
-        _bulk.Clear();
+        Proposal[] waiting = [.. _carryOverQueue, .. _controlQueue, .. _submitBacklog];
+        _carryOverQueue.Clear();
+        _controlQueue.Clear();
+        _controlQueueBytes = 0;
+        _submitBacklog.Clear();
         foreach (var proposal in waiting)
         {
             proposal.Fail(new NotLeaderException());
@@ -113,63 +113,63 @@ internal sealed partial class ProposalLanes : IDisposable
             _clock.RecordAgreedTime(_options.Clocks?.AgreedTime?.OffsetTicks);
         }
 
-        if (command is SubmitBlock block && NeedsAdjustedTimes(block.Jobs))
+        if (command is SubmitBlock block && NeedsAdjustedDueTimes(block.Jobs))
         {
             // Split the block into individual jobs, because due times may need adjusting while the clock is being
             // corrected.
             command = block.Split();
         }
 
-        var proposal = new Proposal(++_proposalIds, caller, WithAdjustedTimes(command));
+        var proposal = new Proposal(++_lastProposalId, caller, AdjustDueTimesForSkew(command));
         if (command is SubmitJobs or SubmitBlock)
         {
-            _bulk.Add(proposal);
+            _submitBacklog.Add(proposal);
         }
         else
         {
             EnqueueControl(proposal);
         }
 
-        Wake();
+        ScheduleFlush();
         return proposal.Completion;
     }
 
-    public Task<AppliedCommand> ProposeAsync(Command command) => ProposeAsync(EntryHeader.LeaderName, command);
+    public Task<AppliedCommand> ProposeAsync(Command command) => ProposeAsync(EntryHeader.LeaderCallerName, command);
 
     /// <summary>Proposes commands in a log entry of their own, bypassing all queued commands.</summary>
-    public async Task<ProposalOutcome> ProposeAloneAsync(long nowMs, int level, Command[] commands)
+    public async Task<ProposalOutcome> ProposeInOwnEntryAsync(long nowMs, int level, Command[] commands)
     {
         var entry = new PendingEntry(_term, nowMs, new EntryWriter());
-        entry.Writer.Begin(_term, nowMs, level, _clock.Rewinds);
-        Array.ForEach(commands, command => entry.Add(NewOwnProposal(command)));
+        entry.Writer.Begin(_term, nowMs, level, _clock.RewindCount);
+        Array.ForEach(commands, command => entry.AddLeaderProposal(CreateLeaderProposal(command)));
         return await ProposeAsync(entry);
     }
 
-    public Proposal NewOwnProposal(Command command) => new(++_proposalIds, EntryHeader.LeaderName, command);
+    public Proposal CreateLeaderProposal(Command command) => new(++_lastProposalId, EntryHeader.LeaderCallerName, command);
 
     /// <summary>
     /// Schedules the queued commands to be proposed. This runs after the tasks already waiting on the scheduler, so
     /// that any commands they add share the same log entry.
     /// </summary>
-    public void Wake()
+    public void ScheduleFlush()
     {
-        if (!_isPumpScheduled && _isServing)
+        if (!_isFlushScheduled && _isServing)
         {
-            _isPumpScheduled = true;
-            _tasks.Post(Pump);
+            _isFlushScheduled = true;
+            _backgroundTasks.Post(FlushQueuedCommands);
         }
     }
 
     /// <summary>Call this when the entry was applied on this node.</summary>
-    public void Complete(PendingEntry entry, AppliedEntry applied)
+    public void CompleteEntry(PendingEntry entry, AppliedEntry applied)
     {
-        entry.Complete(applied);
-        Release(entry);
+        entry.CompleteProposals(applied);
+        NotifyEntryFinished(entry);
         foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted))
         {
             if (entry.Term == _term)
             {
-                _carryOver.Enqueue(unfinished);
+                _carryOverQueue.Enqueue(unfinished);
             }
             else
             {
@@ -180,96 +180,96 @@ internal sealed partial class ProposalLanes : IDisposable
 
     public void Dispose() => _resumeTimer.Dispose();
 
-    private bool NeedsAdjustedTimes(JobBlock jobs) => jobs.DueIsDelay
-        ? _clock.DelayBaseMs is not null && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty)
-        : _clock.DueTimeBaseMs is not null;
+    private bool NeedsAdjustedDueTimes(JobBlock jobs) => jobs.DueIsDelay
+        ? _clock.AgreedMsIfBehind is not null && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty)
+        : _clock.AgreedMsIfFarAhead is not null;
 
     // While cluster time is known to be wrong, adjusts due times so that jobs do not run early after the clock is
     // corrected. Content hashes stay unchanged, so retried submits are still deduplicated.
-    private Command WithAdjustedTimes(Command command) =>
-        _clock.DueTimeBaseMs is { } from ? WithDelays(command, from, _clock.NowMs()) : WithDueTimes(command);
+    private Command AdjustDueTimesForSkew(Command command) =>
+        _clock.AgreedMsIfFarAhead is { } baseMs ? ConvertDueTimesToDelays(command, baseMs, _clock.NowMs()) : ConvertDelaysToDueTimes(command);
 
-    private static Command WithDelays(Command command, long fromMs, long clockMs) => command switch
+    private static Command ConvertDueTimesToDelays(Command command, long baseMs, long clockMs) => command switch
     {
         SubmitJobs submit => submit with
         {
-            Jobs = Array.ConvertAll(submit.Jobs, job => !job.DueIsDelay && job.DueMs > fromMs && job.DueMs <= clockMs
-                ? job with { DueMs = job.DueMs - fromMs, DueIsDelay = true }
+            Jobs = Array.ConvertAll(submit.Jobs, job => !job.DueIsDelay && job.DueMs > baseMs && job.DueMs <= clockMs
+                ? job with { DueMs = job.DueMs - baseMs, DueIsDelay = true }
                 : job),
         },
-        RescheduleJobs { DueIsDelay: false } change when change.DueMs > fromMs && change.DueMs <= clockMs =>
-            change with { DueMs = change.DueMs - fromMs, DueIsDelay = true },
+        RescheduleJobs { DueIsDelay: false } change when change.DueMs > baseMs && change.DueMs <= clockMs =>
+            change with { DueMs = change.DueMs - baseMs, DueIsDelay = true },
         _ => command,
     };
 
-    private Command WithDueTimes(Command command) => (command, _clock.DelayBaseMs) switch
+    private Command ConvertDelaysToDueTimes(Command command) => (command, _clock.AgreedMsIfBehind) switch
     {
-        (SubmitJobs submit, { } from) => submit with
+        (SubmitJobs submit, { } baseMs) => submit with
         {
             Jobs = Array.ConvertAll(submit.Jobs, job => job is { DueIsDelay: true, DueMs: > 0 }
-                ? job with { DueMs = from + job.DueMs, DueIsDelay = false }
+                ? job with { DueMs = baseMs + job.DueMs, DueIsDelay = false }
                 : job),
         },
-        (RescheduleJobs { DueIsDelay: true, DueMs: > 0 } change, { } from) =>
-            change with { DueMs = from + change.DueMs, DueIsDelay = false },
-        (AckRuns ack, { } from) => ack with
+        (RescheduleJobs { DueIsDelay: true, DueMs: > 0 } change, { } baseMs) =>
+            change with { DueMs = baseMs + change.DueMs, DueIsDelay = false },
+        (AckRuns ack, { } baseMs) => ack with
         {
-            Items = Array.ConvertAll(ack.Items, item => WithLag(item, from - _clock.NowMs())),
+            Items = Array.ConvertAll(ack.Items, item => ExtendAckDelay(item, baseMs - _clock.NowMs())),
         },
         _ => command,
     };
 
     // Lengthens a snooze or a requested retry delay by the time that the coming jump will skip.
-    private static AckItem WithLag(AckItem item, long lagMs)
+    private static AckItem ExtendAckDelay(AckItem item, long lagMs)
     {
-        var delayMs = item.AckType == AckType.Snooze ? Math.Max(item.DelayMs, Limits.SnoozeMsMin) : item.DelayMs;
-        return delayMs > 0 ? item with { DelayMs = Math.Min(delayMs + lagMs, Limits.DueMsMax) } : item;
+        var delayMs = item.AckType == AckType.Snooze ? Math.Max(item.DelayMs, Limits.MinSnoozeMs) : item.DelayMs;
+        return delayMs > 0 ? item with { DelayMs = Math.Min(delayMs + lagMs, Limits.MaxDueMs) } : item;
     }
 
     private void EnqueueControl(Proposal proposal)
     {
-        if (_control.Count >= _options.ControlWaitingMax
-            || (proposal.Bytes > 0 && _controlBytes >= _options.ControlBytesWaitingMax))
+        if (_controlQueue.Count >= _options.ControlWaitingMax
+            || (proposal.EstimatedBytes > 0 && _controlQueueBytes >= _options.ControlBytesWaitingMax))
         {
             throw new OverloadedException();
         }
 
-        _control.Enqueue(proposal);
-        _controlBytes += proposal.Bytes;
+        _controlQueue.Enqueue(proposal);
+        _controlQueueBytes += proposal.EstimatedBytes;
     }
 
-    private void Pump()
+    private void FlushQueuedCommands()
     {
-        _isPumpScheduled = false;
+        _isFlushScheduled = false;
         if (_isServing && !_isPaused && _options.Disk.IsHung)
         {
             // The disk is hung, so pause and keep the commands queued. Either the disk recovers, or the callers retry
             // with the next leader.
-            Pause();
+            PauseProposing();
         }
 
-        while (_isServing && !_isPaused && _writers.Count > 0)
+        while (_isServing && !_isPaused && _freeEntryWriters.Count > 0)
         {
-            var entry = Compose();
+            var entry = BuildEntry();
             if (entry.Proposals.Count == 0)
             {
-                _writers.Push(entry.Writer);
+                _freeEntryWriters.Push(entry.Writer);
                 return;
             }
 
-            _tasks.Watch(RunAsync(entry));
+            _backgroundTasks.ObserveFailure(ReplicateEntryAsync(entry));
         }
     }
 
-    private PendingEntry Compose()
+    private PendingEntry BuildEntry()
     {
         // The last free in-flight slot is reserved for control commands, so that acks and time advances never wait
         // behind entries full of submits.
-        var hasCapacityForBulk = _writers.Count > 1 || _options.EntriesInFlightMax == 1;
-        var entry = new PendingEntry(_term, _clock.NowMs(), _writers.Pop());
+        var canAddSubmits = _freeEntryWriters.Count > 1 || _options.EntriesInFlightMax == 1;
+        var entry = new PendingEntry(_term, _clock.NowMs(), _freeEntryWriters.Pop());
         try
         {
-            Compose(entry, hasCapacityForBulk);
+            BuildEntry(entry, canAddSubmits);
             return entry;
         }
         catch (Exception error)
@@ -281,61 +281,61 @@ internal sealed partial class ProposalLanes : IDisposable
                 proposal.Fail(error);
             }
 
-            _writers.Push(entry.Writer);
+            _freeEntryWriters.Push(entry.Writer);
             throw;
         }
     }
 
-    private void Compose(PendingEntry entry, bool hasCapacityForBulk)
+    private void BuildEntry(PendingEntry entry, bool canAddSubmits)
     {
-        entry.Writer.Begin(entry.Term, _clock.IsPaused ? _clock.RequestMs() : entry.NowMs, _level, _clock.Rewinds);
-        foreach (var source in _sources)
+        entry.Writer.Begin(entry.Term, _clock.IsPaused ? _clock.GetEntryTimeMs() : entry.NowMs, _featureLevel, _clock.RewindCount);
+        foreach (var source in _commandSources)
         {
-            source.AddFirst(entry);
+            source.AddLeadingCommands(entry);
         }
 
-        while (hasCapacityForBulk && _carryOver.TryPeek(out var next) && entry.TryAdd(next))
+        while (canAddSubmits && _carryOverQueue.TryPeek(out var next) && entry.TryAddClientProposal(next))
         {
-            _carryOver.Dequeue();
+            _carryOverQueue.Dequeue();
         }
 
-        TakeControl(entry);
-        if (hasCapacityForBulk && _bulk.Fill(entry) is { } left)
+        AddControlCommands(entry);
+        if (canAddSubmits && _submitBacklog.FillEntry(entry) is { } overflow)
         {
-            _carryOver.Enqueue(left);
+            _carryOverQueue.Enqueue(overflow);
         }
 
-        foreach (var source in _sources)
+        foreach (var source in _commandSources)
         {
-            source.AddLast(entry);
+            source.AddTrailingCommands(entry);
         }
     }
 
-    private void TakeControl(PendingEntry entry)
+    private void AddControlCommands(PendingEntry entry)
     {
         var items = 0;
-        while (_control.TryPeek(out var next)
-            && (items == 0 || items + next.Items <= _options.ControlItemsPerEntry)
-            && entry.TryAdd(next))
+        while (_controlQueue.TryPeek(out var next)
+            && (items == 0 || items + next.ItemCount <= _options.ControlItemsPerEntry)
+            && entry.TryAddClientProposal(next))
         {
-            items += Math.Max(next.Items, 1);
-            _controlBytes -= _control.Dequeue().Bytes;
-            Invariant.Holds(_controlBytes >= 0);
+            items += Math.Max(next.ItemCount, 1);
+            _controlQueueBytes -= _controlQueue.Dequeue().EstimatedBytes;
+            Invariant.Holds(_controlQueueBytes >= 0);
         }
     }
 
-    private async Task RunAsync(PendingEntry entry)
+    private async Task ReplicateEntryAsync(PendingEntry entry)
     {
         var outcome = await ProposeAsync(entry);
-        Invariant.Holds(_writers.Count < _options.EntriesInFlightMax);
-        _writers.Push(entry.Writer);
-        Release(entry);
+        Invariant.Holds(_freeEntryWriters.Count < _options.EntriesInFlightMax);
+        _freeEntryWriters.Push(entry.Writer);
+        NotifyEntryFinished(entry);
         if (outcome != ProposalOutcome.Applied && entry.Term == _term)
         {
             PauseOrEndTerm();
         }
 
-        Wake();
+        ScheduleFlush();
     }
 
     private async Task<ProposalOutcome> ProposeAsync(PendingEntry entry)
@@ -343,7 +343,7 @@ internal sealed partial class ProposalLanes : IDisposable
         var outcome = ProposalOutcome.Unknown;
         try
         {
-            outcome = await _log.ProposeAsync(entry.Writer.Finish(), entry.Term, entry);
+            outcome = await _replicatedLog.ProposeAsync(entry.Writer.Finish(), entry.Term, entry);
         }
         catch (Exception error)
         {
@@ -353,7 +353,7 @@ internal sealed partial class ProposalLanes : IDisposable
         if (outcome != ProposalOutcome.Applied)
         {
             Log.NotApplied(_logger, entry.Term, entry.Proposals.Count, outcome);
-            entry.Fail(outcome);
+            entry.FailProposals(outcome);
         }
 
         return outcome;
@@ -363,38 +363,38 @@ internal sealed partial class ProposalLanes : IDisposable
     // briefly before proposing again.
     private void PauseOrEndTerm()
     {
-        if (_log.LeaderTerm != _term)
+        if (_replicatedLog.LeaderTerm != _term)
         {
             TermLost?.Invoke(_term);
             return;
         }
 
-        Pause();
+        PauseProposing();
     }
 
-    private void Pause()
+    private void PauseProposing()
     {
         _isPaused = true;
         _resumeTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
     }
 
-    private void Resume()
+    private void ResumeProposing()
     {
         _isPaused = false;
-        Wake();
+        ScheduleFlush();
     }
 
-    private void Release(PendingEntry entry)
+    private void NotifyEntryFinished(PendingEntry entry)
     {
-        if (entry.IsReleased)
+        if (entry.AreSourcesNotified)
         {
             return;
         }
 
-        entry.IsReleased = true;
-        foreach (var source in _sources)
+        entry.AreSourcesNotified = true;
+        foreach (var source in _commandSources)
         {
-            source.Release(entry);
+            source.OnEntryFinished(entry);
         }
     }
 

@@ -8,20 +8,20 @@ namespace Sched.Leader;
 internal sealed class RoundRobinQueue<TOwner, TItem> : IEnumerable<TItem>
     where TOwner : notnull
 {
-    private readonly Dictionary<TOwner, Queue<TItem>> _queues = [];
-    private readonly Queue<TOwner> _turns = new();
+    private readonly Dictionary<TOwner, Queue<TItem>> _queuesByOwner = [];
+    private readonly Queue<TOwner> _ownerRotation = new();
 
     public int Count { get; private set; }
 
     /// <summary>The number of owners that have items here.</summary>
-    public int Owners => _turns.Count;
+    public int OwnerCount => _ownerRotation.Count;
 
-    public void Add(TOwner owner, TItem item)
+    public void Enqueue(TOwner owner, TItem item)
     {
-        if (!_queues.TryGetValue(owner, out var queue))
+        if (!_queuesByOwner.TryGetValue(owner, out var queue))
         {
-            _queues.Add(owner, queue = new Queue<TItem>());
-            _turns.Enqueue(owner);
+            _queuesByOwner.Add(owner, queue = new Queue<TItem>());
+            _ownerRotation.Enqueue(owner);
         }
 
         queue.Enqueue(item);
@@ -29,50 +29,50 @@ internal sealed class RoundRobinQueue<TOwner, TItem> : IEnumerable<TItem>
     }
 
     /// <summary>The next item.</summary>
-    public TItem Peek() => _queues[_turns.Peek()].Peek();
+    public TItem Peek() => _queuesByOwner[_ownerRotation.Peek()].Peek();
 
     /// <summary>Removes the next item and ends its owner's turn.</summary>
-    public TItem Take()
+    public TItem Dequeue()
     {
-        var item = TakeKeepingTurn(out var isLast);
+        var item = DequeueKeepingTurn(out var isLast);
         if (!isLast)
         {
-            EndTurn();
+            MoveToNextOwner();
         }
 
         return item;
     }
 
     /// <summary>Removes the next item. Its owner keeps the turn if it has more items.</summary>
-    public TItem TakeKeepingTurn(out bool isLast)
+    public TItem DequeueKeepingTurn(out bool isLast)
     {
-        var owner = _turns.Peek();
-        var queue = _queues[owner];
+        var owner = _ownerRotation.Peek();
+        var queue = _queuesByOwner[owner];
         var item = queue.Dequeue();
         Count--;
         isLast = queue.Count == 0;
         if (isLast)
         {
-            _turns.Dequeue();
-            _queues.Remove(owner);
+            _ownerRotation.Dequeue();
+            _queuesByOwner.Remove(owner);
         }
 
         return item;
     }
 
-    public void EndTurn() => _turns.Enqueue(_turns.Dequeue());
+    public void MoveToNextOwner() => _ownerRotation.Enqueue(_ownerRotation.Dequeue());
 
     public void Clear()
     {
-        _queues.Clear();
-        _turns.Clear();
+        _queuesByOwner.Clear();
+        _ownerRotation.Clear();
         Count = 0;
     }
 
     /// <summary>Enumerates the items in dequeue order.</summary>
     public IEnumerator<TItem> GetEnumerator()
     {
-        var queues = _turns.Select(owner => _queues[owner].ToArray()).ToArray();
+        var queues = _ownerRotation.Select(owner => _queuesByOwner[owner].ToArray()).ToArray();
         for (var position = 0; queues.Any(queue => position < queue.Length); position++)
         {
             foreach (var queue in queues.Where(queue => position < queue.Length))

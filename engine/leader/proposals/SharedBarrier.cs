@@ -9,25 +9,25 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class SharedBarrier(IReplicatedLog log)
 {
-    private Task<long>? _running;
-    private Task<long>? _next;
+    private Task<long>? _runningBarrier;
+    private Task<long>? _nextBarrier;
 
     public Task<long> WaitAsync(long term, CancellationToken token)
     {
         Task<long> barrier;
-        if (_running is null or { IsCompleted: true })
+        if (_runningBarrier is null or { IsCompleted: true })
         {
-            barrier = _running = log.BarrierAsync(term, CancellationToken.None);
+            barrier = _runningBarrier = log.ReadBarrierAsync(term, CancellationToken.None);
         }
         else
         {
-            barrier = _next ??= FollowAsync(_running, term);
+            barrier = _nextBarrier ??= RunNextBarrierAsync(_runningBarrier, term);
         }
 
         return token.CanBeCanceled ? barrier.WaitAsync(token) : barrier;
     }
 
-    private async Task<long> FollowAsync(Task<long> running, long term)
+    private async Task<long> RunNextBarrierAsync(Task<long> running, long term)
     {
         // Yield first, so that WaitAsync stores this task in _next before the code below clears that field. Otherwise,
         // if the running barrier had already completed, _next would keep this finished task and all later readers would
@@ -43,8 +43,8 @@ internal sealed class SharedBarrier(IReplicatedLog log)
             // depend on its result.
         }
 
-        _running = _next;
-        _next = null;
-        return await log.BarrierAsync(term, CancellationToken.None);
+        _runningBarrier = _nextBarrier;
+        _nextBarrier = null;
+        return await log.ReadBarrierAsync(term, CancellationToken.None);
     }
 }

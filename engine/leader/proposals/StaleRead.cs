@@ -6,12 +6,12 @@ namespace Sched.Leader;
 /// </summary>
 public static class StaleRead
 {
-    private static readonly AsyncLocal<bool> Allowed = new();
+    private static readonly AsyncLocal<bool> AllowedInContext = new();
 
     /// <summary>Whether stale state is acceptable in the current async context.</summary>
     public static bool IsAllowed
     {
-        get => Allowed.Value;
-        set => Allowed.Value = value;
+        get => AllowedInContext.Value;
+        set => AllowedInContext.Value = value;
     }
 }

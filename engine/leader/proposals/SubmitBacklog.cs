@@ -10,27 +10,27 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposal>
 {
-    private const int TurnsPerEntry = 4;
+    private const int NamespaceTurnsPerEntry = 4;
 
-    private readonly RoundRobinQueue<string, Proposal> _waiting = new();
-    private readonly Dictionary<string, BacklogSize> _sizes = [];
-    private BacklogSize _backlogSize;
+    private readonly RoundRobinQueue<string, Proposal> _queuedProposals = new();
+    private readonly Dictionary<string, BacklogSize> _sizesByNamespace = [];
+    private BacklogSize _totalSize;
 
     /// <exception cref="OverloadedException">
     /// The backlog is full and the namespace has used up its share of it.
     /// </exception>
     public void Add(Proposal proposal)
     {
-        var owner = OwnerOf(proposal);
-        var isNew = !_sizes.TryGetValue(owner, out var size);
-        if (IsFull(_backlogSize, parts: 1) && IsFull(size, parts: _sizes.Count + (isNew ? 1 : 0)))
+        var namespaceName = GetNamespace(proposal);
+        var isNew = !_sizesByNamespace.TryGetValue(namespaceName, out var size);
+        if (IsShareFull(_totalSize, shareCount: 1) && IsShareFull(size, shareCount: _sizesByNamespace.Count + (isNew ? 1 : 0)))
         {
             throw new OverloadedException();
         }
 
-        _sizes[owner] = size.With(proposal);
-        _backlogSize = _backlogSize.With(proposal);
-        _waiting.Add(owner, proposal);
+        _sizesByNamespace[namespaceName] = size.Plus(proposal);
+        _totalSize = _totalSize.Plus(proposal);
+        _queuedProposals.Enqueue(namespaceName, proposal);
     }
 
     /// <summary>
@@ -38,31 +38,31 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     /// the entry.
     /// </summary>
     /// <returns>A submit that was dequeued but does not fit into this entry; otherwise null.</returns>
-    public Proposal? Fill(PendingEntry entry)
+    public Proposal? FillEntry(PendingEntry entry)
     {
-        var (all, turn) = (default(BacklogSize), default(BacklogSize));
-        while (_waiting.Count > 0)
+        var (entrySize, turnSize) = (default(BacklogSize), default(BacklogSize));
+        while (_queuedProposals.Count > 0)
         {
-            var next = _waiting.Peek();
-            var filled = all.With(next);
-            if (all.Jobs > 0 && filled.Jobs > options.JobsPerEntry)
+            var next = _queuedProposals.Peek();
+            var newEntrySize = entrySize.Plus(next);
+            if (entrySize.JobCount > 0 && newEntrySize.JobCount > options.JobsPerEntry)
             {
                 return null;
             }
 
-            (all, turn) = (filled, turn.With(next));
-            Take(out var isLast);
-            if (isLast || turn.Jobs * TurnsPerEntry >= options.JobsPerEntry
-                || turn.Bytes * TurnsPerEntry >= EntryWriter.BytesMax)
+            (entrySize, turnSize) = (newEntrySize, turnSize.Plus(next));
+            DequeueProposal(out var isLast);
+            if (isLast || turnSize.JobCount * NamespaceTurnsPerEntry >= options.JobsPerEntry
+                || turnSize.Bytes * NamespaceTurnsPerEntry >= EntryWriter.BytesMax)
             {
-                turn = default;
+                turnSize = default;
                 if (!isLast)
                 {
-                    _waiting.EndTurn();
+                    _queuedProposals.MoveToNextOwner();
                 }
             }
 
-            if (!entry.TryAdd(next))
+            if (!entry.TryAddClientProposal(next))
             {
                 return next;
             }
@@ -73,44 +73,44 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
 
     public void Clear()
     {
-        _waiting.Clear();
-        _sizes.Clear();
-        _backlogSize = default;
+        _queuedProposals.Clear();
+        _sizesByNamespace.Clear();
+        _totalSize = default;
     }
 
-    public IEnumerator<Proposal> GetEnumerator() => _waiting.GetEnumerator();
+    public IEnumerator<Proposal> GetEnumerator() => _queuedProposals.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private static string OwnerOf(Proposal proposal) =>
+    private static string GetNamespace(Proposal proposal) =>
         proposal.Command is SubmitBlock block ? block.Namespace : ((SubmitJobs)proposal.Command).Namespace;
 
-    private void Take(out bool isLast)
+    private void DequeueProposal(out bool isLast)
     {
-        var proposal = _waiting.TakeKeepingTurn(out isLast);
-        var owner = OwnerOf(proposal);
-        _backlogSize = _backlogSize.Without(proposal);
+        var proposal = _queuedProposals.DequeueKeepingTurn(out isLast);
+        var namespaceName = GetNamespace(proposal);
+        _totalSize = _totalSize.Minus(proposal);
 
         // An accounting error here would make the backlog reject submits while empty, or accept them without limit.
-        Invariant.Holds(_backlogSize.Jobs >= 0);
-        Invariant.Holds(_backlogSize.Bytes >= 0);
+        Invariant.Holds(_totalSize.JobCount >= 0);
+        Invariant.Holds(_totalSize.Bytes >= 0);
         if (isLast)
         {
-            _sizes.Remove(owner);
+            _sizesByNamespace.Remove(namespaceName);
         }
         else
         {
-            _sizes[owner] = _sizes[owner].Without(proposal);
+            _sizesByNamespace[namespaceName] = _sizesByNamespace[namespaceName].Minus(proposal);
         }
     }
 
-    private bool IsFull(BacklogSize backlogSize, int parts) =>
-        backlogSize.Jobs >= options.JobsWaitingMax / parts || backlogSize.Bytes >= options.BytesWaitingMax / parts;
+    private bool IsShareFull(BacklogSize backlogSize, int shareCount) =>
+        backlogSize.JobCount >= options.JobsWaitingMax / shareCount || backlogSize.Bytes >= options.BytesWaitingMax / shareCount;
 
-    private readonly record struct BacklogSize(int Jobs, long Bytes)
+    private readonly record struct BacklogSize(int JobCount, long Bytes)
     {
-        public BacklogSize With(Proposal proposal) => new(Jobs + proposal.Items, Bytes + proposal.Bytes);
+        public BacklogSize Plus(Proposal proposal) => new(JobCount + proposal.ItemCount, Bytes + proposal.EstimatedBytes);
 
-        public BacklogSize Without(Proposal proposal) => new(Jobs - proposal.Items, Bytes - proposal.Bytes);
+        public BacklogSize Minus(Proposal proposal) => new(JobCount - proposal.ItemCount, Bytes - proposal.EstimatedBytes);
     }
 }

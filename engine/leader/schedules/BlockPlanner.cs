@@ -27,12 +27,12 @@ internal sealed partial class BlockPlanner(
     {
         var (steps, count) = (new ScheduleStep[records.Length], 0);
         var expensive = new List<PlanningRequest>();
-        calendar.Use(block.Zones);
+        calendar.SetTimeZoneData(block.TimeZoneData);
         for (var i = 0; i < records.Length; i++)
         {
             // Skip a schedule whose record is unreadable. The engine still lists it as needing planning, so it is
             // retried later.
-            if (records[i].Template is not { } template)
+            if (records[i].ScheduleTemplate is not { } template)
             {
                 continue;
             }
@@ -48,7 +48,7 @@ internal sealed partial class BlockPlanner(
                 var job = new NewJob { Id = records[i].Id, Spec = records[i].Spec };
                 steps[count++] = step.Occurrences.Length > 0 ? step with { Job = job } : step;
             }
-            else if (calendar.IsOverBudget && !block.IsExpensive)
+            else if (calendar.IsOverBudget && !block.IsExpensiveRetry)
             {
                 expensive.Add(request);
             }
@@ -63,15 +63,15 @@ internal sealed partial class BlockPlanner(
     {
         try
         {
-            var schedule = calendar.Read(template.Definition, isQuick: !block.IsExpensive, request.Calendar);
-            schedule = request.FiredRanges.Count == 0 || template.Rules.HasFixedDelay
+            var schedule = calendar.ParseSchedule(template.Definition, isQuick: !block.IsExpensiveRetry, request.Calendar);
+            schedule = request.FiredRanges.Count == 0 || template.Policy.HasFixedDelay
                 ? schedule
                 : new RewoundSchedule(schedule, request.FiredRanges, block.EpochUnixMs);
-            return template.Rules.MovesOccurrences
-                ? new MovedOccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs, request).Plan()
-                : new OccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs).Plan(in request);
+            return template.Policy.MovesOccurrences
+                ? new MovedOccurrencePlanner(schedule, template.Policy, block.EpochUnixMs, nowMs, request).Plan()
+                : new OccurrencePlanner(schedule, template.Policy, block.EpochUnixMs, nowMs).Plan(in request);
         }
-        catch (Exception) when (calendar.IsOverBudget && !block.IsExpensive)
+        catch (Exception) when (calendar.IsOverBudget && !block.IsExpensiveRetry)
         {
             return null;
         }
@@ -79,9 +79,9 @@ internal sealed partial class BlockPlanner(
         {
             // The definition was validated when it was stored, so this is a bug. Stop planning this schedule, so that
             // it cannot block the others. Its already planned occurrences are kept.
-            Log.CannotRead(logger, request.Schedule, error);
-            return request.ReplacesMs is null
-                ? new ScheduleStep(request.Schedule, request.Revision, request.AfterMs, null, [], IsLast: true)
+            Log.CannotRead(logger, request.ScheduleSeq, error);
+            return request.ReplacedFireTimeMs is null
+                ? new ScheduleStep(request.ScheduleSeq, request.Revision, request.PlanAfterMs, null, [], IsLast: true)
                 : null;
         }
     }
@@ -95,11 +95,11 @@ internal sealed partial class BlockPlanner(
 }
 
 /// <summary>A block of schedules, plus the other inputs needed to compute their occurrences.</summary>
-internal sealed record PlanningBlock(IReadOnlyList<PlanningRequest> Requests, long EpochUnixMs, ZoneFile Zones)
+internal sealed record PlanningBlock(IReadOnlyList<PlanningRequest> Requests, long EpochUnixMs, ZoneFile TimeZoneData)
 {
     /// <summary>
     /// True if the block holds a single schedule that was too expensive to compute in a normal block and is being
     /// retried with a larger budget.
     /// </summary>
-    public bool IsExpensive { get; init; }
+    public bool IsExpensiveRetry { get; init; }
 }

@@ -8,10 +8,10 @@ public interface ICalendar
     /// <summary>
     /// The time zone data that the leader installs if the cluster has none yet, or null to install nothing.
     /// </summary>
-    InstallTimeZoneData? DefaultZones { get; }
+    InstallTimeZoneData? DefaultTimeZoneData { get; }
 
     /// <summary>Sets the time zone data used to parse definitions from now on.</summary>
-    void Use(in ZoneFile zones);
+    void SetTimeZoneData(in ZoneFile zones);
 
     /// <summary>
     /// True if the last call was aborted because computing the schedule's fire times exceeded the work limit.
@@ -24,5 +24,5 @@ public interface ICalendar
     /// </summary>
     /// <param name="isQuick">Abort if the schedule is unusually expensive to compute.</param>
     /// <param name="holidays">The named calendar that the definition refers to; null for none.</param>
-    ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null);
+    ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null);
 }

@@ -4,32 +4,32 @@ namespace Sched.Leader;
 public interface ISchedule
 {
     /// <summary>Finds the first occurrence after a time.</summary>
-    bool TryNext(long afterMs, out long fireTimeMs);
+    bool TryGetNext(long afterMs, out long fireTimeMs);
 
     /// <summary>Finds the last occurrence before a time.</summary>
-    bool TryPrevious(long beforeMs, out long fireTimeMs);
+    bool TryGetPrevious(long beforeMs, out long fireTimeMs);
 
     /// <summary>The local date of a time, in days since 1970-01-01.</summary>
-    int DayOf(long ms);
+    int GetLocalDay(long ms);
 
     /// <summary>When a local date ends. The result may be up to a few hours late.</summary>
-    long EndOfDay(int day);
+    long GetEndOfDayMs(int day);
 
     /// <summary>
     /// How long before its fire time a run becomes ready. Used for ping schedules, because the external job may ping
     /// slightly early. Capped at half the interval since the previous occurrence.
     /// </summary>
-    long EarlyMs => 0;
+    long LeadTimeMs => 0;
 
     /// <summary>
-    /// The time from the end of a run to the next run; 0 if the schedule has fixed times. <see cref="TryNext"/> then
+    /// The time from the end of a run to the next run; 0 if the schedule has fixed times. <see cref="TryGetNext"/> then
     /// takes the end of the previous run.
     /// </summary>
     long FixedDelayMs => 0;
 
     /// <summary>The time to which the schedule's calendar moves an occurrence; its own time if it stays.</summary>
-    long MovedTo(long fireTimeMs) => fireTimeMs;
+    long GetMovedTimeMs(long fireTimeMs) => fireTimeMs;
 
     /// <summary>Counts the occurrences in an inclusive range. Null if that would require enumerating them.</summary>
-    long? CountWithin(long firstMs, long lastMs) => null;
+    long? CountOccurrences(long firstMs, long lastMs) => null;
 }

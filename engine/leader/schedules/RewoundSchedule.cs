@@ -7,46 +7,46 @@ namespace Sched.Leader;
 /// must not fire again.
 /// </summary>
 /// <param name="schedule">The unfiltered schedule.</param>
-/// <param name="passed">The ranges to exclude, sorted and disjoint.</param>
+/// <param name="firedRanges">The ranges to exclude, sorted and disjoint.</param>
 /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
-internal sealed class RewoundSchedule(ISchedule schedule, IReadOnlyList<FiredRange> passed, long epochUnixMs)
+internal sealed class RewoundSchedule(ISchedule schedule, IReadOnlyList<FiredRange> firedRanges, long epochUnixMs)
     : ISchedule
 {
-    public long EarlyMs => schedule.EarlyMs;
+    public long LeadTimeMs => schedule.LeadTimeMs;
 
-    public bool TryNext(long afterMs, out long fireTimeMs)
+    public bool TryGetNext(long afterMs, out long fireTimeMs)
     {
-        var isFound = schedule.TryNext(afterMs, out fireTimeMs);
-        foreach (var range in passed)
+        var isFound = schedule.TryGetNext(afterMs, out fireTimeMs);
+        foreach (var range in firedRanges)
         {
-            if (isFound && Has(range, fireTimeMs))
+            if (isFound && IsInFiredRange(range, fireTimeMs))
             {
-                isFound = schedule.TryNext(range.ToMs + epochUnixMs, out fireTimeMs);
+                isFound = schedule.TryGetNext(range.ToMs + epochUnixMs, out fireTimeMs);
             }
         }
 
         return isFound;
     }
 
-    public bool TryPrevious(long beforeMs, out long fireTimeMs)
+    public bool TryGetPrevious(long beforeMs, out long fireTimeMs)
     {
-        var isFound = schedule.TryPrevious(beforeMs, out fireTimeMs);
-        for (var i = passed.Count - 1; i >= 0; i--)
+        var isFound = schedule.TryGetPrevious(beforeMs, out fireTimeMs);
+        for (var i = firedRanges.Count - 1; i >= 0; i--)
         {
-            if (isFound && Has(passed[i], fireTimeMs))
+            if (isFound && IsInFiredRange(firedRanges[i], fireTimeMs))
             {
-                isFound = schedule.TryPrevious(passed[i].FromMs + epochUnixMs, out fireTimeMs);
+                isFound = schedule.TryGetPrevious(firedRanges[i].FromMs + epochUnixMs, out fireTimeMs);
             }
         }
 
         return isFound;
     }
 
-    public long MovedTo(long fireTimeMs) => schedule.MovedTo(fireTimeMs);
+    public long GetMovedTimeMs(long fireTimeMs) => schedule.GetMovedTimeMs(fireTimeMs);
 
-    public int DayOf(long ms) => schedule.DayOf(ms);
+    public int GetLocalDay(long ms) => schedule.GetLocalDay(ms);
 
-    public long EndOfDay(int day) => schedule.EndOfDay(day);
+    public long GetEndOfDayMs(int day) => schedule.GetEndOfDayMs(day);
 
-    private bool Has(FiredRange range, long unixMs) => range.Contains(unixMs - epochUnixMs);
+    private bool IsInFiredRange(FiredRange range, long unixMs) => range.Contains(unixMs - epochUnixMs);
 }

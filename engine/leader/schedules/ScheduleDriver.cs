@@ -18,63 +18,63 @@ internal sealed partial class ScheduleDriver(
     BackgroundTasks tasks,
     TimeProvider time,
     LeaderOptions options,
-    ILogger logger) : ILeaderPart
+    ILogger logger) : ILeaderComponent
 {
     // The maximum number of schedules planned together as one block. Each schedule writes one or two store records, so
     // a block is about as much work as one log entry should hold. The limit also keeps the block's arrays off the large
     // object heap.
-    private const int BlockSchedulesMax = 350;
+    private const int MaxSchedulesPerBlock = 350;
 
     // The maximum number of schedule blocks in progress at a time. Several are allowed so that computing one block
     // overlaps with replicating another.
-    private const int BlocksMax = 8;
+    private const int MaxConcurrentBlocks = 8;
 
-    private static readonly TimeSpan DiskFullDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly HashSet<long> _inProgress = [];
-    private readonly Queue<PlanningBlock> _expensive = new();
+    private readonly HashSet<long> _scheduleIdsInProgress = [];
+    private readonly Queue<PlanningBlock> _expensiveBlocks = new();
     private bool _isPlanningExpensive;
-    private bool _isActive;
+    private bool _isLeading;
     private bool _isScanScheduled;
-    private bool _isWaitingForIdle;
-    private bool _isWaitingForCapacity;
-    private int _blocks;
-    private int _zones;
+    private bool _awaitsDispatcherIdle;
+    private bool _isWaitingForDiskSpace;
+    private int _runningBlockCount;
+    private int _zoneDataNumber;
 
     // The cursor of the scan for occurrences planned with older time zone data; -1 when the scan is done.
-    private int _outdatedFrom = -1;
+    private int _outdatedScanCursor = -1;
     private TaskCompletionSource _blockCompletion = new();
 
-    public void Begin(in TermStart start)
+    public void OnTermStarted(in TermStart start)
     {
-        _isActive = true;
-        _zones = host.Read(static engine => engine.Planning.Zones.Number);
-        _outdatedFrom = 0;
-        if (_zones == 0 && options.Calendar?.DefaultZones is { } zones)
+        _isLeading = true;
+        _zoneDataNumber = host.Read(static engine => engine.SchedulePlanning.TimeZoneData.InstallCount);
+        _outdatedScanCursor = 0;
+        if (_zoneDataNumber == 0 && options.Calendar?.DefaultTimeZoneData is { } zones)
         {
-            tasks.Watch(InstallAsync(zones));
+            tasks.ObserveFailure(InstallTimeZoneDataAsync(zones));
         }
 
-        Wake();
+        ScheduleScan();
     }
 
-    public void End()
+    public void OnTermEnded()
     {
-        _isActive = false;
-        foreach (var work in _expensive)
+        _isLeading = false;
+        foreach (var block in _expensiveBlocks)
         {
-            Release(work);
+            ClearInProgress(block);
         }
 
-        _expensive.Clear();
-        EndBlock();
+        _expensiveBlocks.Clear();
+        SignalBlockCompleted();
     }
 
     public void OnApplied(AppliedEntry applied)
     {
-        if (applied.Effects.NeedsOccurrences)
+        if (applied.Effects.NeedsSchedulePlanning)
         {
-            Wake();
+            ScheduleScan();
         }
     }
 
@@ -82,43 +82,43 @@ internal sealed partial class ScheduleDriver(
     /// Completes when the next block of schedules is planned, or immediately if none needs planning. Schedules with no
     /// armed occurrence are planned first.
     /// </summary>
-    public Task NextBlockAsync() => _blocks > 0 || _isScanScheduled ? _blockCompletion.Task : Task.CompletedTask;
+    public Task WhenNextBlockPlannedAsync() => _runningBlockCount > 0 || _isScanScheduled ? _blockCompletion.Task : Task.CompletedTask;
 
     // Schedules a scan for schedules that need planning. The scan is posted rather than run inline, because the async
     // methods that it starts call Wake again, sometimes synchronously, and could recurse until the stack overflows.
-    private void Wake()
+    private void ScheduleScan()
     {
         if (!_isScanScheduled)
         {
             _isScanScheduled = true;
-            tasks.Post(Scan);
+            tasks.Post(StartPlanningBlocks);
         }
     }
 
-    private void Scan()
+    private void StartPlanningBlocks()
     {
         _isScanScheduled = false;
-        if (_isActive && options.Disk.IsFull)
+        if (_isLeading && options.Disk.IsFull)
         {
-            tasks.Watch(WakeLaterAsync());
+            tasks.ObserveFailure(RescanAfterDelayAsync());
         }
         else
         {
-            while (_isActive && _blocks < BlocksMax
-                && options.Calendar is not null && SelectBlock() is { Requests.Count: > 0 } work)
+            while (_isLeading && _runningBlockCount < MaxConcurrentBlocks
+                && options.Calendar is not null && SelectNextBlock() is { Requests.Count: > 0 } block)
             {
-                _blocks++;
-                tasks.Watch(RunAsync(options.Calendar, work));
+                _runningBlockCount++;
+                tasks.ObserveFailure(ProcessBlockAsync(options.Calendar, block));
             }
         }
 
-        if (_blocks == 0)
+        if (_runningBlockCount == 0)
         {
-            EndBlock();
+            SignalBlockCompleted();
         }
     }
 
-    private void EndBlock()
+    private void SignalBlockCompleted()
     {
         var ended = _blockCompletion;
         _blockCompletion = new TaskCompletionSource();
@@ -129,65 +129,65 @@ internal sealed partial class ScheduleDriver(
     /// Selects the most urgent schedules that are not already being planned. While the dispatcher is busy, selects only
     /// schedules that have run out of planned occurrences, so that planning does not slow it down.
     /// </summary>
-    private PlanningBlock SelectBlock()
+    private PlanningBlock SelectNextBlock()
     {
-        var isBusy = dispatcher.HasHotQueues;
-        var work = host.Read(engine => new PlanningBlock(
-            engine.Planning.ListUnplanned(BlockSchedulesMax, _inProgress, unarmedOnly: isBusy, EntryWriter.BytesMax),
-            engine.EpochUnixMs, engine.Planning.Zones));
-        _outdatedFrom = work.Zones.Number == _zones ? _outdatedFrom : 0;
-        _zones = work.Zones.Number;
-        if (work.Requests.Count == 0 && _blocks == 0)
+        var isBusy = dispatcher.HasCandidateQueues;
+        var block = host.Read(engine => new PlanningBlock(
+            engine.SchedulePlanning.ListUnplanned(MaxSchedulesPerBlock, _scheduleIdsInProgress, unarmedOnly: isBusy, EntryWriter.BytesMax),
+            engine.EpochUnixMs, engine.SchedulePlanning.TimeZoneData));
+        _outdatedScanCursor = block.TimeZoneData.InstallCount == _zoneDataNumber ? _outdatedScanCursor : 0;
+        _zoneDataNumber = block.TimeZoneData.InstallCount;
+        if (block.Requests.Count == 0 && _runningBlockCount == 0)
         {
-            work = work with { Requests = SelectOutdated() };
+            block = block with { Requests = SelectOutdatedSchedules() };
         }
 
         if (isBusy)
         {
-            tasks.Watch(WakeWhenIdleAsync());
+            tasks.ObserveFailure(RescanWhenIdleAsync());
         }
 
-        _inProgress.UnionWith(work.Requests.Select(static schedule => schedule.Schedule));
-        return work;
+        _scheduleIdsInProgress.UnionWith(block.Requests.Select(static schedule => schedule.ScheduleSeq));
+        return block;
     }
 
-    private async Task WakeLaterAsync()
+    private async Task RescanAfterDelayAsync()
     {
-        if (!_isWaitingForCapacity)
+        if (!_isWaitingForDiskSpace)
         {
-            _isWaitingForCapacity = true;
-            await Task.Delay(DiskFullDelay, time);
-            _isWaitingForCapacity = false;
-            Wake();
+            _isWaitingForDiskSpace = true;
+            await Task.Delay(DiskFullRetryDelay, time);
+            _isWaitingForDiskSpace = false;
+            ScheduleScan();
         }
     }
 
-    private async Task WakeWhenIdleAsync()
+    private async Task RescanWhenIdleAsync()
     {
-        if (!_isWaitingForIdle)
+        if (!_awaitsDispatcherIdle)
         {
-            _isWaitingForIdle = true;
+            _awaitsDispatcherIdle = true;
             await dispatcher.WhenIdleAsync();
-            _isWaitingForIdle = false;
-            Wake();
+            _awaitsDispatcherIdle = false;
+            ScheduleScan();
         }
     }
 
     // Selects schedules whose occurrences were planned with older time zone data. They are replanned last, because they
     // already have upcoming occurrences.
-    private IReadOnlyList<PlanningRequest> SelectOutdated()
+    private IReadOnlyList<PlanningRequest> SelectOutdatedSchedules()
     {
         IReadOnlyList<PlanningRequest> outdated = [];
-        while (_outdatedFrom >= 0 && outdated.Count == 0)
+        while (_outdatedScanCursor >= 0 && outdated.Count == 0)
         {
-            (outdated, _outdatedFrom) =
-                host.Read(engine => engine.Planning.ListOutdated(_outdatedFrom, BlockSchedulesMax));
+            (outdated, _outdatedScanCursor) =
+                host.Read(engine => engine.SchedulePlanning.ListWithStaleTimeZoneData(_outdatedScanCursor, MaxSchedulesPerBlock));
         }
 
         return outdated;
     }
 
-    private async Task InstallAsync(InstallTimeZoneData zones)
+    private async Task InstallTimeZoneDataAsync(InstallTimeZoneData zones)
     {
         try
         {
@@ -200,13 +200,13 @@ internal sealed partial class ScheduleDriver(
         }
     }
 
-    private async Task RunAsync(ICalendar calendar, PlanningBlock work)
+    private async Task ProcessBlockAsync(ICalendar calendar, PlanningBlock block)
     {
-        var requests = work.Requests;
+        var requests = block.Requests;
         List<PlanningRequest> expensive = [];
         try
         {
-            expensive = await PlanAsync(calendar, work);
+            expensive = await PlanAndProposeAsync(calendar, block);
         }
         catch (Exception error)
         {
@@ -217,65 +217,65 @@ internal sealed partial class ScheduleDriver(
                 Log.CannotPlan(logger, requests.Count, error);
             }
 
-            _outdatedFrom = requests[0].ReplacesMs is null ? _outdatedFrom : 0;
+            _outdatedScanCursor = requests[0].ReplacedFireTimeMs is null ? _outdatedScanCursor : 0;
             await Task.Delay(options.RetryDelay, time);
         }
 
-        Release(work);
-        DeferExpensive(calendar, work, expensive);
-        _blocks--;
-        Invariant.Holds(_blocks >= 0);
-        EndBlock();
-        Wake();
+        ClearInProgress(block);
+        DeferExpensiveSchedules(calendar, block, expensive);
+        _runningBlockCount--;
+        Invariant.Holds(_runningBlockCount >= 0);
+        SignalBlockCompleted();
+        ScheduleScan();
     }
 
-    private void Release(PlanningBlock work) =>
-        _inProgress.ExceptWith(work.Requests.Select(static schedule => schedule.Schedule));
+    private void ClearInProgress(PlanningBlock block) =>
+        _scheduleIdsInProgress.ExceptWith(block.Requests.Select(static schedule => schedule.ScheduleSeq));
 
-    private void DeferExpensive(ICalendar calendar, PlanningBlock work, List<PlanningRequest> expensive)
+    private void DeferExpensiveSchedules(ICalendar calendar, PlanningBlock block, List<PlanningRequest> expensive)
     {
-        foreach (var schedule in expensive.Where(_ => _isActive))
+        foreach (var schedule in expensive.Where(_ => _isLeading))
         {
-            _inProgress.Add(schedule.Schedule);
-            _expensive.Enqueue(work with { Requests = [schedule], IsExpensive = true });
+            _scheduleIdsInProgress.Add(schedule.ScheduleSeq);
+            _expensiveBlocks.Enqueue(block with { Requests = [schedule], IsExpensiveRetry = true });
         }
 
         if (!_isPlanningExpensive)
         {
-            tasks.Watch(RunExpensiveAsync(calendar));
+            tasks.ObserveFailure(PlanExpensiveBlocksAsync(calendar));
         }
     }
 
-    private async Task RunExpensiveAsync(ICalendar calendar)
+    private async Task PlanExpensiveBlocksAsync(ICalendar calendar)
     {
         _isPlanningExpensive = true;
-        while (_expensive.TryDequeue(out var work))
+        while (_expensiveBlocks.TryDequeue(out var block))
         {
-            _blocks++;
-            await RunAsync(calendar, work);
+            _runningBlockCount++;
+            await ProcessBlockAsync(calendar, block);
         }
 
         _isPlanningExpensive = false;
     }
 
     /// <returns>The schedules skipped as too expensive to compute.</returns>
-    private async Task<List<PlanningRequest>> PlanAsync(ICalendar calendar, PlanningBlock work)
+    private async Task<List<PlanningRequest>> PlanAndProposeAsync(ICalendar calendar, PlanningBlock block)
     {
-        var (requests, _, zones) = work;
-        var (steps, expensive) = await planner.PlanAsync(calendar, work);
+        var (requests, _, zones) = block;
+        var (steps, expensive) = await planner.PlanAsync(calendar, block);
         var isDone = expensive.Count > 0;
         if (steps.Length > 0)
         {
-            var applied = await lanes.ProposeAsync(new PlanOccurrences(steps) { Zones = zones.Number });
-            if (requests[0].ReplacesMs is not null
+            var applied = await lanes.ProposeAsync(new PlanOccurrences(steps) { Zones = zones.InstallCount });
+            if (requests[0].ReplacedFireTimeMs is not null
                 && Array.Exists(applied.Result.Items, static item => item.Code == ResultCode.RevisionConflict))
             {
                 // A schedule changed while it was being replanned, so restart the scan for occurrences planned with
                 // older time zone data.
-                _outdatedFrom = 0;
+                _outdatedScanCursor = 0;
             }
 
-            await EndRejectedAsync(steps, applied.Result.Items, zones.Number);
+            await StopRejectedSchedulesAsync(steps, applied.Result.Items, zones.InstallCount);
             isDone = Array.TrueForAll(applied.Result.Items, static item => item.Code == ResultCode.Done);
         }
 
@@ -291,24 +291,24 @@ internal sealed partial class ScheduleDriver(
 
     // The engine would reject an out-of-bounds step on every retry, and the retries would fill the log and displace
     // other schedules. So planning ends for its schedule. A rejected replacement is not retried in the first place.
-    private async Task EndRejectedAsync(ScheduleStep[] steps, ItemResult[] results, int zones)
+    private async Task StopRejectedSchedulesAsync(ScheduleStep[] steps, ItemResult[] results, int zones)
     {
-        List<ScheduleStep> ends = [];
+        List<ScheduleStep> finalSteps = [];
         foreach (var (step, result) in steps.Zip(results))
         {
             if (result.Code == ResultCode.OutOfBounds && step.ReplacesMs is null)
             {
                 Log.Rejected(logger, step.Schedule);
-                ends.Add(new ScheduleStep(step.Schedule, step.Revision, step.AfterMs, null, [], IsLast: true)
+                finalSteps.Add(new ScheduleStep(step.Schedule, step.Revision, step.AfterMs, null, [], IsLast: true)
                 {
-                    Calendar = step.Calendar is { } plan ? new CalendarPlan(plan.Revision) : null,
+                    Calendar = step.Calendar is { } plan ? new CalendarPlan(plan.CalendarRevision) : null,
                 });
             }
         }
 
-        if (ends.Count > 0)
+        if (finalSteps.Count > 0)
         {
-            await lanes.ProposeAsync(new PlanOccurrences([.. ends]) { Zones = zones });
+            await lanes.ProposeAsync(new PlanOccurrences([.. finalSteps]) { Zones = zones });
         }
     }
 

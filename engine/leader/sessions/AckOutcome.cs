@@ -3,12 +3,12 @@ using Sched.Engine;
 namespace Sched.Leader;
 
 /// <summary>The response to a block of acks. Every fencing token not listed here was accepted.</summary>
-public sealed record AckOutcome(IReadOnlyList<RejectedToken> Rejected)
+public sealed record AckOutcome(IReadOnlyList<RejectedToken> RejectedTokens)
 {
-    internal static AckOutcome Of(AckRuns ack, Result result)
+    internal static AckOutcome FromResult(AckRuns ack, Result result)
     {
         var rejected = new List<RejectedToken>();
-        foreach (var itemResult in result.Rejected)
+        foreach (var itemResult in result.RejectedAcks)
         {
             rejected.Add(new RejectedToken(itemResult.Token, itemResult.Code));
         }

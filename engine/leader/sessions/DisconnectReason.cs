@@ -7,11 +7,11 @@ public static class DisconnectReason
     public const string SessionExpired = "SESSION_EXPIRED";
 
     /// <summary>The worker shut down gracefully and the session is closed.</summary>
-    public const string Goodbye = "GOODBYE";
+    public const string WorkerShutdown = "GOODBYE";
 
     /// <summary>This node is no longer the leader. The session continues on the new leader.</summary>
     public const string NotLeader = "NOT_LEADER";
 
     /// <summary>The worker has resumed the session over a newer connection.</summary>
-    public const string Replaced = "REPLACED";
+    public const string ConnectionReplaced = "REPLACED";
 }

@@ -6,19 +6,19 @@ namespace Sched.Leader;
 public interface IWorkerSink
 {
     /// <summary>Sends new leases, or resends leases that the worker did not list when it resumed its session.</summary>
-    void Deliver(DeliveredBlock block);
+    void SendLeases(DeliveredBlock block);
 
-    void Notify(IReadOnlyList<LeaseNotice> notices);
+    void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices);
 
     /// <summary>Tells the worker to release its unstarted jobs from these queues.</summary>
-    void Recall(IReadOnlyList<string> queues);
+    void SendRecall(IReadOnlyList<string> queues);
 
     /// <summary>Tells the worker to finish its jobs and exit.</summary>
-    void Drain();
+    void SendDrain();
 
     /// <summary>
     /// Nothing more will be sent over this connection. The reason is one of <see cref="DisconnectReason"/>; only
-    /// <see cref="DisconnectReason.SessionExpired"/> and <see cref="DisconnectReason.Goodbye"/> mean that the session
+    /// <see cref="DisconnectReason.SessionExpired"/> and <see cref="DisconnectReason.WorkerShutdown"/> mean that the session
     /// is closed too.
     /// </summary>
     void OnClosed(string reason);

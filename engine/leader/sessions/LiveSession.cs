@@ -7,22 +7,22 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class LiveSession(SessionView view, long lastSeenAt)
 {
-    private const int PruneThresholdMin = 16;
+    private const int MinPruneThreshold = 16;
 
     // How long to remember that the worker rejected a job type. Rejected jobs are redelivered within a minute, so three
     // minutes is enough.
-    private const long RejectionRememberedMs = 3 * 60_000;
+    private const long TypeRejectionTtlMs = 3 * 60_000;
 
-    private readonly RateCounter _finished = new();
-    private long _rejectsTypesUntilMs;
+    private readonly RateCounter _ackRate = new();
+    private long _typeRejectionExpiresMs;
 
     public uint Number => view.Number;
     public SessionId Id => view.Id;
-    public uint Namespace => view.Namespace;
+    public uint NamespaceId => view.NamespaceNumber;
     public string WorkerName => view.WorkerName;
-    public string Client => view.Client;
+    public string ClientName => view.CallerName;
     public long TtlMs => view.TtlMs;
-    public IReadOnlyList<uint> Queues => view.Queues;
+    public IReadOnlyList<uint> QueueIds => view.QueueNumbers;
 
     /// <summary>See <see cref="WorkerHello.IsSinglePoll"/>.</summary>
     public bool IsSinglePoll { get; set; }
@@ -34,16 +34,16 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public int? DeclaredSlots { get; set; }
 
     /// <summary>When the worker was last seen, as a <see cref="TimeProvider"/> timestamp.</summary>
-    public long LastSeenAt { get; set; } = lastSeenAt;
+    public long LastSeenTimestamp { get; set; } = lastSeenAt;
 
     /// <summary>The worker's remote address; empty if it has not connected to this leader.</summary>
     public string Address { get; set; } = "";
 
-    /// <summary>See <see cref="WorkerHello.Types"/>.</summary>
-    public IReadOnlyList<string> Types { get; set; } = [];
+    /// <summary>See <see cref="WorkerHello.JobTypes"/>.</summary>
+    public IReadOnlyList<string> JobTypes { get; set; } = [];
 
     /// <summary>The fencing tokens of runs whose handlers have started.</summary>
-    public HashSet<long> Started { get; } = [];
+    public HashSet<long> StartedTokens { get; } = [];
 
     public SessionConnection? Connection
     {
@@ -60,10 +60,10 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public bool HasConnected { get; private set; }
 
     /// <summary>
-    /// Whether a lease that is missing from <see cref="Started"/> has not started. That is unknown for a session from
+    /// Whether a lease that is missing from <see cref="StartedTokens"/> has not started. That is unknown for a session from
     /// an earlier term until the worker has sent credit: its hello may be older than its last report to another leader.
     /// </summary>
-    public bool AreStartsKnown { get; set; }
+    public bool AreStartedTokensComplete { get; set; }
 
     /// <summary>See <see cref="WorkerView.IsAbandoned"/>.</summary>
     public bool IsAbandoned { get; set; }
@@ -75,46 +75,46 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public bool IsDrained { get; set; }
 
     /// <summary>The reason sent to the worker when the session closes.</summary>
-    public string End { get; set; } = DisconnectReason.SessionExpired;
+    public string CloseReason { get; set; } = DisconnectReason.SessionExpired;
 
     /// <summary>
     /// The fencing tokens of leases that the worker is releasing. These leases are not resent if the worker reconnects.
     /// </summary>
-    public HashSet<long> Releasing { get; } = [];
+    public HashSet<long> ReleasingTokens { get; } = [];
 
     public int Slots { get; set; }
-    public int Prefetch { get; set; }
-    public long WindowBytes { get; set; }
+    public int PrefetchCount { get; set; }
+    public long MaxLeasedBytes { get; set; }
 
     /// <summary>The last progress that each handler has reported, by token.</summary>
-    public Dictionary<long, RunProgress> Progress { get; } = [];
+    public Dictionary<long, RunProgress> ProgressByToken { get; } = [];
 
     /// <summary>True while a grant for this session is in flight, to prevent a redundant second grant.</summary>
     public bool IsGrantProposed { get; set; }
 
     /// <summary>True when the last grant found ready jobs but no free slot. An ack or new credit resets it.</summary>
-    public bool IsFull { get; set; }
+    public bool HasNoFreeSlots { get; set; }
 
     /// <summary>
     /// The server-side session timeout: the TTL plus a safety margin. A worker that loses contact stops its handlers
     /// after the TTL minus 1%, so it always stops before the server reassigns its jobs.
     /// </summary>
-    public TimeSpan Timeout => TimeSpan.FromMilliseconds(TtlMs + (TtlMs / 100) + 1_000);
+    public TimeSpan ExpiryTimeout => TimeSpan.FromMilliseconds(TtlMs + (TtlMs / 100) + 1_000);
 
     /// <summary>
     /// The number of leases the session may currently hold: its slots plus its prefetch count. Prefetch is capped at
     /// about one second of the worker's recent throughput. Extra jobs would wait behind slow handlers while other
     /// workers are idle, and would be delayed if this worker crashed.
     /// </summary>
-    public int WindowJobs(long nowMs) => Slots + Math.Min(Prefetch, _finished.Of(nowMs));
+    public int GetMaxLeaseCount(long nowMs) => Slots + Math.Min(PrefetchCount, _ackRate.GetRatePerSecond(nowMs));
 
     /// <summary>True if the worker recently rejected a job as an unsupported type.</summary>
-    public bool HasRejectedType(long nowMs) => _rejectsTypesUntilMs - nowMs is > 0 and <= RejectionRememberedMs;
+    public bool HasRecentlyRejectedType(long nowMs) => _typeRejectionExpiresMs - nowMs is > 0 and <= TypeRejectionTtlMs;
 
     /// <summary>Call this when acks are accepted, which ends their leases.</summary>
     public void RecordAck(AckRuns ack, long nowMs)
     {
-        _finished.Add(ack.Count + ack.Items.Length, nowMs);
+        _ackRate.Add(ack.Count + ack.Items.Length, nowMs);
         for (var i = 0; i < ack.Count; i++)
         {
             if ((ack.Bitmap.Span[i >> 3] & (1 << (i & 7))) != 0)
@@ -128,34 +128,34 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
             RemoveLease(item.Token);
             if (item.AckType == AckType.UnsupportedType)
             {
-                _rejectsTypesUntilMs = nowMs + RejectionRememberedMs;
+                _typeRejectionExpiresMs = nowMs + TypeRejectionTtlMs;
             }
         }
     }
 
     /// <summary>The size at which the Started set is pruned of stale fencing tokens.</summary>
-    public int PruneThreshold { get; private set; } = PruneThresholdMin;
+    public int TokenPruneThreshold { get; private set; } = MinPruneThreshold;
 
     /// <summary>
     /// Prunes Started to the fencing tokens of the given leases, so that a worker cannot exhaust memory by reporting
     /// bogus tokens. Called whenever the set has doubled in size.
     /// </summary>
-    public void PruneStarted(List<LeaseView> leases)
+    public void PruneStartedTokens(List<LeaseView> leases)
     {
-        Started.IntersectWith(leases.Select(static lease => lease.Token.Value));
-        Started.TrimExcess();
-        foreach (var token in Progress.Keys.Where(token => !Started.Contains(token)).ToArray())
+        StartedTokens.IntersectWith(leases.Select(static lease => lease.Token.Value));
+        StartedTokens.TrimExcess();
+        foreach (var token in ProgressByToken.Keys.Where(token => !StartedTokens.Contains(token)).ToArray())
         {
-            Progress.Remove(token);
+            ProgressByToken.Remove(token);
         }
 
-        PruneThreshold = PruneThresholdMin + (2 * Started.Count);
+        TokenPruneThreshold = MinPruneThreshold + (2 * StartedTokens.Count);
     }
 
     /// <summary>Forgets a lease that has ended.</summary>
     public void RemoveLease(FencingToken token)
     {
-        Started.Remove(token.Value);
-        Progress.Remove(token.Value);
+        StartedTokens.Remove(token.Value);
+        ProgressByToken.Remove(token.Value);
     }
 }

@@ -14,26 +14,26 @@ public sealed class SessionConnection
 
     internal SessionConnection(SessionTracker tracker, LiveSession session, WorkerSendQueue sendQueue, long sinceIndex)
     {
-        (_tracker, _session, SendQueue, SinceIndex) = (tracker, session, sendQueue, sinceIndex);
-        Id = SessionIds.TextOf(session.Id);
+        (_tracker, _session, SendQueue, OpenedAtLogIndex) = (tracker, session, sendQueue, sinceIndex);
+        SessionIdText = SessionIds.Format(session.Id);
     }
 
-    public string Id { get; }
+    public string SessionIdText { get; }
 
-    /// <summary>See <see cref="SessionIds.DisplayIdOf"/>.</summary>
-    public string DisplayId => SessionIds.DisplayIdOf(_session.Id);
+    /// <summary>See <see cref="SessionIds.FormatDisplayId"/>.</summary>
+    public string DisplayId => SessionIds.FormatDisplayId(_session.Id);
 
-    public uint Number => _session.Number;
+    public uint SessionNumber => _session.Number;
 
     public long TtlMs => _session.TtlMs;
 
     /// <summary>Whether the expiry was proposed. It treats jobs that start from now on as unstarted.</summary>
     public bool IsExpiring => _session.IsExpiring;
 
-    public bool Resumed { get; init; }
+    public bool IsResumed { get; init; }
 
     /// <summary>The fencing tokens of leases that the worker claimed on connecting but no longer holds.</summary>
-    public IReadOnlyList<long> LostTokens { get; init; } = [];
+    public IReadOnlyList<long> LostLeaseTokens { get; init; } = [];
 
     internal WorkerSendQueue SendQueue { get; }
 
@@ -41,16 +41,16 @@ public sealed class SessionConnection
     /// The log index at which the connection opened. Leases granted up to it were handled during the handshake; later
     /// leases are sent as they are granted.
     /// </summary>
-    internal long SinceIndex { get; }
+    internal long OpenedAtLogIndex { get; }
 
-    private bool IsCurrent => _session.Connection == this;
+    private bool IsCurrentConnection => _session.Connection == this;
 
     /// <summary>
     /// Sets how many jobs and payload bytes the worker is willing to hold. The values are totals, not increments.
     /// </summary>
-    public void Credit(int slots, int prefetch, long bytes)
+    public void SetCredit(int slots, int prefetch, long bytes)
     {
-        if (IsCurrent)
+        if (IsCurrentConnection)
         {
             _tracker.SetCredit(_session, slots, prefetch, bytes);
         }
@@ -59,16 +59,16 @@ public sealed class SessionConnection
     /// <summary>
     /// Reports the handlers that are about to start. If the worker is lost, only these runs use up an attempt.
     /// </summary>
-    public void Started(IReadOnlyList<long> tokens)
+    public void ReportStarted(IReadOnlyList<long> tokens)
     {
-        if (IsCurrent)
+        if (IsCurrentConnection)
         {
-            _tracker.MarkStarted(_session, tokens);
+            _tracker.MarkLeasesStarted(_session, tokens);
         }
     }
 
     /// <summary>Whether a lease was reported as started, over this connection or an earlier one.</summary>
-    public bool HasStarted(FencingToken token) => _session.Started.Contains(token.Value);
+    public bool HasLeaseStarted(FencingToken token) => _session.StartedTokens.Contains(token.Value);
 
     /// <summary>
     /// Submits acks. The bitmap acks runs that succeeded without a result: bit i stands for the fencing token
@@ -81,7 +81,7 @@ public sealed class SessionConnection
         ThrowIfReplaced();
         var ack = new AckRuns(_session.Number, first, count, bitmap, items) { MeanRunUs = meanRunUs };
         var applied = await _tracker.ProposeAsync(ack);
-        var outcome = AckOutcome.Of(ack, applied.Result);
+        var outcome = AckOutcome.FromResult(ack, applied.Result);
         _session.RecordAck(ack, applied.ClockMs);
         return outcome;
     }
@@ -89,11 +89,11 @@ public sealed class SessionConnection
     /// <summary>
     /// Reports a handler's progress. Only the last report is kept, and only for handlers that have started.
     /// </summary>
-    public void Report(FencingToken token, int percent, string note)
+    public void ReportProgress(FencingToken token, int percent, string note)
     {
-        if (IsCurrent && _session.Started.Contains(token.Value))
+        if (IsCurrentConnection && _session.StartedTokens.Contains(token.Value))
         {
-            _session.Progress[token.Value] = new RunProgress(percent, note, _tracker.NowMs);
+            _session.ProgressByToken[token.Value] = new RunProgress(percent, note, _tracker.NowMs);
             _tracker.ProgressReported?.Invoke(token);
         }
     }
@@ -101,31 +101,31 @@ public sealed class SessionConnection
     /// <summary>Returns leases to their queues at the worker's request, without completing the runs.</summary>
     /// <param name="started">The tokens that the worker reports as started, in addition to its earlier reports.</param>
     /// <param name="isPrefetched">See <see cref="ReleaseRuns.IsPrefetched"/>.</param>
-    public async Task ReleaseAsync(RunRef[] runs, IReadOnlyList<long> started, bool isPrefetched)
+    public async Task ReleaseLeasesAsync(RunRef[] runs, IReadOnlyList<long> started, bool isPrefetched)
     {
         ThrowIfReplaced();
 
         // Record the started runs in the session as well, so that the information is not lost if the release fails to
         // commit.
-        _tracker.MarkStarted(_session, started);
+        _tracker.MarkLeasesStarted(_session, started);
         long[] tokens = [.. runs.Select(static run => run.Token.Value)];
-        _session.Releasing.UnionWith(tokens);
+        _session.ReleasingTokens.UnionWith(tokens);
         try
         {
-            var all = started.Union(tokens.Where(_session.Started.Contains)).Order();
-            await ProposeAsync(new ReleaseRuns(_session.Number, runs)
+            var allStarted = started.Union(tokens.Where(_session.StartedTokens.Contains)).Order();
+            await ProposeReleaseAsync(new ReleaseRuns(_session.Number, runs)
             {
-                Started = [.. all.Select(static token => new FencingToken(token))],
+                Started = [.. allStarted.Select(static token => new FencingToken(token))],
                 IsPrefetched = isPrefetched,
             });
         }
         finally
         {
-            _session.Releasing.ExceptWith(tokens);
+            _session.ReleasingTokens.ExceptWith(tokens);
         }
     }
 
-    private async Task ProposeAsync(ReleaseRuns release)
+    private async Task ProposeReleaseAsync(ReleaseRuns release)
     {
         await _tracker.ProposeAsync(release);
         foreach (var run in release.Runs)
@@ -135,7 +135,7 @@ public sealed class SessionConnection
     }
 
     /// <summary>Records a keep-alive. The task completes when it may be acknowledged.</summary>
-    public Task KeepAlive()
+    public Task KeepAliveAsync()
     {
         ThrowIfReplaced();
         return _tracker.KeepAliveAsync(_session);
@@ -144,26 +144,26 @@ public sealed class SessionConnection
     /// <summary>
     /// Closes the session immediately because the worker is stopping. The task completes once it is closed.
     /// </summary>
-    public Task GoodbyeAsync()
+    public Task CloseSessionAsync()
     {
         ThrowIfReplaced();
-        return _tracker.EndAsync(_session, DisconnectReason.Goodbye);
+        return _tracker.CloseSessionAsync(_session, DisconnectReason.WorkerShutdown);
     }
 
     /// <summary>Reports a lost connection. The session can be resumed until it expires.</summary>
-    public void Disconnected()
+    public void OnDisconnected()
     {
-        SendQueue.Close();
-        if (IsCurrent)
+        SendQueue.CloseSilently();
+        if (IsCurrentConnection)
         {
-            _tracker.Detach(_session);
-            _tracker.CloseIfDone(_session);
+            _tracker.DetachConnection(_session);
+            _tracker.CloseSinglePollIfDone(_session);
         }
     }
 
     private void ThrowIfReplaced()
     {
-        if (!IsCurrent)
+        if (!IsCurrentConnection)
         {
             throw new NotLeaderException("The session is no longer served over this connection.");
         }

@@ -6,23 +6,23 @@ namespace Sched.Leader;
 /// <summary>Formats and parses session IDs as 32 hexadecimal digits.</summary>
 public static class SessionIds
 {
-    private const int Digits = 16;
+    private const int HexDigitsPerHalf = 16;
 
-    public static string TextOf(SessionId id) =>
+    public static string Format(SessionId id) =>
         id.High.ToString("x16", CultureInfo.InvariantCulture) + id.Low.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <summary>
     /// Returns the first half of the session ID, for display. The full ID is kept secret because it would let another
     /// client resume the session.
     /// </summary>
-    public static string DisplayIdOf(SessionId id) => TextOf(id)[..Digits];
+    public static string FormatDisplayId(SessionId id) => Format(id)[..HexDigitsPerHalf];
 
     public static bool TryParse(string text, out SessionId id)
     {
         id = default;
-        if (text.Length != 2 * Digits || !text.All(char.IsAsciiHexDigit)
-            || !TryParseHalf(text.AsSpan(0, Digits), out var high)
-            || !TryParseHalf(text.AsSpan(Digits), out var low))
+        if (text.Length != 2 * HexDigitsPerHalf || !text.All(char.IsAsciiHexDigit)
+            || !TryParseHalf(text.AsSpan(0, HexDigitsPerHalf), out var high)
+            || !TryParseHalf(text.AsSpan(HexDigitsPerHalf), out var low))
         {
             return false;
         }

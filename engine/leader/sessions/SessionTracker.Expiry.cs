@@ -9,94 +9,94 @@ internal sealed partial class SessionTracker
 
     // The idle time after which a session with no connection and no leases expires. Needed because polling workers
     // never close their sessions.
-    private static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan IdleSessionTimeout = TimeSpan.FromMinutes(1);
 
     // Arms the expiry timer unless it would already fire sooner. Keep-alives only extend deadlines, so they never reset
     // the timer; it rechecks all sessions when it fires.
-    private void ArmExpiry(TimeSpan wait)
+    private void ScheduleExpiryCheck(TimeSpan wait)
     {
-        var now = _time.GetTimestamp();
-        wait = wait > WaitMin ? wait : WaitMin;
-        if (_expiryWait is null || wait < _expiryWait - _time.GetElapsedTime(_expiryArmedAt, now))
+        var now = _timeProvider.GetTimestamp();
+        wait = wait > MinTimerDelay ? wait : MinTimerDelay;
+        if (_expiryTimerDelay is null || wait < _expiryTimerDelay - _timeProvider.GetElapsedTime(_expiryTimerSetAt, now))
         {
-            _expiryWait = wait;
-            _expiryArmedAt = now;
+            _expiryTimerDelay = wait;
+            _expiryTimerSetAt = now;
             _expiryTimer.Change(wait, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private void ArmExpiry()
+    private void ScheduleExpiryCheck()
     {
         if (_sessions.Count > 0)
         {
-            ArmExpiry(_sessions.Values.Min(session => session.IsExpiring ? session.Timeout
-                : TimeLeftOf(session) > IdleMax ? IdleMax
-                : TimeLeftOf(session)));
+            ScheduleExpiryCheck(_sessions.Values.Min(session => session.IsExpiring ? session.ExpiryTimeout
+                : GetTimeUntilExpiry(session) > IdleSessionTimeout ? IdleSessionTimeout
+                : GetTimeUntilExpiry(session)));
         }
     }
 
-    private TimeSpan TimeLeftOf(LiveSession session) => session.Timeout - _time.GetElapsedTime(session.LastSeenAt);
+    private TimeSpan GetTimeUntilExpiry(LiveSession session) => session.ExpiryTimeout - _timeProvider.GetElapsedTime(session.LastSeenTimestamp);
 
     private void OnTick()
     {
-        ExtendAfterStall();
-        _lastTickAt = _time.GetTimestamp();
-        _dispatcher.Recheck();
+        ExtendDeadlinesAfterStall();
+        _lastTickTimestamp = _timeProvider.GetTimestamp();
+        _dispatcher.RetryDispatch();
     }
 
     // Extends all session deadlines after a stall, so that workers do not expire because the leader could not accept
     // their keep-alives. A stall is a hung disk, or a suspended process or machine (detected by a late timer).
-    private void ExtendAfterStall()
+    private void ExtendDeadlinesAfterStall()
     {
-        var now = _time.GetTimestamp();
-        var stalled = _time.GetElapsedTime(_lastTickAt, now) - (_options.Disk.IsHung ? TimeSpan.Zero : TickInterval);
-        if (stalled < WaitMin)
+        var now = _timeProvider.GetTimestamp();
+        var stalled = _timeProvider.GetElapsedTime(_lastTickTimestamp, now) - (_options.Disk.IsHung ? TimeSpan.Zero : TickInterval);
+        if (stalled < MinTimerDelay)
         {
             return;
         }
 
-        _lastTickAt = now;
-        var ticks = (long)(stalled.TotalSeconds * _time.TimestampFrequency);
+        _lastTickTimestamp = now;
+        var ticks = (long)(stalled.TotalSeconds * _timeProvider.TimestampFrequency);
         foreach (var session in _sessions.Values)
         {
-            session.LastSeenAt = Math.Min(session.LastSeenAt + ticks, now);
+            session.LastSeenTimestamp = Math.Min(session.LastSeenTimestamp + ticks, now);
         }
     }
 
-    private void ExpireUnresponsive()
+    private void ExpireUnresponsiveSessions()
     {
-        ExtendAfterStall();
-        _expiryWait = null;
+        ExtendDeadlinesAfterStall();
+        _expiryTimerDelay = null;
         foreach (var session in _sessions.Values.ToArray())
         {
-            var silent = _time.GetElapsedTime(session.LastSeenAt);
-            if (!session.IsExpiring && session.Connection is null && silent >= IdleMax
-                && LeasesOf(session).Leases.Count == 0)
+            var silent = _timeProvider.GetElapsedTime(session.LastSeenTimestamp);
+            if (!session.IsExpiring && session.Connection is null && silent >= IdleSessionTimeout
+                && ReadLeases(session).Leases.Count == 0)
             {
-                _tasks.Watch(ExpireAsync(session));
+                _backgroundTasks.ObserveFailure(ExpireSessionAsync(session));
             }
-            else if (!session.IsExpiring && TimeLeftOf(session) <= TimeSpan.Zero)
+            else if (!session.IsExpiring && GetTimeUntilExpiry(session) <= TimeSpan.Zero)
             {
-                Log.Silent(_logger, SessionIds.DisplayIdOf(session.Id), (long)silent.TotalMilliseconds);
-                _tasks.Watch(ExpireAsync(session));
+                Log.Silent(_logger, SessionIds.FormatDisplayId(session.Id), (long)silent.TotalMilliseconds);
+                _backgroundTasks.ObserveFailure(ExpireSessionAsync(session));
             }
         }
 
-        ArmExpiry();
+        ScheduleExpiryCheck();
     }
 
     // The session can no longer be renewed, so keep proposing its expiry until it is applied or the term ends.
-    private async Task ExpireAsync(LiveSession session)
+    private async Task ExpireSessionAsync(LiveSession session)
     {
         session.IsExpiring = true;
-        _dispatcher.Leave(session);
+        _dispatcher.RemoveSession(session);
         while (_sessions.GetValueOrDefault(session.Number) == session)
         {
             try
             {
-                var expire = new ExpireSession(session.Number, StartedTokensOf(session))
+                var expire = new ExpireSession(session.Number, GetStartedTokens(session))
                 {
-                    IsStartUnknown = !session.AreStartsKnown,
+                    IsStartUnknown = !session.AreStartedTokensComplete,
                 };
                 var applied = await ProposeAsync(expire);
                 if (applied.Result.Code != ResultCode.Partial)
@@ -107,17 +107,17 @@ internal sealed partial class SessionTracker
             catch (Exception error) when (
                 error is NotLeaderException or CommitUnknownException or OverloadedException)
             {
-                await Task.Delay(_options.RetryDelay, _time);
+                await Task.Delay(_options.RetryDelay, _timeProvider);
             }
         }
     }
 
-    private FencingToken[] StartedTokensOf(LiveSession session)
+    private FencingToken[] GetStartedTokens(LiveSession session)
     {
         var tokens = new List<FencingToken>();
-        foreach (var lease in LeasesOf(session).Leases)
+        foreach (var lease in ReadLeases(session).Leases)
         {
-            if (session.Started.Contains(lease.Token.Value))
+            if (session.StartedTokens.Contains(lease.Token.Value))
             {
                 tokens.Add(lease.Token);
             }

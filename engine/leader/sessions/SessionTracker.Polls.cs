@@ -5,11 +5,11 @@ namespace Sched.Leader;
 /// <summary>Polling workers, which ack their leases in separate requests.</summary>
 internal sealed partial class SessionTracker
 {
-    public async Task<ResultCode> AckAsync(SessionId id, AckItem item)
+    public async Task<ResultCode> AckLeaseAsync(SessionId id, AckItem item)
     {
         // Look the session up in the engine, which also tracks expired sessions. An expired session can still ack until
         // the job is leased again.
-        var number = NumberOf(id);
+        var number = FindSessionNumber(id);
         if (number == 0)
         {
             return ResultCode.LeaseLost;
@@ -17,21 +17,21 @@ internal sealed partial class SessionTracker
 
         var session = _sessions.GetValueOrDefault(number);
         var ranMs = session is not null
-            ? LeasesOf(session).Leases.Where(lease => lease.Token == item.Token)
-                .Select(lease => NowMs - lease.Run.LeasedMs).FirstOrDefault()
+            ? ReadLeases(session).Leases.Where(lease => lease.Token == item.Token)
+                .Select(lease => NowMs - lease.Run.LeasedAtMs).FirstOrDefault()
             : 0;
         item = item with { RunMs = (int)Math.Clamp(ranMs, 0, int.MaxValue) };
         var ack = new AckRuns(number, FencingToken.None, 0, default, [item]) { MeanRunUs = 1_000 * item.RunMs };
         var applied = await ProposeAsync(ack);
         session?.RecordAck(ack, applied.ClockMs);
         OnLeaseEnded(session);
-        return AckOutcome.Of(ack, applied.Result).Rejected is [var rejected, ..] ? rejected.Code : ResultCode.Done;
+        return AckOutcome.FromResult(ack, applied.Result).RejectedTokens is [var rejected, ..] ? rejected.Code : ResultCode.Done;
     }
 
     /// <summary>Releases a lease whose handler was interrupted.</summary>
-    public async Task<ResultCode> ReleaseAsync(SessionId id, RunRef run)
+    public async Task<ResultCode> ReleaseLeaseAsync(SessionId id, RunRef run)
     {
-        var number = NumberOf(id);
+        var number = FindSessionNumber(id);
         if (number == 0)
         {
             return ResultCode.LeaseLost;
@@ -48,21 +48,21 @@ internal sealed partial class SessionTracker
     /// Renews a polling worker's session. Returns null if the lease is lost, true if its handler should stop, and false
     /// otherwise.
     /// </summary>
-    public async Task<bool?> RenewAsync(SessionId id, FencingToken token, (int Percent, string Note)? progress)
+    public async Task<bool?> RenewLeaseAsync(SessionId id, FencingToken token, (int Percent, string Note)? progress)
     {
-        if (_sessions.GetValueOrDefault(NumberOf(id)) is not { } session)
+        if (_sessions.GetValueOrDefault(FindSessionNumber(id)) is not { } session)
         {
             return null;
         }
 
         await KeepAliveAsync(session);
-        var mustStop = LeasesOf(session).Leases
+        var mustStop = ReadLeases(session).Leases
             .Where(lease => lease.Token == token)
-            .Select(lease => (bool?)(lease.Run.IsCancelling || NowMs - lease.Run.LeasedMs >= lease.RunTimeoutMs))
+            .Select(lease => (bool?)(lease.Run.IsCancelling || NowMs - lease.Run.LeasedAtMs >= lease.RunTimeoutMs))
             .FirstOrDefault();
         if (mustStop is not null && progress is var (percent, note))
         {
-            session.Progress[token.Value] = new RunProgress(percent, note, NowMs);
+            session.ProgressByToken[token.Value] = new RunProgress(percent, note, NowMs);
             ProgressReported?.Invoke(token);
         }
 
@@ -75,7 +75,7 @@ internal sealed partial class SessionTracker
     /// </summary>
     public async Task<bool> RenewSessionAsync(SessionId id, string address, int? slots)
     {
-        if (_sessions.GetValueOrDefault(NumberOf(id)) is not { IsExpiring: false } session)
+        if (_sessions.GetValueOrDefault(FindSessionNumber(id)) is not { IsExpiring: false } session)
         {
             return false;
         }
@@ -83,7 +83,7 @@ internal sealed partial class SessionTracker
         if (!session.HasConnected)
         {
             // An earlier leader granted all these leases, and a polling worker starts every job that it receives.
-            MarkStarted(session, [.. LeasesOf(session).Leases.Select(static lease => lease.Token.Value)]);
+            MarkLeasesStarted(session, [.. ReadLeases(session).Leases.Select(static lease => lease.Token.Value)]);
             (session.Address, session.IsPolling, session.IsAbandoned) = (address, true, false);
         }
 
@@ -93,18 +93,18 @@ internal sealed partial class SessionTracker
     }
 
     /// <summary>Closes a single-use session once it has neither an open poll nor a running job.</summary>
-    public void CloseIfDone(LiveSession session)
+    public void CloseSinglePollIfDone(LiveSession session)
     {
         if (session is { IsSinglePoll: true, IsExpiring: false, Connection: null }
-            && StartedTokensOf(session).Length == 0)
+            && GetStartedTokens(session).Length == 0)
         {
-            _tasks.Watch(EndAsync(session, DisconnectReason.Goodbye));
+            _backgroundTasks.ObserveFailure(CloseSessionAsync(session, DisconnectReason.WorkerShutdown));
         }
     }
 
     // Returns the session's numeric ID; 0 if there is no such session.
-    private uint NumberOf(SessionId id) =>
-        _host.Read(engine => engine.Sessions.TryFind(id, out var number) ? number : 0);
+    private uint FindSessionNumber(SessionId id) =>
+        _engineHost.Read(engine => engine.Sessions.TryFindNumber(id, out var number) ? number : 0);
 
     private void OnLeaseEnded(LiveSession? session)
     {
@@ -113,7 +113,7 @@ internal sealed partial class SessionTracker
             return;
         }
 
-        session.LastSeenAt = _time.GetTimestamp();
-        CloseIfDone(session);
+        session.LastSeenTimestamp = _timeProvider.GetTimestamp();
+        CloseSinglePollIfDone(session);
     }
 }

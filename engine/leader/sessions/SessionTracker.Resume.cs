@@ -5,70 +5,70 @@ namespace Sched.Leader;
 /// <summary>Workers that resume their session over a new connection.</summary>
 internal sealed partial class SessionTracker
 {
-    private SessionConnection Resume(LiveSession session, string caller, WorkerHello hello, IWorkerSink sink)
+    private SessionConnection ResumeSession(LiveSession session, string caller, WorkerHello hello, IWorkerSink sink)
     {
         var replaced = session.Connection?.SendQueue;
-        Detach(session);
-        replaced?.End(DisconnectReason.Replaced);
+        DetachConnection(session);
+        replaced?.CloseWithReason(DisconnectReason.ConnectionReplaced);
 
         // Read the leases and the applied log index atomically. Leases granted later have a greater index and are sent
         // through the normal path, so none is missed or sent twice.
-        var (index, all) = LeasesOf(session);
-        var leases = all.FindAll(lease => !session.Releasing.Contains(lease.Token.Value));
+        var (index, all) = ReadLeases(session);
+        var leases = all.FindAll(lease => !session.ReleasingTokens.Contains(lease.Token.Value));
         var held = leases.Select(static lease => lease.Token.Value).ToHashSet();
-        session.LastSeenAt = _time.GetTimestamp();
+        session.LastSeenTimestamp = _timeProvider.GetTimestamp();
         (session.Address, session.DeclaredSlots) = (hello.Address ?? caller, hello.DeclaredSlots);
-        (session.Types, session.IsPolling) = (hello.Types, hello.IsPolling);
+        (session.JobTypes, session.IsPolling) = (hello.JobTypes, hello.IsPolling);
         session.IsSinglePoll = hello.IsSinglePoll;
 
         // A polling worker starts every job that it receives, and any earlier poll may have delivered these.
-        session.Started.UnionWith(hello.IsPolling ? held : hello.StartedTokens.Where(held.Contains));
-        session.Connection = new SessionConnection(this, session, NewSendQueue(session, sink), index)
+        session.StartedTokens.UnionWith(hello.IsPolling ? held : hello.StartedTokens.Where(held.Contains));
+        session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), index)
         {
-            Resumed = true,
-            LostTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
+            IsResumed = true,
+            LostLeaseTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
         };
-        Redeliver(session.Connection, leases, hello.HeldTokens);
+        RedeliverMissedLeases(session.Connection, leases, hello.HeldTokens);
         if (session.IsDrained)
         {
-            session.Connection.SendQueue.Drain();
+            session.Connection.SendQueue.SendDrain();
         }
 
         return session.Connection;
     }
 
-    private WorkerSendQueue NewSendQueue(LiveSession session, IWorkerSink sink) =>
-        new(sink, _payloads, leases => SnoozeAsync(session, leases), _logger);
+    private WorkerSendQueue CreateSendQueue(LiveSession session, IWorkerSink sink) =>
+        new(sink, _payloadSource, leases => ReleaseCorruptLeasesAsync(session, leases), _logger);
 
     // Releases leases whose job records are corrupt, so that they do not occupy worker slots. Acking them as an
     // unsupported type does not use up an attempt. The jobs become ready again within a minute, and another leader may
     // be able to read them. A lease that may have started is left to its worker.
-    private async Task SnoozeAsync(LiveSession session, LeaseView[] leases)
+    private async Task ReleaseCorruptLeasesAsync(LiveSession session, LeaseView[] leases)
     {
         ReadOnlyMemory<byte> error = "RECORD_CORRUPT: the leader could not read this job from its store."u8.ToArray();
-        AckItem[] items = [.. leases.Where(lease => !session.Started.Contains(lease.Token.Value))
+        AckItem[] items = [.. leases.Where(lease => !session.StartedTokens.Contains(lease.Token.Value))
             .Select(lease => new AckItem(lease.Run.Seq, lease.Token, AckType.UnsupportedType, error))];
         await ProposeAsync(new AckRuns(session.Number, FencingToken.None, 0, default, items));
     }
 
-    private (long Index, List<LeaseView> Leases) LeasesOf(LiveSession session) => _host.Read(engine =>
+    private (long Index, List<LeaseView> Leases) ReadLeases(LiveSession session) => _engineHost.Read(engine =>
     {
         var leases = new List<LeaseView>();
         engine.Sessions.ListLeases(session.Number, leases);
-        return (_host.AppliedIndex, leases);
+        return (_engineHost.AppliedIndex, leases);
     });
 
     // Resends the session's leases that the reconnecting worker did not report as held, which means that it never
     // received them.
-    private static void Redeliver(SessionConnection connection, List<LeaseView> leases, long[] heldTokens)
+    private static void RedeliverMissedLeases(SessionConnection connection, List<LeaseView> leases, long[] heldTokens)
     {
-        var known = heldTokens.ToHashSet();
-        var unknown = leases.Where(lease => !known.Contains(lease.Token.Value));
-        foreach (var queue in unknown.GroupBy(static lease => lease.Queue))
+        var held = heldTokens.ToHashSet();
+        var missed = leases.Where(lease => !held.Contains(lease.Token.Value));
+        foreach (var queue in missed.GroupBy(static lease => lease.QueueNumber))
         {
-            foreach (var part in queue.Chunk(Limits.RunsPerGrant))
+            foreach (var part in queue.Chunk(Limits.MaxRunsPerGrant))
             {
-                connection.SendQueue.Add(part);
+                connection.SendQueue.Enqueue(part);
             }
         }
     }

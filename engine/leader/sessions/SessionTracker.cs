@@ -8,36 +8,36 @@ namespace Sched.Leader;
 /// Tracks worker sessions: handles keep-alives, expires unresponsive sessions and resumes sessions on new connections.
 /// Keep-alives live only in the leader's memory; the log records only when a session opens and closes.
 /// </summary>
-internal sealed partial class SessionTracker : ILeaderPart, IDisposable
+internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 {
     // Prevents a client that keeps opening and abandoning sessions from using up the cluster's session limit.
-    private const int SessionsPerClientMax = Limits.SessionsMax / 4;
+    private const int MaxSessionsPerClient = Limits.MaxSessions / 4;
 
-    private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MinTimerDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly EngineHost _host;
-    private readonly ProposalLanes _lanes;
+    private readonly EngineHost _engineHost;
+    private readonly ProposalLanes _proposalLanes;
     private readonly Dispatcher _dispatcher;
-    private readonly PayloadSource _payloads;
+    private readonly PayloadSource _payloadSource;
     private readonly LeaderClock _clock;
-    private readonly BackgroundTasks _tasks;
-    private readonly TimeProvider _time;
+    private readonly BackgroundTasks _backgroundTasks;
+    private readonly TimeProvider _timeProvider;
     private readonly LeaderOptions _options;
     private readonly ILogger _logger;
     private readonly ITimer _expiryTimer;
-    private readonly ITimer _quorumTimer;
+    private readonly ITimer _keepAliveRetryTimer;
     private readonly ITimer _tickTimer;
     private readonly SortedDictionary<uint, LiveSession> _sessions = [];
     private readonly List<(LiveSession Session, TaskCompletionSource Response)> _pendingKeepAlives = [];
 
     // The sessions that are being opened, by ID. A worker that chooses its own session ID may send the request twice,
     // and the second request must wait for the first.
-    private readonly Dictionary<SessionId, TaskCompletionSource> _opening = [];
-    private TimeSpan? _expiryWait;
-    private long _expiryArmedAt;
+    private readonly Dictionary<SessionId, TaskCompletionSource> _pendingOpensById = [];
+    private TimeSpan? _expiryTimerDelay;
+    private long _expiryTimerSetAt;
 
     // Timestamp of the last one-second tick, used to detect process pauses.
-    private long _lastTickAt;
+    private long _lastTickTimestamp;
 
     public SessionTracker(
         EngineHost host,
@@ -49,11 +49,11 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         LeaderOptions options,
         ILogger logger)
     {
-        (_host, _lanes, _dispatcher, _payloads, _clock) = (host, lanes, dispatcher, payloads, clock);
-        (_tasks, _time, _options, _logger) = (tasks, options.SessionClock ?? tasks.Time, options, logger);
-        _expiryTimer = tasks.NewTimer(ExpireUnresponsive, _time);
-        _quorumTimer = tasks.NewTimer(AcknowledgeKeepAlives, _time);
-        _tickTimer = tasks.NewTimer(OnTick, _time);
+        (_engineHost, _proposalLanes, _dispatcher, _payloadSource, _clock) = (host, lanes, dispatcher, payloads, clock);
+        (_backgroundTasks, _timeProvider, _options, _logger) = (tasks, options.SessionClock ?? tasks.Time, options, logger);
+        _expiryTimer = tasks.CreateTimer(ExpireUnresponsiveSessions, _timeProvider);
+        _keepAliveRetryTimer = tasks.CreateTimer(AcknowledgeKeepAlives, _timeProvider);
+        _tickTimer = tasks.CreateTimer(OnTick, _timeProvider);
     }
 
     /// <summary>The current cluster time, in ms since the cluster epoch.</summary>
@@ -63,17 +63,17 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     public Action<FencingToken>? ProgressReported { get; set; }
 
     /// <summary>The latest progress reported for a lease.</summary>
-    public RunProgress? ProgressOf(uint session, FencingToken token) =>
-        _sessions.TryGetValue(session, out var live) && live.Progress.TryGetValue(token.Value, out var progress)
+    public RunProgress? GetLeaseProgress(uint session, FencingToken token) =>
+        _sessions.TryGetValue(session, out var live) && live.ProgressByToken.TryGetValue(token.Value, out var progress)
             ? progress
             : null;
 
     /// <summary>
     /// If the cluster is paused after a restore, loading the sessions is deferred until it is resumed.
     /// </summary>
-    public void Begin(in TermStart start)
+    public void OnTermStarted(in TermStart start)
     {
-        if (!start.IsPaused)
+        if (!start.IsClusterPaused)
         {
             Begin();
         }
@@ -82,39 +82,39 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     /// <summary>Loads the sessions from the engine. Each gets a full TTL to reach the new leader.</summary>
     public void Begin()
     {
-        var now = _time.GetTimestamp();
-        foreach (var view in _host.Read(static engine => ViewsOf(engine)))
+        var now = _timeProvider.GetTimestamp();
+        foreach (var view in _engineHost.Read(static engine => ListOpenSessions(engine)))
         {
             _sessions.Add(view.Number, new LiveSession(view, now) { IsExpiring = view.IsExpiring });
         }
 
-        _inherited = _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
-        _lastTickAt = now;
+        _inheritedByWorkerName = _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
+        _lastTickTimestamp = now;
         _tickTimer.Change(TickInterval, TickInterval);
         foreach (var expiring in _sessions.Values.Where(static session => session.IsExpiring).ToArray())
         {
-            _tasks.Watch(ExpireAsync(expiring));
+            _backgroundTasks.ObserveFailure(ExpireSessionAsync(expiring));
         }
 
-        ArmExpiry();
+        ScheduleExpiryCheck();
     }
 
     /// <summary>Redirects workers to the next leader and clears all state when the term ends.</summary>
-    public void End()
+    public void OnTermEnded()
     {
         foreach (var session in _sessions.Values.ToArray())
         {
             var sendQueue = session.Connection?.SendQueue;
             session.Connection = null;
-            sendQueue?.End(DisconnectReason.NotLeader);
+            sendQueue?.CloseWithReason(DisconnectReason.NotLeader);
         }
 
         _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _sessions.Clear();
-        _inherited = null;
-        foreach (var held in _pendingKeepAlives)
+        _inheritedByWorkerName = null;
+        foreach (var pending in _pendingKeepAlives)
         {
-            held.Response.TrySetException(new NotLeaderException());
+            pending.Response.TrySetException(new NotLeaderException());
         }
 
         _pendingKeepAlives.Clear();
@@ -123,130 +123,130 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     public void OnApplied(AppliedEntry applied)
     {
         AddOpenedSessions(applied);
-        foreach (var block in applied.Effects.Granted)
+        foreach (var block in applied.Effects.GrantedLeases)
         {
-            SendQueueOf(block.Session, applied.Index)?.Add(block);
+            FindSendQueue(block.Session, applied.Index)?.Enqueue(block);
         }
 
-        foreach (var group in applied.Effects.Notices.GroupBy(static notice => notice.Session))
+        foreach (var group in applied.Effects.LeaseNotices.GroupBy(static notice => notice.SessionNumber))
         {
-            SendQueueOf(group.Key, applied.Index)?.Add([.. group]);
+            FindSendQueue(group.Key, applied.Index)?.Enqueue([.. group]);
         }
 
-        foreach (var queue in applied.Effects.Recalled)
+        foreach (var queue in applied.Effects.PausedQueues)
         {
-            Recall(queue);
+            RecallUnstartedJobs(queue);
         }
 
-        foreach (var number in applied.Effects.Closed)
+        foreach (var number in applied.Effects.ClosedSessions)
         {
-            Close(number);
+            RemoveClosedSession(number);
         }
 
         AcknowledgeKeepAlives();
     }
 
-    public Task<AppliedCommand> ProposeAsync(Command command) => _lanes.ProposeAsync(command);
+    public Task<AppliedCommand> ProposeAsync(Command command) => _proposalLanes.ProposeAsync(command);
 
     /// <summary>Resumes the requested session, or opens one with a new ID.</summary>
-    public async Task<SessionConnection> OpenAsync(string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
+    public async Task<SessionConnection> OpenOrResumeAsync(string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
     {
-        if (SessionIds.TryParse(hello.ResumeSession, out var id)
-            && _sessions.GetValueOrDefault(NumberOf(id)) is { IsExpiring: false } known)
+        if (SessionIds.TryParse(hello.ResumeSessionId, out var id)
+            && _sessions.GetValueOrDefault(FindSessionNumber(id)) is { IsExpiring: false } known)
         {
-            return Resume(known, caller, hello, sink);
+            return ResumeSession(known, caller, hello, sink);
         }
 
-        if (_opening.TryGetValue(newId, out var other))
+        if (_pendingOpensById.TryGetValue(newId, out var other))
         {
             await other.Task;
-            return await OpenAsync(caller, hello, newId, sink);
+            return await OpenOrResumeAsync(caller, hello, newId, sink);
         }
 
         var opened = new TaskCompletionSource();
-        _opening.Add(newId, opened);
+        _pendingOpensById.Add(newId, opened);
         try
         {
-            return await OpenNewAsync(caller, hello, newId, sink);
+            return await OpenNewSessionAsync(caller, hello, newId, sink);
         }
         finally
         {
-            _opening.Remove(newId);
+            _pendingOpensById.Remove(newId);
             opened.SetResult();
         }
     }
 
-    private async Task<SessionConnection> OpenNewAsync(
+    private async Task<SessionConnection> OpenNewSessionAsync(
         string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
     {
-        if (_sessions.Count >= SessionsPerClientMax
-            && _sessions.Values.Count(session => session.Client == caller) >= SessionsPerClientMax)
+        if (_sessions.Count >= MaxSessionsPerClient
+            && _sessions.Values.Count(session => session.ClientName == caller) >= MaxSessionsPerClient)
         {
             throw new SessionRejectedException(
-                $"Client {caller} has reached the limit of {SessionsPerClientMax} sessions. After a disconnect, "
+                $"Client {caller} has reached the limit of {MaxSessionsPerClient} sessions. After a disconnect, "
                 + "resume the session or wait a few seconds for it to expire instead of opening another one.");
         }
 
-        var open = new OpenSession(newId, hello.Namespace, hello.Queues, hello.TtlMs, hello.Worker)
+        var open = new OpenSession(newId, hello.Namespace, hello.Queues, hello.TtlMs, hello.WorkerName)
         {
-            WorkerVersion = hello.Version,
-            IsInOrder = hello.IsInOrder,
+            WorkerVersion = hello.WorkerVersion,
+            IsInOrder = hello.HasStrictQueueOrder,
         };
-        var applied = await _lanes.ProposeAsync(caller, open);
+        var applied = await _proposalLanes.ProposeAsync(caller, open);
         if (applied.Result.Code != ResultCode.Done)
         {
             throw new SessionRejectedException(applied.Result.Code);
         }
 
-        if (!_sessions.TryGetValue((uint)applied.Result.Number, out var session) || session.Id != open.Id)
+        if (!_sessions.TryGetValue((uint)applied.Result.ReturnValue, out var session) || session.Id != open.Id)
         {
             throw new NotLeaderException();
         }
 
-        MarkAbandoned(session);
-        (session.Address, session.Types) = (hello.Address ?? caller, hello.Types);
+        MarkPredecessorAbandoned(session);
+        (session.Address, session.JobTypes) = (hello.Address ?? caller, hello.JobTypes);
         (session.IsPolling, session.IsSinglePoll) = (hello.IsPolling, hello.IsSinglePoll);
         session.DeclaredSlots = hello.DeclaredSlots;
-        session.Connection = new SessionConnection(this, session, NewSendQueue(session, sink), applied.Index)
+        session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), applied.LogIndex)
         {
-            LostTokens = hello.HeldTokens,
+            LostLeaseTokens = hello.HeldTokens,
         };
         return session.Connection;
     }
 
     public void SetCredit(LiveSession session, int slots, int prefetch, long bytes)
     {
-        session.AreStartsKnown = true;
-        session.Slots = Math.Clamp(slots, 0, Limits.LeasesPerSession);
-        session.Prefetch = Math.Clamp(prefetch, 0, Limits.LeasesPerSession - session.Slots);
-        session.WindowBytes = Math.Max(bytes, 0);
-        if (session.Slots + session.Prefetch > 0 && session is { IsExpiring: false, IsDrained: false })
+        session.AreStartedTokensComplete = true;
+        session.Slots = Math.Clamp(slots, 0, Limits.MaxLeasesPerSession);
+        session.PrefetchCount = Math.Clamp(prefetch, 0, Limits.MaxLeasesPerSession - session.Slots);
+        session.MaxLeasedBytes = Math.Max(bytes, 0);
+        if (session.Slots + session.PrefetchCount > 0 && session is { IsExpiring: false, IsDrained: false })
         {
-            _dispatcher.Join(session);
+            _dispatcher.AddSession(session);
         }
         else
         {
-            _dispatcher.Leave(session);
+            _dispatcher.RemoveSession(session);
         }
     }
 
     /// <summary>Drains a worker. Does nothing if the session is not open.</summary>
-    public void Drain(uint number)
+    public void DrainWorker(uint number)
     {
         if (_sessions.TryGetValue(number, out var session))
         {
             session.IsDrained = true;
-            _dispatcher.Leave(session);
-            session.Connection?.SendQueue.Drain();
+            _dispatcher.RemoveSession(session);
+            session.Connection?.SendQueue.SendDrain();
         }
     }
 
-    public void MarkStarted(LiveSession session, IReadOnlyList<long> tokens)
+    public void MarkLeasesStarted(LiveSession session, IReadOnlyList<long> tokens)
     {
-        session.Started.UnionWith(tokens);
-        if (session.Started.Count > session.PruneThreshold)
+        session.StartedTokens.UnionWith(tokens);
+        if (session.StartedTokens.Count > session.TokenPruneThreshold)
         {
-            session.PruneStarted(LeasesOf(session).Leases);
+            session.PruneStartedTokens(ReadLeases(session).Leases);
         }
     }
 
@@ -259,8 +259,8 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     {
         if (!session.IsExpiring)
         {
-            session.LastSeenAt = _time.GetTimestamp();
-            if (IsQuorumFresh())
+            session.LastSeenTimestamp = _timeProvider.GetTimestamp();
+            if (HasRecentQuorumContact())
             {
                 return Task.CompletedTask;
             }
@@ -268,37 +268,37 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
 
         var response = new TaskCompletionSource();
         _pendingKeepAlives.Add((session, response));
-        _quorumTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
+        _keepAliveRetryTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
         return response.Task;
     }
 
     /// <summary>Closes the session at the worker's request.</summary>
-    public Task EndAsync(LiveSession session, string reason)
+    public Task CloseSessionAsync(LiveSession session, string reason)
     {
-        session.End = reason;
-        return ExpireAsync(session);
+        session.CloseReason = reason;
+        return ExpireSessionAsync(session);
     }
 
     /// <summary>Detaches a lost connection from its session.</summary>
-    public void Detach(LiveSession session)
+    public void DetachConnection(LiveSession session)
     {
         session.Connection = null;
         session.Slots = 0;
-        session.Prefetch = 0;
-        _dispatcher.Leave(session);
+        session.PrefetchCount = 0;
+        _dispatcher.RemoveSession(session);
     }
 
     public void Dispose()
     {
         _expiryTimer.Dispose();
-        _quorumTimer.Dispose();
+        _keepAliveRetryTimer.Dispose();
         _tickTimer.Dispose();
     }
 
-    private static List<SessionView> ViewsOf(JobEngine engine)
+    private static List<SessionView> ListOpenSessions(JobEngine engine)
     {
         var views = new List<SessionView>();
-        foreach (var number in engine.Sessions.Open)
+        foreach (var number in engine.Sessions.OpenSessionNumbers)
         {
             if (engine.Sessions.Find(number) is { } view)
             {
@@ -315,32 +315,32 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         {
             if (applied.Entry.Commands[i] is OpenSession && applied.Results[i].Code == ResultCode.Done)
             {
-                var number = (uint)applied.Results[i].Number;
-                if (_host.Read(engine => engine.Sessions.Find(number)) is { } view)
+                var number = (uint)applied.Results[i].ReturnValue;
+                if (_engineHost.Read(engine => engine.Sessions.Find(number)) is { } view)
                 {
-                    var session = new LiveSession(view, _time.GetTimestamp()) { AreStartsKnown = true };
+                    var session = new LiveSession(view, _timeProvider.GetTimestamp()) { AreStartedTokensComplete = true };
                     _sessions.TryAdd(number, session);
-                    ArmExpiry(session.Timeout < IdleMax ? session.Timeout : IdleMax);
+                    ScheduleExpiryCheck(session.ExpiryTimeout < IdleSessionTimeout ? session.ExpiryTimeout : IdleSessionTimeout);
                 }
             }
         }
     }
 
-    private WorkerSendQueue? SendQueueOf(uint number, long index) =>
-        _sessions.GetValueOrDefault(number)?.Connection is { } connection && index > connection.SinceIndex
+    private WorkerSendQueue? FindSendQueue(uint number, long index) =>
+        _sessions.GetValueOrDefault(number)?.Connection is { } connection && index > connection.OpenedAtLogIndex
             ? connection.SendQueue
             : null;
 
-    private void Recall(uint queue)
+    private void RecallUnstartedJobs(uint queue)
     {
-        string[] names = [_host.Read(engine => engine.Queues.Get(queue).Name)];
-        foreach (var session in _sessions.Values.Where(session => session.Queues.Contains(queue)))
+        string[] names = [_engineHost.Read(engine => engine.Queues.GetView(queue).Name)];
+        foreach (var session in _sessions.Values.Where(session => session.QueueIds.Contains(queue)))
         {
-            session.Connection?.SendQueue.Recall(names);
+            session.Connection?.SendQueue.SendRecall(names);
         }
     }
 
-    private void Close(uint number)
+    private void RemoveClosedSession(uint number)
     {
         if (!_sessions.Remove(number, out var session))
         {
@@ -348,15 +348,15 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         }
 
         session.IsExpiring = true;
-        _dispatcher.Leave(session);
+        _dispatcher.RemoveSession(session);
         var sendQueue = session.Connection?.SendQueue;
         session.Connection = null;
-        sendQueue?.End(session.End);
+        sendQueue?.CloseWithReason(session.CloseReason);
     }
 
-    private bool IsQuorumFresh() =>
-        _lanes.QuorumContactAt != long.MinValue
-        && _time.GetElapsedTime(_lanes.QuorumContactAt) <= _options.QuorumAgeMax;
+    private bool HasRecentQuorumContact() =>
+        _proposalLanes.LastQuorumTimestamp != long.MinValue
+        && _timeProvider.GetElapsedTime(_proposalLanes.LastQuorumTimestamp) <= _options.QuorumAgeMax;
 
     private void AcknowledgeKeepAlives()
     {
@@ -365,7 +365,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
             return;
         }
 
-        var isFresh = IsQuorumFresh();
+        var isFresh = HasRecentQuorumContact();
         for (var i = _pendingKeepAlives.Count - 1; i >= 0; i--)
         {
             var (session, response) = _pendingKeepAlives[i];
@@ -383,7 +383,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
 
         if (_pendingKeepAlives.Count > 0)
         {
-            _quorumTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
+            _keepAliveRetryTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -3,7 +3,7 @@ using Sched.Engine;
 namespace Sched.Leader;
 
 /// <summary>A worker's first message: its name, its queues and the session to resume, if any.</summary>
-/// <param name="ResumeSession">The ID of the session to resume; empty for a new session.</param>
+/// <param name="ResumeSessionId">The ID of the session to resume; empty for a new session.</param>
 /// <param name="HeldTokens">
 /// The fencing tokens of all leases that the worker still holds, including those whose ack has not been confirmed yet.
 /// </param>
@@ -11,23 +11,23 @@ namespace Sched.Leader;
 public sealed record WorkerHello(
     string Namespace,
     string[] Queues,
-    string Worker,
-    string Version,
+    string WorkerName,
+    string WorkerVersion,
     long TtlMs,
-    string ResumeSession,
+    string ResumeSessionId,
     long[] HeldTokens,
     long[] StartedTokens)
 {
     /// <summary>
     /// The job types the worker has handlers for; empty if it accepts all types or did not list them.
     /// </summary>
-    public IReadOnlyList<string> Types { get; init; } = [];
+    public IReadOnlyList<string> JobTypes { get; init; } = [];
 
     /// <summary>The worker's address, for display. Defaults to the client's name.</summary>
     public string? Address { get; init; }
 
     /// <summary>The ID for a new session. If null, the leader generates one.</summary>
-    public SessionId? NewId { get; init; }
+    public SessionId? NewSessionId { get; init; }
 
     /// <summary>
     /// True if the worker polls for jobs instead of keeping a stream open. Such a worker need not send keep-alives
@@ -46,5 +46,5 @@ public sealed record WorkerHello(
     public bool IsSinglePoll { get; init; }
 
     /// <summary>Strict queue order: a queue is served only when all earlier queues are empty.</summary>
-    public bool IsInOrder { get; init; }
+    public bool HasStrictQueueOrder { get; init; }
 }

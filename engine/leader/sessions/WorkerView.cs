@@ -3,11 +3,11 @@ using Sched.Engine;
 namespace Sched.Leader;
 
 /// <summary>Worker state that exists only on the leader.</summary>
-/// <param name="Session">The worker's numeric session ID.</param>
+/// <param name="SessionNumber">The worker's numeric session ID.</param>
 /// <param name="Address">The remote address; empty if it has not connected to this leader yet.</param>
-/// <param name="Types">See <see cref="WorkerHello.Types"/>.</param>
+/// <param name="JobTypes">See <see cref="WorkerHello.JobTypes"/>.</param>
 /// <param name="Slots">Maximum concurrent handlers; 0 while disconnected or stopping.</param>
-public sealed record WorkerView(uint Session, string Address, IReadOnlyList<string> Types, int Slots)
+public sealed record WorkerView(uint SessionNumber, string Address, IReadOnlyList<string> JobTypes, int Slots)
 {
     /// <summary>
     /// When the worker was last seen, if it is disconnected or a keep-alive is overdue; otherwise null.
@@ -18,10 +18,10 @@ public sealed record WorkerView(uint Session, string Address, IReadOnlyList<stri
     public long ExpiresMs { get; init; }
 
     /// <summary>The tokens of runs whose handlers have started.</summary>
-    public required IReadOnlySet<long> Started { get; init; }
+    public required IReadOnlySet<long> StartedTokens { get; init; }
 
     /// <summary>False until the worker has reached this leader and listed its started handlers.</summary>
-    public bool HasReported { get; init; }
+    public bool HasReportedToLeader { get; init; }
 
     /// <summary>
     /// True if the session dates from an earlier leader and its worker has opened a new session instead of resuming it.
@@ -33,11 +33,11 @@ public sealed record WorkerView(uint Session, string Address, IReadOnlyList<stri
     /// How many of the session's leases have a running handler. The result is at most the slot count, although finished
     /// handlers keep their leases until their results are committed.
     /// </summary>
-    public int RunningOf(int leased) => Math.Min(Math.Min(leased, Started.Count), Slots > 0 ? Slots : int.MaxValue);
+    public int CountRunning(int leased) => Math.Min(Math.Min(leased, StartedTokens.Count), Slots > 0 ? Slots : int.MaxValue);
 
     /// <summary>Whether a leased job is still waiting for a free slot on the worker.</summary>
-    public bool IsPrefetched(FencingToken token) => HasReported && !Started.Contains(token.Value);
+    public bool IsPrefetched(FencingToken token) => HasReportedToLeader && !StartedTokens.Contains(token.Value);
 
     /// <summary>How many of the session's leases are waiting for a free slot on the worker.</summary>
-    public int PrefetchedOf(int leased) => HasReported ? Math.Max(0, leased - Started.Count) : 0;
+    public int CountPrefetched(int leased) => HasReportedToLeader ? Math.Max(0, leased - StartedTokens.Count) : 0;
 }

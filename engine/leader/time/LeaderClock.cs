@@ -10,26 +10,26 @@ namespace Sched.Leader;
 internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = null)
 {
     // Maximum slew rate in ppm. Quartz clocks drift by less than 100 ppm, so slewing always catches up.
-    private const long SlewPerMillion = 500;
+    private const long MaxSlewPpm = 500;
 
     // A smaller lag can shorten a delay by that amount. It is within the accuracy of clocks that NTP synchronizes.
     private const long IgnoredLagTicks = 100 * TimeSpan.TicksPerMillisecond;
 
     // Each leader change can lose a network delay. A larger lag is more likely the error of a wall clock.
-    private const long PlausibleLagTicks = 10 * TimeSpan.TicksPerSecond;
+    private const long MaxPlausibleLagTicks = 10 * TimeSpan.TicksPerSecond;
 
-    private long _readAt;
-    private ClockReading _target;
-    private long? _agreedOffset;
+    private long _lastReadBootTicks;
+    private ClockReading _steeringTarget;
+    private long? _agreedOffsetTicks;
     private long _epochUnixMs;
-    private long _floorMs;
-    private long _requestMs;
+    private long _monotonicFloorMs;
+    private long _lastEntryTimeMs;
 
     /// <summary>Cluster time (as Unix time) minus the boot clock, in ticks.</summary>
     public long OffsetTicks { get; private set; }
 
     /// <summary>The number of cluster time rewinds so far.</summary>
-    public int Rewinds { get; private set; }
+    public int RewindCount { get; private set; }
 
     /// <summary>True while the cluster is paused, which stops this clock.</summary>
     public bool IsPaused { get; private set; }
@@ -38,29 +38,29 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     public bool IsSynchronized { get; private set; }
 
     /// <summary>True if the last call of <see cref="RecordAgreedTime"/> had a time.</summary>
-    public bool HasAgreedTime => _agreedOffset is not null;
+    public bool HasAgreedTime => _agreedOffsetTicks is not null;
 
     /// <summary>
     /// How far the members' agreed time is ahead of this clock; negative if it is behind. Zero if there is no agreed
     /// time or this clock is paused.
     /// </summary>
-    public TimeSpan Error =>
-        IsSynchronized && !IsPaused ? new TimeSpan(_target.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
+    public TimeSpan LagBehindAgreedTime =>
+        IsSynchronized && !IsPaused ? new TimeSpan(_steeringTarget.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
 
-    private long? PlausibleWallOffset => (clocks?.PeerOffsetTicks ?? []).Append(time.WallOffsetTicks())
-        .Where(wall => wall - OffsetTicks <= PlausibleLagTicks).Max();
+    private long? PlausibleWallOffsetTicks => (clocks?.PeerOffsetTicks ?? []).Append(time.WallOffsetTicks())
+        .Where(wall => wall - OffsetTicks <= MaxPlausibleLagTicks).Max();
 
     // How far this clock is ahead of the members' agreed time, minus the measurement uncertainty. Otherwise network
     // delay could slow the clock, and slewing takes 2,000 ms to regain each lost millisecond.
-    private long ExcessTicks => Math.Max(0, -Error.Ticks - _target.UncertaintyTicks);
+    private long TicksAheadOfAgreedTime => Math.Max(0, -LagBehindAgreedTime.Ticks - _steeringTarget.UncertaintyTicks);
 
     /// <summary>
     /// The time that the members agree on, if this clock lags behind it; otherwise null. New jobs' delays are measured
     /// from this time, so that the jobs do not run early when cluster time catches up. Without an agreed time, the
     /// latest known clock that is at most a few seconds ahead applies.
     /// </summary>
-    public long? DelayBaseMs =>
-        (_agreedOffset ?? PlausibleWallOffset) is { } agreed && agreed - OffsetTicks > IgnoredLagTicks
+    public long? AgreedMsIfBehind =>
+        (_agreedOffsetTicks ?? PlausibleWallOffsetTicks) is { } agreed && agreed - OffsetTicks > IgnoredLagTicks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
 
@@ -68,40 +68,40 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// The members' agreed time if this clock is far enough ahead to need a rewind; otherwise null. Due times between
     /// the agreed time and cluster time would fire too early, so they are converted to delays from the agreed time.
     /// </summary>
-    public long? DueTimeBaseMs =>
-        _agreedOffset is { } agreed && OffsetTicks - agreed > ClusterTime.HalfSpeedMax.Ticks
+    public long? AgreedMsIfFarAhead =>
+        _agreedOffsetTicks is { } agreed && OffsetTicks - agreed > ClusterTime.MaxLeadForHalfSpeed.Ticks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
 
     /// <summary>
     /// Starts a term from the last known cluster time, capped at the members' agreed time. The cap is needed because a
-    /// follower extrapolates cluster time at full speed even if the leader had slowed it down. <see cref="Bind"/> then
+    /// follower extrapolates cluster time at full speed even if the leader had slowed it down. <see cref="SetEpochAndSync"/> then
     /// ensures that the clock is not behind the latest time in the log.
     /// </summary>
-    public void Begin(ClusterTime lastKnown, ClockReading? agreed)
+    public void StartTerm(ClusterTime lastKnown, ClockReading? agreed)
     {
         OffsetTicks = Math.Min(lastKnown.OffsetTicks, agreed?.MaxOffsetTicks ?? long.MaxValue);
-        (Rewinds, _agreedOffset) = (lastKnown.Rewinds, agreed?.OffsetTicks);
-        (_readAt, _floorMs) = (time.BootTicks(), 0);
+        (RewindCount, _agreedOffsetTicks) = (lastKnown.RewindCount, agreed?.OffsetTicks);
+        (_lastReadBootTicks, _monotonicFloorMs) = (time.BootTicks(), 0);
         IsSynchronized = IsPaused = false;
     }
 
     /// <summary>Freezes this clock at the engine's time.</summary>
     public void Pause(long clockMs)
     {
-        (IsPaused, _floorMs, _readAt) = (true, clockMs, time.BootTicks());
-        OffsetTicks = UnixTicks(clockMs) - _readAt;
+        (IsPaused, _monotonicFloorMs, _lastReadBootTicks) = (true, clockMs, time.BootTicks());
+        OffsetTicks = ToUnixTicks(clockMs) - _lastReadBootTicks;
     }
 
     /// <summary>Undoes <see cref="Pause"/>. The log determines the time at which this clock resumes.</summary>
     public void Resume()
     {
-        Read();
+        ReadUnixTicks();
         IsPaused = false;
     }
 
     /// <summary>Synchronizes this clock with the engine's epoch and time.</summary>
-    public void Bind(long epochUnixMs, long clockMs, int rewinds)
+    public void SetEpochAndSync(long epochUnixMs, long clockMs, int rewinds)
     {
         _epochUnixMs = epochUnixMs;
         SyncToLog(clockMs, rewinds);
@@ -110,21 +110,21 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// <summary>
     /// Steers this clock toward the time that the members' clocks agree on. Pass null if they disagree.
     /// </summary>
-    public void Steer(ClockReading? target)
+    public void SteerToward(ClockReading? target)
     {
-        Read();
+        ReadUnixTicks();
         IsSynchronized = target is not null;
-        _target = target ?? default;
+        _steeringTarget = target ?? default;
     }
 
     /// <summary>
     /// Records the time the members' clocks agree on, or null if they disagree. Unlike Steer, this does not steer the
     /// clock; the value is only used to adjust the due times of new jobs.
     /// </summary>
-    public void RecordAgreedTime(long? agreedOffsetTicks) => _agreedOffset = agreedOffsetTicks;
+    public void RecordAgreedTime(long? agreedOffsetTicks) => _agreedOffsetTicks = agreedOffsetTicks;
 
     /// <summary>The time the members' clocks agree on, in engine milliseconds.</summary>
-    public long AgreedMs() => ToEngineMs(time.BootTicks() + _target.OffsetTicks);
+    public long GetAgreedTimeMs() => ToEngineMs(time.BootTicks() + _steeringTarget.OffsetTicks);
 
     /// <summary>
     /// Moves this clock forward to a time recorded in the log, if it is behind. If the log has rewound cluster time,
@@ -137,94 +137,94 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// </param>
     public void SyncToLog(long clockMs, int rewinds)
     {
-        if (rewinds > Rewinds)
+        if (rewinds > RewindCount)
         {
-            (Rewinds, OffsetTicks, _floorMs) = (rewinds, long.MinValue, 0);
-            _readAt = time.BootTicks();
+            (RewindCount, OffsetTicks, _monotonicFloorMs) = (rewinds, long.MinValue, 0);
+            _lastReadBootTicks = time.BootTicks();
         }
 
-        if (rewinds == Rewinds)
+        if (rewinds == RewindCount)
         {
-            _floorMs = Math.Max(_floorMs, clockMs);
-            OffsetTicks = Math.Max(OffsetTicks, UnixTicks(clockMs) - time.BootTicks());
+            _monotonicFloorMs = Math.Max(_monotonicFloorMs, clockMs);
+            OffsetTicks = Math.Max(OffsetTicks, ToUnixTicks(clockMs) - time.BootTicks());
         }
     }
 
     /// <summary>The current cluster time, in engine milliseconds.</summary>
     public long NowMs()
     {
-        _floorMs = Math.Max(_floorMs, ToEngineMs(Read()));
-        return _floorMs;
+        _monotonicFloorMs = Math.Max(_monotonicFloorMs, ToEngineMs(ReadUnixTicks()));
+        return _monotonicFloorMs;
     }
 
     /// <summary>
     /// The timestamp of the next log entry: cluster time, or the members' time while the cluster is paused, so that new
     /// work does not count from the backup's time.
     /// </summary>
-    public long RequestMs()
+    public long GetEntryTimeMs()
     {
-        if (!IsPaused || DelayBaseMs is not { } ms)
+        if (!IsPaused || AgreedMsIfBehind is not { } ms)
         {
             return NowMs();
         }
 
         // Measurements vary, and a slightly lower one would let a job overtake its predecessor in an ordered queue.
-        var isNoise = ms < _requestMs && _requestMs - ms <= (long)ClusterTime.SkewTolerance.TotalMilliseconds;
-        return _requestMs = isNoise ? _requestMs : ms;
+        var isNoise = ms < _lastEntryTimeMs && _lastEntryTimeMs - ms <= (long)ClusterTime.SkewTolerance.TotalMilliseconds;
+        return _lastEntryTimeMs = isNoise ? _lastEntryTimeMs : ms;
     }
 
     /// <summary>The time until this clock reaches <paramref name="dueMs"/>, rounded up to a millisecond.</summary>
-    public TimeSpan Until(long dueMs)
+    public TimeSpan GetTimeUntil(long dueMs)
     {
         if (IsPaused)
         {
             return TimeSpan.MaxValue;
         }
 
-        var left = UnixTicks(dueMs) - Read();
-        if (ExcessTicks > 0)
+        var remainingTicks = ToUnixTicks(dueMs) - ReadUnixTicks();
+        if (TicksAheadOfAgreedTime > 0)
         {
             // This clock runs at half speed until the error is corrected, so the wait is longer.
-            var frozenTicks = Math.Max(0, -Error.Ticks - ClusterTime.HalfSpeedMax.Ticks);
-            left += frozenTicks + Math.Clamp(left, 0, Math.Max(0, ExcessTicks - frozenTicks));
+            var frozenTicks = Math.Max(0, -LagBehindAgreedTime.Ticks - ClusterTime.MaxLeadForHalfSpeed.Ticks);
+            remainingTicks += frozenTicks + Math.Clamp(remainingTicks, 0, Math.Max(0, TicksAheadOfAgreedTime - frozenTicks));
         }
 
-        var ms = (left + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
+        var ms = (remainingTicks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
         return TimeSpan.FromMilliseconds(Math.Max(ms, 0));
     }
 
-    private long UnixTicks(long engineMs) => (_epochUnixMs + engineMs) * TimeSpan.TicksPerMillisecond;
+    private long ToUnixTicks(long engineMs) => (_epochUnixMs + engineMs) * TimeSpan.TicksPerMillisecond;
 
     // Converts to engine milliseconds, capped at the engine's maximum time.
     private long ToEngineMs(long unixTicks) =>
-        Math.Min((unixTicks / TimeSpan.TicksPerMillisecond) - _epochUnixMs, Limits.DueMsMax);
+        Math.Min((unixTicks / TimeSpan.TicksPerMillisecond) - _epochUnixMs, Limits.MaxDueMs);
 
-    private long Read()
+    private long ReadUnixTicks()
     {
         var now = time.BootTicks();
-        var elapsed = now - _readAt;
-        var correction = IsPaused ? -elapsed : Correction(elapsed);
+        var elapsed = now - _lastReadBootTicks;
+        var correction = IsPaused ? -elapsed : ComputeCorrectionTicks(elapsed);
 
         // Store the correction only after at least a millisecond: over shorter intervals the slew would round to zero.
         if (elapsed >= TimeSpan.TicksPerMillisecond)
         {
-            (_readAt, OffsetTicks, correction) = (now, OffsetTicks + correction, 0);
+            (_lastReadBootTicks, OffsetTicks, correction) = (now, OffsetTicks + correction, 0);
         }
 
         return now + OffsetTicks + correction;
     }
 
-    private long Correction(long elapsed)
+    private long ComputeCorrectionTicks(long elapsed)
     {
-        var error = Error;
-        if (ExcessTicks > 0)
+        var lag = LagBehindAgreedTime;
+        if (TicksAheadOfAgreedTime > 0)
         {
-            return -Math.Min(ExcessTicks, -error > ClusterTime.HalfSpeedMax ? elapsed : elapsed / 2);
+            return -Math.Min(TicksAheadOfAgreedTime, -lag > ClusterTime.MaxLeadForHalfSpeed ? elapsed : elapsed / 2);
         }
 
         // Do not slew if this clock lags by more than SkewTolerance. Such a lag is corrected by a jump, which must be
         // committed to the log first.
-        var slewMax = error > ClusterTime.SkewTolerance ? 0 : elapsed * SlewPerMillion / 1_000_000;
-        return Math.Clamp(error.Ticks, -slewMax, slewMax);
+        var maxSlew = lag > ClusterTime.SkewTolerance ? 0 : elapsed * MaxSlewPpm / 1_000_000;
+        return Math.Clamp(lag.Ticks, -maxSlew, maxSlew);
     }
 }

@@ -8,96 +8,96 @@ namespace Sched.Leader;
 /// An idle cluster still advances once a minute, so that the next leader finds a recent time in the log and retention
 /// keeps being enforced.
 /// </summary>
-internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
+internal sealed class TimeAdvancer : ILeaderComponent, ICommandSource, IDisposable
 {
-    private const long Never = long.MaxValue;
-    private const long IdleMsMax = 60_000;
+    private const long NeverMs = long.MaxValue;
+    private const long IdleAdvanceIntervalMs = 60_000;
 
     // The maximum number of AdvanceTime commands in flight. A burst of due jobs takes many of them, and each waits for
     // a disk write, so they are pipelined.
-    private const int InFlightMax = 2;
+    private const int MaxAdvancesInFlight = 2;
 
     // The longest single timer wait. Longer waits are split up, because the timer follows the boot clock, which drifts
     // from the wall clock.
-    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromMinutes(10);
 
     private readonly LeaderClock _clock;
-    private readonly ProposalLanes _lanes;
+    private readonly ProposalLanes _proposalLanes;
     private readonly IDiskStatus _disk;
     private readonly ITimer _timer;
-    private readonly List<PendingEntry> _inFlight = [];
-    private long _nextMs = Never;
-    private long _armedForMs = Never;
-    private bool _isPartial;
+    private readonly List<PendingEntry> _inFlightEntries = [];
+    private long _nextAdvanceMs = NeverMs;
+    private long _timerDueMs = NeverMs;
+    private bool _wasLastAdvancePartial;
 
     public TimeAdvancer(LeaderClock clock, ProposalLanes lanes, BackgroundTasks tasks, IDiskStatus disk)
     {
-        (_clock, _lanes, _disk) = (clock, lanes, disk);
-        _timer = tasks.NewTimer(Recheck);
+        (_clock, _proposalLanes, _disk) = (clock, lanes, disk);
+        _timer = tasks.CreateTimer(RescheduleTimer);
     }
 
-    public void Begin(in TermStart start)
+    public void OnTermStarted(in TermStart start)
     {
-        _inFlight.Clear();
-        _isPartial = false;
-        _nextMs = Math.Min(start.NextDueMs, start.ClockMs + IdleMsMax);
-        _armedForMs = Never;
-        Arm();
+        _inFlightEntries.Clear();
+        _wasLastAdvancePartial = false;
+        _nextAdvanceMs = Math.Min(start.NextDueMs, start.ClockMs + IdleAdvanceIntervalMs);
+        _timerDueMs = NeverMs;
+        ScheduleNextAdvance();
     }
 
     /// <summary>Re-arms the timer. Call this every two seconds, because the clock may have been corrected.</summary>
-    public void Recheck()
+    public void RescheduleTimer()
     {
-        _nextMs = _nextMs != Never && _disk.NeedsCheckpoint ? Math.Min(_nextMs, _clock.NowMs()) : _nextMs;
-        _armedForMs = Never;
-        Arm();
+        _nextAdvanceMs = _nextAdvanceMs != NeverMs && _disk.NeedsCheckpoint ? Math.Min(_nextAdvanceMs, _clock.NowMs()) : _nextAdvanceMs;
+        _timerDueMs = NeverMs;
+        ScheduleNextAdvance();
     }
 
-    public void End()
+    public void OnTermEnded()
     {
-        _nextMs = Never;
-        Arm();
+        _nextAdvanceMs = NeverMs;
+        ScheduleNextAdvance();
     }
 
     public void OnApplied(AppliedEntry applied)
     {
-        _nextMs = Math.Min(applied.NextDueMs, applied.ClockMs + IdleMsMax);
-        if (applied.Context is PendingEntry { HasAdvance: true } entry)
+        _nextAdvanceMs = Math.Min(applied.NextDueMs, applied.ClockMs + IdleAdvanceIntervalMs);
+        if (applied.ProposerContext is PendingEntry { HasTimeAdvance: true } entry)
         {
             // If the engine hit its per-entry work limit before processing everything that is due, advance time again
             // in the very next entry.
-            _isPartial = IsPartial(entry, applied);
-            _nextMs = _isPartial ? Math.Min(_nextMs, applied.ClockMs) : _nextMs;
+            _wasLastAdvancePartial = WasAdvancePartial(entry, applied);
+            _nextAdvanceMs = _wasLastAdvancePartial ? Math.Min(_nextAdvanceMs, applied.ClockMs) : _nextAdvanceMs;
         }
 
-        Arm();
+        ScheduleNextAdvance();
     }
 
     // Adds the time advance at the start of the entry. During a burst of due jobs, the advance goes last instead, so
     // that it does not use up the entry's work budget before the lease grants.
-    public void AddFirst(PendingEntry entry)
+    public void AddLeadingCommands(PendingEntry entry)
     {
-        if (!_isPartial)
+        if (!_wasLastAdvancePartial)
         {
-            Add(entry);
+            AddAdvanceIfDue(entry);
         }
     }
 
-    public void AddLast(PendingEntry entry) => Add(entry);
+    public void AddTrailingCommands(PendingEntry entry) => AddAdvanceIfDue(entry);
 
-    public void Release(PendingEntry entry)
+    public void OnEntryFinished(PendingEntry entry)
     {
-        if (_inFlight.Remove(entry))
+        if (_inFlightEntries.Remove(entry))
         {
-            Arm();
+            ScheduleNextAdvance();
         }
     }
 
     public void Dispose() => _timer.Dispose();
 
-    private bool CanAdvance => _inFlight.Count < (_isPartial ? InFlightMax : 1);
+    private bool CanAdvance => _inFlightEntries.Count < (_wasLastAdvancePartial ? MaxAdvancesInFlight : 1);
 
-    private static bool IsPartial(PendingEntry entry, AppliedEntry applied)
+    private static bool WasAdvancePartial(PendingEntry entry, AppliedEntry applied)
     {
         for (var i = 0; i < entry.Proposals.Count; i++)
         {
@@ -110,37 +110,37 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
         return false;
     }
 
-    private void Add(PendingEntry entry)
+    private void AddAdvanceIfDue(PendingEntry entry)
     {
-        if (CanAdvance && _nextMs <= entry.NowMs)
+        if (CanAdvance && _nextAdvanceMs <= entry.NowMs)
         {
-            entry.Add(_lanes.NewOwnProposal(new AdvanceTime(entry.NowMs)));
-            _inFlight.Add(entry);
+            entry.AddLeaderProposal(_proposalLanes.CreateLeaderProposal(new AdvanceTime(entry.NowMs)));
+            _inFlightEntries.Add(entry);
         }
     }
 
-    private void Arm()
+    private void ScheduleNextAdvance()
     {
-        if (!CanAdvance || _armedForMs == _nextMs)
+        if (!CanAdvance || _timerDueMs == _nextAdvanceMs)
         {
             return;
         }
 
-        _armedForMs = _nextMs;
-        if (_nextMs == Never)
+        _timerDueMs = _nextAdvanceMs;
+        if (_nextAdvanceMs == NeverMs)
         {
             _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             return;
         }
 
-        var wait = _nextMs <= _clock.NowMs() ? TimeSpan.Zero : _clock.Until(_nextMs);
+        var wait = _nextAdvanceMs <= _clock.NowMs() ? TimeSpan.Zero : _clock.GetTimeUntil(_nextAdvanceMs);
         if (wait == TimeSpan.Zero)
         {
-            _armedForMs = Never;
-            _lanes.Wake();
+            _timerDueMs = NeverMs;
+            _proposalLanes.ScheduleFlush();
             return;
         }
 
-        _timer.Change(wait < WaitMax ? wait : WaitMax, Timeout.InfiniteTimeSpan);
+        _timer.Change(wait < MaxTimerDelay ? wait : MaxTimerDelay, Timeout.InfiniteTimeSpan);
     }
 }

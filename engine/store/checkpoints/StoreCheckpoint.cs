@@ -7,13 +7,13 @@ namespace Sched.Store;
 
 /// <summary>
 /// Describes a store checkpoint, which holds the records of all Raft log entries up to and including
-/// <see cref="Index"/>. The description is saved only in the Raft checkpoint manifest; the store itself does not track
+/// <see cref="AppliedIndex"/>. The description is saved only in the Raft checkpoint manifest; the store itself does not track
 /// which checkpoint is current.
 /// </summary>
 public sealed record StoreCheckpoint
 {
     /// <summary>The last log entry whose records are included.</summary>
-    public required long Index { get; init; }
+    public required long AppliedIndex { get; init; }
 
     public required Guid LogToken { get; init; }
 
@@ -23,7 +23,7 @@ public sealed record StoreCheckpoint
     /// </summary>
     public required Guid IndexToken { get; init; }
 
-    private const int OverloadFactor = 4;
+    private const int IndexOverloadFactor = 4;
 
     /// <summary>
     /// The log's begin address when the checkpoint started. Earlier data may be deleted once no older checkpoint is
@@ -34,19 +34,19 @@ public sealed record StoreCheckpoint
     public required long FinalAddress { get; init; }
 
     /// <summary>The address of the last page of the checkpoint.</summary>
-    internal long LastPage => (FinalAddress - 1) >> StoreFormat.PageBits << StoreFormat.PageBits;
+    internal long LastPageAddress => (FinalAddress - 1) >> StoreFormat.PageSizeBits << StoreFormat.PageSizeBits;
 
     /// <summary>The number of buckets in the index. FASTER requires the same number when loading it.</summary>
-    public required long IndexBuckets { get; init; }
+    public required long IndexBucketCount { get; init; }
 
     /// <summary>The number of records in the index when it was written.</summary>
-    public required long IndexEntries { get; init; }
+    public required long IndexEntryCount { get; init; }
 
     /// <summary>
     /// True if the hash index is overloaded, so that reads have to probe several buckets. The index is enlarged the
     /// next time the store is opened.
     /// </summary>
-    public bool IsIndexOverloaded => IndexEntries > IndexBuckets * JobStoreOptions.EntriesPerBucket * OverloadFactor;
+    public bool IsIndexOverloaded => IndexEntryCount > IndexBucketCount * JobStoreOptions.EntriesPerBucket * IndexOverloadFactor;
 
     public required IReadOnlyList<HashedFile> Files { get; init; }
 
@@ -60,15 +60,15 @@ public sealed record StoreCheckpoint
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream, Encoding.UTF8);
         writer.Write(StoreFormat.Version);
-        writer.Write((byte)StoreFormat.PageBits);
-        writer.Write((byte)StoreFormat.SegmentBits);
-        writer.Write(Index);
+        writer.Write((byte)StoreFormat.PageSizeBits);
+        writer.Write((byte)StoreFormat.SegmentSizeBits);
+        writer.Write(AppliedIndex);
         writer.Write(LogToken.ToByteArray());
         writer.Write(IndexToken.ToByteArray());
         writer.Write(BeginAddress);
         writer.Write(FinalAddress);
-        writer.Write(IndexBuckets);
-        writer.Write(IndexEntries);
+        writer.Write(IndexBucketCount);
+        writer.Write(IndexEntryCount);
         writer.Write(Files.Count);
         foreach (var file in Files)
         {
@@ -79,7 +79,7 @@ public sealed record StoreCheckpoint
             writer.Write(name);
         }
 
-        writer.Write(Checksum(stream.GetBuffer().AsSpan(0, (int)stream.Length)));
+        writer.Write(ComputeChecksum(stream.GetBuffer().AsSpan(0, (int)stream.Length)));
         return stream.ToArray();
     }
 
@@ -91,18 +91,18 @@ public sealed record StoreCheckpoint
         VerifyChecksum(bytes);
         using var stream = new MemoryStream(bytes.ToArray());
         using var reader = new BinaryReader(stream, Encoding.UTF8);
-        CheckConstant("format version", StoreFormat.Version, reader.ReadByte());
-        CheckConstant("page bits", StoreFormat.PageBits, reader.ReadByte());
-        CheckConstant("segment bits", StoreFormat.SegmentBits, reader.ReadByte());
+        ValidateFormatConstant("format version", StoreFormat.Version, reader.ReadByte());
+        ValidateFormatConstant("page bits", StoreFormat.PageSizeBits, reader.ReadByte());
+        ValidateFormatConstant("segment bits", StoreFormat.SegmentSizeBits, reader.ReadByte());
         return new StoreCheckpoint
         {
-            Index = reader.ReadInt64(),
+            AppliedIndex = reader.ReadInt64(),
             LogToken = new Guid(reader.ReadBytes(16)),
             IndexToken = new Guid(reader.ReadBytes(16)),
             BeginAddress = reader.ReadInt64(),
             FinalAddress = reader.ReadInt64(),
-            IndexBuckets = reader.ReadInt64(),
-            IndexEntries = reader.ReadInt64(),
+            IndexBucketCount = reader.ReadInt64(),
+            IndexEntryCount = reader.ReadInt64(),
             Files = ReadFiles(reader),
         };
     }
@@ -115,7 +115,7 @@ public sealed record StoreCheckpoint
             var length = reader.ReadInt64();
             var hash = reader.ReadUInt64();
             var name = Encoding.UTF8.GetString(reader.ReadBytes(reader.ReadUInt16()));
-            CheckName(name);
+            ValidateFilePath(name);
             files[i] = new HashedFile(name, length, hash);
         }
 
@@ -123,9 +123,9 @@ public sealed record StoreCheckpoint
     }
 
     // The checkpoint's metadata may come from another node, so guard against path traversal.
-    private static void CheckName(string name)
+    private static void ValidateFilePath(string name)
     {
-        if (HashedFile.IsOutside(name))
+        if (HashedFile.EscapesBaseDirectory(name))
         {
             throw new StoreFailedException(
                 $"The store's checkpoint references a file outside its directory: '{name}'.");
@@ -135,13 +135,13 @@ public sealed record StoreCheckpoint
     private static void VerifyChecksum(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length <= sizeof(uint)
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]) != Checksum(bytes[..^sizeof(uint)]))
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]) != ComputeChecksum(bytes[..^sizeof(uint)]))
         {
             throw new StoreFailedException("The store's checkpoint metadata is corrupt.");
         }
     }
 
-    private static void CheckConstant(string what, int expected, int found)
+    private static void ValidateFormatConstant(string what, int expected, int found)
     {
         if (expected != found)
         {
@@ -149,7 +149,7 @@ public sealed record StoreCheckpoint
         }
     }
 
-    private static uint Checksum(ReadOnlySpan<byte> bytes)
+    private static uint ComputeChecksum(ReadOnlySpan<byte> bytes)
     {
         var crc = uint.MaxValue;
         foreach (var each in bytes)

@@ -11,19 +11,19 @@ namespace Sched.Server.Commands;
 internal static class JoinPreflight
 {
     // The maximum number of attempts to contact the member, which may be too busy to respond to the first.
-    private const int TriesMax = 3;
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private const int MaxAttempts = 3;
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="peer">The peer address of a cluster member.</param>
     /// <param name="name">The name for this machine's node.</param>
     /// <param name="secrets">The cluster's secrets.</param>
     /// <exception cref="InvalidDataException">The join would fail. The message includes the fix.</exception>
-    public static async Task CheckAsync(IPEndPoint peer, string name, byte[][] secrets)
+    public static async Task EnsureCanJoinAsync(IPEndPoint peer, string name, byte[][] secrets)
     {
         using var channel = PeerChannel.Open(
             peer, new PeerTls(PeerKeys.FromSecrets(secrets, nodeId: name), TimeProvider.System));
-        var cluster = await AskAsync(new PeerService.PeerServiceClient(channel), peer);
+        var cluster = await FetchMembersAsync(new PeerService.PeerServiceClient(channel), peer);
         if (cluster.Members.FirstOrDefault(member => member.Name == name) is { } known)
         {
             throw new InvalidDataException(
@@ -32,27 +32,27 @@ internal static class JoinPreflight
         }
     }
 
-    private static async Task<V1.Cluster> AskAsync(PeerService.PeerServiceClient client, IPEndPoint peer)
+    private static async Task<V1.Cluster> FetchMembersAsync(PeerService.PeerServiceClient client, IPEndPoint peer)
     {
         for (var tries = 1; ; tries++)
         {
-            using var limit = new CallTimeout(Timeout, TimeProvider.System, CancellationToken.None);
+            using var timeout = new CallTimeout(RequestTimeout, TimeProvider.System, CancellationToken.None);
             try
             {
-                return await client.ListMembersAsync(new GetClusterRequest(), cancellationToken: limit.Token);
+                return await client.ListMembersAsync(new GetClusterRequest(), cancellationToken: timeout.Token);
             }
-            catch (RpcException e) when (tries == TriesMax || HasOtherSecret(e))
+            catch (RpcException e) when (tries == MaxAttempts || IsSecretMismatch(e))
             {
-                throw new InvalidDataException(WhyNot(e, peer), e);
+                throw new InvalidDataException(DescribeFailure(e, peer), e);
             }
             catch (RpcException)
             {
-                await Task.Delay(Pause);
+                await Task.Delay(RetryDelay);
             }
         }
     }
 
-    private static bool HasOtherSecret(RpcException error)
+    private static bool IsSecretMismatch(RpcException error)
     {
         var cause = error.Status.DebugException;
         while (cause is not null and not AuthenticationException)
@@ -63,8 +63,8 @@ internal static class JoinPreflight
         return cause is not null;
     }
 
-    private static string WhyNot(RpcException error, IPEndPoint peer) =>
-        HasOtherSecret(error)
+    private static string DescribeFailure(RpcException error, IPEndPoint peer) =>
+        IsSecretMismatch(error)
             ? $"The cluster at {peer.Address} has a different secret. It is in that node's --secret-file, usually "
                 + $"/etc/sched/secret. If the secret is right, check that {peer.Port} is that node's peer port."
         : error.Trailers.Count > 0 ? error.Status.Detail

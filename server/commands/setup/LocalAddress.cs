@@ -7,18 +7,18 @@ namespace Sched.Server.Commands;
 /// <summary>Finds the address at which the other machines reach this one.</summary>
 internal static class LocalAddress
 {
-    private const string Hint = "Specify the address that other machines should use: --address ADDRESS.";
+    private const string AddressOptionHint = "Specify the address that other machines should use: --address ADDRESS.";
 
     /// <param name="given">The address from the command line, if any.</param>
     /// <param name="member">A node of the cluster that this one joins; null for a new cluster.</param>
     /// <param name="terminal">Prompts the user if there are several addresses.</param>
     /// <exception cref="InvalidDataException">No suitable address exists. The message includes the fix.</exception>
-    public static IPAddress Find(string? given, IPAddress? member, Terminal terminal)
+    public static IPAddress Detect(string? given, IPAddress? member, Terminal terminal)
     {
-        IReadOnlyList<IPAddress> all = [.. SelfIssuedCertificate.AddressesOfMachine()];
+        IReadOnlyList<IPAddress> all = [.. SelfIssuedCertificate.GetMachineAddresses()];
         if (given is null)
         {
-            return member is null ? Choose([.. all.Where(IsForOthers)], terminal) : Towards(member);
+            return member is null ? ChooseOrPrompt([.. all.Where(IsNonLoopbackIPv4)], terminal) : GetSourceAddressFor(member);
         }
 
         var address = IPAddress.Parse(given);
@@ -29,7 +29,7 @@ internal static class LocalAddress
     }
 
     /// <summary>Returns the only address, or prompts the user to choose.</summary>
-    public static IPAddress Choose(IReadOnlyList<IPAddress> found, Terminal terminal)
+    public static IPAddress ChooseOrPrompt(IReadOnlyList<IPAddress> found, Terminal terminal)
     {
         if (found.Count <= 1)
         {
@@ -37,20 +37,20 @@ internal static class LocalAddress
                 "This machine has no IPv4 address that other machines can reach. Specify one: --address ADDRESS.");
         }
 
-        var several = $"This machine has several addresses: {string.Join(", ", found)}.";
-        if (!terminal.HasPerson)
+        var prompt = $"This machine has several addresses: {string.Join(", ", found)}.";
+        if (!terminal.IsInteractive)
         {
-            throw new InvalidDataException($"{several} {Hint}");
+            throw new InvalidDataException($"{prompt} {AddressOptionHint}");
         }
 
-        terminal.Error.Write($"{several}\nWhich one should other machines use? ");
+        terminal.Error.Write($"{prompt}\nWhich one should other machines use? ");
         return IPAddress.TryParse(terminal.Input.ReadLine()?.Trim(), out var chosen) && found.Contains(chosen)
             ? chosen
-            : throw new InvalidDataException($"That is not one of its addresses. Run the command again. {Hint}");
+            : throw new InvalidDataException($"That is not one of its addresses. Run the command again. {AddressOptionHint}");
     }
 
     // Returns the source address of the route to the member. Connecting a UDP socket sends no packets.
-    private static IPAddress Towards(IPAddress member)
+    private static IPAddress GetSourceAddressFor(IPAddress member)
     {
         using var socket = new Socket(member.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         try
@@ -65,6 +65,6 @@ internal static class LocalAddress
         }
     }
 
-    private static bool IsForOthers(IPAddress address) =>
+    private static bool IsNonLoopbackIPv4(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetwork && !IPAddress.IsLoopback(address);
 }

@@ -14,15 +14,15 @@ namespace Sched.Server.Commands;
 /// </summary>
 internal static class RejoinSetup
 {
-    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true };
+    private static readonly JsonSerializerOptions IndentedJsonOptions = new() { WriteIndented = true };
 
-    private static readonly JsonDocumentOptions Lenient =
+    private static readonly JsonDocumentOptions LenientJsonOptions =
         new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
     /// <summary>Replaces the peer port with that of the node's own member entry, if the settings have one.</summary>
     public static SetupOptions WithConfiguredPeerPort(SetupOptions options) =>
-        Read(options.Config)[SettingKeys.Member] is JsonValue own
-        && SetupPorts.Parse($"{own}".Split(':')[^1]) is { } port
+        ReadConfigFile(options.ConfigPath)[SettingKeys.Member] is JsonValue own
+        && SetupPorts.ParsePort($"{own}".Split(':')[^1]) is { } port
             ? options with { Ports = options.Ports with { Peer = port } }
             : options;
 
@@ -30,60 +30,60 @@ internal static class RejoinSetup
     /// <exception cref="InvalidDataException">The node cannot join. Nothing was changed.</exception>
     public static async Task<string> RunAsync(SetupOptions options, IPEndPoint member, bool isService)
     {
-        var settings = Read(options.Config);
-        var (name, data) = (TextOf(SettingKeys.Name), TextOf(SettingKeys.Data));
+        var settings = ReadConfigFile(options.ConfigPath);
+        var (name, data) = (TextOf(SettingKeys.NodeName), TextOf(SettingKeys.DataDir));
         if (DataDirectory.HasCluster(data))
         {
             throw new InvalidDataException(
-                $"A node is already configured in {options.Config}, and its directory '{data}' belongs to a cluster. "
+                $"A node is already configured in {options.ConfigPath}, and its directory '{data}' belongs to a cluster. "
                 + "Nothing was changed. If you no longer need its data, stop it, empty the directory, and retry.");
         }
 
-        var secrets = new NodeKeyFiles { Secret = TextOf(SettingKeys.SecretFile) }.ReadSecrets();
-        await JoinPreflight.CheckAsync(member, name, secrets);
+        var secrets = new NodeKeyFiles { SecretPath = TextOf(SettingKeys.SecretFile) }.ReadSecrets();
+        await JoinPreflight.EnsureCanJoinAsync(member, name, secrets);
         settings.Remove(SettingKeys.Bootstrap);
-        settings[SettingKeys.Join] = options.JoinPeer;
-        await ReplaceAsync(options.Config, settings.ToJsonString(Readable) + "\n");
+        settings[SettingKeys.Join] = options.JoinPeerAddress;
+        await ReplaceConfigFileAsync(options.ConfigPath, settings.ToJsonString(IndentedJsonOptions) + "\n");
         if (isService)
         {
             await ServiceUnit.RestartAsync();
         }
 
-        return SetupText.Joining(options with { Name = name, Data = data }, isService);
+        return SetupText.FormatJoinMessage(options with { NodeName = name, DataDirectory = data }, isService);
 
         string TextOf(string key) => settings[key] is JsonValue value && value.TryGetValue(out string? text)
             ? text
             : throw new InvalidDataException(
-                $"A node is already configured in {options.Config}, without the setting '{key}'. Nothing was changed. "
+                $"A node is already configured in {options.ConfigPath}, without the setting '{key}'. Nothing was changed. "
                 + "Start it with an empty directory, and add it: schedctl cluster add.");
     }
 
     // Replaces the file atomically, and keeps its owner, its permissions and any symbolic link to it.
-    private static async Task ReplaceAsync(string config, string text)
+    private static async Task ReplaceConfigFileAsync(string config, string text)
     {
         var path = new FileInfo(config).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? config;
-        var fresh = path + ".new";
-        CheckedFile.Replace(fresh, Encoding.UTF8.GetBytes(text));
+        var tempPath = path + ".new";
+        CheckedFile.WriteAtomically(tempPath, Encoding.UTF8.GetBytes(text));
         if (!OperatingSystem.IsWindows())
         {
-            File.SetUnixFileMode(fresh, File.GetUnixFileMode(path));
+            File.SetUnixFileMode(tempPath, File.GetUnixFileMode(path));
         }
 
-        if (!await DirectoryOwner.TryGiveAsync(fresh, path))
+        if (!await DirectoryOwner.TryCopyOwnerAsync(tempPath, path))
         {
-            File.Delete(fresh);
+            File.Delete(tempPath);
             throw new InvalidDataException($"Cannot keep the owner of {config}. Nothing was changed. Retry as root.");
         }
 
-        CheckedFile.Rename(fresh, path);
+        CheckedFile.Rename(tempPath, path);
         CheckedFile.FsyncPath(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 
-    private static JsonObject Read(string path)
+    private static JsonObject ReadConfigFile(string path)
     {
         try
         {
-            return JsonNode.Parse(File.ReadAllText(path), documentOptions: Lenient) as JsonObject ?? [];
+            return JsonNode.Parse(File.ReadAllText(path), documentOptions: LenientJsonOptions) as JsonObject ?? [];
         }
         catch (JsonException e)
         {

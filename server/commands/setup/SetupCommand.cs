@@ -16,37 +16,37 @@ namespace Sched.Server.Commands;
 /// </summary>
 internal static class SetupCommand
 {
-    private const string Name = "setup";
+    private const string CommandName = "setup";
 
-    private const string Description = "Sets up this machine as the first node of a cluster, or adds it to one. "
+    private const string HelpText = "Sets up this machine as the first node of a cluster, or adds it to one. "
         + "With --join, it prompts for the cluster secret or reads it from standard input.";
 
-    private const UnixFileMode AllMayRead = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
+    private const UnixFileMode WorldReadableFileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
         | UnixFileMode.OtherRead;
 
-    private const UnixFileMode AllMayEnter = AllMayRead | UnixFileMode.UserExecute | UnixFileMode.GroupExecute
+    private const UnixFileMode WorldReadableDirectoryMode = WorldReadableFileMode | UnixFileMode.UserExecute | UnixFileMode.GroupExecute
         | UnixFileMode.OtherExecute;
 
-    public static Command New(Terminal terminal)
+    public static Command CreateCommand(Terminal terminal)
     {
-        var command = new Command(Name, Description)
+        var command = new Command(CommandName, HelpText)
         {
-            Arguments.NewOption("join", "ADDRESS[:PORT]", "Adds this machine to the cluster of the node at this "
+            Arguments.CreateOption("join", "ADDRESS[:PORT]", "Adds this machine to the cluster of the node at this "
                 + "address. PORT is that node's peer port; by default, the same as this node's."),
-            Arguments.NewOption("name", "NAME", "This node's name. Default: the host name."),
-            Arguments.NewOption("address", "ADDRESS", "The IP address at which other machines reach this machine."),
-            Arguments.NewOption("config", "FILE", $"The settings file to write. Default {SetupOptions.UsualConfig}."),
-            Arguments.NewOption("data-dir", "DIR", $"This node's data directory. Default {SetupOptions.UsualData}."),
+            Arguments.CreateOption("name", "NAME", "This node's name. Default: the host name."),
+            Arguments.CreateOption("address", "ADDRESS", "The IP address at which other machines reach this machine."),
+            Arguments.CreateOption("config", "FILE", $"The settings file to write. Default {SetupOptions.DefaultConfigPath}."),
+            Arguments.CreateOption("data-dir", "DIR", $"This node's data directory. Default {SetupOptions.DefaultDataDirectory}."),
         };
-        Array.ForEach(SetupPorts.NewOptions(), command.Add);
+        Array.ForEach(SetupPorts.CreateCliOptions(), command.Add);
         command.SetAction((parsed, _) => RunAsync(parsed, terminal));
         return command;
     }
 
     /// <summary>The usage error for a cluster secret among the arguments of this command, or null.</summary>
-    public static string? FindSecretError(ParseResult parsed) =>
-        parsed.CommandResult.Command.Name == Name
-        && parsed.Tokens.Any(static token => PrivateFile.IsContent(token.Value))
+    public static string? CheckNoSecretInArguments(ParseResult parsed) =>
+        parsed.CommandResult.Command.Name == CommandName
+        && parsed.Tokens.Any(static token => PrivateFile.LooksLikeSecret(token.Value))
             ? "The secret must not be an argument, because other users can see arguments. Omit it: this command "
                 + "prompts for it, or reads it from standard input."
             : null;
@@ -56,8 +56,8 @@ internal static class SetupCommand
         SetupOptions? options = null;
         try
         {
-            options = SetupOptions.Read(parsed);
-            await SetUpAsync(options, terminal);
+            options = SetupOptions.FromArguments(parsed);
+            await SetUpNodeAsync(options, terminal);
             return 0;
         }
         catch (Exception e) when (e is InvalidDataException or DataDirectoryException or IOException
@@ -68,100 +68,100 @@ internal static class SetupCommand
         }
     }
 
-    private static async Task SetUpAsync(SetupOptions options, Terminal terminal)
+    private static async Task SetUpNodeAsync(SetupOptions options, Terminal terminal)
     {
-        var isConfigured = File.Exists(options.Config);
-        if (isConfigured && options.Join is null)
+        var isConfigured = File.Exists(options.ConfigPath);
+        if (isConfigured && options.JoinAddress is null)
         {
             throw new InvalidDataException(
-                $"A node is already configured in {options.Config}. Nothing was changed.");
+                $"A node is already configured in {options.ConfigPath}. Nothing was changed.");
         }
 
-        var isService = options.IsForMachine && ServiceUnit.IsPossible;
+        var isService = options.IsSystemService && ServiceUnit.IsSystemdRunning;
         if (isService)
         {
-            await ServiceUnit.CheckAsync();
+            await ServiceUnit.CheckPrerequisitesAsync();
         }
 
         options = isConfigured ? RejoinSetup.WithConfiguredPeerPort(options) : options;
-        var member = options.JoinPeer is { } join ? FindMember(join) : null;
+        var member = options.JoinPeerAddress is { } join ? ResolveJoinAddress(join) : null;
         if (isConfigured)
         {
             await terminal.Output.WriteLineAsync(await RejoinSetup.RunAsync(options, member!, isService));
             return;
         }
 
-        var address = LocalAddress.Find(options.Address, member?.Address, terminal);
-        DataDirectory.MakeNew(options.Data);
-        MakeDirectory(Path.GetDirectoryName(options.Config)!);
-        await KeepSecretAsync(options, member, terminal);
+        var address = LocalAddress.Detect(options.AdvertisedAddress, member?.Address, terminal);
+        DataDirectory.CreateEmpty(options.DataDirectory);
+        EnsureDirectory(Path.GetDirectoryName(options.ConfigPath)!);
+        await StoreClusterSecretAsync(options, member, terminal);
         if (member is null)
         {
             // Record in the data directory that the first startup must bootstrap the cluster. A flag in the
             // configuration file would survive the loss of the data disk and bootstrap a second cluster.
-            using var directory = DataDirectory.OpenNew(options.Data);
-            directory.Restored(Guid.NewGuid());
+            using var directory = DataDirectory.OpenNew(options.DataDirectory);
+            directory.MarkReadyToBootstrap(Guid.NewGuid());
         }
 
-        CheckedFile.Replace(options.Config, Encoding.UTF8.GetBytes(SetupSettingsWriter.Of(options, address)));
-        Open(options.Config, AllMayRead);
+        CheckedFile.WriteAtomically(options.ConfigPath, Encoding.UTF8.GetBytes(SetupSettingsWriter.CreateConfigJson(options, address)));
+        SetPermissions(options.ConfigPath, WorldReadableFileMode);
         if (isService)
         {
-            await ServiceUnit.StartAsync(options.SecretFile, options.Data);
+            await ServiceUnit.StartAsync(options.SecretFile, options.DataDirectory);
         }
 
-        await terminal.Output.WriteLineAsync(SetupText.Of(options, address, isService));
+        await terminal.Output.WriteLineAsync(SetupText.FormatNextSteps(options, address, isService));
     }
 
-    private static IPEndPoint FindMember(string peer) =>
+    private static IPEndPoint ResolveJoinAddress(string peer) =>
         MemberAddress.TryParseEndPoint(peer, out var found)
             ? found
             : throw new InvalidDataException($"--join: the host of '{peer}' cannot be resolved. Use its IP address.");
 
     // Stores the cluster secret. Reuses an existing file, from an interrupted setup or copied by the user.
-    private static async Task KeepSecretAsync(SetupOptions options, IPEndPoint? member, Terminal terminal)
+    private static async Task StoreClusterSecretAsync(SetupOptions options, IPEndPoint? member, Terminal terminal)
     {
-        var isThere = File.Exists(options.SecretFile);
-        var secrets = isThere ? new NodeKeyFiles { Secret = options.SecretFile }.ReadSecrets()
+        var fileExists = File.Exists(options.SecretFile);
+        var secrets = fileExists ? new NodeKeyFiles { SecretPath = options.SecretFile }.ReadSecrets()
             : member is null ? [RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes)]
-            : Ask(options, terminal);
+            : PromptForSecrets(options, terminal);
         if (member is not null)
         {
-            await JoinPreflight.CheckAsync(member, options.Name, secrets);
+            await JoinPreflight.EnsureCanJoinAsync(member, options.NodeName, secrets);
         }
 
-        if (!isThere)
+        if (!fileExists)
         {
             var lines = secrets.Select(static secret => $"{Convert.ToHexStringLower(secret)}\n");
-            CheckedFile.Replace(options.SecretFile, Encoding.ASCII.GetBytes(string.Concat(lines)));
+            CheckedFile.WriteAtomically(options.SecretFile, Encoding.ASCII.GetBytes(string.Concat(lines)));
         }
     }
 
-    private static byte[][] Ask(SetupOptions options, Terminal terminal)
+    private static byte[][] PromptForSecrets(SetupOptions options, Terminal terminal)
     {
-        if (terminal.HasPerson)
+        if (terminal.IsInteractive)
         {
-            terminal.Error.Write($"Cluster secret (see /etc/sched/secret on {options.Join}): ");
+            terminal.Error.Write($"Cluster secret (see /etc/sched/secret on {options.JoinAddress}): ");
         }
 
-        var text = terminal.HasPerson ? terminal.ReadHidden() : terminal.Input.ReadToEnd();
-        terminal.Error.Write(terminal.HasPerson ? "\n" : "");
+        var text = terminal.IsInteractive ? terminal.ReadLineWithoutEcho() : terminal.Input.ReadToEnd();
+        terminal.Error.Write(terminal.IsInteractive ? "\n" : "");
         return SecretAuthority.ParseSecrets(text) ?? throw new InvalidDataException(
             $"That is not a cluster secret, which has {2 * SecretAuthority.SecretBytes} hexadecimal digits. Run the "
-            + $"command again, and paste the line from /etc/sched/secret on {options.Join}.");
+            + $"command again, and paste the line from /etc/sched/secret on {options.JoinAddress}.");
     }
 
-    private static void MakeDirectory(string path)
+    private static void EnsureDirectory(string path)
     {
         if (!Directory.Exists(path))
         {
             Directory.CreateDirectory(path);
-            Open(path, AllMayEnter);
+            SetPermissions(path, WorldReadableDirectoryMode);
         }
     }
 
     // Widens permissions, because new files are private to this process's user and the node runs as a different user.
-    private static void Open(string path, UnixFileMode mode)
+    private static void SetPermissions(string path, UnixFileMode mode)
     {
         if (!OperatingSystem.IsWindows())
         {

@@ -9,71 +9,71 @@ namespace Sched.Server.Commands;
 internal sealed record SetupOptions
 {
     /// <summary>The configuration file that the systemd unit reads.</summary>
-    public const string UsualConfig = "/etc/sched/schedd.json";
+    public const string DefaultConfigPath = "/etc/sched/schedd.json";
 
-    public const string UsualData = "/var/lib/sched";
+    public const string DefaultDataDirectory = "/var/lib/sched";
 
     /// <summary>The address of a node whose cluster this one joins, as given; null for a new cluster.</summary>
-    public string? Join { get; private init; }
+    public string? JoinAddress { get; private init; }
 
     /// <summary>The peer address of that node. Unless it was given, its port is this node's peer port.</summary>
-    public string? JoinPeer => Join is null || !IsHost(Join) ? Join : SetupSettingsWriter.At(Join, Ports.Peer);
+    public string? JoinPeerAddress => JoinAddress is null || !IsHostWithoutPort(JoinAddress) ? JoinAddress : SetupSettingsWriter.FormatEndPoint(JoinAddress, Ports.Peer);
 
     public required SetupPorts Ports { get; init; }
 
-    public required string Name { get; init; }
+    public required string NodeName { get; init; }
 
     /// <summary>The address at which other machines reach this one; null to detect it.</summary>
-    public string? Address { get; private init; }
+    public string? AdvertisedAddress { get; private init; }
 
-    public required string Config { get; init; }
+    public required string ConfigPath { get; init; }
 
-    public required string Data { get; init; }
+    public required string DataDirectory { get; init; }
 
     /// <summary>The cluster secret is stored next to the configuration file.</summary>
-    public string SecretFile => Path.Combine(Path.GetDirectoryName(Config)!, "secret");
+    public string SecretFile => Path.Combine(Path.GetDirectoryName(ConfigPath)!, "secret");
 
     /// <summary>Whether the node is this machine's system service.</summary>
-    public bool IsForMachine => Config == UsualConfig;
+    public bool IsSystemService => ConfigPath == DefaultConfigPath;
 
     /// <exception cref="InvalidDataException">The options are invalid.</exception>
-    public static SetupOptions Read(ParseResult parsed)
+    public static SetupOptions FromArguments(ParseResult parsed)
     {
         var options = new SetupOptions
         {
-            Join = Arguments.ValueOf(parsed, "join"),
-            Ports = SetupPorts.Read(parsed),
-            Name = Arguments.ValueOf(parsed, "name") ?? Environment.MachineName,
-            Address = Arguments.ValueOf(parsed, "address"),
-            Config = Path.GetFullPath(Arguments.ValueOf(parsed, "config") ?? UsualConfig),
-            Data = Path.GetFullPath(Arguments.ValueOf(parsed, "data-dir") ?? UsualData),
+            JoinAddress = Arguments.GetLastValue(parsed, "join"),
+            Ports = SetupPorts.FromArguments(parsed),
+            NodeName = Arguments.GetLastValue(parsed, "name") ?? Environment.MachineName,
+            AdvertisedAddress = Arguments.GetLastValue(parsed, "address"),
+            ConfigPath = Path.GetFullPath(Arguments.GetLastValue(parsed, "config") ?? DefaultConfigPath),
+            DataDirectory = Path.GetFullPath(Arguments.GetLastValue(parsed, "data-dir") ?? DefaultDataDirectory),
         };
-        options.Check();
+        options.Validate();
         return options;
     }
 
     // CheckHostName also accepts an IPv6 address in brackets with a port.
-    private static bool IsHost(string text) =>
+    private static bool IsHostWithoutPort(string text) =>
         Uri.CheckHostName(text) != UriHostNameType.Unknown && !text.Contains("]:", StringComparison.Ordinal);
 
-    private void Check()
+    private void Validate()
     {
-        if (!ClusterMember.IsName(Name))
+        if (!ClusterMember.IsValidName(NodeName))
         {
             throw new InvalidDataException(
-                $"'{Name}' is not a valid node name: it may contain only letters, digits, '-', '_' and '.', at most "
-                + $"{ClusterMember.NameCharsMax} characters. Choose another one: --name NAME.");
+                $"'{NodeName}' is not a valid node name: it may contain only letters, digits, '-', '_' and '.', at most "
+                + $"{ClusterMember.MaxNameLength} characters. Choose another one: --name NAME.");
         }
 
-        if (Join is not null && !IsHost(Join) && !MemberAddress.IsHostAndPort(Join))
+        if (JoinAddress is not null && !IsHostWithoutPort(JoinAddress) && !MemberAddress.IsHostAndPort(JoinAddress))
         {
             throw new InvalidDataException(
-                $"--join: '{Join}' is not HOST or HOST:PEER-PORT, such as 10.0.0.1 or 10.0.0.1:7072.");
+                $"--join: '{JoinAddress}' is not HOST or HOST:PEER-PORT, such as 10.0.0.1 or 10.0.0.1:7072.");
         }
 
-        if (Address is not null && !IPAddress.TryParse(Address, out _))
+        if (AdvertisedAddress is not null && !IPAddress.TryParse(AdvertisedAddress, out _))
         {
-            throw new InvalidDataException($"--address: '{Address}' is not an IP address, such as 10.0.0.1.");
+            throw new InvalidDataException($"--address: '{AdvertisedAddress}' is not an IP address, such as 10.0.0.1.");
         }
     }
 }

@@ -11,35 +11,35 @@ namespace Sched.Server.Commands;
 /// </summary>
 internal static class SetupSettingsWriter
 {
-    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true };
+    private static readonly JsonSerializerOptions IndentedJsonOptions = new() { WriteIndented = true };
 
-    public static string Of(SetupOptions options, IPAddress address)
+    public static string CreateConfigJson(SetupOptions options, IPAddress address)
     {
         var ports = options.Ports;
         var settings = new JsonObject
         {
-            [SettingKeys.Name] = options.Name,
-            [SettingKeys.Data] = options.Data,
-            [SettingKeys.Api] = At($"{address}", ports.Api),
-            [SettingKeys.Member] = $"{options.Name}={At($"{address}", ports.Raft)}:{ports.Peer}",
+            [SettingKeys.NodeName] = options.NodeName,
+            [SettingKeys.DataDir] = options.DataDirectory,
+            [SettingKeys.ApiListener] = FormatEndPoint($"{address}", ports.Api),
+            [SettingKeys.Member] = $"{options.NodeName}={FormatEndPoint($"{address}", ports.Raft)}:{ports.Peer}",
             [SettingKeys.SecretFile] = options.SecretFile,
         };
 
         // A node starts without this listener if the default port is in use, but not if a configured port is.
-        if (ports.Http != SetupPorts.Usual.Http)
+        if (ports.Http != SetupPorts.Default.Http)
         {
-            settings[SettingKeys.Http] = At($"{IPAddress.Loopback}", ports.Http);
+            settings[SettingKeys.HttpListener] = FormatEndPoint($"{IPAddress.Loopback}", ports.Http);
         }
 
-        if (options.JoinPeer is { } join)
+        if (options.JoinPeerAddress is { } join)
         {
             settings[SettingKeys.Join] = join;
         }
 
-        return settings.ToJsonString(Readable) + "\n";
+        return settings.ToJsonString(IndentedJsonOptions) + "\n";
     }
 
     /// <summary>Returns HOST:PORT, with an IPv6 address in brackets.</summary>
-    public static string At(string host, int port) =>
+    public static string FormatEndPoint(string host, int port) =>
         IPAddress.TryParse(host, out var address) ? $"{new IPEndPoint(address, port)}" : $"{host}:{port}";
 }

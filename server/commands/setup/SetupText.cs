@@ -5,31 +5,31 @@ namespace Sched.Server.Commands;
 /// <summary>The final output of <c>schedd setup</c>, with the next steps.</summary>
 internal static class SetupText
 {
-    public static string Of(SetupOptions options, IPAddress address, bool isRunning) => options.Join is null
+    public static string FormatNextSteps(SetupOptions options, IPAddress address, bool isRunning) => options.JoinAddress is null
         ? $"""
-            {options.Name} is the first node, at {address}. For three nodes, run on two other machines:
+            {options.NodeName} is the first node, at {address}. For three nodes, run on two other machines:
 
                 apt install ./sched_*.deb
-                schedd setup --join {address}{PortOptions(options.Ports)}
+                schedd setup --join {address}{FormatPortOptions(options.Ports)}
 
             They prompt for the cluster secret, which is in {options.SecretFile}.
-            On this machine root needs no token:  {StatusCommand(options)}{StartHint(options, isRunning)}
+            On this machine root needs no token:  {FormatStatusCommand(options)}{FormatStartHint(options, isRunning)}
             """
-        : Joining(options, isRunning);
+        : FormatJoinMessage(options, isRunning);
 
-    public static string Joining(SetupOptions options, bool isRunning) =>
-        $"{options.Name} is joining the cluster at {options.Join}. It is a member once '{StatusCommand(options)}' "
-        + $"lists it.{StartHint(options, isRunning)}";
+    public static string FormatJoinMessage(SetupOptions options, bool isRunning) =>
+        $"{options.NodeName} is joining the cluster at {options.JoinAddress}. It is a member once '{FormatStatusCommand(options)}' "
+        + $"lists it.{FormatStartHint(options, isRunning)}";
 
     // The other machines get the same ports, so that --join needs none.
-    private static string PortOptions(SetupPorts ports) => ports == SetupPorts.Usual
+    private static string FormatPortOptions(SetupPorts ports) => ports == SetupPorts.Default
         ? ""
         : $" --api-port {ports.Api} --raft-port {ports.Raft} --peer-port {ports.Peer} --http-port {ports.Http}";
 
-    private static string StartHint(SetupOptions options, bool isRunning) =>
-        isRunning ? "" : $"\n\nStart it:  schedd --config {options.Config}";
+    private static string FormatStartHint(SetupOptions options, bool isRunning) =>
+        isRunning ? "" : $"\n\nStart it:  schedd --config {options.ConfigPath}";
 
-    private static string StatusCommand(SetupOptions options) => options.IsForMachine
+    private static string FormatStatusCommand(SetupOptions options) => options.IsSystemService
         ? "schedctl cluster status"
-        : $"schedctl --socket {Path.Combine(options.Data, "admin.sock")} cluster status";
+        : $"schedctl --socket {Path.Combine(options.DataDirectory, "admin.sock")} cluster status";
 }

@@ -11,12 +11,12 @@ namespace Sched.Server.Http;
 /// Authenticates and authorizes each RPC. A forwarded RPC is checked again on the leader, because the forwarding node
 /// may not have applied a token revocation yet.
 /// </summary>
-internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams streams) : Interceptor
+internal sealed class AccessInterceptor(Authenticator authenticator, StreamTokenMonitor streams) : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
-        if (MethodPermissions.Of(context.Method) is not { } access)
+        if (MethodPermissions.GetRequiredAccess(context.Method) is not { } access)
         {
             return await continuation(request, context);
         }
@@ -25,12 +25,12 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
 
         // A poll can block for a minute, so abort it if its token is revoked.
         using var waiting = request is PollJobsRequest
-            ? streams.Add(caller.Principal, () => Streams.Abort(context))
+            ? streams.RegisterStream(caller.Principal, () => Streams.Abort(context))
             : null;
         var response = await continuation(request, context);
         if (redaction.IsEnabled)
         {
-            Redactor.Hide((IMessage)response);
+            Redactor.Redact((IMessage)response);
         }
 
         return response;
@@ -42,7 +42,7 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
-        if (WaitInterceptor.IsWatch(request))
+        if (WaitInterceptor.IsWatchRequest(request))
         {
             await continuation(request, await AuthorizeWatchAsync((IMessage)request, responseStream, context), context);
             return;
@@ -50,7 +50,7 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
 
         // If the token is revoked, abort the stream but still wait for the handler, so that the web server does not
         // reuse the stream object while the handler is writing.
-        using var stream = await OpenAsync(context, () => Streams.Abort(context));
+        using var stream = await AuthorizeStreamAsync(context, () => Streams.Abort(context));
         await continuation(request, responseStream, context);
     }
 
@@ -65,12 +65,12 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
         DuplexStreamingServerMethod<TRequest, TResponse> continuation)
     {
         var revoked = new TaskCompletionSource();
-        using var stream = await OpenAsync(context, () => revoked.TrySetResult());
+        using var stream = await AuthorizeStreamAsync(context, () => revoked.TrySetResult());
         var served = continuation(requestStream, responseStream, context);
         if (await Task.WhenAny(served, revoked.Task) == revoked.Task)
         {
             // ErrorInterceptor closes the stream, which also stops the service's handler.
-            throw AuthErrors.Rejected().ToException();
+            throw AuthErrors.UnknownToken().ToException();
         }
 
         await served;
@@ -79,16 +79,16 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
     private async Task<(Caller Caller, ResponseRedaction Redaction)> AuthorizeAsync(
         V1.Access access, IMessage request, ServerCallContext context)
     {
-        var caller = await authenticator.AdmitAsync(context);
-        var space = access.ClusterScoped ? null : MethodPermissions.NamespaceOf(request, caller.Principal);
-        ApiErrors.ThrowIf(MethodPermissions.Check(access, caller.Principal, space));
+        var caller = await authenticator.AuthenticateRpcAsync(context);
+        var space = access.ClusterScoped ? null : MethodPermissions.ResolveNamespace(request, caller.Principal);
+        ApiErrors.ThrowIf(MethodPermissions.Authorize(access, caller.Principal, space));
         if (space is null)
         {
             return (caller, new ResponseRedaction());
         }
 
-        caller = caller with { IsOwnOnly = !caller.Principal.May(access.RequiredRole, space) };
-        var redaction = new ResponseRedaction { IsEnabled = !caller.MayOperate(space) };
+        caller = caller with { IsLimitedToOwnJobs = !caller.Principal.HasRole(access.RequiredRole, space) };
+        var redaction = new ResponseRedaction { IsEnabled = !caller.HasOperateRole(space) };
         context.GetHttpContext().Features.Set(caller);
         context.GetHttpContext().Features.Set(redaction);
         return (caller, redaction);
@@ -98,27 +98,27 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
     private async Task<IServerStreamWriter<T>> AuthorizeWatchAsync<T>(
         IMessage request, IServerStreamWriter<T> responses, ServerCallContext context)
     {
-        var (_, redaction) = await AuthorizeAsync(MethodPermissions.Of(context.Method)!, request, context);
+        var (_, redaction) = await AuthorizeAsync(MethodPermissions.GetRequiredAccess(context.Method)!, request, context);
         return new MessageStream<T>(update =>
         {
             if (redaction.IsEnabled)
             {
-                Redactor.Hide(update);
+                Redactor.Redact(update);
             }
 
             return responses.WriteAsync((T)update);
         });
     }
 
-    private async Task<IDisposable?> OpenAsync(ServerCallContext context, Action end)
+    private async Task<IDisposable?> AuthorizeStreamAsync(ServerCallContext context, Action onRevoked)
     {
-        if (MethodPermissions.Of(context.Method) is not { } access)
+        if (MethodPermissions.GetRequiredAccess(context.Method) is not { } access)
         {
             return null;
         }
 
-        var caller = await authenticator.AdmitAsync(context);
-        ApiErrors.ThrowIf(MethodPermissions.Check(access, caller.Principal, space: null));
-        return streams.Add(caller.Principal, end);
+        var caller = await authenticator.AuthenticateRpcAsync(context);
+        ApiErrors.ThrowIf(MethodPermissions.Authorize(access, caller.Principal, space: null));
+        return streams.RegisterStream(caller.Principal, onRevoked);
     }
 }

@@ -10,14 +10,14 @@ internal static class AdmissionPipeline
     /// The steps for each RPC, outermost first. The gRPC library runs them after the middleware.
     /// <see cref="InProcessInvoker"/> runs them for the HTTP API, the dashboard and the node's own calls.
     /// </summary>
-    public static readonly IReadOnlyList<Type> Interceptors =
+    public static readonly IReadOnlyList<Type> InterceptorTypes =
     [
         typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(TracingInterceptor),
         typeof(WaitInterceptor), typeof(ForwardingInterceptor),
     ];
 
     /// <summary>Adds the middleware, and then one branch for each handler.</summary>
-    public static void Use(
+    public static void AddMiddleware(
         IApplicationBuilder application, Action<IEndpointRouteBuilder> mapGrpc, Action<IEndpointRouteBuilder> mapHealth)
     {
         var services = application.ApplicationServices;
@@ -26,26 +26,26 @@ internal static class AdmissionPipeline
             context.Features.Set(RequestClassifier.Classify(context));
             return next(context);
         });
-        application.Use(services.GetRequiredService<RequestRecorder>().RecordAsync);
-        application.Use(AbortedStreams.WatchAsync);
+        application.Use(services.GetRequiredService<RequestRecorder>().RecordIfApiRequestAsync);
+        application.Use(AbortedStreamLimiter.TrackRequestAsync);
         application.Use(ListenerFilter.CheckGrpcMethodAsync);
-        application.Use(services.GetRequiredService<RequestMemoryGuard>().CheckAsync);
-        application.Use(services.GetRequiredService<PeerAuthenticator>().CheckAsync);
-        application.Use(services.GetRequiredService<ListenerFilter>().CheckAsync);
+        application.Use(services.GetRequiredService<RequestMemoryGuard>().GuardRequestAsync);
+        application.Use(services.GetRequiredService<PeerAuthenticator>().AuthorizeRequestAsync);
+        application.Use(services.GetRequiredService<ListenerFilter>().FilterRequestAsync);
 
         // Each branch has its own routes. A request that matches no branch receives status 404.
         var transcoder = services.GetRequiredService<JsonTranscoder>();
-        Map(RequestKind.Grpc, branch => branch.Use(services.GetRequiredService<RoleFilter>().CheckAsync)
-            .Use(GrpcErrors.DescribeAsync).UseRouting().UseEndpoints(mapGrpc));
+        Map(RequestKind.Grpc, branch => branch.Use(services.GetRequiredService<RoleFilter>().CheckCallerRoleAsync)
+            .Use(GrpcErrors.AddErrorDetailsAsync).UseRouting().UseEndpoints(mapGrpc));
         Map(RequestKind.HttpApi, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Ping, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Health, branch => branch.UseRouting().UseEndpoints(mapHealth));
         Map(RequestKind.Metrics, branch => branch.UseInternalErrorAlert("metrics").UseRouting().UseEndpoints(
             routes => routes.Map(
-                "/metrics", context => services.GetRequiredService<MetricsEndpoint>().WriteAsync(context))));
-        Map(RequestKind.Dashboard, branch => DashboardHost.Use(branch.UseInternalErrorAlert("dashboard")));
+                "/metrics", context => services.GetRequiredService<MetricsEndpoint>().HandleScrapeAsync(context))));
+        Map(RequestKind.Dashboard, branch => DashboardHost.MapDashboard(branch.UseInternalErrorAlert("dashboard")));
 
         void Map(RequestKind kind, Action<IApplicationBuilder> branch) =>
-            application.MapWhen(context => RequestClass.Of(context).Kind == kind, branch);
+            application.MapWhen(context => RequestClass.FromContext(context).Kind == kind, branch);
     }
 }

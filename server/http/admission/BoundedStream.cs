@@ -11,10 +11,10 @@ internal sealed class BoundedStream<TRequest, TResponse>(
     : IAsyncStreamReader<TRequest>, IServerStreamWriter<TResponse>
 {
     // Guards the fields below, because the RPC can end on another thread while its handler is running.
-    private readonly Lock _endLock = new();
-    private Task _reading = Task.CompletedTask;
-    private Task _writing = Task.CompletedTask;
-    private bool _isEnded;
+    private readonly Lock _closeLock = new();
+    private Task _pendingRead = Task.CompletedTask;
+    private Task _pendingWrite = Task.CompletedTask;
+    private bool _isClosed;
 
     public TRequest Current => requests.Current;
 
@@ -26,11 +26,11 @@ internal sealed class BoundedStream<TRequest, TResponse>(
 
     public Task<bool> MoveNext(CancellationToken cancellationToken)
     {
-        lock (_endLock)
+        lock (_closeLock)
         {
-            ThrowIfEnded();
+            ThrowIfClosed();
             var reading = requests.MoveNext(cancellationToken);
-            _reading = reading;
+            _pendingRead = reading;
             return reading;
         }
     }
@@ -39,11 +39,11 @@ internal sealed class BoundedStream<TRequest, TResponse>(
 
     public Task WriteAsync(TResponse message, CancellationToken cancellationToken)
     {
-        lock (_endLock)
+        lock (_closeLock)
         {
-            ThrowIfEnded();
-            _writing = responses.WriteAsync(message, cancellationToken);
-            return _writing;
+            ThrowIfClosed();
+            _pendingWrite = responses.WriteAsync(message, cancellationToken);
+            return _pendingWrite;
         }
     }
 
@@ -51,25 +51,25 @@ internal sealed class BoundedStream<TRequest, TResponse>(
     /// Closes the stream and waits for pending reads and writes. If the client is not accepting a write, the stream is
     /// aborted.
     /// </summary>
-    public async Task EndAsync()
+    public async Task CloseAsync()
     {
-        lock (_endLock)
+        lock (_closeLock)
         {
-            _isEnded = true;
+            _isClosed = true;
         }
 
-        if (!_writing.IsCompleted)
+        if (!_pendingWrite.IsCompleted)
         {
             Streams.Abort(context);
         }
-        else if (!_reading.IsCompleted)
+        else if (!_pendingRead.IsCompleted)
         {
             Streams.CancelRead(context);
         }
 
-        await Task.WhenAny(_writing);
-        await Task.WhenAny(_reading);
+        await Task.WhenAny(_pendingWrite);
+        await Task.WhenAny(_pendingRead);
     }
 
-    private void ThrowIfEnded() => ObjectDisposedException.ThrowIf(_isEnded, this);
+    private void ThrowIfClosed() => ObjectDisposedException.ThrowIf(_isClosed, this);
 }

@@ -11,35 +11,35 @@ internal sealed partial class ConnectionLimiter(ILogger<ConnectionLimiter> logge
 {
     // Twice the worker session limit, to leave room for submitting clients. Capped at half the file descriptor limit,
     // because running out of descriptors would crash the process.
-    private static readonly int ConnectionsMax = Math.Min(2 * Engine.Limits.SessionsMax, HandlesMax() / 2);
+    private static readonly int MaxConnections = Math.Min(2 * Engine.Limits.MaxSessions, ReadFileDescriptorLimit() / 2);
 
-    private static readonly TimeSpan LogPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MinLogInterval = TimeSpan.FromMinutes(1);
 
-    private readonly PerClientQuota _connections = new(ConnectionsMax);
-    private long _loggedAt = long.MinValue;
+    private readonly PerClientQuota _connectionQuota = new(MaxConnections);
+    private long _lastLogTimestamp = long.MinValue;
 
-    public void Guard(ListenOptions options) => options.Use(next => async connection =>
+    public void ApplyToListener(ListenOptions options) => options.Use(next => async connection =>
     {
-        var client = CallerHeaders.NetOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
-        if (!_connections.TryTake(client, 1))
+        var client = CallerHeaders.GetNetworkKey((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        if (!_connectionQuota.TryAcquire(client, 1))
         {
             LogRejection(client);
             connection.Abort();
             return;
         }
 
-        connection.Features.Set(new AbortedStreams(time));
+        connection.Features.Set(new AbortedStreamLimiter(time));
         try
         {
             await next(connection);
         }
         finally
         {
-            _connections.Return(client, 1);
+            _connectionQuota.Release(client, 1);
         }
     });
 
-    private static int HandlesMax()
+    private static int ReadFileDescriptorLimit()
     {
         const string Limits = "/proc/self/limits";
         const string Handles = "Max open files";
@@ -54,12 +54,12 @@ internal sealed partial class ConnectionLimiter(ILogger<ConnectionLimiter> logge
 
     private void LogRejection(string client)
     {
-        var last = Interlocked.Read(ref _loggedAt);
+        var last = Interlocked.Read(ref _lastLogTimestamp);
         var now = time.GetTimestamp();
-        if ((last == long.MinValue || time.GetElapsedTime(last, now) >= LogPause)
-            && Interlocked.CompareExchange(ref _loggedAt, now, last) == last)
+        if ((last == long.MinValue || time.GetElapsedTime(last, now) >= MinLogInterval)
+            && Interlocked.CompareExchange(ref _lastLogTimestamp, now, last) == last)
         {
-            Log.TooMany(logger, client, _connections.PerClient, ConnectionsMax);
+            Log.TooMany(logger, client, _connectionQuota.MaxPerClient, MaxConnections);
         }
     }
 

@@ -10,13 +10,13 @@ namespace Sched.Server.Http;
 internal sealed class ConnectionRotator(TimeProvider time)
 {
     // Longer than an election, so that a leader change does not make all clients reconnect.
-    private static readonly TimeSpan FailingMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxFailingDuration = TimeSpan.FromSeconds(5);
 
     // A failure after a longer pause belongs to another outage. A failing request takes up to 5 s.
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxGapBetweenFailures = TimeSpan.FromSeconds(15);
 
     /// <summary>Call this when a client's request has completed.</summary>
-    public void Observe(HttpContext context, StatusCode? code)
+    public void RecordRequestResult(HttpContext context, StatusCode? code)
     {
         if (code != StatusCode.Unavailable || context.Features.Get<IConnectionItemsFeature>()?.Items is not { } items)
         {
@@ -30,17 +30,17 @@ internal sealed class ConnectionRotator(TimeProvider time)
         lock (items)
         {
             since = items.TryGetValue(this, out var found) && found is Outage known
-                && time.GetElapsedTime(known.LastFailure, now) <= PauseMax
-                ? known.FirstFailure
+                && time.GetElapsedTime(known.LastFailureTimestamp, now) <= MaxGapBetweenFailures
+                ? known.FirstFailureTimestamp
                 : now;
             items[this] = new Outage(since, now);
         }
 
-        if (time.GetElapsedTime(since, now) >= FailingMax)
+        if (time.GetElapsedTime(since, now) >= MaxFailingDuration)
         {
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         }
     }
 
-    private sealed record Outage(long FirstFailure, long LastFailure);
+    private sealed record Outage(long FirstFailureTimestamp, long LastFailureTimestamp);
 }

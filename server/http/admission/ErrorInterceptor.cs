@@ -57,7 +57,7 @@ internal sealed class ErrorInterceptor(NodeStatus status, ErrorTranslator errors
         }
         finally
         {
-            await stream.EndAsync();
+            await stream.CloseAsync();
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class ErrorInterceptor(NodeStatus status, ErrorTranslator errors
     {
         if (status.IsStopping && !RequestClass.IsFromPeer(context) && !MethodPermissions.IsHealthCheck(context.Method))
         {
-            throw ApiErrors.Stopping().ToException();
+            throw ApiErrors.NodeStopping().ToException();
         }
     }
 }

@@ -19,17 +19,17 @@ namespace Sched.Server.Http;
 /// prevent loops, a request is forwarded only once and fails if the second node is not the leader either. Single-job
 /// submissions are forwarded over one shared stream.
 /// </summary>
-internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup tokens, SerialScheduler scheduler)
+internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup tokens, SerialScheduler scheduler)
     : Interceptor
 {
     // The request header that allows a stale read, and the response header with the state's age in milliseconds.
-    private const string OldStateHeader = "sched-allow-stale";
+    private const string AllowStaleHeader = "sched-allow-stale";
     private const string StateAgeHeader = "sched-state-age-ms";
 
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(5);
 
     // The stream that forwards submissions to the leader. Accessed only on the serial scheduler.
-    private SubmitForwarder? _submits;
+    private SubmitForwarder? _submitForwarder;
 
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
@@ -41,28 +41,28 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
             return await continuation(request, context);
         }
 
-        if (!route.IsLocal && CallerHeaders.IsForwarded(context))
+        if (!route.IsLocalLeader && CallerHeaders.IsForwarded(context))
         {
-            throw route.NoLeader().ToException();
+            throw route.CreateNoLeaderError().ToException();
         }
 
         // Wait for a leader only during a normal election. If the outage has lasted longer, serve stale reads
         // immediately.
-        if (!route.IsLocal && route.Resolve() is null && route.StateAge >= ElectionTimeout && IsOldStateEnough(context))
+        if (!route.IsLocalLeader && route.ResolveRemoteLeader() is null && route.TimeWithoutLeader >= ElectionTimeout && IsStaleReadAllowed(context))
         {
             return await ServeStaleAsync(request, context, continuation);
         }
 
-        var leader = route.IsLocal ? null : await route.WaitAsync(context.CancellationToken);
-        if (route.IsLocal)
+        var leader = route.IsLocalLeader ? null : await route.WaitForLeaderAsync(context.CancellationToken);
+        if (route.IsLocalLeader)
         {
-            await ConfirmCallerAsync(context);
+            await ThrowIfCallerRevokedAsync(context);
             return await continuation(request, context);
         }
 
-        return leader is var (link, left) ? await ForwardAsync<TRequest, TResponse>(request, context, link, left)
-            : IsOldStateEnough(context) ? await ServeStaleAsync(request, context, continuation)
-            : throw route.NoLeader().ToException();
+        return leader is var (link, leaderChanged) ? await ForwardAsync<TRequest, TResponse>(request, context, link, leaderChanged)
+            : IsStaleReadAllowed(context) ? await ServeStaleAsync(request, context, continuation)
+            : throw route.CreateNoLeaderError().ToException();
     }
 
     public override async Task ServerStreamingServerHandler<TRequest, TResponse>(
@@ -71,20 +71,20 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
-        if (WaitInterceptor.IsWatch(request) && !route.IsLocal && !route.IsServedWhileStalled(OptionsOf(context)))
+        if (WaitInterceptor.IsWatchRequest(request) && !route.IsLocalLeader && !route.IsServedWhileStalled(OptionsOf(context)))
         {
-            var leader = CallerHeaders.IsForwarded(context) ? null : await route.WaitAsync(context.CancellationToken);
-            if (!route.IsLocal)
+            var leader = CallerHeaders.IsForwarded(context) ? null : await route.WaitForLeaderAsync(context.CancellationToken);
+            if (!route.IsLocalLeader)
             {
-                var (link, left) = leader ?? throw route.NoLeader().ToException();
-                await ForwardWatchAsync(request, responseStream, context, link, left);
+                var (link, leaderChanged) = leader ?? throw route.CreateNoLeaderError().ToException();
+                await ForwardWatchAsync(request, responseStream, context, link, leaderChanged);
                 return;
             }
         }
 
-        if (WaitInterceptor.IsWatch(request) && !route.IsServedWhileStalled(OptionsOf(context)))
+        if (WaitInterceptor.IsWatchRequest(request) && !route.IsServedWhileStalled(OptionsOf(context)))
         {
-            await ConfirmCallerAsync(context);
+            await ThrowIfCallerRevokedAsync(context);
         }
 
         await continuation(request, responseStream, context);
@@ -92,9 +92,9 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
 
     private static RpcOptions OptionsOf(ServerCallContext context) => RpcOptions.Find(context.Method)!;
 
-    private ValueTask ConfirmCallerAsync(ServerCallContext context) =>
+    private ValueTask ThrowIfCallerRevokedAsync(ServerCallContext context) =>
         context.GetHttpContext().Features.Get<Caller>() is { } caller
-            ? tokens.ConfirmAsync(caller.Principal, context.CancellationToken)
+            ? tokens.ThrowIfRevokedAsync(caller.Principal, context.CancellationToken)
             : default;
 
     private async Task ForwardWatchAsync<TRequest, TResponse>(
@@ -102,17 +102,17 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         IServerStreamWriter<TResponse> responses,
         ServerCallContext context,
         PeerLink leader,
-        CancellationToken left)
+        CancellationToken leaderChanged)
         where TRequest : class
         where TResponse : class
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(WaitScope.TokenOf(context), left);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(WaitScope.GetCancellationToken(context), leaderChanged);
         route.BeginForward();
         try
         {
             using var call = leader.Invoker.AsyncServerStreamingCall(
-                ProtobufMethod<TRequest, TResponse>.Of(context.Method, MethodType.ServerStreaming), host: null,
-                new CallOptions(CallerHeaders.Forward(context), cancellationToken: either.Token), request);
+                ProtobufMethod<TRequest, TResponse>.Create(context.Method, MethodType.ServerStreaming), host: null,
+                new CallOptions(CallerHeaders.CreateForwardingHeaders(context), cancellationToken: linked.Token), request);
 
             // The leader checks job ownership and redacts the updates.
             ResponseRedaction.Of(context).IsEnabled = false;
@@ -124,7 +124,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         catch (RpcException e)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            throw LeaderRoute.ErrorFromLeader(e) ?? LostOnTheWay(context.Method).ToException();
+            throw LeaderRouter.CopyLeaderError(e) ?? CreateLeaderLostError(context.Method).ToException();
         }
         finally
         {
@@ -134,14 +134,14 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
 
     // Whether this caller may read stale state. A node without a leader does not learn of token revocations, so after a
     // minute, callers with a token may only list alerts.
-    private bool MayReadOld(ServerCallContext context) =>
-        route.StateAge < ClusterHealth.TokensTrustedFor || Caller.Of(context).Principal.Token.Id == 0
+    private bool CanCallerReadStale(ServerCallContext context) =>
+        route.TimeWithoutLeader < ClusterHealth.TokensTrustedFor || Caller.FromContext(context).Principal.Token.Id == 0
         || OptionsOf(context).Forwarding.StaleReads == StaleReads.Unlimited;
 
     // Whether a stale read is allowed. Never for a wait.
-    private bool IsOldStateEnough(ServerCallContext context) =>
-        context.RequestHeaders.GetValue(OldStateHeader) is not null && route.HasState && MayReadOld(context)
-        && WaitScope.Of(context.GetHttpContext()) is null
+    private bool IsStaleReadAllowed(ServerCallContext context) =>
+        context.RequestHeaders.GetValue(AllowStaleHeader) is not null && route.HasLoadedState && CanCallerReadStale(context)
+        && WaitScope.FromContext(context.GetHttpContext()) is null
         && OptionsOf(context) is { IsReadOnly: true, Forwarding.StaleReads: not StaleReads.Never };
 
     /// <summary>
@@ -155,26 +155,26 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         StaleRead.IsAllowed = true;
         ResponseRedaction.Of(context).IsEnabled = true;
         context.GetHttpContext().Response.Headers[StateAgeHeader] =
-            ((long)route.StateAge.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+            ((long)route.TimeWithoutLeader.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         return await continuation(request, context);
     }
 
     private async Task<TResponse> ForwardAsync<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, PeerLink leader, CancellationToken left)
+        TRequest request, ServerCallContext context, PeerLink leader, CancellationToken leaderChanged)
         where TRequest : class
         where TResponse : class
     {
-        using var span = NodeTracing.StartStep("forward", ActivityKind.Client);
+        using var span = NodeTracing.StartChildSpan("forward", ActivityKind.Client);
         route.BeginForward();
         try
         {
             var response = request is SubmitJobRequest submit
-                && submit.CalculateSize() <= SubmitForwarder.SubmitBytesMax
-                ? (Task<TResponse>)(object)scheduler.RunAsync(() => SubmitsTo(leader, left)
-                    .SubmitAsync(submit, Caller.Of(context), context.CancellationToken))
-                : CallAsync<TRequest, TResponse>(request, context, leader, left);
+                && submit.CalculateSize() <= SubmitForwarder.MaxSubmitBytes
+                ? (Task<TResponse>)(object)scheduler.RunAsync(() => GetSubmitForwarder(leader, leaderChanged)
+                    .ForwardSubmitAsync(submit, Caller.FromContext(context), context.CancellationToken))
+                : CallLeaderAsync<TRequest, TResponse>(request, context, leader, leaderChanged);
             await response;
-            NameLeader(context, leader);
+            SetLeaderHeader(context, leader);
 
             // The leader has already checked job ownership and redacted the response.
             ResponseRedaction.Of(context).IsEnabled = false;
@@ -182,17 +182,17 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         }
         catch (RpcException e)
         {
-            span?.Fail(e);
+            span?.MarkFailed(e);
             context.CancellationToken.ThrowIfCancellationRequested();
 
             // If the target is no longer the leader, delay a poll's error until this node sees the leader change. Other
             // requests fail immediately, because their callers find the new leader sooner by trying another node.
-            if (request is PollJobsRequest && ErrorTrailer.Read(e)?.Reason == ApiErrors.NameOf(ErrorReason.NoLeader))
+            if (request is PollJobsRequest && ErrorTrailer.Read(e)?.Reason == ApiErrors.GetReasonName(ErrorReason.NoLeader))
             {
-                await route.WaitForChangeAsync(left);
+                await route.WaitForLeaderChangeAsync(leaderChanged);
             }
 
-            throw LeaderRoute.ErrorFromLeader(e) ?? LostOnTheWay(context.Method).ToException();
+            throw LeaderRouter.CopyLeaderError(e) ?? CreateLeaderLostError(context.Method).ToException();
         }
         finally
         {
@@ -200,39 +200,39 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         }
     }
 
-    private SubmitForwarder SubmitsTo(PeerLink leader, CancellationToken left) =>
-        _submits is { HasEnded: false } open && open.Left == left
+    private SubmitForwarder GetSubmitForwarder(PeerLink leader, CancellationToken leaderChanged) =>
+        _submitForwarder is { IsStreamBroken: false } open && open.LeadershipLostToken == leaderChanged
             ? open
-            : _submits = new SubmitForwarder(leader.Invoker, left);
+            : _submitForwarder = new SubmitForwarder(leader.Invoker, leaderChanged);
 
-    private static async Task<TResponse> CallAsync<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, PeerLink leader, CancellationToken left)
+    private static async Task<TResponse> CallLeaderAsync<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, PeerLink leader, CancellationToken leaderChanged)
         where TRequest : class
         where TResponse : class
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(
-            WaitScope.TokenOf(context), OptionsOf(context).Forwarding.ChangesLeader ? CancellationToken.None : left);
-        var headers = CallerHeaders.Forward(context);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(
+            WaitScope.GetCancellationToken(context), OptionsOf(context).Forwarding.ChangesLeader ? CancellationToken.None : leaderChanged);
+        var headers = CallerHeaders.CreateForwardingHeaders(context);
         if (NodeTracing.CurrentTraceParent is { } traceParent)
         {
             headers.Add(TraceHeaders.TraceParent, traceParent);
         }
 
-        var options = new CallOptions(headers, cancellationToken: either.Token);
+        var options = new CallOptions(headers, cancellationToken: linked.Token);
         using var call = leader.Invoker.AsyncUnaryCall(
-            ProtobufMethod<TRequest, TResponse>.Of(context.Method), host: null, options, request);
+            ProtobufMethod<TRequest, TResponse>.Create(context.Method), host: null, options, request);
         return await call.ResponseAsync;
     }
 
     // Puts the leader's address in a response header, so that the client can send its next request there directly.
-    private static void NameLeader(ServerCallContext context, PeerLink leader)
+    private static void SetLeaderHeader(ServerCallContext context, PeerLink leader)
     {
-        if (leader.Report is { ApiAddress.Length: > 0 } report)
+        if (leader.LastReport is { ApiAddress.Length: > 0 } report)
         {
             context.GetHttpContext().Response.Headers[NodeHeaders.Leader] = report.ApiAddress;
         }
     }
 
-    private static ApiError LostOnTheWay(string method) =>
+    private static ApiError CreateLeaderLostError(string method) =>
         RpcOptions.Find(method)!.IsReadOnly ? ApiErrors.NoLeader() : ApiErrors.CommitUnknown();
 }

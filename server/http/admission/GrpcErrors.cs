@@ -13,48 +13,48 @@ internal static class GrpcErrors
 {
     public const string ContentType = "application/grpc";
 
-    private const string Encoding = "grpc-encoding";
+    private const string EncodingHeader = "grpc-encoding";
     private const string StatusHeader = "grpc-status";
     private const string MessageHeader = "grpc-message";
 
-    public static async Task DescribeAsync(HttpContext context, RequestDelegate next)
+    public static async Task AddErrorDetailsAsync(HttpContext context, RequestDelegate next)
     {
         await next(context);
-        var trailers = TrailersOf(context);
-        if (StatusOf(context) is { } code
+        var trailers = GetTrailers(context);
+        if (GetStatusCode(context) is { } code
             && !trailers.ContainsKey(ErrorTrailer.Name)
-            && ErrorOf(code, trailers[MessageHeader].ToString(), context.Request.Path) is { } error)
+            && MapLibraryError(code, trailers[MessageHeader].ToString(), context.Request.Path) is { } error)
         {
-            Set(trailers, error.ToException());
+            SetErrorTrailers(trailers, error.ToException());
         }
     }
 
     /// <summary>The status of a finished call; null if the call was aborted without one.</summary>
-    public static StatusCode? StatusOf(HttpContext context) =>
-        int.TryParse(TrailersOf(context)[StatusHeader], CultureInfo.InvariantCulture, out var code)
+    public static StatusCode? GetStatusCode(HttpContext context) =>
+        int.TryParse(GetTrailers(context)[StatusHeader], CultureInfo.InvariantCulture, out var code)
             ? (StatusCode)code
             : null;
 
     /// <summary>Rejects a request before it is served, as a gRPC or an HTTP error.</summary>
     public static Task RejectAsync(HttpContext context, RpcException error)
     {
-        if (RequestClass.Of(context).Kind != RequestKind.Grpc)
+        if (RequestClass.FromContext(context).Kind != RequestKind.Grpc)
         {
-            return HttpResponseWriter.RejectAsync(context, error);
+            return HttpResponseWriter.SendErrorAsync(context, error);
         }
 
-        Write(context, error);
+        WriteErrorResponse(context, error);
         return Task.CompletedTask;
     }
 
     /// <summary>Rejects a call before the gRPC library sees it.</summary>
-    public static void Write(HttpContext context, RpcException error)
+    public static void WriteErrorResponse(HttpContext context, RpcException error)
     {
         context.Response.ContentType = ContentType;
-        Set(context.Response.Headers, error);
+        SetErrorTrailers(context.Response.Headers, error);
     }
 
-    private static void Set(IHeaderDictionary trailers, RpcException error)
+    private static void SetErrorTrailers(IHeaderDictionary trailers, RpcException error)
     {
         trailers[StatusHeader] = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);
         trailers[MessageHeader] = Uri.EscapeDataString(error.Status.Detail);
@@ -65,20 +65,20 @@ internal static class GrpcErrors
     }
 
     // Maps errors raised by the gRPC library itself. Sched's own errors already have details.
-    private static ApiError? ErrorOf(StatusCode code, string message, string method) => code switch
+    private static ApiError? MapLibraryError(StatusCode code, string message, string method) => code switch
     {
         StatusCode.ResourceExhausted => ApiErrors.MessageTooLarge(),
         StatusCode.Unimplemented => ApiErrors.NotSupported(
-            message.Contains(Encoding, StringComparison.Ordinal) ? Encoding : method),
-        StatusCode.Unknown when message.Contains("levels of nesting", StringComparison.Ordinal) => ApiErrors.TooDeep(),
+            message.Contains(EncodingHeader, StringComparison.Ordinal) ? EncodingHeader : method),
+        StatusCode.Unknown when message.Contains("levels of nesting", StringComparison.Ordinal) => ApiErrors.NestingTooDeep(),
         StatusCode.Unknown when message.Contains(nameof(InvalidProtocolBufferException), StringComparison.Ordinal) =>
-            ApiErrors.Unreadable(),
+            ApiErrors.MalformedRequest(),
         StatusCode.Unknown => ApiErrors.Internal("The request failed with an internal error. See the node's log."),
         _ => null,
     };
 
     // An RPC that fails before its first response sends its status in the headers.
-    private static IHeaderDictionary TrailersOf(HttpContext context) =>
+    private static IHeaderDictionary GetTrailers(HttpContext context) =>
         context.Response.HasStarted && context.Features.Get<IHttpResponseTrailersFeature>() is { } feature
             ? feature.Trailers
             : context.Response.Headers;

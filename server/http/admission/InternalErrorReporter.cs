@@ -11,7 +11,7 @@ internal static class InternalErrorReporter
     /// <param name="part">The branch's name in the alert.</param>
     public static IApplicationBuilder UseInternalErrorAlert(this IApplicationBuilder branch, string part)
     {
-        var alert = branch.ApplicationServices.GetRequiredService<NodeAlerts>().InternalErrors;
+        var alert = branch.ApplicationServices.GetRequiredService<NodeAlerts>().InternalErrorTracker;
         return branch.Use(async (context, next) =>
         {
             try
@@ -20,13 +20,13 @@ internal static class InternalErrorReporter
             }
             catch (Exception e) when (ErrorTranslator.IsBug(e) && !context.RequestAborted.IsCancellationRequested)
             {
-                alert.Report(part);
+                alert.ReportFailure(part);
                 throw;
             }
 
             if (context.Response.StatusCode == StatusCodes.Status500InternalServerError)
             {
-                alert.Report(part);
+                alert.ReportFailure(part);
             }
         });
     }

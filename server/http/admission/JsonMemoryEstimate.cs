@@ -17,18 +17,18 @@ internal static class JsonMemoryEstimate
     // Twice as much as for gRPC, because the reader also allocates each message's path and its set of seen fields.
     private const int BytesPerMessage = 2 * BytesPerObject;
 
-    public static long Of(ReadOnlySequence<byte> body, MessageDescriptor type)
+    public static long EstimateBytes(ReadOnlySequence<byte> body, MessageDescriptor type)
     {
-        var mark = Encoding.UTF8.Preamble;
-        var hasMark = new SequenceReader<byte>(body).IsNext(mark);
+        var bom = Encoding.UTF8.Preamble;
+        var hasBom = new SequenceReader<byte>(body).IsNext(bom);
         var reader = new Utf8JsonReader(
-            body.Slice(hasMark ? mark.Length : 0), new JsonReaderOptions { MaxDepth = Nesting.LevelsMax });
+            body.Slice(hasBom ? bom.Length : 0), new JsonReaderOptions { MaxDepth = Nesting.LevelsMax });
         var bytes = 0L;
         try
         {
             if (reader.Read())
             {
-                Add(ref reader, type, ref bytes);
+                AddValueBytes(ref reader, type, ref bytes);
             }
         }
         catch (JsonException)
@@ -40,32 +40,32 @@ internal static class JsonMemoryEstimate
     }
 
     // Adds the value at the reader's position. The type is null unless the value becomes a message, or a list of them.
-    private static void Add(ref Utf8JsonReader reader, MessageDescriptor? type, ref long bytes)
+    private static void AddValueBytes(ref Utf8JsonReader reader, MessageDescriptor? type, ref long bytes)
     {
         bytes += type is null ? BytesPerValue : type.IsMapEntry ? BytesPerObject : BytesPerMessage;
         if (reader.TokenType == JsonTokenType.StartArray)
         {
             while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
             {
-                Add(ref reader, type, ref bytes);
+                AddValueBytes(ref reader, type, ref bytes);
             }
         }
         else if (reader.TokenType == JsonTokenType.StartObject)
         {
             while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
             {
-                var field = type is null ? null : FieldOf(ref reader, type);
+                var field = type is null ? null : FindField(ref reader, type);
                 bytes += BytesPerValue * (field?.Within.Length ?? 0);
                 reader.Read();
                 var inner = field?.Field is { FieldType: FieldType.Message } known ? known.MessageType : null;
 
                 // Each entry of a map is a message.
-                Add(ref reader, type is { IsMapEntry: true } ? type : inner, ref bytes);
+                AddValueBytes(ref reader, type is { IsMapEntry: true } ? type : inner, ref bytes);
             }
         }
     }
 
-    private static JsonField? FieldOf(ref Utf8JsonReader reader, MessageDescriptor type)
+    private static JsonField? FindField(ref Utf8JsonReader reader, MessageDescriptor type)
     {
         try
         {

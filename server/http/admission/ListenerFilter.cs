@@ -16,30 +16,30 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
     /// Limits clients to the public gRPC methods, in their exact spelling. This hides the peer service from them.
     /// </summary>
     public static Task CheckGrpcMethodAsync(HttpContext context, RequestDelegate next) =>
-        RequestClass.Of(context) is { Kind: RequestKind.Grpc, Listener: not ListenerKind.Peer }
+        RequestClass.FromContext(context) is { Kind: RequestKind.Grpc, Listener: not ListenerKind.Peer }
         && !MethodPermissions.IsPublic(context.Request.Path.Value ?? "")
             ? GrpcErrors.RejectAsync(context, ApiErrors.NotSupported(context.Request.Path).ToException())
             : next(context);
 
-    public Task CheckAsync(HttpContext context, RequestDelegate next)
+    public Task FilterRequestAsync(HttpContext context, RequestDelegate next)
     {
-        var (listener, kind) = RequestClass.Of(context);
-        var (isPlain, isMetrics) = (listener == ListenerKind.Plain, kind == RequestKind.Metrics);
+        var (listener, kind) = RequestClass.FromContext(context);
+        var (isPlain, isMetrics) = (listener == ListenerKind.PlainHttp, kind == RequestKind.Metrics);
         if (listener is ListenerKind.Peer or ListenerKind.AdminSocket || kind == RequestKind.Health
             || (kind == RequestKind.Grpc && MethodPermissions.IsHealthCheck(context.Request.Path.Value)))
         {
-            return isMetrics ? ServeAsync(context, Principal.Administrator, next) : next(context);
+            return isMetrics ? ServeAsPrincipalAsync(context, Principal.Administrator, next) : next(context);
         }
 
         // Metrics contain every namespace's names. Only this machine reads them without a token, and not if a proxy may
         // be in front. That listener must therefore reject websites, even if the cluster requires tokens.
-        var isLocalPlain = isPlain && IPAddress.IsLoopback(settings.Http.Address);
+        var isLocalPlain = isPlain && IPAddress.IsLoopback(settings.HttpEndPoint.Address);
         var isOpenMetrics = isMetrics && isLocalPlain && settings.HttpExposure != HttpExposure.All;
-        if ((!tokens.AreNeeded || isOpenMetrics) && WhyForeign(context) is { } why)
+        if ((!tokens.IsAuthRequired || isOpenMetrics) && GetNonLocalReason(context) is { } why)
         {
             return kind == RequestKind.Grpc
-                ? GrpcErrors.RejectAsync(context, AuthErrors.Foreign(why).ToException())
-                : RejectAsync(context, HttpStatusCode.Forbidden, AuthErrors.Foreign(why).Message);
+                ? GrpcErrors.RejectAsync(context, AuthErrors.NonLocalRequest(why).ToException())
+                : RejectAsync(context, HttpStatusCode.Forbidden, AuthErrors.NonLocalRequest(why).Message);
         }
 
         if (isPlain && !isLocalPlain
@@ -47,7 +47,7 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
         {
             return RejectAsync(
                 context, HttpStatusCode.NotFound,
-                $"This port serves only health checks. Use https://{settings.ApiAddress}");
+                $"This port serves only health checks. Use https://{settings.AdvertisedAddress}");
         }
 
         if (!isMetrics)
@@ -56,7 +56,7 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
         }
 
         return isOpenMetrics
-            ? ServeAsync(context, Principal.Administrator, next)
+            ? ServeAsPrincipalAsync(context, Principal.Administrator, next)
             : AuthorizeMetricsAsync(context, next);
     }
 
@@ -64,7 +64,7 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
     /// A cluster without authentication trusts this machine, but not the websites that its users open. A website can
     /// send requests to loopback, even under its own host name (DNS rebinding).
     /// </summary>
-    private static string? WhyForeign(HttpContext context) => context.Request.Headers switch
+    private static string? GetNonLocalReason(HttpContext context) => context.Request.Headers switch
     {
         _ when context.Connection.LocalIpAddress is { } local && !IPAddress.IsLoopback(local) =>
             "it was received on a non-loopback address",
@@ -85,7 +85,7 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
         Principal principal;
         try
         {
-            principal = await authenticator.FindAsync(context);
+            principal = await authenticator.AuthenticateAsync(context);
         }
         catch (RpcException rejected)
         {
@@ -93,13 +93,13 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
             return;
         }
 
-        await (principal.MaySomewhere(Role.Read)
-            ? ServeAsync(context, principal, next)
+        await (principal.HasRoleAnywhere(Role.Read)
+            ? ServeAsPrincipalAsync(context, principal, next)
             : RejectAsync(
                 context, HttpStatusCode.Forbidden, AuthErrors.PermissionDenied(principal, Role.Read, "").Message));
     }
 
-    private static Task ServeAsync(HttpContext context, Principal principal, RequestDelegate next)
+    private static Task ServeAsPrincipalAsync(HttpContext context, Principal principal, RequestDelegate next)
     {
         context.Features.Set(principal);
         return next(context);

@@ -12,40 +12,40 @@ namespace Sched.Server.Http;
 /// </summary>
 /// <param name="reader">Reads what the client sends.</param>
 /// <param name="receive">Waits for the rest of a message, enforcing the timeout and memory quota.</param>
-/// <param name="held">
+/// <param name="reservation">
 /// The memory reserved for the previous message. It is released on the next read, because the message may be in use
 /// until then.
 /// </param>
-internal sealed class MessageReader(PipeReader reader, Func<PipeReader, ValueTask> receive, MemoryReservation held)
+internal sealed class MessageReader(PipeReader reader, Func<PipeReader, ValueTask> receive, MemoryReservation reservation)
     : PipeReader, IRequestBodyPipeFeature
 {
     /// <summary>The gRPC message header: a compression flag and a four-byte length.</summary>
-    public const int HeadBytes = 5;
+    public const int GrpcHeaderBytes = 5;
 
     public PipeReader Reader => this;
 
     /// <summary>
     /// The first message's length including its header; more than the buffer length if the header is incomplete.
     /// </summary>
-    public static long LengthOf(in ReadOnlySequence<byte> buffer)
+    public static long GetMessageLength(in ReadOnlySequence<byte> buffer)
     {
-        if (buffer.Length < HeadBytes)
+        if (buffer.Length < GrpcHeaderBytes)
         {
-            return HeadBytes;
+            return GrpcHeaderBytes;
         }
 
-        Span<byte> head = stackalloc byte[HeadBytes];
-        buffer.Slice(0, HeadBytes).CopyTo(head);
-        return HeadBytes + BinaryPrimitives.ReadUInt32BigEndian(head[1..]);
+        Span<byte> head = stackalloc byte[GrpcHeaderBytes];
+        buffer.Slice(0, GrpcHeaderBytes).CopyTo(head);
+        return GrpcHeaderBytes + BinaryPrimitives.ReadUInt32BigEndian(head[1..]);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        held.Dispose();
+        reservation.Dispose();
         var part = await reader.ReadAsync(cancellationToken);
         if (part.IsCanceled || part.Buffer.IsEmpty
-            || LengthOf(part.Buffer) <= Math.Min(RequestMemoryGuard.SmallBytes, part.Buffer.Length))
+            || GetMessageLength(part.Buffer) <= Math.Min(RequestMemoryGuard.SmallRequestBytes, part.Buffer.Length))
         {
             return part;
         }

@@ -19,10 +19,10 @@ namespace Sched.Server.Http;
 internal sealed class PeerAuthenticator
 {
     // The largest request of a non-member. It is ample for a node's report.
-    private const int NonMemberBytesMax = 256 << 10;
+    private const int MaxNonMemberRequestBytes = 256 << 10;
 
     // Not aborted when its sender is removed, because the request may be that very removal.
-    private const string RemoveMember = "/sched.v1.ClusterService/RemoveMember";
+    private const string RemoveMemberMethod = "/sched.v1.ClusterService/RemoveMember";
 
     private static readonly V1.PeerCallers MembersOnly = new();
 
@@ -31,45 +31,45 @@ internal sealed class PeerAuthenticator
             V1.RpcOptions.PathOf,
             static method => method.GetOptions()?.GetExtension(V1.PeerExtensions.PeerCallers) ?? MembersOnly);
 
-    private readonly LocalNode _self;
+    private readonly LocalNode _localNode;
     private readonly PeerTable _peers;
     private readonly IClusterLog _raft;
-    private readonly PeerAccess _access;
+    private readonly PeerAccess _peerAccess;
 
     // By node ID. A source stays cancelled, because a removed ID never returns.
-    private readonly ConcurrentDictionary<string, CancellationTokenSource> _removals = [];
+    private readonly ConcurrentDictionary<string, CancellationTokenSource> _removalSignalsByNodeId = [];
 
     public PeerAuthenticator(LocalNode self, PeerTable peers, IClusterLog raft)
     {
-        (_self, _peers, _raft, _access) = (self, peers, raft, new PeerAccess(self, peers, raft));
-        peers.Changed += AbortRemoved;
+        (_localNode, _peers, _raft, _peerAccess) = (self, peers, raft, new PeerAccess(self, peers, raft));
+        peers.Changed += AbortRemovedMemberRequests;
     }
 
-    private sealed record Handshake(IDisposable Place);
+    private sealed record Handshake(IDisposable Permit);
 
     /// <param name="options">The peer listener.</param>
     /// <param name="tls">The TLS configuration; null for plain text on loopback.</param>
-    public static void Guard(ListenOptions options, PeerTls? tls)
+    public static void ConfigureListener(ListenOptions options, PeerTls? tls)
     {
         if (tls is not null)
         {
-            var places = new HandshakeLimiter();
+            var handshakes = new HandshakeLimiter();
             options.Use(next => async connection =>
             {
-                using var place = places.Take(connection.RemoteEndPoint, connection.Abort);
-                connection.Features.Set(new Handshake(place));
+                using var permit = handshakes.AcquireSlot(connection.RemoteEndPoint, connection.Abort);
+                connection.Features.Set(new Handshake(permit));
                 await next(connection);
             });
             options.UseHttps(new TlsHandshakeCallbackOptions
             {
-                OnConnection = _ => ValueTask.FromResult(tls.ForServer()),
-                HandshakeTimeout = HandshakeLimiter.Limit,
+                OnConnection = _ => ValueTask.FromResult(tls.CreateServerOptions()),
+                HandshakeTimeout = HandshakeLimiter.HandshakeTimeout,
             });
         }
 
         options.Use(next => connection =>
         {
-            connection.Features.Get<Handshake>()?.Place.Dispose();
+            connection.Features.Get<Handshake>()?.Permit.Dispose();
             var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
             connection.Features.Set(new PeerConnectionTag(
                 certificate is null ? null : new PeerCertificate(tls!, certificate)));
@@ -78,9 +78,9 @@ internal sealed class PeerAuthenticator
     }
 
     /// <summary>Checks each request, because a connection can outlive a membership or a key.</summary>
-    public Task CheckAsync(HttpContext context, RequestDelegate next)
+    public Task AuthorizeRequestAsync(HttpContext context, RequestDelegate next)
     {
-        if (RequestClass.Of(context).Listener != ListenerKind.Peer)
+        if (RequestClass.FromContext(context).Listener != ListenerKind.Peer)
         {
             return next(context);
         }
@@ -88,8 +88,8 @@ internal sealed class PeerAuthenticator
         var clusterId = context.Request.Headers[PeerLink.ClusterIdHeader].ToString();
         if (_peers.IsOtherCluster(clusterId) && !CallersOf(context.Request.Path.Value).OtherClusters)
         {
-            GrpcErrors.Write(context, new RpcException(new Status(
-                StatusCode.PermissionDenied, $"Node '{_self.Settings.Name}' belongs to another cluster.")));
+            GrpcErrors.WriteErrorResponse(context, new RpcException(new Status(
+                StatusCode.PermissionDenied, $"Node '{_localNode.Settings.Name}' belongs to another cluster.")));
             return Task.CompletedTask;
         }
 
@@ -98,28 +98,28 @@ internal sealed class PeerAuthenticator
             return next(context);
         }
 
-        if (certificate.IsTrusted && _access.FindMember(certificate) is { } member)
+        if (certificate.IsTrusted && _peerAccess.FindMember(certificate) is { } member)
         {
             return ServeMemberAsync(context, member, next);
         }
 
-        var isGrpc = RequestClass.Of(context).Kind == RequestKind.Grpc;
-        if (ErrorOf(certificate, isGrpc ? context.Request.Path.Value : null) is not { } error)
+        var isGrpc = RequestClass.FromContext(context).Kind == RequestKind.Grpc;
+        if (CheckNonMemberAccess(certificate, isGrpc ? context.Request.Path.Value : null) is not { } error)
         {
             context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize =
-                NonMemberBytesMax;
+                MaxNonMemberRequestBytes;
             return next(context);
         }
 
         context.Response.StatusCode = isGrpc ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden;
-        GrpcErrors.Write(context, error);
+        GrpcErrors.WriteErrorResponse(context, error);
         return Task.CompletedTask;
     }
 
     private async Task ServeMemberAsync(HttpContext context, MemberAddress member, RequestDelegate next)
     {
-        var removed = _removals.GetOrAdd(member.NodeId, static _ => new CancellationTokenSource()).Token;
-        if (_raft.IsRemoved(member.NodeId))
+        var removed = _removalSignalsByNodeId.GetOrAdd(member.NodeId, static _ => new CancellationTokenSource()).Token;
+        if (_raft.IsNodeRemoved(member.NodeId))
         {
             // The member was removed since it was looked up.
             context.Abort();
@@ -127,30 +127,30 @@ internal sealed class PeerAuthenticator
         }
 
         context.Features.Set(new PeerMember(member.Name, removed));
-        await using var aborting = context.Request.Path == RemoveMember ? default : removed.Register(context.Abort);
+        await using var aborting = context.Request.Path == RemoveMemberMethod ? default : removed.Register(context.Abort);
         await next(context);
     }
 
-    private void AbortRemoved()
+    private void AbortRemovedMemberRequests()
     {
-        foreach (var removal in _removals.Where(each => _raft.IsRemoved(each.Key)))
+        foreach (var removal in _removalSignalsByNodeId.Where(each => _raft.IsNodeRemoved(each.Key)))
         {
             removal.Value.Cancel();
         }
     }
 
-    private RpcException? ErrorOf(PeerCertificate certificate, string? method) => certificate switch
+    private RpcException? CheckNonMemberAccess(PeerCertificate certificate, string? method) => certificate switch
     {
-        { IsTrusted: false } => Unfit($"Node '{_self.Settings.Name}' no longer trusts this node's certificate."),
-        { IsFromSecret: true } when !CallersOf(method).RemovedMembers && certificate.Names.Any(_raft.IsRemoved) =>
-            Unfit("This node was removed from its cluster. To use it again, empty its directory, start it, "
+        { IsTrusted: false } => CreatePreconditionError($"Node '{_localNode.Settings.Name}' no longer trusts this node's certificate."),
+        { IsFromClusterSecret: true } when !CallersOf(method).RemovedMembers && certificate.SubjectNames.Any(_raft.IsNodeRemoved) =>
+            CreatePreconditionError("This node was removed from its cluster. To use it again, empty its directory, start it, "
                 + "and add it: schedctl cluster add."),
         _ when CallersOf(method).NonMembers => null,
-        _ when CallersOf(method).UnlistedLeaders && _access.MayUpdateMembers(certificate) => null,
-        _ => _access.NotMember(certificate),
+        _ when CallersOf(method).UnlistedLeaders && _peerAccess.CanUpdateMemberList(certificate) => null,
+        _ => _peerAccess.CreateNotMemberError(certificate),
     };
 
     private static V1.PeerCallers CallersOf(string? path) => CallersByPath.GetValueOrDefault(path ?? "", MembersOnly);
 
-    private static RpcException Unfit(string message) => new(new Status(StatusCode.FailedPrecondition, message));
+    private static RpcException CreatePreconditionError(string message) => new(new Status(StatusCode.FailedPrecondition, message));
 }

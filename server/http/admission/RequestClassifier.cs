@@ -12,15 +12,15 @@ internal static class RequestClassifier
         {
             var tags when tags.Get<PeerConnectionTag>() is not null => ListenerKind.Peer,
             var tags when tags.Get<AdminSocket.ConnectionTag>() is not null => ListenerKind.AdminSocket,
-            var tags when tags.Get<PlainListener.ConnectionTag>() is not null => ListenerKind.Plain,
+            var tags when tags.Get<PlainListener.ConnectionTag>() is not null => ListenerKind.PlainHttp,
             _ => ListenerKind.Api,
         };
-        return new RequestClass(listener, KindOf(context.Request, listener));
+        return new RequestClass(listener, GetRequestKind(context.Request, listener));
     }
 
     // Grpc includes every request that the gRPC library would serve. It also includes those with the wrong HTTP method,
     // HTTP version or content type suffix, such as gRPC-Web, which routing or the library then rejects.
-    private static RequestKind KindOf(HttpRequest request, ListenerKind listener) => request.Path switch
+    private static RequestKind GetRequestKind(HttpRequest request, ListenerKind listener) => request.Path switch
     {
         _ when request.ContentType?.StartsWith(GrpcErrors.ContentType, StringComparison.OrdinalIgnoreCase) == true =>
             RequestKind.Grpc,

@@ -13,7 +13,7 @@ namespace Sched.Server.Http;
 internal static class RequestMemoryEstimate
 {
     /// <summary>A request of up to this length cannot exceed its allowance, so it needs no estimate.</summary>
-    public const int FreeRequestBytes = 2 * FreeBytes / BytesPerObject;
+    public const int MaxUnestimatedRequestBytes = 2 * RequestAllowanceBytes / BytesPerObject;
 
     public const int BytesPerObject = 512;
 
@@ -21,23 +21,23 @@ internal static class RequestMemoryEstimate
     public const int BytesPerValue = 32;
 
     // The protobuf parser's nesting limit. Recursing deeper here could overflow the stack.
-    private const int ParserDepthMax = 100;
+    private const int MaxParserDepth = 100;
 
     // The allowance of each request, which does not count against the client's memory quota. It is small because a poll
     // or a wait keeps its request for a long time.
-    private const int FreeBytes = 256 * BytesPerObject;
+    private const int RequestAllowanceBytes = 256 * BytesPerObject;
 
     // The allowance of bulk submissions and acks. It is enough for 1,000 jobs with a few headers and labels each.
-    private const int FreeBulkBytes = 20_000 * BytesPerObject;
+    private const int BulkAllowanceBytes = 20_000 * BytesPerObject;
 
-    private static readonly Dictionary<MessageDescriptor, Shape> Shapes = [];
+    private static readonly Dictionary<MessageDescriptor, Shape> ShapesByMessageType = [];
 
     private static readonly FrozenDictionary<string, (MessageDescriptor Type, Shape Shape, MessageDescriptor Json)>
-        ByMethod = PublicCalls.All.Concat(StandardCalls).ToFrozenDictionary(
+        InputsByMethod = PublicCalls.All.Concat(HealthAndReflectionMethods).ToFrozenDictionary(
             static method => $"/{method.Service.FullName}/{method.Name}",
-            static method => (method.InputType, ShapeOf(method.InputType), JsonBodyOf(method)));
+            static method => (method.InputType, GetShape(method.InputType), GetJsonBodyType(method)));
 
-    private static IEnumerable<MethodDescriptor> StandardCalls =>
+    private static IEnumerable<MethodDescriptor> HealthAndReflectionMethods =>
     [
         .. Grpc.Health.V1.Health.Descriptor.Methods, .. Grpc.Reflection.V1.ServerReflection.Descriptor.Methods,
         .. Grpc.Reflection.V1Alpha.ServerReflection.Descriptor.Methods,
@@ -47,40 +47,40 @@ internal static class RequestMemoryEstimate
     /// <param name="method">The path of the RPC. The estimate is 0 if there is no such RPC.</param>
     /// <param name="request">The JSON body, or the gRPC message including its header.</param>
     /// <param name="isJson">Whether the request is JSON.</param>
-    public static long Of(string method, in ReadOnlySequence<byte> request, bool isJson)
+    public static long EstimateExcessBytes(string method, in ReadOnlySequence<byte> request, bool isJson)
     {
-        if (!ByMethod.TryGetValue(method, out var input))
+        if (!InputsByMethod.TryGetValue(method, out var input))
         {
             return 0;
         }
 
-        var reader = new SequenceReader<byte>(request.Slice(Math.Min(request.Length, MessageReader.HeadBytes)));
+        var reader = new SequenceReader<byte>(request.Slice(Math.Min(request.Length, MessageReader.GrpcHeaderBytes)));
         var bytes = isJson
-            ? JsonMemoryEstimate.Of(request, input.Json)
-            : BytesOf(ref reader, reader.Length, input.Shape, depth: 0);
+            ? JsonMemoryEstimate.EstimateBytes(request, input.Json)
+            : EstimateMessageBytes(ref reader, reader.Length, input.Shape, depth: 0);
         var isBulk = input.Type == SubmitJobsRequest.Descriptor || input.Type == WorkerMessage.Descriptor;
-        return Math.Max(0, bytes - (isBulk ? FreeBulkBytes : FreeBytes));
+        return Math.Max(0, bytes - (isBulk ? BulkAllowanceBytes : RequestAllowanceBytes));
     }
 
     /// <summary>Returns the most memory that a parsed request's unknown fields hold: an object per two bytes.</summary>
-    public static long OfUnknownFields(IMessage request)
+    public static long EstimateUnknownFieldBytes(IMessage request)
     {
         var known = request.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(request.ToByteArray());
         return (request.CalculateSize() - known.CalculateSize()) / 2L * BytesPerObject;
     }
 
-    private static MessageDescriptor JsonBodyOf(MethodDescriptor method) =>
-        HttpRoute.All.FirstOrDefault(route => route.Call == method) is { Body: not ("" or "*") and var body }
+    private static MessageDescriptor GetJsonBodyType(MethodDescriptor method) =>
+        HttpRoute.All.FirstOrDefault(route => route.RpcMethod == method) is { BodyField: not ("" or "*") and var body }
             ? method.InputType.FindFieldByName(body).MessageType
             : method.InputType;
 
     // The parser keeps unknown fields, so each of them counts as an object.
-    private static long BytesOf(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
+    private static long EstimateMessageBytes(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
     {
         long bytes = BytesPerObject;
         while (reader.Consumed < end)
         {
-            var tag = ReadNumber(ref reader);
+            var tag = ReadVarint(ref reader);
             if ((WireFormat.WireType)(tag & 7) == WireFormat.WireType.StartGroup)
             {
                 // No message has groups, so the parser may take all that follows for unknown fields.
@@ -92,9 +92,9 @@ internal static class RequestMemoryEstimate
             var field = tag >> 3 < (ulong)shape.Fields.Length ? shape.Fields[tag >> 3] : default;
             var length = (tag & 7) switch
             {
-                0 => 0 * ReadNumber(ref reader),
+                0 => 0 * ReadVarint(ref reader),
                 1 => 8UL,
-                2 => ReadNumber(ref reader),
+                2 => ReadVarint(ref reader),
                 5 => 4UL,
                 _ => 0UL,
             };
@@ -102,7 +102,7 @@ internal static class RequestMemoryEstimate
             bytes += field switch
             {
                 { IsKnown: false } => BytesPerObject,
-                { Message: { } inner } when depth < ParserDepthMax => BytesOf(ref reader, next, inner, depth + 1),
+                { Message: { } inner } when depth < MaxParserDepth => EstimateMessageBytes(ref reader, next, inner, depth + 1),
                 { IsPacked: true } => BytesPerValue + (sizeof(long) * (next - reader.Consumed)),
                 _ => BytesPerValue,
             };
@@ -112,7 +112,7 @@ internal static class RequestMemoryEstimate
         return bytes;
     }
 
-    private static ulong ReadNumber(ref SequenceReader<byte> reader)
+    private static ulong ReadVarint(ref SequenceReader<byte> reader)
     {
         var number = 0UL;
         for (var shift = 0; reader.TryRead(out var part); shift += 7)
@@ -127,18 +127,18 @@ internal static class RequestMemoryEstimate
         return number;
     }
 
-    private static Shape ShapeOf(MessageDescriptor type)
+    private static Shape GetShape(MessageDescriptor type)
     {
-        if (!Shapes.TryGetValue(type, out var shape))
+        if (!ShapesByMessageType.TryGetValue(type, out var shape))
         {
             var fields = type.Fields.InFieldNumberOrder();
-            Shapes[type] = shape = new Shape(new Field[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
+            ShapesByMessageType[type] = shape = new Shape(new Field[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
             foreach (var field in fields)
             {
                 shape.Fields[field.FieldNumber] = new Field(
                     IsKnown: true,
                     IsPacked: field is { IsRepeated: true, FieldType: not (FieldType.String or FieldType.Bytes) },
-                    field.FieldType == FieldType.Message ? ShapeOf(field.MessageType) : null);
+                    field.FieldType == FieldType.Message ? GetShape(field.MessageType) : null);
             }
         }
 

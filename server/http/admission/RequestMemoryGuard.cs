@@ -18,31 +18,31 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
 {
     // The total memory for buffered requests and responses: a hundred maximum-size messages. This is ample, because a
     // request is normally buffered for only milliseconds.
-    private const long HeldBytesMax = 100L * FieldValidator.MessageBytesMax;
+    private const long MaxBufferedBytes = 100L * FieldValidator.MaxMessageBytes;
 
     // The largest request that is buffered without authenticating the caller. It is also the minimum memory reserved
     // for a partial request, to account for its headers and stream.
-    public const int SmallBytes = 16 * 1024;
+    public const int SmallRequestBytes = 16 * 1024;
 
-    private const int RequestBytesMax = MessageReader.HeadBytes + FieldValidator.MessageBytesMax;
+    private const int MaxRequestBytes = MessageReader.GrpcHeaderBytes + FieldValidator.MaxMessageBytes;
 
     // The time allowed to receive a request or send a response. It is enough for the largest message at 4 Mbit/s.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan OverQuotaSendTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly PerClientQuota _held = new(budget.Scale(HeldBytesMax));
+    private readonly PerClientQuota _authenticatedQuota = new(budget.ScaleToLimit(MaxBufferedBytes));
 
     // Unauthenticated clients have a separate quota, so they cannot starve authenticated callers.
-    private readonly PerClientQuota _heldByUnauthenticated = new(budget.Scale(HeldBytesMax) / 2);
+    private readonly PerClientQuota _unauthenticatedQuota = new(budget.ScaleToLimit(MaxBufferedBytes) / 2);
 
     /// <summary>
     /// The time that a client has to read a response. Over its quota it has less, so that a fast reader still succeeds.
     /// </summary>
-    public static TimeSpan SendTimeout(bool fitsQuota) => fitsQuota ? Timeout : ShortTimeout;
+    public static TimeSpan GetSendTimeout(bool fitsQuota) => fitsQuota ? TransferTimeout : OverQuotaSendTimeout;
 
-    public async Task CheckAsync(HttpContext context, RequestDelegate next)
+    public async Task GuardRequestAsync(HttpContext context, RequestDelegate next)
     {
-        var (listener, kind) = RequestClass.Of(context);
+        var (listener, kind) = RequestClass.FromContext(context);
         if (listener == ListenerKind.Peer)
         {
             await next(context);
@@ -50,11 +50,11 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         }
 
         using var held = new MemoryReservation();
-        if (kind == RequestKind.Grpc && (context.Request.Path == StreamingWorkerService.WorkPath
+        if (kind == RequestKind.Grpc && (context.Request.Path == StreamingWorkerService.WorkRpcPath
             || MethodPermissions.IsReflection(context.Request.Path.Value)))
         {
             context.Features.Set<IRequestBodyPipeFeature>(new MessageReader(
-                context.Request.BodyReader, reader => ReceiveAsync(context, reader, held, isStream: true), held));
+                context.Request.BodyReader, reader => BufferRequestAsync(context, reader, held, isStream: true), held));
             await next(context);
             return;
         }
@@ -62,8 +62,8 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         try
         {
             await (kind == RequestKind.Dashboard
-                ? HoldFormAsync(context, held)
-                : ReceiveAsync(context, context.Request.BodyReader, held, isStream: false));
+                ? ReserveForFormAsync(context, held)
+                : BufferRequestAsync(context, context.Request.BodyReader, held, isStream: false));
         }
         catch (RpcException rejected)
         {
@@ -72,44 +72,44 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         }
 
         await next(context);
-        await SendAsync(context, held);
+        await FlushLargeResponseAsync(context, held);
     }
 
     // Reserves memory for a dashboard form without reading or authenticating it, because users have no token before
     // they log in. The dashboard enforces its own size and time limits.
-    private ValueTask HoldFormAsync(HttpContext context, MemoryReservation held) =>
+    private ValueTask ReserveForFormAsync(HttpContext context, MemoryReservation held) =>
         HttpMethods.IsPost(context.Request.Method)
-        ? HoldSmallAsync(
-            context, held, Math.Clamp(context.Request.ContentLength ?? SmallBytes, SmallBytes, Forms.BytesMax))
+        ? ReserveSmallAsync(
+            context, held, Math.Clamp(context.Request.ContentLength ?? SmallRequestBytes, SmallRequestBytes, Forms.BytesMax))
         : ValueTask.CompletedTask;
 
     /// <summary>
     /// Waits until a request, or a stream's next message, is complete. The data stays in the pipe for the gRPC library.
     /// </summary>
-    private async ValueTask ReceiveAsync(HttpContext context, PipeReader reader, MemoryReservation held, bool isStream)
+    private async ValueTask BufferRequestAsync(HttpContext context, PipeReader reader, MemoryReservation held, bool isStream)
     {
         // Fast path: most requests are already fully buffered and need no timeout.
-        var (seen, bytes) = (0L, (long)SmallBytes);
-        if (reader.TryRead(out var part) && IsWhole(context, reader, in part, isStream, ref seen, ref bytes))
+        var (seen, bytes) = (0L, (long)SmallRequestBytes);
+        if (reader.TryRead(out var part) && IsRequestComplete(context, reader, in part, isStream, ref seen, ref bytes))
         {
-            await HoldAsync(context, held, bytes);
+            await ReserveMemoryAsync(context, held, bytes);
             return;
         }
 
-        using var limit = new CancellationTokenSource(Timeout, node.Time);
+        using var timeout = new CancellationTokenSource(TransferTimeout, node.Time);
         try
         {
             do
             {
-                await HoldAsync(context, held, bytes);
-                part = await reader.ReadAsync(limit.Token);
+                await ReserveMemoryAsync(context, held, bytes);
+                part = await reader.ReadAsync(timeout.Token);
             }
-            while (!IsWhole(context, reader, in part, isStream, ref seen, ref bytes));
-            await HoldAsync(context, held, bytes);
+            while (!IsRequestComplete(context, reader, in part, isStream, ref seen, ref bytes));
+            await ReserveMemoryAsync(context, held, bytes);
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            throw ApiErrors.RequestTooSlow(Timeout).ToException();
+            throw ApiErrors.RequestTooSlow(TransferTimeout).ToException();
         }
     }
 
@@ -119,39 +119,39 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     /// <param name="isStream">Whether more messages may follow.</param>
     /// <param name="seen">The number of bytes that had arrived at the previous call.</param>
     /// <param name="bytes">Receives the memory to reserve for this request.</param>
-    private static bool IsWhole(
+    private static bool IsRequestComplete(
         HttpContext context, PipeReader reader, in ReadResult part, bool isStream, ref long seen, ref long bytes)
     {
         var (buffer, length) = (part.Buffer, part.Buffer.Length);
-        var isWhole = part.IsCompleted || part.IsCanceled || length > RequestBytesMax
-            || (isStream && MessageReader.LengthOf(buffer) <= length);
-        bytes = (isWhole, length) switch
+        var isComplete = part.IsCompleted || part.IsCanceled || length > MaxRequestBytes
+            || (isStream && MessageReader.GetMessageLength(buffer) <= length);
+        bytes = (isComplete, length) switch
         {
-            (false, _) => Math.Max(length, SmallBytes),
-            (true, <= RequestMemoryEstimate.FreeRequestBytes) => 0,
-            _ => (length <= SmallBytes ? 0 : length) + RequestMemoryEstimate.Of(
-                MethodOf(context), buffer, isJson: RequestClass.Of(context).Kind == RequestKind.HttpApi),
+            (false, _) => Math.Max(length, SmallRequestBytes),
+            (true, <= RequestMemoryEstimate.MaxUnestimatedRequestBytes) => 0,
+            _ => (length <= SmallRequestBytes ? 0 : length) + RequestMemoryEstimate.EstimateExcessBytes(
+                GetRpcPath(context), buffer, isJson: RequestClass.FromContext(context).Kind == RequestKind.HttpApi),
         };
 
         // Consume nothing: the gRPC library reads the complete request itself, and rejects it if it is too long.
-        reader.AdvanceTo(buffer.Start, isWhole ? buffer.GetPosition(seen) : buffer.End);
+        reader.AdvanceTo(buffer.Start, isComplete ? buffer.GetPosition(seen) : buffer.End);
         if (part.IsCanceled)
         {
             reader.CancelPendingRead();
         }
 
         seen = length;
-        return isWhole;
+        return isComplete;
     }
 
-    private static string MethodOf(HttpContext context) => RequestClass.Of(context).Kind switch
+    private static string GetRpcPath(HttpContext context) => RequestClass.FromContext(context).Kind switch
     {
         RequestKind.Grpc => context.Request.Path.Value ?? "",
-        RequestKind.HttpApi => JsonTranscoder.MethodOf(context),
+        RequestKind.HttpApi => JsonTranscoder.FindRpcPath(context),
         _ => "",
     };
 
-    private async ValueTask HoldAsync(HttpContext context, MemoryReservation held, long bytes)
+    private async ValueTask ReserveMemoryAsync(HttpContext context, MemoryReservation held, long bytes)
     {
         if (bytes == 0)
         {
@@ -159,37 +159,37 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             return;
         }
 
-        if (bytes <= SmallBytes)
+        if (bytes <= SmallRequestBytes)
         {
-            await HoldSmallAsync(context, held, bytes);
+            await ReserveSmallAsync(context, held, bytes);
             return;
         }
 
-        await HoldAsHolderAsync(context, held, bytes);
+        await ReserveAuthenticatedAsync(context, held, bytes);
     }
 
-    private async ValueTask HoldAsHolderAsync(HttpContext context, MemoryReservation held, long bytes)
+    private async ValueTask ReserveAuthenticatedAsync(HttpContext context, MemoryReservation held, long bytes)
     {
-        var principal = await authenticator.FindAsync(context);
-        RoleFilter.ThrowIfDenied(MethodOf(context), principal);
-        var client = CallerHeaders.ClientOf(context, principal);
-        ApiErrors.ThrowIf(held.TryHold(_held, client, bytes) ? null : ApiErrors.TooMuchHeld(client, _held.PerClient));
+        var principal = await authenticator.AuthenticateAsync(context);
+        RoleFilter.ThrowIfDenied(GetRpcPath(context), principal);
+        var client = CallerHeaders.GetQuotaKey(context, principal);
+        ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes) ? null : ApiErrors.MemoryQuotaExceeded(client, _authenticatedQuota.MaxPerClient));
     }
 
     // Authenticating every small request would be slow, so it happens only when the unauthenticated quota is exhausted.
     //
     // If authentication fails or the caller's own quota is exhausted too, the client has thousands of partial requests.
     // Close the whole connection, because the web server would keep each rejected stream in memory for a few seconds.
-    private async ValueTask HoldSmallAsync(HttpContext context, MemoryReservation held, long bytes)
+    private async ValueTask ReserveSmallAsync(HttpContext context, MemoryReservation held, long bytes)
     {
-        if (held.TryHold(_heldByUnauthenticated, CallerHeaders.ClientOf(context), bytes))
+        if (held.TryReserve(_unauthenticatedQuota, CallerHeaders.GetQuotaKey(context), bytes))
         {
             return;
         }
 
         try
         {
-            await HoldAsHolderAsync(context, held, bytes);
+            await ReserveAuthenticatedAsync(context, held, bytes);
         }
         catch (RpcException)
         {
@@ -199,16 +199,16 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     }
 
     /// <summary>Waits until the client has read most of a large response, and aborts the request on timeout.</summary>
-    private async ValueTask SendAsync(HttpContext context, MemoryReservation held)
+    private async ValueTask FlushLargeResponseAsync(HttpContext context, MemoryReservation held)
     {
-        var answer = context.Response.BodyWriter;
-        if (!answer.CanGetUnflushedBytes || answer.UnflushedBytes <= SmallBytes)
+        var writer = context.Response.BodyWriter;
+        if (!writer.CanGetUnflushedBytes || writer.UnflushedBytes <= SmallRequestBytes)
         {
             return;
         }
 
-        var fits = held.TryHold(_held, CallerHeaders.ClientOf(context), answer.UnflushedBytes);
-        using var limit = new CancellationTokenSource(SendTimeout(fits), node.Time);
-        await answer.FlushAsync(limit.Token);
+        var fits = held.TryReserve(_authenticatedQuota, CallerHeaders.GetQuotaKey(context), writer.UnflushedBytes);
+        using var timeout = new CancellationTokenSource(GetSendTimeout(fits), node.Time);
+        await writer.FlushAsync(timeout.Token);
     }
 }

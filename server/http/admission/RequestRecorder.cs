@@ -13,29 +13,29 @@ namespace Sched.Server.Http;
 /// </summary>
 internal sealed class RequestRecorder(ConnectionRotator rotator)
 {
-    private static readonly FrozenDictionary<string, string> MethodsByPath = PublicCalls.All
+    private static readonly FrozenDictionary<string, string> MethodNamesByPath = PublicCalls.All
         .Select(static method => $"{method.Service.FullName}/{method.Name}")
         .ToFrozenDictionary(static name => $"/{name}");
 
-    public Task RecordAsync(HttpContext context, RequestDelegate next) =>
-        RequestClass.Of(context) is
+    public Task RecordIfApiRequestAsync(HttpContext context, RequestDelegate next) =>
+        RequestClass.FromContext(context) is
         {
             Kind: RequestKind.Grpc or RequestKind.HttpApi or RequestKind.Ping, Listener: not ListenerKind.Peer,
         }
         && !MethodPermissions.IsHealthCheck(context.Request.Path.Value)
-            ? MeasureAsync(context, next)
+            ? RunAndRecordMetricsAsync(context, next)
             : next(context);
 
-    private async Task MeasureAsync(HttpContext context, RequestDelegate next)
+    private async Task RunAndRecordMetricsAsync(HttpContext context, RequestDelegate next)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var kind = RequestClass.Of(context).Kind;
+        var kind = RequestClass.FromContext(context).Kind;
         StatusCode? code = null;
         try
         {
             await next(context);
-            code = kind == RequestKind.Grpc ? GrpcErrors.StatusOf(context) : HttpResponseWriter.StatusOf(context);
-            rotator.Observe(context, code);
+            code = kind == RequestKind.Grpc ? GrpcErrors.GetStatusCode(context) : HttpResponseWriter.MapStatus(context);
+            rotator.RecordRequestResult(context, code);
         }
         finally
         {
@@ -43,19 +43,19 @@ internal sealed class RequestRecorder(ConnectionRotator rotator)
             {
                 // Otherwise anyone could create time series, or make submissions appear to fail.
                 _ when context.Features.Get<Principal>() is null => null,
-                RequestKind.Grpc => MethodsByPath.GetValueOrDefault(context.Request.Path.Value ?? ""),
-                RequestKind.HttpApi => MethodsByPath.GetValueOrDefault(JsonTranscoder.MethodOf(context)),
+                RequestKind.Grpc => MethodNamesByPath.GetValueOrDefault(context.Request.Path.Value ?? ""),
+                RequestKind.HttpApi => MethodNamesByPath.GetValueOrDefault(JsonTranscoder.FindRpcPath(context)),
                 _ => "ping",
             };
             code ??= context.RequestAborted.IsCancellationRequested ? StatusCode.Cancelled : StatusCode.Unknown;
-            if (WaitScope.Of(context) is null)
+            if (WaitScope.FromContext(context) is null)
             {
                 RequestMetrics.RecordCall(
-                    method ?? RequestMetrics.UnknownMethod, code.Value, Stopwatch.GetElapsedTime(startedAt));
+                    method ?? RequestMetrics.UnknownMethodLabel, code.Value, Stopwatch.GetElapsedTime(startedAt));
             }
             else
             {
-                RequestMetrics.CountWait(method ?? RequestMetrics.UnknownMethod, code.Value);
+                RequestMetrics.CountWait(method ?? RequestMetrics.UnknownMethodLabel, code.Value);
             }
         }
     }

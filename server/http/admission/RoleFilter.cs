@@ -12,20 +12,20 @@ namespace Sched.Server.Http;
 internal sealed class RoleFilter(Authenticator authenticator)
 {
     /// <summary>Checks a client's gRPC request. A worker stream is authorized before it is read anyway.</summary>
-    public async Task CheckAsync(HttpContext context, RequestDelegate next)
+    public async Task CheckCallerRoleAsync(HttpContext context, RequestDelegate next)
     {
         var method = context.Request.Path.Value!;
         try
         {
-            if (RequestClass.Of(context).Listener != ListenerKind.Peer && !MethodPermissions.IsHealthCheck(method)
-                && method != StreamingWorkerService.WorkPath)
+            if (RequestClass.FromContext(context).Listener != ListenerKind.Peer && !MethodPermissions.IsHealthCheck(method)
+                && method != StreamingWorkerService.WorkRpcPath)
             {
-                ThrowIfDenied(method, await authenticator.FindAsync(context));
+                ThrowIfDenied(method, await authenticator.AuthenticateAsync(context));
             }
         }
         catch (RpcException rejected)
         {
-            GrpcErrors.Write(context, rejected);
+            GrpcErrors.WriteErrorResponse(context, rejected);
             return;
         }
 
@@ -38,9 +38,9 @@ internal sealed class RoleFilter(Authenticator authenticator)
     public static void ThrowIfDenied(string method, Principal principal)
     {
         if (MethodPermissions.IsPublic(method)
-            && MethodPermissions.Of(method) is { RequiredRole: not Role.Unspecified } access
-            && !principal.MaySomewhere(access.RequiredRole)
-            && (access.OwnerRole == Role.Unspecified || !principal.MaySomewhere(access.OwnerRole)))
+            && MethodPermissions.GetRequiredAccess(method) is { RequiredRole: not Role.Unspecified } access
+            && !principal.HasRoleAnywhere(access.RequiredRole)
+            && (access.OwnerRole == Role.Unspecified || !principal.HasRoleAnywhere(access.OwnerRole)))
         {
             var space = !access.ClusterScoped && principal.Namespaces.ToArray() is [var only] ? only : "";
             throw AuthErrors.PermissionDenied(principal, access.RequiredRole, space).ToException();

@@ -19,10 +19,10 @@ internal sealed class SubmissionCounter : Interceptor
         };
         return jobs == 0 || RequestClass.IsFromPeer(context)
             ? continuation(request, context)
-            : CountAsync(continuation(request, context), jobs);
+            : CountOutcomesAsync(continuation(request, context), jobs);
     }
 
-    private static async Task<TResponse> CountAsync<TResponse>(Task<TResponse> call, int jobs)
+    private static async Task<TResponse> CountOutcomesAsync<TResponse>(Task<TResponse> call, int jobs)
     {
         var (accepted, duplicate) = (0, 0);
         try

@@ -13,7 +13,7 @@ internal sealed class TracingInterceptor : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
-        NodeTracing.IsEnabled && MethodPermissions.Of(context.Method) is not null
+        NodeTracing.IsEnabled && MethodPermissions.GetRequiredAccess(context.Method) is not null
             ? TraceAsync(request, context, continuation)
             : continuation(request, context);
 
@@ -22,8 +22,8 @@ internal sealed class TracingInterceptor : Interceptor
         where TRequest : class
         where TResponse : class
     {
-        using var span = NodeTracing.StartRequest(
-            context.Method, request, TraceHeaders.Read(context.GetHttpContext().Request),
+        using var span = NodeTracing.StartRequestSpan(
+            context.Method, request, TraceHeaders.ReadContext(context.GetHttpContext().Request),
             CallerHeaders.IsForwarded(context));
         try
         {
@@ -31,7 +31,7 @@ internal sealed class TracingInterceptor : Interceptor
         }
         catch (Exception e) when (span is not null)
         {
-            span.Fail(e);
+            span.MarkFailed(e);
             throw;
         }
     }

@@ -19,40 +19,40 @@ namespace Sched.Server.Http;
 internal sealed class WaitInterceptor : Interceptor
 {
     // The memory that an ordinary wait holds.
-    private const int WaitBytes = RequestMemoryGuard.SmallBytes;
+    private const int BytesPerWait = RequestMemoryGuard.SmallRequestBytes;
 
     // The waits that fit into a quarter of the memory of a node with full-size buffers.
-    private const int FullSizeWaits = 50_000;
+    private const int MaxWaitsAtFullMemory = 50_000;
 
     // Longer than an election. After that this node may be cut off, and the client should try another node.
-    private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxOutageDuration = TimeSpan.FromSeconds(3);
 
     // An attempt that lasted this long had a leader, so its failure starts a new outage.
-    private static readonly TimeSpan Recovered = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinHealthyAttemptDuration = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan ResumeDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly TimeProvider _time;
     private readonly NodeStatus _status;
-    private readonly OpenStreams _streams;
-    private readonly PerClientQuota _quota;
-    private readonly Lock _openLock = new();
-    private readonly HashSet<WaitScope> _open = [];
+    private readonly StreamTokenMonitor _openStreams;
+    private readonly PerClientQuota _waitQuota;
+    private readonly Lock _openWaitsLock = new();
+    private readonly HashSet<WaitScope> _openWaits = [];
 
-    public WaitInterceptor(LocalNode node, NodeStatus status, OpenStreams streams, MemoryBudget budget)
+    public WaitInterceptor(LocalNode node, NodeStatus status, StreamTokenMonitor streams, MemoryBudget budget)
     {
-        (_time, _status, _streams) = (node.Time, status, streams);
-        var fitting = budget.Scale(FullSizeWaits) is < FullSizeWaits and var fewer ? fewer : long.MaxValue;
-        _quota = new PerClientQuota(Math.Min(node.Settings.MaxWaiters, fitting));
-        status.StopBegan += EndAll;
+        (_time, _status, _openStreams) = (node.Time, status, streams);
+        var fitting = budget.ScaleToLimit(MaxWaitsAtFullMemory) is < MaxWaitsAtFullMemory and var fewer ? fewer : long.MaxValue;
+        _waitQuota = new PerClientQuota(Math.Min(node.Settings.MaxWaiters, fitting));
+        status.StopBegan += AbortAllWaits;
     }
 
-    public static bool IsWatch(object request) => request is WatchJobRequest or WatchBatchRequest;
+    public static bool IsWatchRequest(object request) => request is WatchJobRequest or WatchBatchRequest;
 
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
         ((request as GetJobRequest)?.Wait ?? (request as GetBatchRequest)?.Wait) is { } wait
-            ? PollAsync((IMessage)request, wait, context, () => continuation(request, context))
+            ? ServeLongPollAsync((IMessage)request, wait, context, () => continuation(request, context))
             : continuation(request, context);
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
@@ -60,19 +60,19 @@ internal sealed class WaitInterceptor : Interceptor
         IServerStreamWriter<TResponse> responseStream,
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
-        IsWatch(request)
-            ? WatchAsync((IMessage)request, responseStream, context, stream => continuation(request, stream, context))
+        IsWatchRequest(request)
+            ? ServeWatchAsync((IMessage)request, responseStream, context, stream => continuation(request, stream, context))
             : continuation(request, responseStream, context);
 
     /// <param name="request">The request's message.</param>
     /// <param name="wait">The request's field, which is set to the remaining time for each attempt.</param>
     /// <param name="context">The request.</param>
     /// <param name="serve">Makes one attempt.</param>
-    private async Task<T> PollAsync<T>(IMessage request, Duration wait, ServerCallContext context, Func<Task<T>> serve)
+    private async Task<T> ServeLongPollAsync<T>(IMessage request, Duration wait, ServerCallContext context, Func<Task<T>> serve)
     {
-        var (total, startedAt) = (WaitScope.DurationOf(wait), _time.GetTimestamp());
+        var (total, startedAt) = (WaitScope.ParseWaitDuration(wait), _time.GetTimestamp());
         T response = default!;
-        await AdmitAsync(request, context, async () =>
+        await RunWithinQuotaAsync(request, context, async () =>
         {
             var leftMs = Math.Ceiling((total - _time.GetElapsedTime(startedAt)).TotalMilliseconds);
             var left = Times.ToDuration((long)Math.Max(0, leftMs));
@@ -82,70 +82,70 @@ internal sealed class WaitInterceptor : Interceptor
         return response;
     }
 
-    private Task WatchAsync<T>(
+    private Task ServeWatchAsync<T>(
         IMessage request, IServerStreamWriter<T> responses, ServerCallContext context,
         Func<IServerStreamWriter<T>, Task> serve)
     {
         // The leader may fail between the final update and the end of its stream. That update must not be repeated.
         var isComplete = false;
-        return AdmitAsync(
+        return RunWithinQuotaAsync(
             request, context, () => isComplete ? Task.CompletedTask : serve(new MessageStream<T>(WriteAsync)));
 
         Task WriteAsync(IMessage update)
         {
-            isComplete = WaitLoop.IsFinal(update);
+            isComplete = WaitLoop.IsInFinalState(update);
             var writing = responses.WriteAsync((T)update);
-            return writing.IsCompleted ? writing : FinishWriteAsync(writing, update.CalculateSize(), context);
+            return writing.IsCompleted ? writing : AwaitSlowWriteAsync(writing, update.CalculateSize(), context);
         }
     }
 
     // A client that does not read cannot receive an error either, so its stream is aborted.
-    private async Task FinishWriteAsync(Task writing, int updateBytes, ServerCallContext context)
+    private async Task AwaitSlowWriteAsync(Task writing, int updateBytes, ServerCallContext context)
     {
         // The node holds the update's objects and their encoding. In JSON, one byte can take six.
-        using var held = new MemoryReservation();
-        var fits = held.TryHold(_quota, CallerHeaders.ClientOf(context.GetHttpContext()), 8L * updateBytes / WaitBytes);
-        using var timeout = new CancellationTokenSource(RequestMemoryGuard.SendTimeout(fits), _time);
+        using var reservation = new MemoryReservation();
+        var fits = reservation.TryReserve(_waitQuota, CallerHeaders.GetQuotaKey(context.GetHttpContext()), 8L * updateBytes / BytesPerWait);
+        using var timeout = new CancellationTokenSource(RequestMemoryGuard.GetSendTimeout(fits), _time);
         using var unread = timeout.Token.Register(() => Streams.Abort(context));
-        using var ended = WaitScope.TokenOf(context).Register(() => Streams.Abort(context));
+        using var ended = WaitScope.GetCancellationToken(context).Register(() => Streams.Abort(context));
         await writing;
     }
 
     // A wait keeps its request's headers and unknown fields.
-    private static long WeightOf(IMessage request, HttpRequest http)
+    private static long ComputeQuotaWeight(IMessage request, HttpRequest http)
     {
         var chars = http.Headers.Sum(static header => 32L + header.Key.Length + header.Value.ToString().Length);
-        return 1 + ((RequestMemoryEstimate.OfUnknownFields(request) + (2 * sizeof(char) * chars)) / WaitBytes);
+        return 1 + ((RequestMemoryEstimate.EstimateUnknownFieldBytes(request) + (2 * sizeof(char) * chars)) / BytesPerWait);
     }
 
-    private async Task AdmitAsync(IMessage request, ServerCallContext context, Func<Task> attempt)
+    private async Task RunWithinQuotaAsync(IMessage request, ServerCallContext context, Func<Task> attempt)
     {
         var http = context.GetHttpContext();
-        var (client, weight) = (CallerHeaders.ClientOf(http), WeightOf(request, http.Request));
+        var (client, weight) = (CallerHeaders.GetQuotaKey(http), ComputeQuotaWeight(request, http.Request));
         using var scope = new WaitScope(context.CancellationToken);
-        ApiErrors.ThrowIf(_quota.TryTake(client, weight) ? null : ApiErrors.TooManyWaiters(client, _quota.PerClient));
+        ApiErrors.ThrowIf(_waitQuota.TryAcquire(client, weight) ? null : ApiErrors.TooManyWaiters(client, _waitQuota.MaxPerClient));
         try
         {
-            Track(scope, isOpen: true);
+            UpdateOpenWaits(scope, isOpen: true);
             http.Features.Set(scope);
-            ApiErrors.ThrowIf(_status.IsStopping ? ApiErrors.Stopping() : null);
-            using var revocation = _streams.Add(Caller.Of(context).Principal, () => scope.End(AuthErrors.Rejected()));
+            ApiErrors.ThrowIf(_status.IsStopping ? ApiErrors.NodeStopping() : null);
+            using var revocation = _openStreams.RegisterStream(Caller.FromContext(context).Principal, () => scope.Abort(AuthErrors.UnknownToken()));
 
             // Only the node that the client called resumes, because it can route the request to the next leader.
-            await (CallerHeaders.IsForwarded(context) ? attempt() : ResumeAsync(context, attempt, scope.Token));
+            await (CallerHeaders.IsForwarded(context) ? attempt() : RetryWhileUnavailableAsync(context, attempt, scope.Token));
         }
-        catch (Exception) when (scope.Error is { } error)
+        catch (Exception) when (scope.AbortError is { } error)
         {
             throw error.ToException();
         }
         finally
         {
-            Track(scope, isOpen: false);
-            _quota.Return(client, weight);
+            UpdateOpenWaits(scope, isOpen: false);
+            _waitQuota.Release(client, weight);
         }
     }
 
-    private async Task ResumeAsync(ServerCallContext context, Func<Task> attempt, CancellationToken token)
+    private async Task RetryWhileUnavailableAsync(ServerCallContext context, Func<Task> attempt, CancellationToken token)
     {
         var redaction = ResponseRedaction.Of(context);
         var wasEnabled = redaction.IsEnabled;
@@ -160,11 +160,11 @@ internal sealed class WaitInterceptor : Interceptor
             }
             catch (Exception error) when (IsUnavailable(error) && !token.IsCancellationRequested)
             {
-                if (outageSince is null || _time.GetElapsedTime(startedAt) >= Recovered)
+                if (outageSince is null || _time.GetElapsedTime(startedAt) >= MinHealthyAttemptDuration)
                 {
                     outageSince = _time.GetTimestamp();
                 }
-                else if (_time.GetElapsedTime(outageSince.Value) >= OutageMax)
+                else if (_time.GetElapsedTime(outageSince.Value) >= MaxOutageDuration)
                 {
                     throw;
                 }
@@ -177,29 +177,29 @@ internal sealed class WaitInterceptor : Interceptor
     }
 
     private static bool IsUnavailable(Exception error) =>
-        ((error as RpcException)?.StatusCode ?? ErrorTranslator.ErrorOf(error)?.Code) == StatusCode.Unavailable;
+        ((error as RpcException)?.StatusCode ?? ErrorTranslator.ToApiError(error)?.Code) == StatusCode.Unavailable;
 
-    private void Track(WaitScope scope, bool isOpen)
+    private void UpdateOpenWaits(WaitScope scope, bool isOpen)
     {
-        lock (_openLock)
+        lock (_openWaitsLock)
         {
-            _ = isOpen ? _open.Add(scope) : _open.Remove(scope);
-            _status.Waiters = _open.Count;
+            _ = isOpen ? _openWaits.Add(scope) : _openWaits.Remove(scope);
+            _status.OpenWaitRequestCount = _openWaits.Count;
         }
     }
 
-    private void EndAll()
+    private void AbortAllWaits()
     {
         WaitScope[] open;
-        lock (_openLock)
+        lock (_openWaitsLock)
         {
-            open = [.. _open];
+            open = [.. _openWaits];
         }
 
         // The requests continue synchronously, which must not delay the leadership transfer.
         if (open.Length > 0)
         {
-            _ = Task.Run(() => Array.ForEach(open, static scope => scope.End(ApiErrors.Stopping())));
+            _ = Task.Run(() => Array.ForEach(open, static scope => scope.Abort(ApiErrors.NodeStopping())));
         }
     }
 }

@@ -9,19 +9,19 @@ namespace Sched.Server.Http;
 /// Dashboard login and logout: with an API token, the link that <c>schedctl dashboard</c> prints, or single sign-on.
 /// </summary>
 internal sealed class LoginPage(
-    string cluster, DashboardAuthenticator authenticator, DashboardSettingsStore rules, Func<SchedDashboard> page)
+    string cluster, DashboardAuthenticator authenticator, DashboardSettingsStore settingsStore, Func<SchedDashboard> getDashboard)
 {
-    private const string Address = "/login";
+    private const string LoginPath = "/login";
 
-    public void Map(IEndpointRouteBuilder routes)
+    public void MapRoutes(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Address, ShowAsync);
-        routes.MapPost(Address, LogInAsync);
+        routes.MapGet(LoginPath, HandleGetAsync);
+        routes.MapPost(LoginPath, LogInAsync);
         routes.MapPost("/logout", LogOutAsync);
     }
 
     /// <summary>Redirects an unauthenticated request to the login page, with a return URL.</summary>
-    public static Task AskAsync(HttpContext context)
+    public static Task RedirectToLoginAsync(HttpContext context)
     {
         // Return 401 instead of a redirect for a page's background refresh, which cannot show the login form.
         if (context.Request.Headers.ContainsKey(SchedDashboard.RefreshHeader))
@@ -31,15 +31,15 @@ internal sealed class LoginPage(
         }
 
         var to = $"{context.Request.Path}{context.Request.QueryString}";
-        Go(context, to == "/" ? Address : $"{Address}?to={Uri.EscapeDataString(to)}");
+        Redirect(context, to == "/" ? LoginPath : $"{LoginPath}?to={Uri.EscapeDataString(to)}");
         return Task.CompletedTask;
     }
 
     /// <summary>Sanitizes the return URL so that it never points to another host.</summary>
-    public static string ReturnPath(string? to) =>
+    public static string SanitizeReturnPath(string? to) =>
         to is ['/', ..] and not ['/', '/' or '\\', ..] && !to.AsSpan().ContainsAnyExceptInRange(' ', '~') ? to : "/";
 
-    public static void Go(HttpContext context, string to)
+    public static void Redirect(HttpContext context, string to)
     {
         context.Response.StatusCode = StatusCodes.Status303SeeOther;
         context.Response.Headers.Location = to[0] == '/' ? context.Request.PathBase + to : to;
@@ -48,23 +48,23 @@ internal sealed class LoginPage(
     /// <summary>Renders the login page.</summary>
     /// <param name="context">The request.</param>
     /// <param name="error">The error from the last login attempt, if any.</param>
-    public Task SendAsync(HttpContext context, string? error = null)
+    public Task RenderAsync(HttpContext context, string? error = null)
     {
-        var to = ReturnPath(context.Request.Query["to"]);
-        return page().SendLogInAsync(context, new LogInView(cluster, to)
+        var to = SanitizeReturnPath(context.Request.Query["to"]);
+        return getDashboard().SendLogInAsync(context, new LogInView(cluster, to)
         {
             Root = context.Request.PathBase,
             Error = error,
             Link = error is null ? context.Request.Query["link"].ToString() : "",
-            Issuer = rules.Find().Oidc is { } issuer ? new Uri(issuer.IssuerUrl).Host : null,
+            Issuer = settingsStore.GetSettings().Oidc is { } issuer ? new Uri(issuer.IssuerUrl).Host : null,
         });
     }
 
     // Opening a login link only shows a confirmation button. This prevents login CSRF and stops chat previews from
     // consuming the link.
-    private Task ShowAsync(HttpContext context) =>
-        authenticator.Find(context) is { HasLogin: false } ? LeadBackAsync(context)
-        : SendAsync(context);
+    private Task HandleGetAsync(HttpContext context) =>
+        authenticator.FindViewer(context) is { HasLogin: false } ? RedirectToReturnPathAsync(context)
+        : RenderAsync(context);
 
     private async Task LogInAsync(HttpContext context)
     {
@@ -76,27 +76,27 @@ internal sealed class LoginPage(
         var (secret, rejected) = form["link"].ToString() is { Length: > 0 } link
             ? (link, "This link was already used or is over a minute old. Create a new one with: schedctl dashboard")
             : (form["token"].ToString().Trim(), null);
-        using var client = authenticator.ClientFor(context, secret);
+        using var client = authenticator.CreateClient(context, secret);
         try
         {
             var login = await IssuedToken.CreateAsync(hash => new AccessService.AccessServiceClient(client.Invoker)
                 .CreateLoginAsync(new() { Hash = hash }, cancellationToken: context.RequestAborted));
             if (login.IsNeeded)
             {
-                authenticator.Keep(context, login);
+                authenticator.SetLoginCookie(context, login);
             }
 
-            await LeadBackAsync(context);
+            await RedirectToReturnPathAsync(context);
         }
         catch (SchedException e)
         {
-            await SendAsync(context, e.Code == ErrorCode.Unauthenticated ? rejected ?? e.Message : e.Message);
+            await RenderAsync(context, e.Code == ErrorCode.Unauthenticated ? rejected ?? e.Message : e.Message);
         }
     }
 
-    private static Task LeadBackAsync(HttpContext context)
+    private static Task RedirectToReturnPathAsync(HttpContext context)
     {
-        Go(context, ReturnPath(context.Request.Query["to"]));
+        Redirect(context, SanitizeReturnPath(context.Request.Query["to"]));
         return Task.CompletedTask;
     }
 
@@ -109,7 +109,7 @@ internal sealed class LoginPage(
 
         try
         {
-            if (authenticator.Find(context) is { } viewer)
+            if (authenticator.FindViewer(context) is { } viewer)
             {
                 await new AccessService.AccessServiceClient(viewer.Client.Invoker).LogoutAsync(
                     new(), cancellationToken: context.RequestAborted);
@@ -120,7 +120,7 @@ internal sealed class LoginPage(
             // Logout is best effort, because the login expires anyway. Delete the cookie regardless.
         }
 
-        authenticator.Forget(context);
-        Go(context, Address);
+        authenticator.DeleteLoginCookie(context);
+        Redirect(context, LoginPath);
     }
 }

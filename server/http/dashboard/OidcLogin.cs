@@ -8,80 +8,80 @@ namespace Sched.Server.Http;
 
 /// <summary>The single sign-on endpoints: the redirect to the identity provider, and the callback.</summary>
 internal sealed partial class OidcLogin(
-    LocalNode node, NodeAlerts alerts, DashboardAuthenticator authenticator, DashboardSettingsStore rules,
-    LoginPage login, HttpClient http, AuthFailureTracker rejected)
+    LocalNode node, NodeAlerts alerts, DashboardAuthenticator authenticator, DashboardSettingsStore settingsStore,
+    LoginPage login, HttpClient http, AuthFailureTracker failures)
 {
-    private const string CookieName = "sched-oidc-state";
+    private const string StateCookieName = "sched-oidc-state";
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan StateCookieLifetime = TimeSpan.FromMinutes(15);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<OidcLogin>();
     private OidcClient? _oidcClient;
 
-    public void Map(IEndpointRouteBuilder routes)
+    public void MapRoutes(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/login/issuer", context => TryAsync(context, LeaveAsync));
-        routes.MapGet("/login/callback", context => TryAsync(context, ComeBackAsync));
+        routes.MapGet("/login/issuer", context => RunStepOrShowErrorAsync(context, RedirectToProviderAsync));
+        routes.MapGet("/login/callback", context => RunStepOrShowErrorAsync(context, HandleCallbackAsync));
     }
 
-    private async Task LeaveAsync(HttpContext context, OidcClient oidcClient)
+    private async Task RedirectToProviderAsync(HttpContext context, OidcClient oidcClient)
     {
-        var state = OidcFlowState.New(LoginPage.ReturnPath(context.Request.Query["to"]));
-        var address = await oidcClient.AddressForAsync(state, context.RequestAborted);
-        var options = DashboardAuthenticator.OptionsFor(context.Request, node.Time.GetUtcNow() + Timeout);
+        var state = OidcFlowState.Create(LoginPage.SanitizeReturnPath(context.Request.Query["to"]));
+        var address = await oidcClient.GetAuthorizationUrlAsync(state, context.RequestAborted);
+        var options = DashboardAuthenticator.CreateCookieOptions(context.Request, node.Time.GetUtcNow() + StateCookieLifetime);
         context.Response.Cookies.Append(
-            DashboardAuthenticator.NameOf(context.Request, CookieName), state.ToString(), options);
-        LoginPage.Go(context, address);
+            DashboardAuthenticator.PrefixCookieName(context.Request, StateCookieName), state.ToString(), options);
+        LoginPage.Redirect(context, address);
     }
 
-    private async Task ComeBackAsync(HttpContext context, OidcClient oidcClient)
+    private async Task HandleCallbackAsync(HttpContext context, OidcClient oidcClient)
     {
-        var (query, cookie) = (context.Request.Query, DashboardAuthenticator.NameOf(context.Request, CookieName));
-        var state = OidcFlowState.Read(context.Request.Cookies[cookie]);
-        context.Response.Cookies.Delete(cookie, DashboardAuthenticator.OptionsFor(context.Request, ends: null));
+        var (query, cookie) = (context.Request.Query, DashboardAuthenticator.PrefixCookieName(context.Request, StateCookieName));
+        var state = OidcFlowState.Parse(context.Request.Cookies[cookie]);
+        context.Response.Cookies.Delete(cookie, DashboardAuthenticator.CreateCookieOptions(context.Request, expires: null));
         if (state is null || query["state"] != state.State)
         {
-            throw OidcClient.Rejected("The login took too long, or started in another browser. Try again.");
+            throw OidcClient.CreateLoginException("The login took too long, or started in another browser. Try again.");
         }
 
         if (query["code"].ToString() is not { Length: > 0 } code)
         {
-            throw OidcClient.Rejected($"It returned: {query["error_description"].FirstOrDefault() ?? query["error"]}.");
+            throw OidcClient.CreateLoginException($"It returned: {query["error_description"].FirstOrDefault() ?? query["error"]}.");
         }
 
         // Rate-limit failed callbacks. Each one sends a request to the identity provider, and too many could get the
         // cluster blocked.
-        var address = CallerHeaders.NetOf(context.Connection.RemoteIpAddress);
-        if (!rejected.MayAsk(address))
+        var address = CallerHeaders.GetNetworkKey(context.Connection.RemoteIpAddress);
+        if (!failures.IsBelowFailureLimit(address))
         {
-            throw OidcClient.Rejected("Too many logins from your address have failed. Try again in a minute.");
+            throw OidcClient.CreateLoginException("Too many logins from your address have failed. Try again in a minute.");
         }
 
-        var (name, grants) = await CountAsync(oidcClient.FindAsync(code, state, context.RequestAborted), address);
-        using var client = authenticator.Administrator(context);
-        var provider = DashboardSettingsStore.HashOf(oidcClient.Settings);
-        var made = await IssuedToken.CreateAsync(hash => new AccessService.AccessServiceClient(client.Invoker)
+        var (name, grants) = await TrackLoginFailureAsync(oidcClient.RedeemCodeAsync(code, state, context.RequestAborted), address);
+        using var client = authenticator.CreateAdminClient(context);
+        var provider = DashboardSettingsStore.HashOidcProvider(oidcClient.Settings);
+        var issued = await IssuedToken.CreateAsync(hash => new AccessService.AccessServiceClient(client.Invoker)
             .CreateLoginAsync(
                 new() { Hash = hash, Name = name, Grants = { grants }, ProviderHash = provider },
                 cancellationToken: context.RequestAborted));
-        authenticator.Keep(context, made);
-        LoginPage.Go(context, LoginPage.ReturnPath(state.To));
+        authenticator.SetLoginCookie(context, issued);
+        LoginPage.Redirect(context, LoginPage.SanitizeReturnPath(state.ReturnUrl));
     }
 
-    private async Task<T> CountAsync<T>(Task<T> answer, string address)
+    private async Task<T> TrackLoginFailureAsync<T>(Task<T> loginTask, string address)
     {
         try
         {
-            var person = await answer;
-            alerts.End(NodeAlerts.OidcSecretRejected);
-            return person;
+            var user = await loginTask;
+            alerts.Resolve(NodeAlerts.OidcSecretRejected);
+            return user;
         }
         catch (SchedException e)
         {
-            rejected.Count(address);
-            if (e.Reason == OidcClient.SecretRejected)
+            failures.RecordFailure(address);
+            if (e.Reason == OidcClient.SecretRejectedReason)
             {
-                alerts.Set(
+                alerts.RaiseOrResolve(
                     NodeAlerts.OidcSecretRejected,
                     "The identity provider rejects this cluster's client secret, so single sign-on fails. "
                     + $"{e.Message} If the secret has expired, "
@@ -92,11 +92,11 @@ internal sealed partial class OidcLogin(
         }
     }
 
-    private async Task TryAsync(HttpContext context, Func<HttpContext, OidcClient, Task> step)
+    private async Task RunStepOrShowErrorAsync(HttpContext context, Func<HttpContext, OidcClient, Task> step)
     {
-        if (Find() is not { } client)
+        if (GetOidcClient() is not { } client)
         {
-            await login.SendAsync(context, "This cluster has no identity provider configured.");
+            await login.RenderAsync(context, "This cluster has no identity provider configured.");
             return;
         }
 
@@ -106,25 +106,25 @@ internal sealed partial class OidcLogin(
         }
         catch (SchedException e)
         {
-            await login.SendAsync(
+            await login.RenderAsync(
                 context, $"{new Uri(client.Settings.IssuerUrl).Host} could not log you in. {e.Message}");
         }
         catch (Exception e) when (!context.RequestAborted.IsCancellationRequested)
         {
             Log.Unreachable(_logger, client.Settings.IssuerUrl, e);
-            await login.SendAsync(
+            await login.RenderAsync(
                 context, $"{client.Settings.IssuerUrl} is unavailable. See this node's log for details.");
         }
     }
 
     // Reuses the client, and its cached signing keys, until the settings change.
-    private OidcClient? Find()
+    private OidcClient? GetOidcClient()
     {
-        var settings = rules.Find();
-        var back = $"{settings.Url}/login/callback";
+        var settings = settingsStore.GetSettings();
+        var redirectUri = $"{settings.Url}/login/callback";
         return _oidcClient = settings.Oidc is null ? null
-            : _oidcClient?.Settings.Equals(settings.Oidc) == true && _oidcClient.Back == back ? _oidcClient
-            : new OidcClient(settings.Oidc, back, http);
+            : _oidcClient?.Settings.Equals(settings.Oidc) == true && _oidcClient.RedirectUri == redirectUri ? _oidcClient
+            : new OidcClient(settings.Oidc, redirectUri, http);
     }
 
     private static partial class Log

@@ -16,17 +16,17 @@ internal sealed class EventStreamWriter(HttpContext context, TimeProvider time) 
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     // Messages and keep-alive comments are written by different tasks.
-    private readonly SemaphoreSlim _writing = new(1);
-    private volatile bool _hasStarted;
+    private readonly SemaphoreSlim _writeLock = new(1);
+    private volatile bool _hasResponseStarted;
 
     /// <param name="call">Runs the RPC, and passes each message to its argument.</param>
-    public async Task RunAsync(Func<Func<IMessage, Task>, Task> call)
+    public async Task StreamCallAsync(Func<Func<IMessage, Task>, Task> call)
     {
-        var running = call(message => SendAsync(EventOf("data: "u8, message)));
+        var running = call(message => SendAsync(EncodeEvent("data: "u8, message)));
         while (!running.IsCompleted)
         {
             await running.WaitAsync(KeepAliveInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!running.IsCompleted && _hasStarted)
+            if (!running.IsCompleted && _hasResponseStarted)
             {
                 await SendAsync(": keep-alive\n\n"u8.ToArray());
             }
@@ -36,29 +36,29 @@ internal sealed class EventStreamWriter(HttpContext context, TimeProvider time) 
         {
             await running;
         }
-        catch (RpcException error) when (_hasStarted)
+        catch (RpcException error) when (_hasResponseStarted)
         {
-            await SendAsync(EventOf("event: error\ndata: "u8, HttpResponseWriter.ErrorOf(error)));
+            await SendAsync(EncodeEvent("event: error\ndata: "u8, HttpResponseWriter.ToItemError(error)));
         }
     }
 
-    public void Dispose() => _writing.Dispose();
+    public void Dispose() => _writeLock.Dispose();
 
-    private static byte[] EventOf(ReadOnlySpan<byte> head, IMessage message)
+    private static byte[] EncodeEvent(ReadOnlySpan<byte> prefix, IMessage message)
     {
         // An event's data must be one line. In JSON, a line break can only be whitespace, such as in a result.
         var json = JsonWriter.Write(message).ToArray().AsSpan();
         json.Replace((byte)'\n', (byte)' ');
         json.Replace((byte)'\r', (byte)' ');
-        return [.. head, .. json, .. "\n\n"u8];
+        return [.. prefix, .. json, .. "\n\n"u8];
     }
 
     private async Task SendAsync(byte[] bytes)
     {
-        await _writing.WaitAsync(CancellationToken.None);
+        await _writeLock.WaitAsync(CancellationToken.None);
         try
         {
-            if (!_hasStarted)
+            if (!_hasResponseStarted)
             {
                 context.Response.ContentType = ContentType;
                 context.Response.Headers.CacheControl = "no-store";
@@ -66,14 +66,14 @@ internal sealed class EventStreamWriter(HttpContext context, TimeProvider time) 
 
                 // Keeps nginx from buffering the events.
                 context.Response.Headers["X-Accel-Buffering"] = "no";
-                _hasStarted = true;
+                _hasResponseStarted = true;
             }
 
             await context.Response.BodyWriter.WriteAsync(bytes, CancellationToken.None);
         }
         finally
         {
-            _writing.Release();
+            _writeLock.Release();
         }
     }
 }

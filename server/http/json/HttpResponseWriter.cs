@@ -14,8 +14,8 @@ namespace Sched.Server.Http;
 /// </summary>
 internal static class HttpResponseWriter
 {
-    private const int ClientHasGone = 499;
-    private const string SoonAgain = "1";
+    private const int ClientClosedRequestStatus = 499;
+    private const string RetryAfterSeconds = "1";
 
     /// <summary>Sends a line of text.</summary>
     public static Task SendAsync(HttpContext context, string line)
@@ -40,59 +40,59 @@ internal static class HttpResponseWriter
     /// Sends an RPC response. If it contains exactly one result and that result is an error, sends it as an HTTP error
     /// instead.
     /// </summary>
-    public static Task SendAsync(HttpContext context, IMessage answer) => OnlyErrorOf(answer) is { } error
-        ? RejectAsync(context, error)
-        : SendAsync(context, JsonWriter.Write(answer));
+    public static Task SendAsync(HttpContext context, IMessage response) => FindSingleResultError(response) is { } error
+        ? SendErrorAsync(context, error)
+        : SendAsync(context, JsonWriter.Write(response));
 
     /// <param name="context">The request.</param>
     /// <param name="error">Why it is rejected.</param>
     /// <param name="body">
     /// The field that the request body maps to. Its name is stripped from error paths, since the client never wrote it.
     /// </param>
-    public static Task RejectAsync(HttpContext context, RpcException error, string body = "")
+    public static Task SendErrorAsync(HttpContext context, RpcException error, string body = "")
     {
-        var answer = ErrorOf(error);
-        if (body.Length > 1 && answer.Fields.Count > 0)
+        var response = ToItemError(error);
+        if (body.Length > 1 && response.Fields.Count > 0)
         {
-            foreach (var field in answer.Fields)
+            foreach (var field in response.Fields)
             {
                 field.Path = field.Path == body ? "body"
                     : field.Path.StartsWith($"{body}.", StringComparison.Ordinal) ? field.Path[(body.Length + 1)..]
                     : field.Path;
             }
 
-            answer.Message = ErrorTrailer.TextOf(answer.Fields);
+            response.Message = ErrorTrailer.TextOf(response.Fields);
         }
 
-        return RejectAsync(context, answer);
+        return SendErrorAsync(context, response);
     }
 
-    public static Task RejectAsync(HttpContext context, ItemError answer)
+    public static Task SendErrorAsync(HttpContext context, ItemError response)
     {
-        context.Features.Set(answer);
-        var status = StatusOf((StatusCode)answer.Code, answer.Reason);
-        if (answer.Metadata.TryGetValue("allow", out var allowed))
+        context.Features.Set(response);
+        var status = MapStatus((StatusCode)response.Code, response.Reason);
+        if (response.Metadata.TryGetValue("allow", out var allowed))
         {
             status = StatusCodes.Status405MethodNotAllowed;
             context.Response.Headers.Allow = allowed;
         }
         else if (status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
         {
-            context.Response.Headers.RetryAfter = SoonAgain;
+            context.Response.Headers.RetryAfter = RetryAfterSeconds;
         }
         else if (status == StatusCodes.Status401Unauthorized)
         {
             context.Response.Headers.WWWAuthenticate = "Bearer";
         }
 
-        return SendAsync(context, JsonWriter.Write(answer), status);
+        return SendAsync(context, JsonWriter.Write(response), status);
     }
 
-    public static ItemError ErrorOf(RpcException error) =>
+    public static ItemError ToItemError(RpcException error) =>
         ErrorTrailer.Read(error) ?? new ItemError { Code = (int)error.StatusCode, Message = error.Status.Detail };
 
     /// <summary>The gRPC status that corresponds to the response.</summary>
-    public static StatusCode StatusOf(HttpContext context) => context.Features.Get<ItemError>() switch
+    public static StatusCode MapStatus(HttpContext context) => context.Features.Get<ItemError>() switch
     {
         { } error => (StatusCode)error.Code,
 
@@ -101,13 +101,13 @@ internal static class HttpResponseWriter
         _ => StatusCode.OK,
     };
 
-    private static ItemError? OnlyErrorOf(IMessage answer) =>
-        answer.Descriptor.FindFieldByName("results")?.Accessor.GetValue(answer) is IList { Count: 1 } results
+    private static ItemError? FindSingleResultError(IMessage response) =>
+        response.Descriptor.FindFieldByName("results")?.Accessor.GetValue(response) is IList { Count: 1 } results
             && results[0] is IMessage only
             ? only.Descriptor.FindFieldByName("error")?.Accessor.GetValue(only) as ItemError
             : null;
 
-    private static int StatusOf(StatusCode code, string reason) => (code, reason) switch
+    private static int MapStatus(StatusCode code, string reason) => (code, reason) switch
     {
         (_, "LEASE_LOST" or "LEASE_NOT_OWNED" or "ALREADY_ACKED" or "SESSION_EXPIRED") => StatusCodes.Status410Gone,
         (_, "MESSAGE_TOO_LARGE" or "PAYLOAD_TOO_LARGE") => StatusCodes.Status413PayloadTooLarge,
@@ -119,7 +119,7 @@ internal static class HttpResponseWriter
             StatusCodes.Status409Conflict,
         (StatusCode.ResourceExhausted, _) => StatusCodes.Status429TooManyRequests,
         (StatusCode.Unavailable, _) => StatusCodes.Status503ServiceUnavailable,
-        (StatusCode.Cancelled, _) => ClientHasGone,
+        (StatusCode.Cancelled, _) => ClientClosedRequestStatus,
         _ => StatusCodes.Status500InternalServerError,
     };
 }

@@ -9,54 +9,54 @@ namespace Sched.Server.Http;
 /// <summary>An RPC's HTTP mapping, declared in the proto files with the <c>google.api.http</c> option.</summary>
 internal sealed class HttpRoute
 {
-    private readonly string[] _parts;
+    private readonly string[] _pathSegments;
 
     private HttpRoute(MethodDescriptor method, HttpRule rule)
     {
-        (Call, Body) = (method, rule.Body);
-        (Method, Path) = rule.PatternCase switch
+        (RpcMethod, BodyField) = (method, rule.Body);
+        (Method, PathTemplate) = rule.PatternCase switch
         {
             HttpRule.PatternOneofCase.Get => (HttpMethods.Get, rule.Get),
             HttpRule.PatternOneofCase.Put => (HttpMethods.Put, rule.Put),
             HttpRule.PatternOneofCase.Post => (HttpMethods.Post, rule.Post),
             _ => (HttpMethods.Delete, rule.Delete),
         };
-        _parts = Path.Split('/');
+        _pathSegments = PathTemplate.Split('/');
     }
 
     public static IReadOnlyList<HttpRoute> All { get; } =
     [
-        .. PublicCalls.All.Where(static method => RuleOf(method) is not null)
-            .Select(static method => new HttpRoute(method, RuleOf(method)!))
+        .. PublicCalls.All.Where(static method => GetHttpRule(method) is not null)
+            .Select(static method => new HttpRoute(method, GetHttpRule(method)!))
 
             // '/v1/bulk-operations/{id}:stop' must be tried before '/v1/bulk-operations/{id}'.
-            .OrderBy(static route => route.Path.EndsWith('}')),
+            .OrderBy(static route => route.PathTemplate.EndsWith('}')),
     ];
 
-    public MethodDescriptor Call { get; }
+    public MethodDescriptor RpcMethod { get; }
 
     public string Method { get; }
 
     /// <summary>Such as <c>/v1/schedules/{name}:trigger</c>. The names in braces are fields of the request.</summary>
-    public string Path { get; }
+    public string PathTemplate { get; }
 
     /// <summary>
     /// The request field that the body maps to; <c>*</c> for the whole request; empty if there is no body.
     /// </summary>
-    public string Body { get; }
+    public string BodyField { get; }
 
     /// <summary>Whether the response is server-sent events. The only other stream is the bytes of a backup.</summary>
-    public bool IsEventStream => Call.IsServerStreaming && Call.OutputType != BackupChunk.Descriptor;
+    public bool IsEventStream => RpcMethod.IsServerStreaming && RpcMethod.OutputType != BackupChunk.Descriptor;
 
     /// <summary>The request field that a path segment maps to.</summary>
-    public static string? FieldOf(string part) =>
+    public static string? GetSegmentFieldName(string part) =>
         part.StartsWith('{') ? part[1..part.IndexOf('}', StringComparison.Ordinal)] : null;
 
     /// <summary>Matches the raw, undecoded path: '%2F' is part of a name, and '/' is a separator.</summary>
     /// <param name="raw">The path segments.</param>
-    public Dictionary<string, string>? Match(string[] raw)
+    public Dictionary<string, string>? MatchPath(string[] raw)
     {
-        if (raw.Length != _parts.Length)
+        if (raw.Length != _pathSegments.Length)
         {
             return null;
         }
@@ -64,10 +64,10 @@ internal sealed class HttpRoute
         var fields = new Dictionary<string, string>(StringComparer.Ordinal);
         for (var i = 0; i < raw.Length; i++)
         {
-            if (FieldOf(_parts[i]) is not { } field)
+            if (GetSegmentFieldName(_pathSegments[i]) is not { } field)
             {
                 // Some clients write ':' as '%3A'.
-                if (Uri.UnescapeDataString(raw[i]) != _parts[i])
+                if (Uri.UnescapeDataString(raw[i]) != _pathSegments[i])
                 {
                     return null;
                 }
@@ -75,7 +75,7 @@ internal sealed class HttpRoute
                 continue;
             }
 
-            var end = _parts[i][(field.Length + 2)..];
+            var end = _pathSegments[i][(field.Length + 2)..];
             if (raw[i].Length <= end.Length || !raw[i].EndsWith(end, StringComparison.Ordinal))
             {
                 return null;
@@ -89,23 +89,23 @@ internal sealed class HttpRoute
 
     /// <summary>Builds the RPC request from the HTTP path, query and body.</summary>
     /// <exception cref="JsonFieldException">A field is invalid.</exception>
-    public IMessage Read(IReadOnlyDictionary<string, string> path, IQueryCollection query, ReadOnlyMemory<byte> body)
+    public IMessage CreateRequest(IReadOnlyDictionary<string, string> path, IQueryCollection query, ReadOnlyMemory<byte> body)
     {
-        var request = Call.InputType.Parser.ParseFrom(ByteString.Empty);
-        QueryReader.Read(query, request);
+        var request = RpcMethod.InputType.Parser.ParseFrom(ByteString.Empty);
+        QueryReader.PopulateRequest(query, request);
         if (!body.IsEmpty)
         {
-            JsonReader.Read(body, Body switch
+            JsonReader.Read(body, BodyField switch
             {
                 "" => throw new JsonFieldException("", $"must be empty. For {Method}, put fields in the query string."),
                 "*" => request,
-                _ => InnerOf(request),
+                _ => GetBodyMessage(request),
             });
         }
 
         foreach (var (name, value) in path)
         {
-            var field = Call.InputType.FindFieldByName(name).Accessor;
+            var field = RpcMethod.InputType.FindFieldByName(name).Accessor;
             var given = field.GetValue(request);
             field.SetValue(request, given is "" || given.Equals(value)
                 ? value
@@ -115,8 +115,8 @@ internal sealed class HttpRoute
         return request;
     }
 
-    private static HttpRule? RuleOf(MethodDescriptor method) =>
+    private static HttpRule? GetHttpRule(MethodDescriptor method) =>
         method.GetOptions().GetExtension(AnnotationsExtensions.Http);
 
-    private IMessage InnerOf(IMessage request) => JsonField.GetOrAdd(request, Call.InputType.FindFieldByName(Body));
+    private IMessage GetBodyMessage(IMessage request) => JsonField.GetOrAdd(request, RpcMethod.InputType.FindFieldByName(BodyField));
 }

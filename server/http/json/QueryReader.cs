@@ -8,10 +8,10 @@ namespace Sched.Server.Http;
 /// <summary>Reads request fields from a query string: <c>?queue=img&amp;labels.team=shop</c>.</summary>
 internal static class QueryReader
 {
-    private const string Namespace = "namespace";
+    private const string NamespaceParameter = "namespace";
 
     /// <exception cref="JsonFieldException">A field is unknown or has an invalid value.</exception>
-    public static void Read(IQueryCollection query, IMessage request)
+    public static void PopulateRequest(IQueryCollection query, IMessage request)
     {
         if (query.Count == 0)
         {
@@ -22,7 +22,7 @@ internal static class QueryReader
         foreach (var (name, values) in query)
         {
             // Clients send their namespace with every request, so ignore it if this request has no namespace field.
-            if (name == Namespace && JsonShape.Of(request.Descriptor).Find(Namespace) is null)
+            if (name == NamespaceParameter && JsonShape.Of(request.Descriptor).Find(NamespaceParameter) is null)
             {
                 continue;
             }

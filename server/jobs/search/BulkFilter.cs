@@ -8,9 +8,9 @@ namespace Sched.Server.Jobs;
 internal static class BulkFilter
 {
     /// <summary>Returns the canonical form of a filter, so that equal filters serialize to the same bytes.</summary>
-    public static JobFilter Of(BulkKind kind, JobFilter? requested)
+    public static JobFilter ToJobFilter(BulkKind kind, JobFilter? requested)
     {
-        ApiErrors.ThrowIf(JobCondition.ErrorOf(requested ?? new JobFilter()));
+        ApiErrors.ThrowIf(JobCondition.ValidateFilter(requested ?? new JobFilter()));
         var filter = requested?.Clone() ?? new JobFilter();
         if (kind != BulkKind.Requeue && filter.CalculateSize() == 0)
         {
@@ -28,12 +28,12 @@ internal static class BulkFilter
     }
 
     /// <summary>The filter of a started operation. If its batch no longer exists, it matches nothing.</summary>
-    public static JobFilter Of(StartBulkOperation change, EngineHost host) => change.Scope.Batch == 0
-        ? JobFilter.Parser.ParseFrom(change.Filter.Span)
-        : new JobFilter { Batch = host.Read(engine => engine.Batches.Find(change.Scope.Batch))?.Name ?? "/" };
+    public static JobFilter ToJobFilter(StartBulkOperation operation, EngineHost host) => operation.Scope.BatchNumber == 0
+        ? JobFilter.Parser.ParseFrom(operation.Filter.Span)
+        : new JobFilter { Batch = host.Read(engine => engine.Batches.Find(operation.Scope.BatchNumber))?.Name ?? "/" };
 
     /// <summary>Removes the states that the operation does not apply to. At least one state must remain.</summary>
-    public static JobFilter OnlyChangeable(BulkKind kind, JobFilter filter)
+    public static JobFilter RestrictToChangeableStates(BulkKind kind, JobFilter filter)
     {
         JobState[] waiting = [JobState.Scheduled, JobState.Ready];
         JobState[] states = kind switch

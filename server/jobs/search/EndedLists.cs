@@ -10,44 +10,44 @@ namespace Sched.Server.Jobs;
 internal sealed class FinishedList(HistoryPages pages, JobCondition condition) : IRunList
 {
     // The maximum number of history pages read per call. Reading one from memory takes about 20 microseconds.
-    private const int PagesMax = 64;
+    private const int MaxPagesPerCall = 64;
 
-    public async Task<SearchCursor?> NextAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
     {
-        var before = place.First > 0
-            ? Math.Min(place.First, pages.Newest + 1)
-            : await pages.FindBeforeAsync(condition.UntilMs);
-        for (var read = 0; read < PagesMax; read++)
+        var before = place.PrimaryPosition > 0
+            ? Math.Min(place.PrimaryPosition, pages.NewestOutcomeNumber + 1)
+            : await pages.FindUpperBoundAsync(condition.UntilMs);
+        for (var read = 0; read < MaxPagesPerCall; read++)
         {
-            if (before <= 1 || await pages.ReadAsync(OutcomePage.PageOf(before - 1)) is not { Outcomes: { } ends } page
-                || page.EndedMs < Math.Max(condition.SinceMs, condition.EndedSinceMs))
+            if (before <= 1 || await pages.ReadPageAsync(OutcomePage.GetPageNumber(before - 1)) is not { Outcomes: { } outcomes } page
+                || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedMs))
             {
                 return null;
             }
 
-            var first = OutcomePage.FirstOf(page.Number);
-            var isWanted = pages.Choose(ends, condition);
+            var first = OutcomePage.GetFirstOutcomeNumber(page.PageNumber);
+            var isWanted = pages.MatchOutcomes(outcomes, condition);
             for (; before > first; before--)
             {
                 if (into.Count == runsMax)
                 {
-                    return into[^1].After;
+                    return into[^1].NextCursor;
                 }
 
                 if (isWanted[before - 1 - first])
                 {
                     into.Add(new ListedRun(
-                        ends[before - 1 - first].Seq, before - 1, new SearchCursor(1, before - 1, page.EndedMs)));
+                        outcomes[before - 1 - first].RunSeq, before - 1, new SearchCursor(1, before - 1, page.LastFinishedAtMs)));
                 }
             }
 
-            place = new SearchCursor(1, before, page.EndedMs);
+            place = new SearchCursor(1, before, page.LastFinishedAtMs);
         }
 
         return place;
     }
 
-    public bool IsPast(long atMs) => condition.IsPast(atMs, isOldestFirst: false);
+    public bool IsPastTimeRange(long atMs) => condition.IsPastTimeRange(atMs, isOldestFirst: false);
 }
 
 /// <summary>
@@ -56,28 +56,28 @@ internal sealed class FinishedList(HistoryPages pages, JobCondition condition) :
 /// </summary>
 internal sealed class ScheduleOutcomeList(HistoryPages pages, JobCondition condition, long newest) : IRunList
 {
-    private const int Mark = 1;
+    private const int OwnCursorTag = 1;
 
     /// <summary>
     /// Whether this list can resume from the cursor. A cursor created by another list may point at an outcome of a
     /// different schedule.
     /// </summary>
-    public static bool CanContinue(SearchCursor place) => place.List == 0 || place.First == 0 || place.Third == Mark;
+    public static bool CanResumeFrom(SearchCursor cursor) => cursor.ListIndex == 0 || cursor.PrimaryPosition == 0 || cursor.TertiaryPosition == OwnCursorTag;
 
-    public async Task<SearchCursor?> NextAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
     {
-        for (var number = place.First > 0 ? Math.Min(place.First - 1, pages.Newest) : newest; number > 0;)
+        for (var number = place.PrimaryPosition > 0 ? Math.Min(place.PrimaryPosition - 1, pages.NewestOutcomeNumber) : newest; number > 0;)
         {
-            if (await pages.ReadAsync(OutcomePage.PageOf(number)) is not { Outcomes: { } ends } page
-                || page.EndedMs < Math.Max(condition.SinceMs, condition.EndedSinceMs))
+            if (await pages.ReadPageAsync(OutcomePage.GetPageNumber(number)) is not { Outcomes: { } outcomes } page
+                || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedMs))
             {
                 return null;
             }
 
-            var end = ends[number - OutcomePage.FirstOf(page.Number)];
-            var next = end.PreviousDistance == 0 ? 0 : number - end.PreviousDistance;
-            var after = next == 0 ? (SearchCursor?)null : new SearchCursor(1, next + 1, page.EndedMs, Mark);
-            into.Add(new ListedRun(end.Seq, number, after));
+            var outcome = outcomes[number - OutcomePage.GetFirstOutcomeNumber(page.PageNumber)];
+            var next = outcome.PreviousOutcomeDistance == 0 ? 0 : number - outcome.PreviousOutcomeDistance;
+            var after = next == 0 ? (SearchCursor?)null : new SearchCursor(1, next + 1, page.LastFinishedAtMs, OwnCursorTag);
+            into.Add(new ListedRun(outcome.RunSeq, number, after));
             if (next > 0 && into.Count >= runsMax)
             {
                 return after;
@@ -89,7 +89,7 @@ internal sealed class ScheduleOutcomeList(HistoryPages pages, JobCondition condi
         return null;
     }
 
-    public bool IsPast(long atMs) => condition.IsPast(atMs, isOldestFirst: false);
+    public bool IsPastTimeRange(long atMs) => condition.IsPastTimeRange(atMs, isOldestFirst: false);
 }
 
 /// <summary>Jobs that are DEAD or UNKNOWN, ordered by finish time.</summary>
@@ -97,22 +97,22 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
     : IRunList
 {
     // The number of queues read each time the engine lock is taken, which is about a millisecond of work.
-    private const int QueuesTogether = 512;
+    private const int QueuesPerLock = 512;
 
-    private uint[]? _queues;
+    private uint[]? _queueIds;
 
-    public async Task<SearchCursor?> NextAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
     {
-        _queues ??= FindQueues();
-        var last = place.First > 0 ? place.First
-            : isOldestFirst ? await pages.FindAfterAsync(condition.SinceMs)
-            : await pages.FindBeforeAsync(condition.UntilMs);
+        _queueIds ??= FindQueuesToSearch();
+        var last = place.PrimaryPosition > 0 ? place.PrimaryPosition
+            : isOldestFirst ? await pages.FindLowerBoundAsync(condition.SinceMs)
+            : await pages.FindUpperBoundAsync(condition.UntilMs);
         var found = new List<(long Seq, long Number)>();
         var nearest = 0L;
-        foreach (var some in _queues.Chunk(QueuesTogether))
+        foreach (var chunk in _queueIds.Chunk(QueuesPerLock))
         {
-            var next = node.Host.Read(engine => engine.History.ListDead(some, last, isOldestFirst, runsMax, found));
-            nearest = next == 0 || (nearest != 0 && IsBefore(nearest, next)) ? nearest : next;
+            var next = node.Host.Read(engine => engine.History.ListDeadRuns(chunk, last, isOldestFirst, runsMax, found));
+            nearest = next == 0 || (nearest != 0 && IsBeforeInListOrder(nearest, next)) ? nearest : next;
         }
 
         // Merge the results of all queue groups. To preserve the overall order, defer any results beyond the cursor of
@@ -122,7 +122,7 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
             : other.Number.CompareTo(one.Number));
         if (nearest != 0)
         {
-            found.RemoveAll(run => IsBefore(nearest, run.Number));
+            found.RemoveAll(run => IsBeforeInListOrder(nearest, run.Number));
         }
 
         if (found.Count > runsMax)
@@ -135,11 +135,11 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
         return nearest == 0 ? null : new SearchCursor(1, nearest);
     }
 
-    public bool IsPast(long atMs) => condition.IsPast(atMs, isOldestFirst);
+    public bool IsPastTimeRange(long atMs) => condition.IsPastTimeRange(atMs, isOldestFirst);
 
-    private bool IsBefore(long one, long other) => isOldestFirst ? one < other : one > other;
+    private bool IsBeforeInListOrder(long one, long other) => isOldestFirst ? one < other : one > other;
 
-    private uint[] FindQueues() => node.Host.Read(engine => condition.Queue != 0
-        ? [condition.Queue]
-        : engine.Queues.InNamespace(condition.Namespace).Where(queue => engine.Queues.HasDead(queue)).ToArray());
+    private uint[] FindQueuesToSearch() => node.Host.Read(engine => condition.QueueId != 0
+        ? [condition.QueueId]
+        : engine.Queues.ListNumbersInNamespace(condition.NamespaceId).Where(queue => engine.Queues.HasDeadRuns(queue)).ToArray());
 }

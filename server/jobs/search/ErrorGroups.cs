@@ -9,97 +9,97 @@ namespace Sched.Server.Jobs;
 internal sealed class ErrorGroups(Replica node, long epochUnixMs)
 {
     // The allowed error in a group's first-failure time. An exact value would require reading nearly all attempts.
-    private const long PrecisionMs = 60_000;
+    private const long FirstFailureToleranceMs = 60_000;
 
-    private const int OtherSchedulesMax = 10;
+    private const int MaxOtherSchedules = 10;
 
     private readonly Dictionary<(string Fingerprint, uint Queue), Group> _groups = [];
 
-    public int Count => _groups.Count;
+    public int GroupCount => _groups.Count;
 
-    public IEnumerable<ErrorGroup> Largest =>
+    public IEnumerable<ErrorGroup> GroupsLargestFirst =>
         _groups.OrderByDescending(static group => group.Value.Count).Select(group => new ErrorGroup
         {
             Fingerprint = group.Key.Fingerprint,
             Type = group.Value.Type,
-            Queue = node.Host.Read(engine => engine.Queues.Get(group.Key.Queue).Name),
-            Error = group.Value.Error,
+            Queue = node.Host.Read(engine => engine.Queues.GetView(group.Key.Queue).Name),
+            Error = group.Value.NewestError,
             Count = group.Value.Count,
-            FailedPermanently = group.Value.FailedPermanently,
-            FirstAt = Times.ToTimestamp(epochUnixMs, group.Value.FirstMs),
-            LastAt = Times.ToTimestamp(epochUnixMs, group.Value.LastMs),
-            Job = group.Value.Job,
+            FailedPermanently = group.Value.PermanentFailureCount,
+            FirstAt = Times.ToTimestamp(epochUnixMs, group.Value.FirstFailureMs),
+            LastAt = Times.ToTimestamp(epochUnixMs, group.Value.LastFailureMs),
+            Job = group.Value.NewestJobId,
             Schedule = group.Value.Schedule,
             ScheduledFireTime = group.Value.FireTimeMs is { } fireTimeMs
                 ? Times.ToTimestamp(epochUnixMs, fireTimeMs)
                 : null,
             OtherSchedules =
             {
-                group.Value.Schedules.Where(name => name != group.Value.Schedule).Take(OtherSchedulesMax),
+                group.Value.Schedules.Where(name => name != group.Value.Schedule).Take(MaxOtherSchedules),
             },
             States =
             {
-                group.Value.States.Select(static state => new StateCount
+                group.Value.CountByState.Select(static state => new StateCount
                 {
                     State = (JobState)state.Key, Count = state.Value,
                 }),
             },
-            LastAttemptAt = group.Value.TriedUntilMs == 0
+            LastAttemptAt = group.Value.FinalAttemptMs == 0
                 ? null
-                : Times.ToTimestamp(epochUnixMs, group.Value.TriedUntilMs),
+                : Times.ToTimestamp(epochUnixMs, group.Value.FinalAttemptMs),
         });
 
-    public async Task AddAsync(FoundJob job)
+    public async Task AddFailedJobAsync(FoundJob job)
     {
-        var (type, error) = (JobBody.Read(job.Job.Spec.Body).Type, job.Text);
-        var fingerprint = ErrorFingerprinter.FingerprintOf(type, error);
-        if (!_groups.TryGetValue((fingerprint, job.Queue), out var group))
+        var (type, error) = (JobBody.Read(job.Job.Spec.Body).Type, job.ErrorOrResultText);
+        var fingerprint = ErrorFingerprinter.ComputeFingerprint(type, error);
+        if (!_groups.TryGetValue((fingerprint, job.QueueId), out var group))
         {
-            _groups[(fingerprint, job.Queue)] = group = new Group { Type = type };
+            _groups[(fingerprint, job.QueueId)] = group = new Group { Type = type };
         }
 
         group.Count++;
-        group.FailedPermanently += JobMapper.HasFailedPermanently(job.End) ? 1 : 0;
-        group.States[job.State] = group.States.GetValueOrDefault(job.State) + 1;
-        if (job.IsLive)
+        group.PermanentFailureCount += JobMapper.HasFailedPermanently(job.Outcome) ? 1 : 0;
+        group.CountByState[job.State] = group.CountByState.GetValueOrDefault(job.State) + 1;
+        if (job.IsUnfinished)
         {
-            group.TriedUntilMs = Math.Max(group.TriedUntilMs, node.Host.Read(engine => JobLookup.TriedUntilMs(
-                engine, job.Job.Seq, job.Run, engine.Queues.RulesOf(job.Job, job.Run.Queue))));
+            group.FinalAttemptMs = Math.Max(group.FinalAttemptMs, node.Host.Read(engine => JobLookup.EstimateFinalAttemptMs(
+                engine, job.Job.Seq, job.UnfinishedRun, engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber))));
         }
 
-        if (job.AtMs > group.LastMs)
+        if (job.FinishedOrFailedMs > group.LastFailureMs)
         {
-            group.LastMs = job.AtMs;
-            group.Error = ErrorFingerprinter.Headline(error);
-            group.Job = job.Job.FormatId();
-            group.Schedule = JobMapper.ScheduleOf(job.Job);
+            group.LastFailureMs = job.FinishedOrFailedMs;
+            group.NewestError = ErrorFingerprinter.GetHeadline(error);
+            group.NewestJobId = job.Job.FormatId();
+            group.Schedule = JobMapper.GetScheduleName(job.Job);
             group.FireTimeMs = job.Job.Occurrence?.FireTimeMs;
         }
 
         // Collect one extra schedule, because the newest job's schedule is later dropped from this list and reported
         // separately.
-        if (job.Job.Occurrence is not null && group.Schedules.Count <= OtherSchedulesMax)
+        if (job.Job.Occurrence is not null && group.Schedules.Count <= MaxOtherSchedules)
         {
-            group.Schedules.Add(JobMapper.ScheduleOf(job.Job));
+            group.Schedules.Add(JobMapper.GetScheduleName(job.Job));
         }
 
         // Read the job's attempts only if it was due before the group's earliest known failure, because otherwise it
         // cannot have failed earlier.
-        var firstMs = job.Job.FirstDueMs < group.FirstMs - PrecisionMs
-            ? await FindFirstMsAsync(job, type, fingerprint)
-            : job.AtMs;
-        group.FirstMs = Math.Min(group.FirstMs, firstMs);
+        var firstMs = job.Job.FirstDueMs < group.FirstFailureMs - FirstFailureToleranceMs
+            ? await FindFirstFailureMsAsync(job, type, fingerprint)
+            : job.FinishedOrFailedMs;
+        group.FirstFailureMs = Math.Min(group.FirstFailureMs, firstMs);
     }
 
     /// <summary>When this job first failed with this error.</summary>
-    private async Task<long> FindFirstMsAsync(FoundJob job, string type, string fingerprint)
+    private async Task<long> FindFirstFailureMsAsync(FoundJob job, string type, string fingerprint)
     {
-        var firstMs = job.AtMs;
-        var newest = job.IsLive ? job.Failure.Previous : job.End.LastAttempt;
-        await foreach (var attempt in node.Readers.ReadAttemptsAsync(newest, ErrorFingerprinter.AttemptsLookedAt))
+        var firstMs = job.FinishedOrFailedMs;
+        var newest = job.IsUnfinished ? job.LastFailedAttempt.PreviousToken : job.Outcome.LastAttemptToken;
+        await foreach (var attempt in node.RecordReader.ReadAttemptsAsync(newest, ErrorFingerprinter.MaxAttemptsScanned))
         {
-            if (ErrorFingerprinter.IsFailure(attempt.End)
-                && ErrorFingerprinter.FingerprintOf(type, JobMapper.TextOf(attempt.Detail, attempt.End)) == fingerprint)
+            if (ErrorFingerprinter.IsFailedOutcome(attempt.Outcome)
+                && ErrorFingerprinter.ComputeFingerprint(type, JobMapper.GetOutcomeText(attempt.ErrorMessage, attempt.Outcome)) == fingerprint)
             {
                 firstMs = attempt.EndedMs;
             }
@@ -112,13 +112,13 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
     {
         public required string Type { get; init; }
         public long Count { get; set; }
-        public long FailedPermanently { get; set; }
-        public SortedDictionary<RunState, long> States { get; } = [];
-        public long TriedUntilMs { get; set; }
-        public long FirstMs { get; set; } = long.MaxValue;
-        public long LastMs { get; set; } = -1;
-        public string Error { get; set; } = "";
-        public string Job { get; set; } = "";
+        public long PermanentFailureCount { get; set; }
+        public SortedDictionary<RunState, long> CountByState { get; } = [];
+        public long FinalAttemptMs { get; set; }
+        public long FirstFailureMs { get; set; } = long.MaxValue;
+        public long LastFailureMs { get; set; } = -1;
+        public string NewestError { get; set; } = "";
+        public string NewestJobId { get; set; } = "";
         public string Schedule { get; set; } = "";
         public long? FireTimeMs { get; set; }
         public SortedSet<string> Schedules { get; } = new(StringComparer.Ordinal);

@@ -7,27 +7,27 @@ namespace Sched.Server.Jobs;
 /// rest. Must be used on the node's scheduler. It avoids SemaphoreSlim, whose thread pool continuations would make the
 /// simulator nondeterministic.
 /// </summary>
-internal sealed class FairLimiter(int callsMax)
+internal sealed class FairLimiter(int maxCalls)
 {
-    private readonly Dictionary<string, Queue<TaskCompletionSource>> _waiting = [];
+    private readonly Dictionary<string, Queue<TaskCompletionSource>> _waitersByClient = [];
 
     // The waiting clients, in round-robin order.
-    private readonly Queue<string> _clients = new();
-    private int _running;
+    private readonly Queue<string> _waitingClients = new();
+    private int _runningCount;
 
     /// <summary>Runs a call when it is the turn of the request's client.</summary>
-    public Task<T> TakeAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
-        TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), call, context.CancellationToken);
+    public Task<T> RunLimitedAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
+        RunLimitedAsync(CallerHeaders.GetQuotaKey(context.GetHttpContext()), call, context.CancellationToken);
 
-    public async Task<T> TakeAsync<T>(string client, Func<Task<T>> call, CancellationToken stop)
+    public async Task<T> RunLimitedAsync<T>(string client, Func<Task<T>> call, CancellationToken stop)
     {
-        if (_running < callsMax)
+        if (_runningCount < maxCalls)
         {
-            _running++;
+            _runningCount++;
         }
         else
         {
-            await WaitAsync(client, stop);
+            await WaitForSlotAsync(client, stop);
         }
 
         try
@@ -36,38 +36,38 @@ internal sealed class FairLimiter(int callsMax)
         }
         finally
         {
-            Pass();
+            ReleaseSlot();
         }
     }
 
-    private async Task WaitAsync(string client, CancellationToken stop)
+    private async Task WaitForSlotAsync(string client, CancellationToken stop)
     {
         var turn = new TaskCompletionSource();
         using var cancelled = stop.Register(() => turn.TrySetCanceled(stop));
-        if (!_waiting.TryGetValue(client, out var own))
+        if (!_waitersByClient.TryGetValue(client, out var waiters))
         {
-            _waiting[client] = own = new Queue<TaskCompletionSource>();
-            _clients.Enqueue(client);
+            _waitersByClient[client] = waiters = new Queue<TaskCompletionSource>();
+            _waitingClients.Enqueue(client);
         }
 
-        own.Enqueue(turn);
+        waiters.Enqueue(turn);
         await turn.Task;
     }
 
     // Hands the freed slot to the next request that has not been cancelled.
-    private void Pass()
+    private void ReleaseSlot()
     {
-        while (_clients.TryDequeue(out var client))
+        while (_waitingClients.TryDequeue(out var client))
         {
-            var own = _waiting[client];
-            var next = own.Dequeue();
-            if (own.Count > 0)
+            var waiters = _waitersByClient[client];
+            var next = waiters.Dequeue();
+            if (waiters.Count > 0)
             {
-                _clients.Enqueue(client);
+                _waitingClients.Enqueue(client);
             }
             else
             {
-                _waiting.Remove(client);
+                _waitersByClient.Remove(client);
             }
 
             if (next.TrySetResult())
@@ -76,6 +76,6 @@ internal sealed class FairLimiter(int callsMax)
             }
         }
 
-        _running--;
+        _runningCount--;
     }
 }

@@ -4,34 +4,34 @@ namespace Sched.Server.Jobs;
 
 /// <summary>A job examined by a search.</summary>
 /// <param name="Job">The job's record.</param>
-/// <param name="Run">The unfinished run; its state is None if the job has finished.</param>
-/// <param name="End">The outcome, if the job has finished.</param>
-/// <param name="Failure">The last failed attempt of an unfinished job; a default record if there is none.</param>
-/// <param name="After">The cursor after this job; null if this is the last one.</param>
+/// <param name="UnfinishedRun">The unfinished run; its state is None if the job has finished.</param>
+/// <param name="Outcome">The outcome, if the job has finished.</param>
+/// <param name="LastFailedAttempt">The last failed attempt of an unfinished job; a default record if there is none.</param>
+/// <param name="NextCursor">The cursor after this job; null if this is the last one.</param>
 internal readonly record struct FoundJob(
-    JobRecord Job, RunView Run, OutcomeRecord End, AttemptRecord Failure, SearchCursor? After)
+    JobRecord Job, RunView UnfinishedRun, OutcomeRecord Outcome, AttemptRecord LastFailedAttempt, SearchCursor? NextCursor)
 {
-    public bool IsLive => Run.State != RunState.None;
+    public bool IsUnfinished => UnfinishedRun.State != RunState.None;
 
-    public RunState State => IsLive ? Run.State : End.State;
+    public RunState State => IsUnfinished ? UnfinishedRun.State : Outcome.State;
 
     /// <summary>Whether the last attempt failed, or the job expired before it started.</summary>
-    public bool HasFailed => IsLive ? Run.FailedMs > 0 : State.IsFinalFailureOrExpired();
+    public bool HasFailed => IsUnfinished ? UnfinishedRun.FailedAtMs > 0 : State.IsFinalFailureOrExpired();
 
     /// <summary>Whether the job may have run twice.</summary>
-    public bool MayHaveRunTwice => IsLive ? Run.MayHaveRunTwice : End.MayHaveRunTwice;
+    public bool MayHaveRunTwice => IsUnfinished ? UnfinishedRun.MayHaveRunTwice : Outcome.MayHaveRunTwice;
 
     /// <summary>The last error, or the result of a success.</summary>
-    public string Text => IsLive
-        ? JobMapper.TextOf(Failure.Detail, Failure.End)
-        : JobMapper.TextOf(End);
+    public string ErrorOrResultText => IsUnfinished
+        ? JobMapper.GetOutcomeText(LastFailedAttempt.ErrorMessage, LastFailedAttempt.Outcome)
+        : JobMapper.GetOutcomeText(Outcome);
 
     /// <summary>The job's current or final queue.</summary>
-    public uint Queue => IsLive ? Run.Queue : End.Queue;
+    public uint QueueId => IsUnfinished ? UnfinishedRun.QueueNumber : Outcome.QueueId;
 
     /// <summary>The session that holds or last held the job; 0 for none.</summary>
-    public uint Session => IsLive ? Run.Session : End.Session;
+    public uint WorkerSession => IsUnfinished ? UnfinishedRun.SessionNumber : Outcome.Session;
 
     /// <summary>When the job finished or its last attempt failed; 0 if neither has happened.</summary>
-    public long AtMs => IsLive ? Run.FailedMs : End.FinishedMs;
+    public long FinishedOrFailedMs => IsUnfinished ? UnfinishedRun.FailedAtMs : Outcome.FinishedMs;
 }

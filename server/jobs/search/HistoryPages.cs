@@ -8,90 +8,90 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed class HistoryPages(Replica node)
 {
-    private OutcomePage _last;
+    private OutcomePage _cachedPage;
 
     /// <summary>Sequence number of the newest outcome.</summary>
-    public long Newest => node.Host.Read(static engine => engine.History.LastOutcome);
+    public long NewestOutcomeNumber => node.Host.Read(static engine => engine.History.LastOutcomeNumber);
 
     /// <summary>Reads a history page. Its Ends array is null if the page is no longer retained.</summary>
-    public async Task<OutcomePage> ReadAsync(long page)
+    public async Task<OutcomePage> ReadPageAsync(long page)
     {
-        if (_last.Outcomes is not null && _last.Number == page)
+        if (_cachedPage.Outcomes is not null && _cachedPage.PageNumber == page)
         {
-            return _last;
+            return _cachedPage;
         }
 
-        var (newest, ends, clockMs) = node.Host.Read(
-            engine => OutcomePage.PageOf(engine.History.LastOutcome + 1) == page
-                ? (true, engine.History.NewestOutcomes(), engine.Clock.NowMs)
+        var (newest, outcomes, clockMs) = node.Host.Read(
+            engine => OutcomePage.GetPageNumber(engine.History.LastOutcomeNumber + 1) == page
+                ? (true, engine.History.GetUnpagedOutcomes(), engine.Clock.NowMs)
                 : (false, [], 0));
-        return _last = newest ? new OutcomePage(page, clockMs, ends) : (await node.Readers.ReadEndsAsync([page]))[0];
+        return _cachedPage = newest ? new OutcomePage(page, clockMs, outcomes) : (await node.RecordReader.ReadOutcomePagesAsync([page]))[0];
     }
 
     /// <summary>
     /// Returns an exclusive upper bound on the sequence numbers of outcomes recorded before the given time, accurate to
     /// one page.
     /// </summary>
-    public async Task<long> FindBeforeAsync(long untilMs)
+    public async Task<long> FindUpperBoundAsync(long untilMs)
     {
-        var newest = Newest;
+        var newest = NewestOutcomeNumber;
         if (untilMs == long.MaxValue || newest == 0)
         {
             return newest + 1;
         }
 
-        var page = await FindPageAsync(untilMs, Starts()[^1], OutcomePage.PageOf(newest));
-        return Math.Min(newest + 1, OutcomePage.FirstOf(page + 1));
+        var page = await BinarySearchPageAsync(untilMs, GetSegmentStartPages()[^1], OutcomePage.GetPageNumber(newest));
+        return Math.Min(newest + 1, OutcomePage.GetFirstOutcomeNumber(page + 1));
     }
 
     /// <summary>
     /// Returns an exclusive lower bound on the sequence numbers of outcomes recorded at or after the given time,
     /// accurate to one page.
     /// </summary>
-    public async Task<long> FindAfterAsync(long sinceMs)
+    public async Task<long> FindLowerBoundAsync(long sinceMs)
     {
         // If the time is within or before the oldest retained page, start from 0, because dead jobs outlive their
         // history pages.
-        var page = sinceMs <= 0 ? 0 : await FindFirstPageAsync(sinceMs);
-        return page == 0 || (await ReadAsync(page - 1)).Outcomes is null ? 0 : OutcomePage.FirstOf(page) - 1;
+        var page = sinceMs <= 0 ? 0 : await FindFirstPageSinceAsync(sinceMs);
+        return page == 0 || (await ReadPageAsync(page - 1)).Outcomes is null ? 0 : OutcomePage.GetFirstOutcomeNumber(page) - 1;
     }
 
     // Returns the first page number of each history segment. Finish times increase within a segment, and a new segment
     // starts whenever cluster time is rewound.
-    private long[] Starts() => node.Host.Read(static engine => (long[])[0, .. engine.History.SegmentStarts]);
+    private long[] GetSegmentStartPages() => node.Host.Read(static engine => (long[])[0, .. engine.History.RewindSegmentStartPages]);
 
-    private async Task<long> FindFirstPageAsync(long timeMs)
+    private async Task<long> FindFirstPageSinceAsync(long timeMs)
     {
-        var starts = Starts();
+        var starts = GetSegmentStartPages();
         for (var i = 1; i < starts.Length; i++)
         {
-            var page = await FindPageAsync(timeMs, starts[i - 1], starts[i]);
+            var page = await BinarySearchPageAsync(timeMs, starts[i - 1], starts[i]);
             if (page < starts[i])
             {
                 return page;
             }
         }
 
-        return await FindPageAsync(timeMs, starts[^1], OutcomePage.PageOf(Newest));
+        return await BinarySearchPageAsync(timeMs, starts[^1], OutcomePage.GetPageNumber(NewestOutcomeNumber));
     }
 
     // Binary-searches for the first page whose last job finished at or after the given time.
-    private async Task<long> FindPageAsync(long timeMs, long low, long high)
+    private async Task<long> BinarySearchPageAsync(long timeMs, long low, long high)
     {
         while (low < high)
         {
             var middle = (low + high) / 2;
-            var page = await ReadAsync(middle);
-            (low, high) = page.Outcomes is null || page.EndedMs < timeMs ? (middle + 1, high) : (low, middle);
+            var page = await ReadPageAsync(middle);
+            (low, high) = page.Outcomes is null || page.LastFinishedAtMs < timeMs ? (middle + 1, high) : (low, middle);
         }
 
         return low;
     }
 
     /// <summary>Returns, for each outcome, whether its state and queue match the condition.</summary>
-    public bool[] Choose(OutcomeRef[] ends, JobCondition condition) => node.Host.Read(engine => Array.ConvertAll(
-        ends,
-        end => end.State != RunState.None
-            && condition.IsOfState(end.State)
-            && condition.IsOfQueue(end.Queue, engine)));
+    public bool[] MatchOutcomes(OutcomeRef[] outcomes, JobCondition condition) => node.Host.Read(engine => Array.ConvertAll(
+        outcomes,
+        outcome => outcome.State != RunState.None
+            && condition.MatchesState(outcome.State)
+            && condition.MatchesQueue(outcome.QueueNumber, engine)));
 }

@@ -9,56 +9,56 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal static class IdPrefixSearch
 {
-    private const int DigitsOfTime = 12;
-    private const int DigitsMin = 8;
+    private const int TimestampHexDigits = 12;
+    private const int MinTimestampDigits = 8;
 
     // Job sequence numbers have 48 bits.
-    private const long SeqEnd = 1L << 48;
+    private const long SeqUpperBound = 1L << 48;
 
     // Allows for client clock skew, and for a delay between generating the ID and submitting the job.
-    private const long ToleranceMs = 600_000;
+    private const long ClockSkewToleranceMs = 600_000;
 
     /// <summary>Extracts the timestamp from an ID prefix, in Unix milliseconds.</summary>
-    /// <param name="beginning">The ID prefix.</param>
+    /// <param name="prefix">The ID prefix.</param>
     /// <param name="fromMs">The earliest time that the prefix can represent.</param>
     /// <param name="toMs">The latest such time.</param>
     /// <returns>False if the prefix contains no timestamp, or too few digits of it.</returns>
-    public static bool TryRead(string beginning, out long fromMs, out long toMs)
+    public static bool TryParseTimeRange(string prefix, out long fromMs, out long toMs)
     {
-        var digits = beginning.Replace("-", "", StringComparison.Ordinal);
-        digits = digits[..Math.Min(digits.Length, DigitsOfTime)];
+        var digits = prefix.Replace("-", "", StringComparison.Ordinal);
+        digits = digits[..Math.Min(digits.Length, TimestampHexDigits)];
         var isRead = long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out fromMs);
-        var missing = 4 * (DigitsOfTime - digits.Length);
+        var missing = 4 * (TimestampHexDigits - digits.Length);
         (fromMs, toMs) = (fromMs << missing, ((fromMs + 1) << missing) - 1);
-        return isRead && digits.Length >= DigitsMin;
+        return isRead && digits.Length >= MinTimestampDigits;
     }
 
     /// <summary>Narrows an ID prefix search to the time range encoded in the prefix.</summary>
-    public static async Task NarrowAsync(Replica node, JobCondition condition, long epochUnixMs)
+    public static async Task NarrowConditionAsync(Replica node, JobCondition condition, long epochUnixMs)
     {
         // Narrow the search only for UUIDv7 prefixes. Other IDs, such as "20261222-report", decode to an implausible
         // time.
-        if (!TryRead(condition.IdPrefix, out var fromMs, out var toMs)
-            || fromMs < epochUnixMs || fromMs > epochUnixMs + node.Runtime.NowMs + ToleranceMs)
+        if (!TryParseTimeRange(condition.IdPrefix, out var fromMs, out var toMs)
+            || fromMs < epochUnixMs || fromMs > epochUnixMs + node.Runtime.NowMs + ClockSkewToleranceMs)
         {
             return;
         }
 
-        (fromMs, toMs) = (fromMs - epochUnixMs - ToleranceMs, toMs - epochUnixMs + ToleranceMs);
-        condition.EndedSinceMs = Math.Max(condition.SinceMs, fromMs);
-        condition.FirstSeq = await FindAsync(node, fromMs);
-        condition.LastSeq = Math.Min(condition.LastSeq, await FindAsync(node, toMs));
+        (fromMs, toMs) = (fromMs - epochUnixMs - ClockSkewToleranceMs, toMs - epochUnixMs + ClockSkewToleranceMs);
+        condition.MinFinishedMs = Math.Max(condition.SinceMs, fromMs);
+        condition.MinJobSeq = await FindFirstSeqSinceAsync(node, fromMs);
+        condition.MaxJobSeq = Math.Min(condition.MaxJobSeq, await FindFirstSeqSinceAsync(node, toMs));
     }
 
     /// <summary>The sequence number of the first unfinished job submitted at or after this time.</summary>
-    private static async Task<long> FindAsync(Replica node, long submittedMs)
+    private static async Task<long> FindFirstSeqSinceAsync(Replica node, long submittedMs)
     {
-        var (low, high) = (0L, SeqEnd);
+        var (low, high) = (0L, SeqUpperBound);
         while (low < high)
         {
             var middle = low + ((high - low) / 2);
-            var seq = node.Host.Read(engine => engine.Runs.NextLive(middle));
-            var job = seq == 0 ? default : (await node.Readers.ReadJobsAsync([seq]))[0];
+            var seq = node.Host.Read(engine => engine.Runs.FindNextLiveSeq(middle));
+            var job = seq == 0 ? default : (await node.RecordReader.ReadJobsAsync([seq]))[0];
             if (seq == 0 || job.SubmittedMs >= submittedMs)
             {
                 high = middle;
@@ -69,6 +69,6 @@ internal static class IdPrefixSearch
             }
         }
 
-        return node.Host.Read(engine => engine.Runs.NextLive(low)) is > 0 and var found ? found : SeqEnd;
+        return node.Host.Read(engine => engine.Runs.FindNextLiveSeq(low)) is > 0 and var found ? found : SeqUpperBound;
     }
 }

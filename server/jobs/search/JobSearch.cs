@@ -13,108 +13,108 @@ internal sealed class JobSearch
     private readonly Replica _node;
     private readonly JobCondition _condition;
     private readonly IRunList? _live;
-    private readonly IRunList? _ended;
-    private readonly List<ListedRun> _listed = [];
-    private readonly Dictionary<uint, string> _workers = [];
+    private readonly IRunList? _finishedList;
+    private readonly List<ListedRun> _candidateRuns = [];
+    private readonly Dictionary<uint, string> _workerNameBySession = [];
 
     /// <param name="node">The node.</param>
     /// <param name="condition">Selects the jobs.</param>
-    /// <param name="place">The cursor to start from.</param>
+    /// <param name="cursor">The cursor to start from.</param>
     /// <param name="isOldestFirst">
     /// Whether failed and dead jobs are listed oldest first. Searches for other jobs have a fixed order.
     /// </param>
-    public JobSearch(Replica node, JobCondition condition, SearchCursor place, bool isOldestFirst = false)
+    public JobSearch(Replica node, JobCondition condition, SearchCursor cursor, bool isOldestFirst = false)
     {
         (_node, _condition) = (node, condition);
-        var newestEnd = FindNewestEnd();
-        _live = !condition.HasLive ? null
-            : condition is { Batch: not null, OnlyLiveState: RunState.Leased }
-                ? new StateList(node, condition, RunState.Leased)
-            : condition.Batch is not null ? new BatchJobList(node.Host, condition, isLive: true)
-            : condition.NeedsFailure ? new FailedList(node.Host, condition, isOldestFirst)
-            : newestEnd is not null ? new ScheduleRunList(node.Host, condition)
-            : condition.OnlyLiveState is { } state ? new StateList(node, condition, state)
+        var newestOutcome = FindNewestScheduleOutcome();
+        _live = !condition.IncludesUnfinished ? null
+            : condition is { BatchId: not null, SingleUnfinishedState: RunState.Leased }
+                ? new SingleStateList(node, condition, RunState.Leased)
+            : condition.BatchId is not null ? new BatchJobList(node.Host, condition, isLive: true)
+            : condition.RequiresFailedAttempt ? new RetryingJobList(node.Host, condition, isOldestFirst)
+            : newestOutcome is not null ? new ScheduleRunList(node.Host, condition)
+            : condition.SingleUnfinishedState is { } state ? new SingleStateList(node, condition, state)
             : new UnfinishedList(node.Host, condition);
         var pages = new HistoryPages(node);
-        _ended = !condition.HasEnded ? null
-            : condition.Batch is not null ? new BatchJobList(node.Host, condition, isLive: false)
-            : condition.IsOfDead ? new DeadList(node, pages, condition, isOldestFirst)
-            : newestEnd is { } newest && ScheduleOutcomeList.CanContinue(place)
+        _finishedList = !condition.IncludesFinished ? null
+            : condition.BatchId is not null ? new BatchJobList(node.Host, condition, isLive: false)
+            : condition.FinishedMustBeDead ? new DeadList(node, pages, condition, isOldestFirst)
+            : newestOutcome is { } newest && ScheduleOutcomeList.CanResumeFrom(cursor)
                 ? new ScheduleOutcomeList(pages, condition, newest)
             : new FinishedList(pages, condition);
-        Place = place;
+        Cursor = cursor;
     }
 
     /// <summary>The cursor to resume from; null when the search is complete.</summary>
-    public SearchCursor? Place { get; private set; }
+    public SearchCursor? Cursor { get; private set; }
 
     /// <summary>
     /// The finish time that the search has scanned back to; null while it is still scanning unfinished jobs.
     /// </summary>
-    public long? ReachedMs { get; private set; }
+    public long? ScannedBackToMs { get; private set; }
 
     /// <summary>The number of jobs scanned so far.</summary>
-    public int LookedAt { get; private set; }
+    public int ScannedCount { get; private set; }
 
     /// <summary>Scans the next jobs and returns the matches.</summary>
-    /// <param name="runsMax">The maximum number of jobs to scan.</param>
-    public async Task<List<FoundJob>> NextAsync(int runsMax)
+    /// <param name="maxRuns">The maximum number of jobs to scan.</param>
+    public async Task<List<FoundJob>> FindNextMatchesAsync(int maxRuns)
     {
-        var place = Place ?? throw new InvalidOperationException("The search has ended.");
-        if ((place.List == 0 ? _live : _ended) is not { } list)
+        var cursor = Cursor ?? throw new InvalidOperationException("The search has ended.");
+        if ((cursor.ListIndex == 0 ? _live : _finishedList) is not { } list)
         {
-            Place = AfterList(place.List);
+            Cursor = GetNextListCursor(cursor.ListIndex);
             return [];
         }
 
-        _listed.Clear();
-        var next = await list.NextAsync(place, runsMax, _listed);
-        LookedAt += _listed.Count;
-        var found = await (place.List == 0 ? LookAtLiveAsync() : LookAtEndedAsync());
-        if (place.List == 1)
+        _candidateRuns.Clear();
+        var next = await list.ListNextRunsAsync(cursor, maxRuns, _candidateRuns);
+        ScannedCount += _candidateRuns.Count;
+        var found = await (cursor.ListIndex == 0 ? ReadUnfinishedJobsAsync() : ReadFinishedJobsAsync());
+        if (cursor.ListIndex == 1)
         {
-            ReachedMs = found.Count > 0 ? found[^1].AtMs : next?.Second ?? ReachedMs;
+            ScannedBackToMs = found.Count > 0 ? found[^1].FinishedOrFailedMs : next?.SecondaryPosition ?? ScannedBackToMs;
         }
 
-        var isPast = found.Count > 0 && list.IsPast(found[^1].AtMs);
-        Place = isPast ? AfterList(place.List) : next ?? AfterList(place.List);
+        var isPast = found.Count > 0 && list.IsPastTimeRange(found[^1].FinishedOrFailedMs);
+        Cursor = isPast ? GetNextListCursor(cursor.ListIndex) : next ?? GetNextListCursor(cursor.ListIndex);
 
         found.RemoveAll(job => !_condition.Matches(in job));
-        if (_condition.IsWithoutCommands)
+        if (_condition.ExcludesCommandJobs)
         {
-            _node.Host.Locked(engine => found.RemoveAll(job => engine.Batches.MayStartCommand(job.Job.Seq)));
+            _node.Host.RunLocked(engine => found.RemoveAll(job => engine.Batches.CanRunStartCommandJob(job.Job.Seq)));
         }
 
-        if (_condition.NeedsPrefetchState)
+        if (_condition.FiltersByPrefetchState)
         {
-            found.RemoveAll(job => !_condition.IsOfLease(PrefetchedJobs.Contains(_node, job.Run)));
+            found.RemoveAll(job => !_condition.MatchesPrefetchState(PrefetchedJobs.IsPrefetched(_node, job.UnfinishedRun)));
         }
 
-        if (_condition.IsOfBlocking)
+        if (_condition.OnlyKeyBlockingJobs)
         {
-            _node.Host.Locked(engine => found.RemoveAll(job => !engine.Queues.IsBlocking(job.Job.Seq)));
+            _node.Host.RunLocked(engine => found.RemoveAll(job => !engine.Queues.IsRunBlockingKey(job.Job.Seq)));
         }
 
-        return _condition.Worker.Length == 0 ? found : await OfWorkerAsync(found);
+        return _condition.WorkerName.Length == 0 ? found : await FilterByWorkerAsync(found);
     }
 
     /// <summary>The name of a session's worker, cached per search.</summary>
-    public async ValueTask<string> WorkerNameAsync(uint session)
+    public async ValueTask<string> GetWorkerNameAsync(uint session)
     {
-        if (!_workers.TryGetValue(session, out var name))
+        if (!_workerNameBySession.TryGetValue(session, out var name))
         {
-            _workers[session] = name = await JobLookup.WorkerNameAsync(_node, session);
+            _workerNameBySession[session] = name = await JobLookup.GetWorkerNameAsync(_node, session);
         }
 
         return name;
     }
 
-    private async Task<List<FoundJob>> OfWorkerAsync(List<FoundJob> jobs)
+    private async Task<List<FoundJob>> FilterByWorkerAsync(List<FoundJob> jobs)
     {
         var found = new List<FoundJob>();
         foreach (var job in jobs)
         {
-            if (await WorkerNameAsync(job.Session) == _condition.Worker)
+            if (await GetWorkerNameAsync(job.WorkerSession) == _condition.WorkerName)
             {
                 found.Add(job);
             }
@@ -124,69 +124,69 @@ internal sealed class JobSearch
     }
 
     /// <summary>Rewinds the cursor to just after this job, so later jobs are scanned again.</summary>
-    public void RevertTo(in FoundJob job)
+    public void RewindToAfter(in FoundJob job)
     {
-        Place = job.After ?? AfterList(job.IsLive ? 0 : 1);
-        ReachedMs = job.IsLive ? null : job.AtMs;
+        Cursor = job.NextCursor ?? GetNextListCursor(job.IsUnfinished ? 0 : 1);
+        ScannedBackToMs = job.IsUnfinished ? null : job.FinishedOrFailedMs;
     }
 
-    private SearchCursor? AfterList(int list) => list == 0 && _ended is not null ? new SearchCursor(1) : null;
+    private SearchCursor? GetNextListCursor(int list) => list == 0 && _finishedList is not null ? new SearchCursor(1) : null;
 
     // Returns the sequence number of the schedule's newest outcome; null if the filter has no schedule or the schedule
     // was deleted. A deleted schedule's jobs are found by scanning for its name instead.
-    private long? FindNewestEnd() => _condition.Schedule.Length == 0 ? null : _node.Host.Read(engine =>
-        engine.Schedules.Find(_condition.Namespace, Encoding.UTF8.GetBytes(_condition.Schedule)) is { } schedule
-            ? engine.Schedules.NewestOutcomeOf(schedule.Seq)
+    private long? FindNewestScheduleOutcome() => _condition.ScheduleName.Length == 0 ? null : _node.Host.Read(engine =>
+        engine.Schedules.Find(_condition.NamespaceId, Encoding.UTF8.GetBytes(_condition.ScheduleName)) is { } schedule
+            ? engine.Schedules.GetNewestOutcomeNumber(schedule.Seq)
             : (long?)null);
 
-    private async Task<List<FoundJob>> LookAtLiveAsync()
+    private async Task<List<FoundJob>> ReadUnfinishedJobsAsync()
     {
-        var jobs = await ReadJobsAsync(_listed);
-        var runs = _node.Host.Read(engine => Array.ConvertAll(jobs, job => engine.Runs.ViewOf(in job)));
+        var jobs = await ReadJobsAsync(_candidateRuns);
+        var runs = _node.Host.Read(engine => Array.ConvertAll(jobs, job => engine.Runs.GetView(in job)));
         var found = new List<FoundJob>(jobs.Length);
         for (var i = 0; i < jobs.Length; i++)
         {
             // A job that has finished in the meantime is listed with the finished jobs.
             if (runs[i].State != RunState.None)
             {
-                var failure = runs[i].FailedMs > 0 ? await ReadFailureAsync(runs[i].LastAttempt) : default;
-                found.Add(new FoundJob(jobs[i], runs[i], default, failure, _listed[i].After));
+                var failure = runs[i].FailedAtMs > 0 ? await ReadLastFailureAsync(runs[i].LastAttemptToken) : default;
+                found.Add(new FoundJob(jobs[i], runs[i], default, failure, _candidateRuns[i].NextCursor));
             }
         }
 
         return found;
     }
 
-    private async Task<List<FoundJob>> LookAtEndedAsync()
+    private async Task<List<FoundJob>> ReadFinishedJobsAsync()
     {
         // Read the engine first, then the store. Otherwise a job that finishes again in between would show its old
         // outcome.
-        ListedRun[] listed = _node.Host.Read(engine => _listed.Where(run => !engine.Runs.IsLive(run.Seq)).ToArray());
-        var ends = listed.Length == 0
+        ListedRun[] listed = _node.Host.Read(engine => _candidateRuns.Where(run => !engine.Runs.IsLive(run.Seq)).ToArray());
+        var outcomes = listed.Length == 0
             ? []
-            : await _node.Readers.ReadOutcomesAsync(Array.ConvertAll(listed, static run => run.Seq));
+            : await _node.RecordReader.ReadOutcomesAsync(Array.ConvertAll(listed, static run => run.Seq));
 
         // Skip stale entries: a requeued job may have a newer outcome.
-        var exist = _node.Host.Read(engine => Array.ConvertAll(ends, end => engine.History.Exists(in end)));
-        int[] seen = [.. Enumerable.Range(0, ends.Length).Where(
-            i => exist[i] && !ends[i].IsDeleted
-                && (listed[i].Number == 0 || ends[i].NumberInCluster == listed[i].Number))];
-        var jobs = await ReadJobsAsync([.. seen.Select(i => listed[i])]);
+        var exist = _node.Host.Read(engine => Array.ConvertAll(outcomes, end => engine.History.IsRetained(in end)));
+        int[] visibleIndexes = [.. Enumerable.Range(0, outcomes.Length).Where(
+            i => exist[i] && !outcomes[i].IsDeleted
+                && (listed[i].OutcomeNumber == 0 || outcomes[i].ClusterOutcomeSeq == listed[i].OutcomeNumber))];
+        var jobs = await ReadJobsAsync([.. visibleIndexes.Select(i => listed[i])]);
         return
         [
-            .. seen.Zip(jobs, (i, job) => new FoundJob(job, default, ends[i], default, listed[i].After))
+            .. visibleIndexes.Zip(jobs, (i, job) => new FoundJob(job, default, outcomes[i], default, listed[i].NextCursor))
                 .Where(static found => found.Job.Seq > 0),
         ];
     }
 
     private async Task<JobRecord[]> ReadJobsAsync(List<ListedRun> runs) =>
-        runs.Count == 0 ? [] : await _node.Readers.ReadJobsAsync([.. runs.Select(static run => run.Seq)]);
+        runs.Count == 0 ? [] : await _node.RecordReader.ReadJobsAsync([.. runs.Select(static run => run.Seq)]);
 
-    private async Task<AttemptRecord> ReadFailureAsync(FencingToken newest)
+    private async Task<AttemptRecord> ReadLastFailureAsync(FencingToken newest)
     {
-        await foreach (var attempt in _node.Readers.ReadAttemptsAsync(newest, ErrorFingerprinter.AttemptsLookedAt))
+        await foreach (var attempt in _node.RecordReader.ReadAttemptsAsync(newest, ErrorFingerprinter.MaxAttemptsScanned))
         {
-            if (ErrorFingerprinter.IsFailure(attempt.End))
+            if (ErrorFingerprinter.IsFailedOutcome(attempt.Outcome))
             {
                 return attempt;
             }

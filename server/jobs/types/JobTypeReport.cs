@@ -9,16 +9,16 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal static class JobTypeReport
 {
-    public const long WindowMsMin = 60_000;
-    public const long WindowMsDefault = 60 * WindowMsMin;
-    public const long WindowMsMax = 7 * 24 * WindowMsDefault;
+    public const long MinWindowMs = 60_000;
+    public const long DefaultWindowMs = 60 * MinWindowMs;
+    public const long MaxWindowMs = 7 * 24 * DefaultWindowMs;
 
     // Retrying jobs are read in this many steps of this many jobs.
-    private const int RetryingSteps = 10;
-    private const int RetryingPerStep = 100;
+    private const int MaxRetryingScanSteps = 10;
+    private const int RetryingJobsPerStep = 100;
 
     /// <summary>Selects the retrying jobs of a queue, or of all queues if the name is empty.</summary>
-    public static JobFilter RetryingIn(string queue) => new()
+    public static JobFilter CreateRetryingFilter(string queue) => new()
     {
         Queue = queue,
         Failed = true,
@@ -26,22 +26,22 @@ internal static class JobTypeReport
     };
 
     /// <param name="node">The node.</param>
-    /// <param name="condition">The condition for <see cref="RetryingIn"/>, which also selects the queues.</param>
+    /// <param name="condition">The condition for <see cref="CreateRetryingFilter"/>, which also selects the queues.</param>
     /// <param name="windowMs">The length of each window.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
-    public static async Task<GetJobTypeStatsResponse> ReadAsync(
+    public static async Task<GetJobTypeStatsResponse> ComputeStatsAsync(
         Replica node, JobCondition condition, long windowMs, long epochUnixMs)
     {
         var (queues, newest) = node.Host.Read(engine => (
-            condition.Queue != 0 ? [condition.Queue] : engine.Queues.InNamespace(condition.Namespace),
-            engine.History.LastOutcome));
+            condition.QueueId != 0 ? [condition.QueueId] : engine.Queues.ListNumbersInNamespace(condition.NamespaceId),
+            engine.History.LastOutcomeNumber));
         var sampler = new WindowSampler(node, [.. queues], epochUnixMs);
         var end = new HistoryPosition(node.Runtime.NowMs, newest + 1);
-        var middle = await sampler.FindAsync(end.TimeMs - windowMs);
-        var current = await sampler.ReadAsync(middle, end);
-        var previous = await sampler.ReadAsync(await sampler.FindAsync(middle.TimeMs - windowMs), middle);
+        var middle = await sampler.FindPositionAsync(end.TimeMs - windowMs);
+        var current = await sampler.SampleWindowAsync(middle, end);
+        var previous = await sampler.SampleWindowAsync(await sampler.FindPositionAsync(middle.TimeMs - windowMs), middle);
         var (retrying, isPartial) = await CountRetryingAsync(node, condition);
-        var (now, before) = (ByType(current.Jobs), ByType(previous.Jobs));
+        var (currentByType, previousByType) = (SummarizeByType(current.Jobs), SummarizeByType(previous.Jobs));
         return new GetJobTypeStatsResponse
         {
             Current = current.Window,
@@ -49,12 +49,12 @@ internal static class JobTypeReport
             IsRetryingPartial = isPartial,
             JobTypes =
             {
-                now.Keys.Union(before.Keys).Union(retrying.Keys)
+                currentByType.Keys.Union(previousByType.Keys).Union(retrying.Keys)
                     .Select(type => new JobTypeStats
                     {
                         Type = type,
-                        Current = now.GetValueOrDefault(type),
-                        Previous = before.GetValueOrDefault(type),
+                        Current = currentByType.GetValueOrDefault(type),
+                        Previous = previousByType.GetValueOrDefault(type),
                         Retrying = retrying.GetValueOrDefault(type),
                     })
                     .OrderByDescending(static type => type.Current?.Succeeded + type.Current?.Dead)
@@ -63,22 +63,22 @@ internal static class JobTypeReport
         };
     }
 
-    private static Dictionary<string, JobTypeWindow> ByType(SampledJob[] jobs) => jobs.GroupBy(static job => job.Type)
-        .ToDictionary(static type => type.Key, static type => JobTypeSummary.Of([.. type]));
+    private static Dictionary<string, JobTypeWindow> SummarizeByType(SampledJob[] jobs) => jobs.GroupBy(static job => job.Type)
+        .ToDictionary(static type => type.Key, static type => JobTypeSummary.Summarize([.. type]));
 
     private static async Task<(Dictionary<string, long> Counts, bool IsPartial)> CountRetryingAsync(
         Replica node, JobCondition condition)
     {
         var (search, counts) = (new JobSearch(node, condition, default), new Dictionary<string, long>());
-        for (var step = 0; step < RetryingSteps && search.Place is not null; step++)
+        for (var step = 0; step < MaxRetryingScanSteps && search.Cursor is not null; step++)
         {
-            foreach (var job in await search.NextAsync(RetryingPerStep))
+            foreach (var job in await search.FindNextMatchesAsync(RetryingJobsPerStep))
             {
                 var type = JobBody.Read(job.Job.Spec.Body).Type;
                 counts[type] = counts.GetValueOrDefault(type) + 1;
             }
         }
 
-        return (counts, search.Place is not null);
+        return (counts, search.Cursor is not null);
     }
 }

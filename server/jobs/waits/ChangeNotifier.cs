@@ -12,44 +12,44 @@ namespace Sched.Server.Jobs;
 internal sealed class ChangeNotifier
 {
     private readonly Replica _node;
-    private readonly Dictionary<long, Subscription> _runs = [];
-    private readonly Dictionary<long, Subscription> _batches = [];
-    private readonly Dictionary<long, Subscription> _leases = [];
+    private readonly Dictionary<long, Subscription> _subscriptionsByRun = [];
+    private readonly Dictionary<long, Subscription> _subscriptionsByBatch = [];
+    private readonly Dictionary<long, Subscription> _subscriptionsByLease = [];
 
     // Jobs that have not been submitted yet. The same ID in another namespace causes only a needless read.
-    private readonly Dictionary<string, Subscription> _ids = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Subscription> _subscriptionsByJobId = new(StringComparer.Ordinal);
 
     public ChangeNotifier(Replica node)
     {
         _node = node;
-        var entries = new Mailbox<AppliedEntry>(node.Scheduler, OnApplied);
+        var entries = new Mailbox<AppliedEntry>(node.Scheduler, OnEntryApplied);
         node.Host.Applied += applied =>
         {
-            if (applied.Effects.Changes is not null)
+            if (applied.Effects.StateChanges is not null)
             {
                 entries.Post(applied);
             }
         };
-        node.Runtime.ProgressReported += token => _leases.GetValueOrDefault(token.Value)?.Notify(isFinal: false);
+        node.Runtime.ProgressReported += token => _subscriptionsByLease.GetValueOrDefault(token.Value)?.Notify(isFinal: false);
         node.Runtime.TermEnded += NotifyAll;
     }
 
-    public Subscription SubscribeToRun(long seq) => Subscribe(_runs, seq);
+    public Subscription SubscribeToRun(long seq) => Subscribe(_subscriptionsByRun, seq);
 
-    public Subscription SubscribeToBatch(long number) => Subscribe(_batches, number);
+    public Subscription SubscribeToBatch(long number) => Subscribe(_subscriptionsByBatch, number);
 
     /// <summary>Subscribes to the creation of a job. A generated ID contains the number of its run.</summary>
     public Subscription SubscribeToSubmit(string id) =>
-        JobIds.TryGetSeq(Encoding.UTF8.GetBytes(id), out var seq) ? SubscribeToRun(seq) : Subscribe(_ids, id);
+        JobIds.TryGetSeq(Encoding.UTF8.GetBytes(id), out var seq) ? SubscribeToRun(seq) : Subscribe(_subscriptionsByJobId, id);
 
     /// <summary>Makes progress reports for this lease, instead of an earlier one, count as changes of a run.</summary>
-    public void FollowProgress(Subscription run, FencingToken lease)
+    public void TrackLeaseProgress(Subscription run, FencingToken lease)
     {
-        _leases.Remove(run.Lease.Value);
-        run.Lease = lease;
+        _subscriptionsByLease.Remove(run.ProgressLeaseToken.Value);
+        run.ProgressLeaseToken = lease;
         if (!lease.IsNone)
         {
-            _leases[lease.Value] = run;
+            _subscriptionsByLease[lease.Value] = run;
         }
     }
 
@@ -61,8 +61,8 @@ internal sealed class ChangeNotifier
             table[key] = subscription = new Subscription(unused =>
             {
                 table.Remove(key);
-                FollowProgress(unused, FencingToken.None);
-                _node.Host.ReportsChanges = _runs.Count + _batches.Count + _ids.Count > 0;
+                TrackLeaseProgress(unused, FencingToken.None);
+                _node.Host.ReportsChanges = _subscriptionsByRun.Count + _subscriptionsByBatch.Count + _subscriptionsByJobId.Count > 0;
             });
         }
 
@@ -70,47 +70,47 @@ internal sealed class ChangeNotifier
         return subscription.AddSubscriber();
     }
 
-    private void OnApplied(AppliedEntry applied)
+    private void OnEntryApplied(AppliedEntry applied)
     {
-        foreach (var change in applied.Effects.Changes!)
+        foreach (var change in applied.Effects.StateChanges!)
         {
-            (change.IsBatch ? _batches : _runs).GetValueOrDefault(change.Number)?.Notify(change.IsFinal);
+            (change.IsBatch ? _subscriptionsByBatch : _subscriptionsByRun).GetValueOrDefault(change.RunOrBatchSeq)?.Notify(change.IsFinal);
         }
 
-        if (applied.Effects.Changes.Exists(static change => change is { IsBatch: false, Number: StateChange.AnyRun }))
+        if (applied.Effects.StateChanges.Exists(static change => change is { IsBatch: false, RunOrBatchSeq: StateChange.AnyRunSeq }))
         {
-            Array.ForEach([.. _runs.Values], static run => run.Notify(isFinal: false));
+            Array.ForEach([.. _subscriptionsByRun.Values], static run => run.Notify(isFinal: false));
         }
 
         // Plain runs are leased without a row, so the engine reports no change for them.
-        foreach (var block in applied.Effects.Granted)
+        foreach (var block in applied.Effects.GrantedLeases)
         {
             foreach (var run in block.Runs)
             {
-                _runs.GetValueOrDefault(run.Seq)?.Notify(isFinal: false);
+                _subscriptionsByRun.GetValueOrDefault(run.Seq)?.Notify(isFinal: false);
             }
         }
 
-        if (_ids.Count > 0)
+        if (_subscriptionsByJobId.Count > 0)
         {
-            foreach (var id in applied.Entry.Commands.SelectMany(SubmittedIdsOf))
+            foreach (var id in applied.Entry.Commands.SelectMany(GetSubmittedJobIds))
             {
-                _ids.GetValueOrDefault(Encoding.UTF8.GetString(id.Span))?.Notify(isFinal: false);
+                _subscriptionsByJobId.GetValueOrDefault(Encoding.UTF8.GetString(id.Span))?.Notify(isFinal: false);
             }
         }
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> SubmittedIdsOf(Command command) => command switch
+    private static IEnumerable<ReadOnlyMemory<byte>> GetSubmittedJobIds(Command command) => command switch
     {
         SubmitJobs submit => submit.Jobs.Select(static job => job.Id),
         SubmitBlock { Jobs: var jobs } =>
-            Enumerable.Range(0, jobs.Count).Select(i => new ReadOnlyMemory<byte>(jobs.IdAt(i))),
+            Enumerable.Range(0, jobs.Count).Select(i => new ReadOnlyMemory<byte>(jobs.GetJobId(i))),
         _ => [],
     };
 
     private void NotifyAll()
     {
-        foreach (var subscription in _runs.Values.Concat(_batches.Values).Concat(_ids.Values))
+        foreach (var subscription in _subscriptionsByRun.Values.Concat(_subscriptionsByBatch.Values).Concat(_subscriptionsByJobId.Values))
         {
             subscription.Notify(isFinal: true);
         }

@@ -10,11 +10,11 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal static class StoredResult
 {
-    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> result) =>
-        result[..Math.Min(result.Length, Limits.ResultBytesMax + 1)];
+    public static ReadOnlyMemory<byte> Encode(ReadOnlyMemory<byte> result) =>
+        result[..Math.Min(result.Length, Limits.MaxResultBytes + 1)];
 
     /// <summary>Returns the result for clients. Truncation does not split a UTF-8 character.</summary>
-    public static (ByteString Result, bool IsTruncated) Read(ReadOnlyMemory<byte> stored) => (
-        UnsafeByteOperations.UnsafeWrap(Utf8Text.Cut(stored, Limits.ResultBytesMax)),
-        stored.Length > Limits.ResultBytesMax);
+    public static (ByteString Result, bool IsTruncated) Decode(ReadOnlyMemory<byte> stored) => (
+        UnsafeByteOperations.UnsafeWrap(Utf8Text.Cut(stored, Limits.MaxResultBytes)),
+        stored.Length > Limits.MaxResultBytes);
 }

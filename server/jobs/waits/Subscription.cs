@@ -6,42 +6,42 @@ namespace Sched.Server.Jobs;
 /// <param name="remove">Called when the last subscriber has left.</param>
 internal sealed class Subscription(Action<Subscription> remove) : IDisposable
 {
-    private TaskCompletionSource? _changed;
-    private TaskCompletionSource? _finished;
-    private int _subscribers;
+    private TaskCompletionSource? _changeSignal;
+    private TaskCompletionSource? _finishSignal;
+    private int _subscriberCount;
 
     /// <summary>The lease whose progress reports count as changes. Set by <see cref="ChangeNotifier"/>.</summary>
-    public FencingToken Lease { get; set; }
+    public FencingToken ProgressLeaseToken { get; set; }
 
     /// <summary>Completes at the next notification.</summary>
-    public Task NextChangeAsync() => (_changed ??= new TaskCompletionSource()).Task;
+    public Task WaitForChangeAsync() => (_changeSignal ??= new TaskCompletionSource()).Task;
 
     /// <summary>Completes when the job or batch next reaches a final state, or this node stops leading.</summary>
-    public Task NextFinishAsync() => (_finished ??= new TaskCompletionSource()).Task;
+    public Task WaitForFinishAsync() => (_finishSignal ??= new TaskCompletionSource()).Task;
 
     public Subscription AddSubscriber()
     {
-        _subscribers++;
+        _subscriberCount++;
         return this;
     }
 
     public void Notify(bool isFinal)
     {
-        Complete(ref _changed);
+        CompleteSignal(ref _changeSignal);
         if (isFinal)
         {
-            Complete(ref _finished);
+            CompleteSignal(ref _finishSignal);
         }
     }
 
     public void Dispose()
     {
-        if (--_subscribers == 0)
+        if (--_subscriberCount == 0)
         {
             remove(this);
         }
     }
 
-    private static void Complete(ref TaskCompletionSource? signal) =>
+    private static void CompleteSignal(ref TaskCompletionSource? signal) =>
         Interlocked.Exchange(ref signal, null)?.SetResult();
 }

@@ -13,26 +13,26 @@ namespace Sched.Server.Jobs;
 internal sealed class WaitLoop(Replica node, CancellationToken token)
 {
     // The minimum time between two updates of a stream, other than the final update. A batch may change in every entry.
-    private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MinUpdateInterval = TimeSpan.FromMilliseconds(100);
 
     // How often a quiet stream confirms that this node still leads.
-    private static readonly TimeSpan BarrierInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LeadershipCheckInterval = TimeSpan.FromSeconds(30);
 
-    private readonly long _startedAt = node.WaitTime.GetTimestamp();
-    private bool _needsBarrier = true;
+    private readonly long _startTimestamp = node.WaitTimeProvider.GetTimestamp();
+    private bool _needsReadBarrier = true;
     private bool _hasTimedOut;
 
-    public static bool IsFinal(IMessage message) => message
+    public static bool IsInFinalState(IMessage message) => message
         is Job { State: > JobState.Leased } or Batch { State: BatchState.Done or BatchState.BatchCancelled };
 
     /// <summary>Makes sure that the next read is not stale.</summary>
     /// <exception cref="Engine.Applier.NotLeaderException">This node is no longer the leader.</exception>
-    public async Task SyncAsync()
+    public async Task EnsureFreshReadAsync()
     {
-        if (_needsBarrier || !node.IsLeading)
+        if (_needsReadBarrier || !node.IsLeading)
         {
-            await node.Runtime.BarrierAsync(token);
-            _needsBarrier = false;
+            await node.Runtime.ReadBarrierAsync(token);
+            _needsReadBarrier = false;
         }
     }
 
@@ -41,20 +41,20 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
     /// <param name="read">Reads the value.</param>
     /// <param name="isDone">Whether the value ends the wait.</param>
     /// <param name="wait">The time limit, counted from the start of the request.</param>
-    public async Task<T> UntilAsync<T>(Func<Task> next, Func<Task<T>> read, Func<T, bool> isDone, TimeSpan wait)
+    public async Task<T> ReadUntilAsync<T>(Func<Task> next, Func<Task<T>> read, Func<T, bool> isDone, TimeSpan wait)
     {
         while (true)
         {
             var notified = next();
-            await SyncAsync();
+            await EnsureFreshReadAsync();
             var value = await read();
-            var left = wait - node.WaitTime.GetElapsedTime(_startedAt);
-            if (isDone(value) || _hasTimedOut || left <= TimeSpan.Zero)
+            var remaining = wait - node.WaitTimeProvider.GetElapsedTime(_startTimestamp);
+            if (isDone(value) || _hasTimedOut || remaining <= TimeSpan.Zero)
             {
                 return value;
             }
 
-            _needsBarrier = _hasTimedOut = !await CompletesAsync(notified, left);
+            _needsReadBarrier = _hasTimedOut = !await CompletesWithinAsync(notified, remaining);
         }
     }
 
@@ -66,41 +66,41 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
     /// <param name="read">Reads the value.</param>
     /// <param name="keyOf">Selects the fields whose change is worth an update.</param>
     /// <param name="stream">Receives the updates.</param>
-    public async Task StreamAsync<T>(
+    public async Task StreamUpdatesAsync<T>(
         Subscription subscription, Func<Task<T>> read, Func<T, object> keyOf, IServerStreamWriter<T> stream)
         where T : IMessage
     {
-        object? sent = null;
+        object? lastSentKey = null;
         while (true)
         {
-            var (changed, finished) = (subscription.NextChangeAsync(), subscription.NextFinishAsync());
-            await SyncAsync();
+            var (changed, finished) = (subscription.WaitForChangeAsync(), subscription.WaitForFinishAsync());
+            await EnsureFreshReadAsync();
             if (await SendAsync())
             {
                 return;
             }
 
-            await CompletesAsync(finished, UpdateInterval);
-            _needsBarrier = !await CompletesAsync(changed, BarrierInterval);
+            await CompletesWithinAsync(finished, MinUpdateInterval);
+            _needsReadBarrier = !await CompletesWithinAsync(changed, LeadershipCheckInterval);
         }
 
         // A method of its own, so that a waiting stream does not keep the value in memory.
         async Task<bool> SendAsync()
         {
             var value = await read();
-            if (keyOf(value) is var key && !key.Equals(sent))
+            if (keyOf(value) is var key && !key.Equals(lastSentKey))
             {
-                sent = key;
+                lastSentKey = key;
                 await stream.WriteAsync(value, CancellationToken.None);
             }
 
-            return IsFinal(value);
+            return IsInFinalState(value);
         }
     }
 
-    private async Task<bool> CompletesAsync(Task notified, TimeSpan timeout)
+    private async Task<bool> CompletesWithinAsync(Task notified, TimeSpan timeout)
     {
-        await notified.WaitAsync(timeout, node.WaitTime, token)
+        await notified.WaitAsync(timeout, node.WaitTimeProvider, token)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         token.ThrowIfCancellationRequested();
         return notified.IsCompleted;

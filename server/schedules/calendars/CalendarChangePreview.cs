@@ -14,62 +14,62 @@ namespace Sched.Server.Schedules;
 internal sealed class CalendarChangePreview(
     BusinessCalendar before, BusinessCalendar after, ZoneData zones, long nowUnixMs)
 {
-    public const int SchedulesMax = 1_000;
+    public const int MaxPreviewedSchedules = 1_000;
 
-    private const int ChangesMax = 100;
+    private const int MaxReportedChanges = 100;
     private const long DayMs = 86_400_000;
-    private const long HorizonMs = 731 * DayMs;
+    private const long LookaheadMs = 731 * DayMs;
 
-    private readonly StepBudget _budget = new(ScheduleTimesValidator.StepsMax);
+    private readonly StepBudget _stepBudget = new(ScheduleTimesValidator.MaxCalendarSteps);
 
     /// <param name="schedules">Each schedule's revision, and the Unix time up to which it has fired.</param>
     /// <param name="into">Receives the changes.</param>
-    public void AddTo(IEnumerable<(JobRecord Revision, long FiredUnixMs)> schedules, PutCalendarResponse into)
+    public void AddChangesToResponse(IEnumerable<(JobRecord Revision, long FiredUnixMs)> schedules, PutCalendarResponse into)
     {
         var changes = new List<OccurrenceChange>();
         try
         {
             foreach (var (revision, firedUnixMs) in schedules)
             {
-                changes.AddRange(ChangesOf(revision, firedUnixMs).Take(ChangesMax + 1));
+                changes.AddRange(FindOccurrenceChanges(revision, firedUnixMs).Take(MaxReportedChanges + 1));
             }
         }
-        catch (CalendarException) when (_budget.Left == 0)
+        catch (CalendarException) when (_stepBudget.RemainingSteps == 0)
         {
             into.IsPartial = true;
         }
 
-        into.IsPartial |= changes.Count > ChangesMax;
+        into.IsPartial |= changes.Count > MaxReportedChanges;
         into.Changes.Add(changes.OrderBy(static change => change.ScheduledFireTime)
-            .ThenBy(static change => change.Schedule, StringComparer.Ordinal).Take(ChangesMax));
+            .ThenBy(static change => change.Schedule, StringComparer.Ordinal).Take(MaxReportedChanges));
     }
 
-    private IEnumerable<OccurrenceChange> ChangesOf(JobRecord revision, long firedUnixMs)
+    private IEnumerable<OccurrenceChange> FindOccurrenceChanges(JobRecord revision, long firedUnixMs)
     {
-        var stored = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
-        var moves = revision.Template.Rules.MovesOccurrences;
+        var stored = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
+        var movesOccurrences = revision.ScheduleTemplate.Policy.MovesOccurrences;
         var (plain, old, changed) = (Compile(null), Compile(before), Compile(after));
-        for (var ms = moves ? firedUnixMs : nowUnixMs;
-            plain.TryNext(ms, out ms) && ms < nowUnixMs + HorizonMs;
-            ms = Math.Max(ms, plain.InstantOfLocalMs((plain.DayOf(ms) + 1) * DayMs) - 1))
+        for (var ms = movesOccurrences ? firedUnixMs : nowUnixMs;
+            plain.TryGetNext(ms, out ms) && ms < nowUnixMs + LookaheadMs;
+            ms = Math.Max(ms, plain.LocalToUnixMs((plain.GetLocalDay(ms) + 1) * DayMs) - 1))
         {
-            var (wasMs, isMs) = (TimeOf(old, before, ms), TimeOf(changed, after, ms));
-            if (wasMs != isMs)
+            var (oldMs, newMs) = (TimeOf(old, before, ms), TimeOf(changed, after, ms));
+            if (oldMs != newMs)
             {
                 yield return new OccurrenceChange
                 {
                     Schedule = Encoding.UTF8.GetString(revision.Id.Span),
                     ScheduledFireTime = Times.FromUnixMs(ms),
-                    Before = wasMs is null ? null : Times.FromUnixMs(wasMs.Value),
-                    After = isMs is null ? null : Times.FromUnixMs(isMs.Value),
+                    Before = oldMs is null ? null : Times.FromUnixMs(oldMs.Value),
+                    After = newMs is null ? null : Times.FromUnixMs(newMs.Value),
                 };
             }
         }
 
         CompiledSchedule Compile(BusinessCalendar? calendar) =>
-            ScheduleTimesReader.Read(stored, zones, _budget, calendar);
+            ScheduleTimesCompiler.Compile(stored, zones, _stepBudget, calendar);
 
         long? TimeOf(CompiledSchedule times, BusinessCalendar calendar, long ms) =>
-            moves || calendar.IsBusinessDay(times.DayOf(ms)) ? times.MovedTo(ms) : null;
+            movesOccurrences || calendar.IsBusinessDay(times.GetLocalDay(ms)) ? times.GetMovedTimeMs(ms) : null;
     }
 }

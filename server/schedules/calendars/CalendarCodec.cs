@@ -12,11 +12,11 @@ internal static class CalendarCodec
 {
     /// <summary>Validates a calendar and normalizes it, so that equal calendars are stored as equal bytes.</summary>
     /// <exception cref="Grpc.Core.RpcException">A field is invalid.</exception>
-    public static PutCalendar Read(string space, CalendarSpec? calendar)
+    public static PutCalendar ToPutCommand(string space, CalendarSpec? calendar)
     {
         calendar ??= new CalendarSpec();
-        ApiErrors.ThrowIf(ScheduleRequests.NameError("calendar.name", calendar.Name)
-            | FieldValidator.Note("calendar.description", calendar.Description));
+        ApiErrors.ThrowIf(ScheduleRequestConverter.ValidateName("calendar.name", calendar.Name)
+            | FieldValidator.ValidateNote("calendar.description", calendar.Description));
         try
         {
             var stored = new CalendarSpec
@@ -25,12 +25,12 @@ internal static class CalendarCodec
                 Weekend = { BusinessCalendar.NormalizeWeekend(calendar.Weekend) },
                 Description = calendar.Description,
             };
-            ApiErrors.ThrowIf(stored.CalculateSize() is > Limits.CalendarBytesMax and var bytes
+            ApiErrors.ThrowIf(stored.CalculateSize() is > Limits.MaxCalendarBytes and var bytes
                 ? ApiErrors.InvalidField(
                     "calendar.dates",
-                    $"the calendar has {bytes} bytes, and the limit is {Limits.CalendarBytesMax}. Remove past dates.")
+                    $"the calendar has {bytes} bytes, and the limit is {Limits.MaxCalendarBytes}. Remove past dates.")
                 : null);
-            var lastDay = Compile(stored).LastDay;
+            var lastDay = Compile(stored).LastHolidayDay;
             ApiErrors.ThrowIf(lastDay < 0
                 ? ApiErrors.InvalidField(
                     "calendar.dates", $"the last date, {stored.Dates[^1]}, is before 1970. Add current dates.")
@@ -44,27 +44,27 @@ internal static class CalendarCodec
         }
     }
 
-    /// <summary>Compiles <see cref="CalendarView.Data"/>.</summary>
+    /// <summary>Compiles <see cref="CalendarView.EncodedDays"/>.</summary>
     public static BusinessCalendar Compile(ReadOnlyMemory<byte> data) =>
         Compile(CalendarSpec.Parser.ParseFrom(data.Span));
 
     /// <summary>Compiles a schedule's calendar; null if it has none.</summary>
-    public static BusinessCalendar? Compile(CalendarView? calendar) => calendar is null ? null : Compile(calendar.Data);
+    public static BusinessCalendar? Compile(CalendarView? calendar) => calendar is null ? null : Compile(calendar.EncodedDays);
 
-    public static CalendarInfo InfoOf(CalendarView calendar, int schedules, long epochUnixMs)
+    public static CalendarInfo ToCalendarInfo(CalendarView calendar, int schedules, long epochUnixMs)
     {
-        var spec = CalendarSpec.Parser.ParseFrom(calendar.Data.Span);
+        var spec = CalendarSpec.Parser.ParseFrom(calendar.EncodedDays.Span);
         spec.Name = calendar.Name;
         return new CalendarInfo
         {
             Namespace = calendar.Namespace,
             Spec = spec,
-            LastDate = calendar.LastDay == 0
+            LastDate = calendar.LastListedUnixDay == 0
                 ? ""
-                : DateTime.UnixEpoch.AddDays(calendar.LastDay).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
-            ChangedAt = Times.ToTimestamp(epochUnixMs, calendar.ChangedMs),
+                : DateTime.UnixEpoch.AddDays(calendar.LastListedUnixDay).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
+            ChangedAt = Times.ToTimestamp(epochUnixMs, calendar.UpdatedAtMs),
             ScheduleCount = schedules,
-            Etag = ScheduleRequests.EtagOf(calendar.Revision),
+            Etag = ScheduleRequestConverter.FormatEtag(calendar.Revision),
         };
     }
 

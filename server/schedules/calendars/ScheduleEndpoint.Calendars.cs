@@ -10,34 +10,34 @@ namespace Sched.Server.Schedules;
 /// <content>The RPCs for named calendars.</content>
 internal sealed partial class ScheduleEndpoint
 {
-    private const int UsersListedMax = 20;
+    private const int MaxListedCalendarSchedules = 20;
 
     public override Task<PutCalendarResponse> PutCalendar(PutCalendarRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(ScheduleRequests.TryReadEtag(request.Etag, out var revision)
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(ScheduleRequestConverter.TryParseEtag(request.Etag, out var revision)
                 ? null
                 : InvalidField("etag", "it is not valid. Read the calendar again and send its current etag."));
-            var put = await AskCalendarAsync(
-                context, () => CalendarCodec.Read(space, request.Calendar) with { Revision = revision });
-            await node.Runtime.BarrierAsync(context.CancellationToken);
+            var put = await RunCalendarQueryAsync(
+                context, () => CalendarCodec.ToPutCommand(space, request.Calendar) with { Revision = revision });
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var (known, code) = node.Host.Read(
-                engine => (engine.Calendars.Find(space, put.Name), engine.Calendars.Admit(put)));
+                engine => (engine.Calendars.Find(space, put.Name), engine.Calendars.ValidatePut(put)));
             if (code == ResultCode.Done && !request.ValidateOnly)
             {
-                ThrowIf(node.Rejection);
-                code = (await node.Runtime.ProposeAsync(Caller.Of(context).Text, put)).Result.Code;
+                ThrowIf(node.NewWorkRejection);
+                code = (await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put)).Result.Code;
             }
 
             ThrowIf(code == ResultCode.RevisionConflict
-                ? CalendarChanged(put.Name)
-                : Of(code, code == ResultCode.NamespaceNotFound ? space : put.Name));
+                ? CalendarEtagMismatchError(put.Name)
+                : FromResultCode(code, code == ResultCode.NamespaceNotFound ? space : put.Name));
             var response = new PutCalendarResponse { Created = known is null };
             response.Unchanged = code == ResultCode.Duplicate;
             if (request.ValidateOnly && known is not null && !response.Unchanged)
             {
-                await PreviewAsync(known, put, response, context);
+                await PreviewCalendarChangeAsync(known, put, response, context);
             }
 
             return response;
@@ -46,13 +46,13 @@ internal sealed partial class ScheduleEndpoint
     public override Task<CalendarInfo> GetCalendar(CalendarRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Name("name", request.Name));
-            await node.Runtime.BarrierAsync(context.CancellationToken);
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateName("name", request.Name));
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var calendar = node.Host.Read(engine => engine.Calendars.Find(space, request.Name))
-                ?? throw CalendarNotFound(request.Name).ToException();
-            var (count, users) = await ReadUsersAsync(space, request.Name, UsersListedMax);
-            var info = CalendarCodec.InfoOf(calendar, count, await node.EpochUnixMsAsync(context.CancellationToken));
+                ?? throw CalendarNotFoundError(request.Name).ToException();
+            var (count, users) = await ReadSchedulesUsingCalendarAsync(space, request.Name, MaxListedCalendarSchedules);
+            var info = CalendarCodec.ToCalendarInfo(calendar, count, await node.GetEpochUnixMsAsync(context.CancellationToken));
             info.Schedules.Add(users.Select(static user => Encoding.UTF8.GetString(user.Revision.Id.Span)));
             return info;
         });
@@ -61,18 +61,18 @@ internal sealed partial class ScheduleEndpoint
         ListCalendarsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            ThrowIf(node.Host.Read(engine => engine.Namespaces.TryGet(space, out _))
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            ThrowIf(node.Host.Read(engine => engine.Namespaces.TryGetNumber(space, out _))
                 ? null
-                : Of(ResultCode.NamespaceNotFound, space));
+                : FromResultCode(ResultCode.NamespaceNotFound, space));
             var response = new ListCalendarsResponse();
             foreach (var (calendar, count) in node.Host.Read(engine => engine.Calendars.List()
                 .Where(each => each.Namespace == space)
-                .Select(each => (each, engine.Calendars.UsersOf(space, each.Name, 0).Count)).ToArray()))
+                .Select(each => (each, engine.Calendars.GetSchedulesUsing(space, each.Name, 0).Count)).ToArray()))
             {
-                response.Calendars.Add(CalendarCodec.InfoOf(calendar, count, epoch));
+                response.Calendars.Add(CalendarCodec.ToCalendarInfo(calendar, count, epoch));
                 response.Calendars[^1].Spec.Dates.Clear();
             }
 
@@ -82,64 +82,64 @@ internal sealed partial class ScheduleEndpoint
     public override Task<DeleteCalendarResponse> DeleteCalendar(CalendarRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Name("name", request.Name));
+            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateName("name", request.Name));
             var applied = await node.Runtime.ProposeAsync(
-                Caller.Of(context).Text, new DeleteCalendar(space, request.Name));
+                Caller.FromContext(context).DisplayName, new DeleteCalendar(space, request.Name));
             ThrowIf(applied.Result.Code switch
             {
                 ResultCode.CalendarNotFound => null,
-                ResultCode.CalendarInUse => Of(ResultCode.CalendarInUse, request.Name),
-                var code => Of(code, space),
+                ResultCode.CalendarInUse => FromResultCode(ResultCode.CalendarInUse, request.Name),
+                var code => FromResultCode(code, space),
             });
             return new DeleteCalendarResponse { Existed = applied.Result.Code != ResultCode.CalendarNotFound };
         });
 
-    private static ApiError CalendarNotFound(string name) => new(
+    private static ApiError CalendarNotFoundError(string name) => new(
         StatusCode.NotFound, ErrorReason.CalendarNotFound,
         $"There is no calendar '{name}' in this namespace. To see the names, run: schedctl calendar list",
         ("calendar", name));
 
-    private static ApiError CalendarChanged(string name) => new(
+    private static ApiError CalendarEtagMismatchError(string name) => new(
         StatusCode.Aborted, ErrorReason.EtagMismatch,
         $"Calendar '{name}' was created, changed or deleted since you read it. Read it again and retry your change.",
         ("calendar", name));
 
     // Returns a lookup that compiles each calendar once.
-    private Func<string, BusinessCalendar?> CalendarsOf(string space)
+    private Func<string, BusinessCalendar?> CreateCalendarLookup(string space)
     {
         var calendars = node.Host.Read(static engine => engine.Calendars.List())
             .Where(calendar => calendar.Namespace == space)
             .ToDictionary(
                 static calendar => calendar.Name,
-                static calendar => new Lazy<BusinessCalendar>(() => CalendarCodec.Compile(calendar.Data)));
+                static calendar => new Lazy<BusinessCalendar>(() => CalendarCodec.Compile(calendar.EncodedDays)));
         return name => calendars.GetValueOrDefault(name)?.Value;
     }
 
-    private async Task<(int Count, (ScheduleView View, JobRecord Revision)[] Users)> ReadUsersAsync(
+    private async Task<(int Count, (ScheduleView View, JobRecord Revision)[] Users)> ReadSchedulesUsingCalendarAsync(
         string space, string name, int listedMax)
     {
-        var (count, ids) = node.Host.Read(engine => engine.Calendars.UsersOf(space, name, listedMax));
+        var (count, ids) = node.Host.Read(engine => engine.Calendars.GetSchedulesUsing(space, name, listedMax));
         ScheduleView[] views =
             [.. ids.Select(id => node.Host.Read(engine => engine.Schedules.Find(id))).OfType<ScheduleView>()];
         Array.Sort(views, static (one, other) => one.Revision.CompareTo(other.Revision));
         var revisions = views.Length == 0
             ? []
-            : await node.Readers.ReadJobsAsync(Array.ConvertAll(views, static view => view.Revision));
-        return (count, [.. views.Zip(revisions).Where(static user => user.Second.Template is not null)]);
+            : await node.RecordReader.ReadJobsAsync(Array.ConvertAll(views, static view => view.Revision));
+        return (count, [.. views.Zip(revisions).Where(static user => user.Second.ScheduleTemplate is not null)]);
     }
 
-    private async Task PreviewAsync(
+    private async Task PreviewCalendarChangeAsync(
         CalendarView known, PutCalendar put, PutCalendarResponse into, ServerCallContext context)
     {
-        var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var (count, users) = await ReadUsersAsync(put.Namespace, put.Name, CalendarChangePreview.SchedulesMax);
-        var (zones, nowUnixMs) = (node.Zones, epoch + node.Runtime.NowMs);
-        into.IsPartial = count > CalendarChangePreview.SchedulesMax;
-        await AskCalendarAsync(context, () =>
+        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+        var (count, users) = await ReadSchedulesUsingCalendarAsync(put.Namespace, put.Name, CalendarChangePreview.MaxPreviewedSchedules);
+        var (zones, nowUnixMs) = (node.TimeZones, epoch + node.Runtime.NowMs);
+        into.IsPartial = count > CalendarChangePreview.MaxPreviewedSchedules;
+        await RunCalendarQueryAsync(context, () =>
         {
             new CalendarChangePreview(
-                CalendarCodec.Compile(known.Data), CalendarCodec.Compile(put.Data), zones, nowUnixMs).AddTo(
+                CalendarCodec.Compile(known.EncodedDays), CalendarCodec.Compile(put.Data), zones, nowUnixMs).AddChangesToResponse(
                 users.Where(static user => !user.View.IsBackfill)
                     .Select(user => (user.Revision, epoch + user.View.PlannedUntilMs)),
                 into);

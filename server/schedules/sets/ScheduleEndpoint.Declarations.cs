@@ -23,7 +23,7 @@ internal sealed partial class ScheduleEndpoint
         var pausedBySet = new List<AppliedSchedule>();
         foreach (var (i, declared) in request.Schedules.Index())
         {
-            var stored = await FindStoredAsync(Caller.Of(context), request.Namespace, declared.Name);
+            var stored = await FindStoredAsync(Caller.FromContext(context), request.Namespace, declared.Name);
             puts.Schedules.Add(ScheduleSetRules.ToPut(request, declared, stored));
             rejections[i] = ScheduleSetRules.FindConflict(request, declared, stored);
             results[i] = new AppliedSchedule
@@ -34,7 +34,7 @@ internal sealed partial class ScheduleEndpoint
             if (request.Build.Length > 0 && await StaysDeletedAsync(request, declared, applied))
             {
                 results[i].Outcome = ApplyOutcome.StaysDeleted;
-                rejections[i] = ApiErrors.Of(ResultCode.ScheduleNotFound, declared.Name);
+                rejections[i] = ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, declared.Name);
             }
             else if (request.Build.Length > 0 && stored is { IsPausedBySet: true })
             {
@@ -44,7 +44,7 @@ internal sealed partial class ScheduleEndpoint
 
         if (results.Length > 0)
         {
-            var response = await PutAsync(puts, context, rejections: rejections, build: request.Build);
+            var response = await SaveSchedulesAsync(puts, context, rejections: rejections, build: request.Build);
             foreach (var (result, put) in results.Zip(response.Results)
                 .Where(static pair => pair.First.Outcome != ApplyOutcome.StaysDeleted))
             {
@@ -70,7 +70,7 @@ internal sealed partial class ScheduleEndpoint
         var declared = request.Schedules.Select(static schedule => schedule.Name).Concat(request.Keep);
         foreach (var name in candidates.Except(declared))
         {
-            if (await FindStoredAsync(Caller.Of(context), request.Namespace, name) is not { IsBackfill: false } stored
+            if (await FindStoredAsync(Caller.FromContext(context), request.Namespace, name) is not { IsBackfill: false } stored
                 || stored.Set != request.Set)
             {
                 continue;
@@ -106,21 +106,21 @@ internal sealed partial class ScheduleEndpoint
         ApplyScheduleSetRequest request, IEnumerable<AppliedSchedule> results, ScheduleChange change,
         ApplyOutcome outcome, ServerCallContext context)
     {
-        foreach (var some in results.Chunk(Limits.JobsPerSubmitMax))
+        foreach (var chunk in results.Chunk(Limits.MaxJobsPerSubmit))
         {
             if (request.ValidateOnly)
             {
-                Array.ForEach(some, result => result.Outcome = outcome);
+                Array.ForEach(chunk, result => result.Outcome = outcome);
                 continue;
             }
 
             var changes = new ChangeSchedulesRequest
             {
                 Namespace = request.Namespace,
-                Names = { some.Select(static result => result.Name) },
+                Names = { chunk.Select(static result => result.Name) },
                 Note = change == ScheduleChange.PauseUndeclared ? UndeclaredNote : "",
             };
-            foreach (var (result, changed) in some.Zip((await ChangeAsync(changes, change, context)).Results))
+            foreach (var (result, changed) in chunk.Zip((await ChangeSchedulesAsync(changes, change, context)).Results))
             {
                 ScheduleSetRules.SetResult(result, changed, outcome);
             }
@@ -136,11 +136,11 @@ internal sealed partial class ScheduleEndpoint
             return names;
         }
 
-        await foreach (var (revision, spec) in _lookup.ReadAllAsync(request.Namespace))
+        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(request.Namespace))
         {
             var name = Encoding.UTF8.GetString(revision.Id.Span);
-            if (spec.Set == request.Set && _guard.Sees(caller, request.Namespace, in revision)
-                && _lookup.Look(request.Namespace, name) is { IsBackfill: false })
+            if (spec.Set == request.Set && _authorizer.CanSee(caller, request.Namespace, in revision)
+                && _scheduleLookup.FindView(request.Namespace, name) is { IsBackfill: false })
             {
                 names.Add(name);
             }
@@ -152,15 +152,15 @@ internal sealed partial class ScheduleEndpoint
     /// <summary>Returns null if the schedule does not exist, or the caller may not see it.</summary>
     private async Task<StoredSchedule?> FindStoredAsync(Caller caller, string space, string name)
     {
-        if (await _lookup.TryFindAsync(space, name) is not var (view, revision, _)
-            || !_guard.Sees(caller, space, in revision))
+        if (await _scheduleLookup.FindScheduleAsync(space, name) is not var (view, revision, _)
+            || !_authorizer.CanSee(caller, space, in revision))
         {
             return null;
         }
 
-        var spec = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
+        var spec = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
         return new StoredSchedule(
-            spec.Set, ScheduleRequests.EtagOf(view.Revision), ScheduleMapper.StateOf(view, spec.Times.Manual))
+            spec.Set, ScheduleRequestConverter.FormatEtag(view.Revision), ScheduleMapper.GetScheduleState(view, spec.Times.Manual))
         {
             IsPausedBySet = view.IsPausedBySet,
             IsBackfill = view.IsBackfill,
@@ -171,7 +171,7 @@ internal sealed partial class ScheduleEndpoint
     private async Task<bool> StaysDeletedAsync(
         ApplyScheduleSetRequest request, ScheduleSpec declared, AppliedDeclarations applied)
     {
-        if (_lookup.Look(request.Namespace, declared.Name) is not null)
+        if (_scheduleLookup.FindView(request.Namespace, declared.Name) is not null)
         {
             return false;
         }
@@ -183,14 +183,14 @@ internal sealed partial class ScheduleEndpoint
 
         // The hashes are stored after the puts, so a failed request may have omitted them. The history then shows the
         // deletion. Only the times are compared, because the stored job has defaults that the declaration lacks.
-        var newest = await _history.ReadAsync([.. _history.ChangesOf(request.Namespace, declared.Name).Take(1)]);
-        if (newest is not [{ Change.Kind: ScheduleChangeKind.Delete, Before.Template: not null } deletion])
+        var newest = await _changeHistory.ReadChangesAsync([.. _changeHistory.GetChangeSeqs(request.Namespace, declared.Name).Take(1)]);
+        if (newest is not [{ Change.Kind: ScheduleChangeKind.Delete, PreviousRevision.ScheduleTemplate: not null } deletion])
         {
             return false;
         }
 
-        var deleted = _history.SpecOf(deletion.Before);
+        var deleted = _changeHistory.GetRevisionSpec(deletion.PreviousRevision);
         return deleted.Set == request.Set && declared.Times is { } times
-            && deleted.Times.Equals(ScheduleRequests.Normalize(times));
+            && deleted.Times.Equals(ScheduleRequestConverter.WithDefaultTimeZone(times));
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class ScheduleEndpoint
         ApplyScheduleSetRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            request.Namespace = RequestDefaults.Namespace(request.Namespace);
+            request.Namespace = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ScheduleSetRules.Validate(request);
             var response = request.Build.Length == 0 || request.ValidateOnly
                 ? await ApplyDeclarationsAsync(request, ReadApplied(request), context)
@@ -89,31 +89,31 @@ internal sealed partial class ScheduleEndpoint
     /// <param name="hashes">The new <see cref="AppliedDeclarations.Hashes"/>; empty keeps the stored hashes.</param>
     private async Task<bool> ClaimSetAsync(ApplyScheduleSetRequest request, long[] hashes, ServerCallContext context)
     {
-        var (space, caller) = (request.Namespace, Caller.Of(context));
-        ThrowIf(await _guard.ErrorOfClaimAsync(caller, space, request.Set, context.CancellationToken));
+        var (space, caller) = (request.Namespace, Caller.FromContext(context));
+        ThrowIf(await _authorizer.AuthorizeSetClaimAsync(caller, space, request.Set, context.CancellationToken));
         var applied = await node.Runtime.ProposeAsync(
-            caller.Text, new ClaimScheduleSet(space, request.Set, request.Build)
+            caller.DisplayName, new ClaimScheduleSet(space, request.Set, request.Build)
             {
-                Owner = caller.KeyOwnerIn(space),
+                Owner = caller.GetUniqueKeyOwner(space),
                 Process = request.Process,
                 IsStopping = request.Stopping,
                 State = hashes,
             });
-        ThrowIf(node.ErrorsOf(space).Of(applied.Result.Code, request.Set, queue: ""));
-        return applied.Result.Number == 1;
+        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(applied.Result.Code, request.Set, queue: ""));
+        return applied.Result.ReturnValue == 1;
     }
 
     private AppliedDeclarations ReadApplied(ApplyScheduleSetRequest request) =>
-        new(node.Host.Read(engine => engine.Schedules.StateOfSet(request.Namespace, request.Set)));
+        new(node.Host.Read(engine => engine.Schedules.GetSetState(request.Namespace, request.Set)));
 
     private async Task<ApplyScheduleSetResponse> ApplyDeclarationsAsync(
         ApplyScheduleSetRequest request, AppliedDeclarations applied, ServerCallContext context)
     {
-        await node.Runtime.BarrierAsync(context.CancellationToken);
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var response = new ApplyScheduleSetResponse { IsOwner = true, Settled = true };
         foreach (var queue in request.Queues)
         {
-            if (await DeclareQueueAsync(request, queue, Caller.Of(context)) is not { } error)
+            if (await DeclareQueueAsync(request, queue, Caller.FromContext(context)) is not { } error)
             {
                 continue;
             }
@@ -123,11 +123,11 @@ internal sealed partial class ScheduleEndpoint
             response.Settled &= isPermanent;
             if (!isPermanent || queue.Limits?.CalculateSize() > 0)
             {
-                response.RejectedQueues.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItem() });
+                response.RejectedQueues.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });
             }
         }
 
-        var members = await ListMembersAsync(request, Caller.Of(context));
+        var members = await ListMembersAsync(request, Caller.FromContext(context));
         response.PreviousSize = members.Count;
         response.Schedules.Add(await PutDeclaredAsync(request, applied, context));
         var mayPrune = response.Schedules.All(static schedule => schedule.Error is null);
@@ -147,7 +147,7 @@ internal sealed partial class ScheduleEndpoint
             return error;
         }
 
-        var applied = await node.Runtime.ProposeAsync(caller.Text, QueueRequests.ToCommand(space, put));
-        return node.ErrorsOf(space).Of(applied.Result.Code, queue.Name, queue.Name);
+        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, QueueRequests.ToCommand(space, put));
+        return node.CreateNamespaceErrors(space).FromResultCode(applied.Result.Code, queue.Name, queue.Name);
     }
 }

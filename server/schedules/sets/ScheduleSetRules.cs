@@ -13,20 +13,20 @@ internal static class ScheduleSetRules
     /// <exception cref="RpcException">The request as a whole is invalid or too large.</exception>
     public static void Validate(ApplyScheduleSetRequest request)
     {
-        RequestDefaults.CheckBytes(request.CalculateSize());
+        RequestDefaults.ValidateSubmitSize(request.CalculateSize());
         (string Field, int Count)[] lists =
             [("schedules", request.Schedules.Count), ("queues", request.Queues.Count), ("prune", request.Prune.Count)];
         foreach (var (field, count) in lists.Where(static list => list.Count > 0))
         {
-            RequestDefaults.CheckBlock(field, count);
+            RequestDefaults.ValidateItemCount(field, count);
         }
 
         var isBuild = request.Build.Length > 0;
         var hasSet = request.Set.Length > 0 || isBuild || request.Queues.Count > 0 || request.Prune.Count > 0;
         var repeated = request.Schedules.CountBy(static schedule => schedule.Name)
             .FirstOrDefault(static name => name.Value > 1).Key;
-        ThrowIf((hasSet ? FieldValidator.Name("set", request.Set) : null)
-            | (isBuild ? FieldValidator.Name("build", request.Build) : null)
+        ThrowIf((hasSet ? FieldValidator.ValidateName("set", request.Set) : null)
+            | (isBuild ? FieldValidator.ValidateName("build", request.Build) : null)
             | (repeated is null ? null : InvalidField("schedules", $"'{repeated}' is listed twice."))
             | (isBuild && (request.Partial || request.Prune.Count > 0)
                 ? InvalidField("build", "it cannot be combined with partial or prune. Omit them.")
@@ -90,7 +90,7 @@ internal static class ScheduleSetRules
             // Without a set, the schedule may be an application's. An etag would make this put an edit, after which the
             // application could read the file's payload.
             Etag = request.TakeOver ? ""
-                : stored is null ? ScheduleRequests.NoEtag
+                : stored is null ? ScheduleRequestConverter.CreateOnlyEtag
                 : request.Set.Length == 0 ? ""
                 : stored.Etag,
         };

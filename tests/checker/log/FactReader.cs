@@ -14,10 +14,10 @@ internal sealed class FactReader(Counts counts)
     public Fact[] Read(Command[] commands, Result[] results, Effects effects, long clockMs, long steadyMs)
     {
         // Expired leases come first, because their runs may be granted again in the same entry.
-        var facts = new List<Fact>(effects.Notices
+        var facts = new List<Fact>(effects.LeaseNotices
             .Where(static notice => notice.Kind == LeaseNoticeKind.Expired)
             .Select(static notice => new LeaseExpired(notice.Token.Value)));
-        var granted = new Queue<LeaseBlock>(effects.Granted);
+        var granted = new Queue<LeaseBlock>(effects.GrantedLeases);
         for (var i = 0; i < commands.Length; i++)
         {
             facts.AddRange(KeyFactsOf(commands[i], results[i], steadyMs));
@@ -36,7 +36,7 @@ internal sealed class FactReader(Counts counts)
                 case RequeueJobs requeue:
                     Add(facts, requeue.Namespace, requeue.Jobs, results[i]);
                     facts.AddRange(results[i].Items.Where(static result => result.State == RunState.Ready)
-                        .Select(static result => new RunRequeued(result.Seq)));
+                        .Select(static result => new RunRequeued(result.RunSeq)));
                     break;
                 case RescheduleJobs change:
                     var dueMs = change.DueIsDelay ? clockMs + change.DueMs : change.DueMs;
@@ -50,7 +50,7 @@ internal sealed class FactReader(Counts counts)
                     break;
                 case BulkStep step when results[i].Code == ResultCode.Done:
                     facts.AddRange(step.Runs.Select(static run => new RunRequeued(run)));
-                    counts.BulkOperations += (int)results[i].Number;
+                    counts.BulkOperations += (int)results[i].ReturnValue;
                     break;
                 case AckRuns ack:
                     counts.BitmapAcks += ack.Count > 0 ? 1 : 0;
@@ -67,7 +67,7 @@ internal sealed class FactReader(Counts counts)
                     facts.Add(new NamespaceDeleted(delete.Name));
                     break;
                 case OpenSession open when results[i].Code == ResultCode.Done:
-                    _sessions[(uint)results[i].Number] = NameOf(open.Id);
+                    _sessions[(uint)results[i].ReturnValue] = NameOf(open.Id);
                     break;
                 case ExpireSession expire when results[i].Code is ResultCode.Done or ResultCode.Partial:
                     facts.Add(new SessionEnded(_sessions[expire.Session]));
@@ -102,7 +102,7 @@ internal sealed class FactReader(Counts counts)
         SubmitJobs submit => submit.Jobs.Zip(result.Items, static (job, item) => (job.Spec.Unique, Item: item))
             .Where(static set => set.Unique is { Version: > 0 })
             .Select(set => new KeyOperation(
-                NameOf(submit.Namespace, set.Unique!.Key), set.Unique.Version, set.Item.Code, set.Item.Seq, steadyMs)),
+                NameOf(submit.Namespace, set.Unique!.Key), set.Unique.Version, set.Item.Code, set.Item.RunSeq, steadyMs)),
         _ => [],
     };
 
@@ -111,18 +111,18 @@ internal sealed class FactReader(Counts counts)
         for (var i = 0; i < result.Items.Length; i++)
         {
             var (job, itemResult) = (submit.Jobs[i], result.Items[i]);
-            if (!job.Schedule.IsEmpty)
+            if (!job.TriggeredScheduleName.IsEmpty)
             {
                 // Skip schedule runs, because no client is waiting to learn their IDs.
                 continue;
             }
 
-            var id = job.Id.IsEmpty ? JobIds.TextFromSeq(itemResult.Seq) : job.Id;
+            var id = job.Id.IsEmpty ? JobIds.FormatFromSeq(itemResult.RunSeq) : job.Id;
             facts.Add(new JobSubmitted(
-                NameOf(submit.Namespace, id), $"{submit.Namespace}/{submit.Queues[job.Queue]}", itemResult.Seq,
-                itemResult.Code, job.DueIsDelay ? clockMs + job.DueMs : job.DueMs, job.Follows?.Seq ?? 0)
+                NameOf(submit.Namespace, id), $"{submit.Namespace}/{submit.Queues[job.QueueIndex]}", itemResult.RunSeq,
+                itemResult.Code, job.DueIsDelay ? clockMs + job.DueMs : job.DueMs, job.SourceFollowUp?.ParentSeq ?? 0)
             {
-                FollowsBatch = job.Follows?.Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess,
+                FollowsBatch = job.SourceFollowUp?.Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess,
             });
         }
     }
@@ -154,7 +154,7 @@ internal sealed class FactReader(Counts counts)
             if ((ack.Bitmap.Span[bit / 8] >> (bit % 8) & 1) != 0)
             {
                 var token = ack.FirstToken.Plus(bit);
-                var rejected = Array.Find(result.Rejected, itemResult => itemResult.Token == token);
+                var rejected = Array.Find(result.RejectedAcks, itemResult => itemResult.Token == token);
                 var code = rejected.Code == ResultCode.None ? ResultCode.Done : rejected.Code;
                 facts.Add(new AckApplied(token.Value, AckType.Success, code));
             }
@@ -170,7 +170,7 @@ internal sealed class FactReader(Counts counts)
     // Adds the leases of one grant command. The lease blocks must be queued in grant order.
     private void Add(List<Fact> facts, Result result, Queue<LeaseBlock> granted)
     {
-        for (var left = result.Number; left > 0;)
+        for (var left = result.ReturnValue; left > 0;)
         {
             var block = granted.Dequeue();
             Add(facts, block);

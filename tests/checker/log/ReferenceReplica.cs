@@ -28,7 +28,7 @@ internal sealed class ReferenceReplica : IDisposable
     }
 
     /// <summary>Number of pending follow-up jobs, capped at 100.</summary>
-    public int OwedCount => _engine.History.ListFollowUps(100).Count;
+    public int OwedCount => _engine.History.ListPendingFollowUps(100).Count;
 
     public int ScheduleCount => _schedules.Count;
 
@@ -42,7 +42,7 @@ internal sealed class ReferenceReplica : IDisposable
         var results = new Result[entry.Commands.Length];
         var header = new EntryHeader(index, entry.Term, entry.ClockMs, entry.Level)
         {
-            Rewinds = entry.Rewinds,
+            ClockRewindCount = entry.Rewinds,
             Callers = entry.Callers,
         };
         _engine.Apply(header, entry.Commands, results, _effects);
@@ -64,7 +64,7 @@ internal sealed class ReferenceReplica : IDisposable
                 static schedule => new TimeRewound(schedule.Seq, [.. schedule.Passed])),
         ];
         HasOccurrenceCome = Array.Exists(facts, static fact => fact is RunStarted);
-        _facts.CountHandOver(entry.Commands, _engine.Planning.ListUnplanned(1).Count > 0);
+        _facts.CountHandOver(entry.Commands, _engine.SchedulePlanning.ListUnplanned(1).Count > 0);
         return new EntryApplied(
             committed.At, index, entry.Term, _engine.Clock.NowMs, _engine.Digest, facts,
             [.. _check.State.Changed.Select(MoveOf)], CountQueues())
@@ -78,9 +78,9 @@ internal sealed class ReferenceReplica : IDisposable
     private void Check(in EntryHeader header, Command[] commands, Result[] results)
     {
         var facts = new EngineFacts(
-            _engine.Clock.NowMs, _engine.Clock.WheelTimeMs, _engine.Due.NextMs,
+            _engine.Clock.NowMs, _engine.Clock.WheelTimeMs, _engine.DueRuns.NextDueMs,
             seq => _engine.Runs.Find(seq)?.State ?? RunState.None, _engine.History.HasDeadPayload,
-            _engine.Schedules.Find, _engine.Cluster.ListAudit);
+            _engine.Schedules.Find, _engine.Cluster.ListAuditEvents);
         try
         {
             _check.Check(header, commands, results, _effects, facts);
@@ -114,18 +114,18 @@ internal sealed class ReferenceReplica : IDisposable
 
     private QueueSeen[] CountQueues()
     {
-        return [.. _check.State.Queues.Select(queue => Count(queue.ToString(), _engine.Queues.Get(NumberOf(queue))))];
+        return [.. _check.State.Queues.Select(queue => Count(queue.ToString(), _engine.Queues.GetView(NumberOf(queue))))];
     }
 
     private uint NumberOf(ModelQueue queue)
     {
-        var isKnown = _engine.Namespaces.TryGet(queue.Namespace, out var space);
+        var isKnown = _engine.Namespaces.TryGetNumber(queue.Namespace, out var space);
         Rule.Hold("reference", isKnown, $"The engine does not know the namespace of {queue}.");
-        isKnown = _engine.Queues.TryGet(space, queue.Name, out var number);
+        isKnown = _engine.Queues.TryGetNumber(space, queue.Name, out var number);
         Rule.Hold("reference", isKnown, $"The engine does not know {queue}.");
         return number;
     }
 
     private static QueueSeen Count(string name, in QueueView queue) => new(
-        name, queue.Scheduled, queue.Ready, queue.Leased, queue.Succeeded, queue.Dead, queue.Cancelled);
+        name, queue.ScheduledCount, queue.ReadyCount, queue.LeasedCount, queue.SucceededCount, queue.DeadCount, queue.CancelledCount);
 }

@@ -92,7 +92,7 @@ internal sealed class ScheduleReader
 
     private static IEnumerable<OccurrencesEnded> TakeUpTo(ModelSchedule schedule, long untilMs)
     {
-        while (schedule.Ended.TryPeek(out var line) && line.LastMs <= untilMs)
+        while (schedule.Ended.TryPeek(out var line) && line.LastFireTimeMs <= untilMs)
         {
             yield return new OccurrencesEnded(schedule.Seq, schedule.Ended.Dequeue());
         }

@@ -68,9 +68,9 @@ internal sealed class FixedDelayRules(Counts counts)
         Rule.Hold("P16", isAlone, $"Runs {string.Join(", ", seen.Live)} of schedule {seen.Schedule} overlap.");
         foreach (var ended in entry.Facts.OfType<OccurrencesEnded>())
         {
-            if (ended.Schedule == seen.Schedule && ended.Line.Run != 0)
+            if (ended.Schedule == seen.Schedule && ended.Line.RunSeq != 0)
             {
-                var isEarly = before.Live.Length > 0 || ended.Line.FirstMs < schedule.FinishedMs + seen.DelayMs;
+                var isEarly = before.Live.Length > 0 || ended.Line.FirstFireTimeMs < schedule.FinishedMs + seen.DelayMs;
                 Rule.Hold(
                     "P16", !isEarly, $"{ended} is less than {seen.DelayMs} ms after the end at {schedule.FinishedMs}.");
                 counts.DelayedRuns += schedule.FinishedMs is null ? 0 : 1;

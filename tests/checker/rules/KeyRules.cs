@@ -35,7 +35,7 @@ internal sealed class KeyRules(JobTable jobs, Counts counts)
     {
         var newest = _newest.GetValueOrDefault(operation.Key);
         var isStale = operation.Version <= newest?.Version
-            && operation.SteadyMs < newest.SteadyMs + Limits.VersionKeptMs;
+            && operation.SteadyMs < newest.SteadyMs + Limits.KeyVersionRetentionMs;
         var expected = isStale ? ResultCode.Superseded : ResultCode.Done;
         Rule.Hold("P15", operation.Code == expected, $"{operation} follows {newest}.");
         if (isStale)

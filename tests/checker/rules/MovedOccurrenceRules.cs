@@ -49,8 +49,8 @@ internal sealed class MovedOccurrenceRules(Counts counts)
     private void Check(ScheduleFacts schedule, OccurrencesEnded ended)
     {
         var line = ended.Line;
-        Rule.Hold("P17", line.FirstMs % DayMs == 0 && line.LastMs % DayMs == 0, $"{ended} is no unmoved occurrence.");
-        for (var ms = line.FirstMs; ms <= line.LastMs; ms += DayMs)
+        Rule.Hold("P17", line.FirstFireTimeMs % DayMs == 0 && line.LastFireTimeMs % DayMs == 0, $"{ended} is no unmoved occurrence.");
+        for (var ms = line.FirstFireTimeMs; ms <= line.LastFireTimeMs; ms += DayMs)
         {
             Rule.Hold("P17", schedule.Ended.Add(ms) || schedule.IsRewound(ms), $"{ms} ended twice: {ended}.");
         }

@@ -59,24 +59,24 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
     {
         var schedule = _schedules[ended.Schedule];
         var (line, count) = (ended.Line, 0);
-        if (schedule.HasFixedDelayAt(line.FirstMs))
+        if (schedule.HasFixedDelayAt(line.FirstFireTimeMs))
         {
             return;
         }
 
         // After a clock rewind, an outcome can be for a future occurrence: one that fired before the rewind but had to
         // wait for an earlier run.
-        var isAhead = line.LastMs > clockMs && line.LastMs <= _greatestMs;
-        if (line.Count == 1 && (isAhead || schedule.HasPassed(line.LastMs)))
+        var isAhead = line.LastFireTimeMs > clockMs && line.LastFireTimeMs <= _greatestMs;
+        if (line.Count == 1 && (isAhead || schedule.HasPassed(line.LastFireTimeMs)))
         {
-            var isNew = !schedule.HasPassed(line.LastMs) || schedule.Ended.Add(line.LastMs);
-            Rule.Hold("P13", isNew, $"Occurrence {line.LastMs} ended twice: {ended}.");
+            var isNew = !schedule.HasPassed(line.LastFireTimeMs) || schedule.Ended.Add(line.LastFireTimeMs);
+            Rule.Hold("P13", isNew, $"Occurrence {line.LastFireTimeMs} ended twice: {ended}.");
             counts.Occurrences++;
             return;
         }
 
-        Rule.Hold("P13", line.LastMs <= clockMs, $"{ended} ended at {clockMs}, before it came.");
-        foreach (var occurrence in schedule.Between(line.FirstMs - 1, line.LastMs))
+        Rule.Hold("P13", line.LastFireTimeMs <= clockMs, $"{ended} ended at {clockMs}, before it came.");
+        foreach (var occurrence in schedule.Between(line.FirstFireTimeMs - 1, line.LastFireTimeMs))
         {
             if (schedule.HasPassed(occurrence))
             {
@@ -87,16 +87,16 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
             Rule.Hold("P13", schedule.Ended.Add(occurrence), $"Occurrence {occurrence} ended twice: {ended}.");
         }
 
-        Rule.Hold("P13", count == line.Count || line.IsAtLeast, $"{ended} are {count} occurrences.");
-        Rule.Hold("P13", schedule.Ended.Contains(line.FirstMs), $"{ended}: {line.FirstMs} is no occurrence.");
+        Rule.Hold("P13", count == line.Count || line.IsCountLowerBound, $"{ended} are {count} occurrences.");
+        Rule.Hold("P13", schedule.Ended.Contains(line.FirstFireTimeMs), $"{ended}: {line.FirstFireTimeMs} is no occurrence.");
         if (line.Outcome == ScheduleOutcome.FiredLate)
         {
             // Two late runs in one log entry are a violation only if their occurrences are consecutive. Otherwise one
             // may be left over from an earlier outage.
             var last = schedule.LastLate;
-            var isRow = last.Index == index && !schedule.Between(last.Ms, line.FirstMs - 1).Any();
+            var isRow = last.Index == index && !schedule.Between(last.Ms, line.FirstFireTimeMs - 1).Any();
             Rule.Hold("P13", schedule.RunsAllMissed || !isRow, $"{ended}: only the latest missed one was to run.");
-            schedule.LastLate = (index, line.FirstMs);
+            schedule.LastLate = (index, line.FirstFireTimeMs);
         }
 
         counts.Occurrences += count;

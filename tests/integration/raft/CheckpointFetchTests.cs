@@ -23,12 +23,12 @@ public sealed class CheckpointFetchTests : IDisposable
         var (own, leader) = (Path.Combine(_directory, "own"), Path.Combine(_directory, "leader"));
         var files = new DirectoryFiles();
         var stop = new FailStop(static (_, _) => { }, NullLogger.Instance);
-        await using var fetch = new CheckpointFetch(
+        await using var fetch = new CheckpointFetcher(
             own, [new RecordingState(own)], files, new StandaloneHost(), static _ => false, stop,
             NullLogger.Instance);
         var (first, second) = (Offer(leader, 100), Offer(leader, 200));
-        fetch.Start(first);
-        await Eventually.Holds(() => fetch.IsReady(first.Manifest), "the first checkpoint is here");
+        fetch.StartDownload(first);
+        await Eventually.Holds(() => fetch.IsReadyToInstall(first.Manifest), "the first checkpoint is here");
 
         var isRead = new TaskCompletionSource();
         files.Reading = _ =>
@@ -36,14 +36,14 @@ public sealed class CheckpointFetchTests : IDisposable
             isRead.TrySetResult();
             throw new IOException("The leader has gone.");
         };
-        fetch.Start(second);
-        Assert.False(fetch.IsReady(first.Manifest));
+        fetch.StartDownload(second);
+        Assert.False(fetch.IsReadyToInstall(first.Manifest));
         await isRead.Task;
-        Assert.False(fetch.IsReady(first.Manifest));
+        Assert.False(fetch.IsReadyToInstall(first.Manifest));
 
         files.Reading = static _ => { };
-        fetch.Start(first);
-        await Eventually.Holds(() => fetch.IsReady(first.Manifest), "the first checkpoint is here again");
+        fetch.StartDownload(first);
+        await Eventually.Holds(() => fetch.IsReadyToInstall(first.Manifest), "the first checkpoint is here again");
     }
 
     // A busy leader may replace its checkpoint during a long download. The follower must not rehash the files it
@@ -54,23 +54,23 @@ public sealed class CheckpointFetchTests : IDisposable
         var (own, leader) = (Path.Combine(_directory, "own"), Path.Combine(_directory, "leader"));
         var files = new DirectoryFiles();
         var stop = new FailStop(static (_, _) => { }, NullLogger.Instance);
-        await using var fetch = new CheckpointFetch(
+        await using var fetch = new CheckpointFetcher(
             own, [new RecordingState(own)], files, new StandaloneHost(), static _ => false, stop,
             NullLogger.Instance);
         foreach (var offer in new[] { Offer(leader, 100, "store"), Offer(leader, 200, "store") })
         {
-            fetch.Start(offer);
-            await Eventually.Holds(() => fetch.IsReady(offer.Manifest), "the checkpoint is here");
+            fetch.StartDownload(offer);
+            await Eventually.Holds(() => fetch.IsReadyToInstall(offer.Manifest), "the checkpoint is here");
         }
 
         Assert.Equal(["checkpoints/100/records", "store", "checkpoints/200/records"], files.Asked);
 
         // Installing a checkpoint moves its files out of the fetch directory. The node may need to fetch them again
         // later.
-        Directory.Delete(fetch.Dir, recursive: true);
+        Directory.Delete(fetch.IncomingDir, recursive: true);
         var next = Offer(leader, 300, "store");
-        fetch.Start(next);
-        await Eventually.Holds(() => fetch.IsReady(next.Manifest), "the next checkpoint is here");
+        fetch.StartDownload(next);
+        await Eventually.Holds(() => fetch.IsReadyToInstall(next.Manifest), "the next checkpoint is here");
     }
 
     private static CheckpointOffer Offer(string leader, long index, params string[] shared)
@@ -83,7 +83,7 @@ public sealed class CheckpointFetchTests : IDisposable
         }
 
         var part = new PartManifest(
-            "records", Array.Empty<byte>(), [.. paths.Select(path => HashedFile.Measure(leader, path))]);
+            "records", Array.Empty<byte>(), [.. paths.Select(path => HashedFile.FromFile(leader, path))]);
         return new CheckpointOffer(leader, new CheckpointManifest(new CheckpointId(index, 1), 0, [], [], [part]));
     }
 }

@@ -48,7 +48,7 @@ public sealed class CheckpointTests
         await node.StartAsync();
         await cluster.LeaderAsync();
         await cluster.AppendAsync(AfterNewest);
-        var latest = await node.Node.CheckpointAsync(TestContext.Current.CancellationToken);
+        var latest = await node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         Assert.Equal((latest, previous), (node.Node.LatestCheckpointIndex, node.Node.PreviousCheckpointIndex));
         Assert.Equal(2, Directory.GetDirectories(Path.Combine(node.Directory, "checkpoints")).Length);
         await RestartAsync(node);
@@ -77,7 +77,7 @@ public sealed class CheckpointTests
         await using var cluster = await TestCluster.StartAsync(new ClusterSettings { Size = 1 });
         await cluster.AppendAsync(Between);
         var node = cluster.Nodes[0];
-        await node.Node.CheckpointAsync(TestContext.Current.CancellationToken);
+        await node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         var digest = node.History.Digest;
         Assert.Equal(0, node.Node.PreviousCheckpointIndex);
         Damage(RecordingState.FileIn(Latest(node)));
@@ -125,7 +125,7 @@ public sealed class CheckpointTests
     [Fact]
     public async Task A_checkpoint_is_written_automatically_when_due()
     {
-        var policy = new CheckpointPolicy { LogEntries = 100, IntervalMin = TimeSpan.Zero };
+        var policy = new CheckpointPolicy { LogEntryThreshold = 100, MinInterval = TimeSpan.Zero };
         await using var cluster = await TestCluster.StartAsync(new ClusterSettings { Size = 1, Checkpoints = policy });
         await cluster.AppendAsync(500);
         await Eventually.Holds(() => cluster.Nodes[0].Node.PreviousCheckpointIndex > 0, "two checkpoints are made");
@@ -140,9 +140,9 @@ public sealed class CheckpointTests
     {
         var policy = new CheckpointPolicy
         {
-            LogEntries = 1_000,
-            IntervalMin = TimeSpan.Zero,
-            Quiet = TimeSpan.FromMilliseconds(100),
+            LogEntryThreshold = 1_000,
+            MinInterval = TimeSpan.Zero,
+            IdlePeriod = TimeSpan.FromMilliseconds(100),
         };
         await using var cluster = await TestCluster.StartAsync(new ClusterSettings { Size = 1, Checkpoints = policy });
         await cluster.AppendAsync(700);
@@ -159,7 +159,7 @@ public sealed class CheckpointTests
         for (var checkpoint = 0; checkpoint < 2; checkpoint++)
         {
             await cluster.AppendAsync(Between);
-            await cluster.Nodes[0].Node.CheckpointAsync(TestContext.Current.CancellationToken);
+            await cluster.Nodes[0].Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         }
 
         await cluster.AppendAsync(AfterNewest);

@@ -117,8 +117,8 @@ public sealed class CorruptionTests
         await node.StartAsync();
 
         // If members were identified by address, DotNext would treat the two candidates as the same member.
-        Assert.False(await VotesForAsync(new ClusterMember(other.Name, other.NodeId, one.Raft, one.Peer)));
-        Assert.True(await VotesForAsync(new ClusterMember(one.Name, one.NodeId, other.Raft, other.Peer)));
+        Assert.False(await VotesForAsync(new ClusterMember(other.Name, other.NodeId, one.RaftEndPoint, one.PeerEndPoint)));
+        Assert.True(await VotesForAsync(new ClusterMember(one.Name, one.NodeId, other.RaftEndPoint, other.PeerEndPoint)));
 
         async Task<bool> VotesForAsync(ClusterMember candidate)
         {
@@ -142,14 +142,14 @@ public sealed class CorruptionTests
         await using var cluster = await TestCluster.StartAsync(new ClusterSettings { Size = 1 });
         var node = cluster.Nodes[0];
         await cluster.AppendAsync(100);
-        await node.Node.CheckpointAsync(TestContext.Current.CancellationToken);
+        await node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         var found = new List<string?>();
-        await using var scrub = new CheckpointScrub(
+        await using var scrub = new CheckpointScrubber(
             node.Directory, node.Node.Checkpoints, found.Add, NullLogger.Instance);
-        scrub.Scrub();
-        var file = node.Node.Checkpoints.FilesOf(node.Node.Checkpoints.Current.Latest)[0].Path;
+        scrub.VerifyLatestCheckpoint();
+        var file = node.Node.Checkpoints.GetFiles(node.Node.Checkpoints.Current.Latest)[0].Path;
         Flip(cluster, file, 0);
-        scrub.Scrub();
+        scrub.VerifyLatestCheckpoint();
 
         Assert.Null(found[0]);
         MessageAssert.Has(found[1], file);

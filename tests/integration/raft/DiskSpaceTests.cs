@@ -30,12 +30,12 @@ public sealed class DiskSpaceTests
         await using var cluster = await TestCluster.StartAsync(new ClusterSettings { Size = 1 });
         var node = cluster.Nodes[0];
         await cluster.AppendAsync(10);
-        var first = await node.Node.CheckpointAsync(TestContext.Current.CancellationToken);
+        var first = await node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         await cluster.AppendAsync(10);
 
         node.Space = 10;
         var error = await Assert.ThrowsAsync<IOException>(
-            () => node.Node.CheckpointAsync(TestContext.Current.CancellationToken));
+            () => node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken));
 
         // The message reports the required, available and missing megabytes.
         Assert.Equal(["1", "0", "1"], MessageData.Numbers(error.Message)[^3..]);
@@ -45,13 +45,13 @@ public sealed class DiskSpaceTests
         Assert.Equal([$"{first}"], directories);
         node.Space = long.MaxValue;
         Assert.InRange(
-            await node.Node.CheckpointAsync(TestContext.Current.CancellationToken), first + 1, long.MaxValue);
+            await node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken), first + 1, long.MaxValue);
         Assert.Null(node.Checkpoints.Last());
     }
 
     private static (string Path, long Start)[] LogFilesOf(TestNode node) =>
     [
         .. Directory.GetFiles(Path.Combine(node.Directory, "wal"), "*.log").Order(StringComparer.Ordinal).Select(
-            static path => (path, OpenFile.StartOf(Path.GetFileNameWithoutExtension(path)))),
+            static path => (path, OpenLogFile.ParseStartPosition(Path.GetFileNameWithoutExtension(path)))),
     ];
 }

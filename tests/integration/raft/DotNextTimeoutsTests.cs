@@ -19,12 +19,12 @@ public sealed class DotNextTimeoutsTests
         var timeouts = new DotNextTimeouts(cluster, nodes.Leader.Options());
         var heartbeats = Hidden<TimeSpan>(cluster, "HeartbeatTimeout");
 
-        timeouts.Multiply(4);
-        Assert.InRange(cluster.ElectionTimeout.TotalMilliseconds, 4 * Lower, AdaptiveElectionTimeout.TimeoutMsMax);
+        timeouts.ScaleTimeouts(4);
+        Assert.InRange(cluster.ElectionTimeout.TotalMilliseconds, 4 * Lower, AdaptiveElectionTimeout.MaxTimeoutMs);
         Assert.Equal(heartbeats, Hidden<TimeSpan>(cluster, "HeartbeatTimeout"));
         Assert.All(cluster.Members, it => Assert.Equal(4 * Lower, RequestMs(it)));
 
-        timeouts.Multiply(1);
+        timeouts.ScaleTimeouts(1);
         Assert.InRange(cluster.ElectionTimeout.TotalMilliseconds, Lower, 2 * Lower);
         Assert.Equal(heartbeats, Hidden<TimeSpan>(cluster, "HeartbeatTimeout"));
         Assert.All(cluster.Members, it => Assert.Equal(Lower, RequestMs(it)));

@@ -25,7 +25,7 @@ public sealed class FailStopTests
         await using var cluster = await TestCluster.StartAsync(new ClusterSettings { Size = 1 });
         var node = cluster.Nodes[0];
         await cluster.AppendAsync(20);
-        var latest = await node.Node.CheckpointAsync(TestContext.Current.CancellationToken);
+        var latest = await node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         await cluster.AppendAsync(20);
         var (begun, failed) = (new TaskCompletionSource(), new TaskCompletionSource());
         node.History.Saving = () =>
@@ -33,7 +33,7 @@ public sealed class FailStopTests
             begun.SetResult();
             return failed.Task;
         };
-        var checkpoint = node.Node.CheckpointAsync(TestContext.Current.CancellationToken);
+        var checkpoint = node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         try
         {
             await Eventually.Holds(() => begun.Task.IsCompleted, "the checkpoint starts");
@@ -47,7 +47,7 @@ public sealed class FailStopTests
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => checkpoint);
         await Assert.ThrowsAsync<InvalidOperationException>(
-            () => node.Node.CheckpointAsync(TestContext.Current.CancellationToken));
+            () => node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken));
         Assert.Equal(latest, CurrentCheckpoints.Read(Path.Combine(node.Directory, "CURRENT")).Latest.Index);
     }
 

@@ -28,7 +28,7 @@ public sealed class FlushTests
         var early = 0;
         foreach (var node in cluster.Nodes)
         {
-            node.Hooks.FollowerResponding = last =>
+            node.Hooks.BeforeFollowerAck = last =>
             {
                 if (node.Node.Log.FlushedIndex < last)
                 {

@@ -18,7 +18,7 @@ public sealed class GateTests
         var term = old.Node.LeaderTerm;
         var raised = new TaskCompletionSource();
         var window = new TaskCompletionSource();
-        old.Hooks.TermRaised = () =>
+        old.Hooks.OnTermRaised = () =>
         {
             raised.TrySetResult();
             return window.Task;
@@ -26,7 +26,7 @@ public sealed class GateTests
 
         // The leader stops replicating, so another node becomes a candidate. Its vote request carries the higher term.
         var silence = new TaskCompletionSource();
-        old.Hooks.Replicating = token => silence.Task.WaitAsync(token);
+        old.Hooks.BeforeReplicate = token => silence.Task.WaitAsync(token);
         try
         {
             await raised.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
@@ -39,7 +39,7 @@ public sealed class GateTests
         }
         finally
         {
-            old.Hooks.Replicating = null;
+            old.Hooks.BeforeReplicate = null;
             window.SetResult();
         }
 

@@ -53,7 +53,7 @@ public sealed class HungDiskTests
         using var disk = new SlowDisk();
         await using var cluster = TestCluster.Create();
         var slow = cluster.Nodes[0];
-        slow.Hooks.MakeDirectory = disk.Hooks.MakeDirectory;
+        slow.Hooks.CreateLogDirectory = disk.Hooks.CreateLogDirectory;
         foreach (var node in cluster.Nodes[1..])
         {
             // Mark the other nodes' disks as hung so that they do not stand for election and the node with the slow

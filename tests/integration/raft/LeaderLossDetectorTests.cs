@@ -36,7 +36,7 @@ public sealed class LeaderLossDetectorTests
         var relays = cluster.Nodes.Select(static node =>
         {
             node.ListenAt = new IPEndPoint(IPAddress.Loopback, Ports.Hold());
-            return new Relay(node.Self.Raft, node.ListenAt);
+            return new Relay(node.Self.RaftEndPoint, node.ListenAt);
         }).ToArray();
         await Task.WhenAll(cluster.Nodes.Select(static node => node.StartAsync()));
         var leader = await cluster.LeaderAsync();
@@ -52,7 +52,7 @@ public sealed class LeaderLossDetectorTests
         await cluster.AppendAsync(100);
         await cluster.AgreeAsync();
         Assert.Equal(term, leader.Node.LeaderTerm);
-        await Eventually.Holds(() => follower.Node.Leader == leader.Self.Name, "the follower knows its leader again");
+        await Eventually.Holds(() => follower.Node.LeaderName == leader.Self.Name, "the follower knows its leader again");
         Array.ForEach([.. relays.Where(relay => relay != rejecting)], static relay => relay.Dispose());
     }
 
@@ -60,7 +60,7 @@ public sealed class LeaderLossDetectorTests
     {
         foreach (var node in cluster.Nodes)
         {
-            new DotNextTimeouts(node.Node.Cluster, node.Options()).Multiply(8);
+            new DotNextTimeouts(node.Node.Cluster, node.Options()).ScaleTimeouts(8);
             await AdaptiveElectionTimeout.RestartFollowerAsync(node.Node.Cluster);
         }
     }

@@ -50,12 +50,12 @@ public sealed class ListTests
         FakeLeader.Entry[] lists =
         [
             .. Enumerable.Range(1, 2).Select(count => new FakeLeader.Entry(
-                5, new MemberSet(cluster.Nodes[..(count + 1)].Select(static it => it.Self)).Bytes) { IsList = true }),
+                5, new MemberSet(cluster.Nodes[..(count + 1)].Select(static it => it.Self)).EncodedBytes) { IsList = true }),
         ];
         Assert.Equal(1, (await leader.AskAsync(leader.Message(5, 0, 0, lists[0])))?.LastIndex);
         await node.StopAsync();
         await node.StartAsync();
-        node.Hooks.FollowerResponding = last => versions.Add((last, node.Node.MembersVersion));
+        node.Hooks.BeforeFollowerAck = last => versions.Add((last, node.Node.MembersVersion));
 
         leader.Committed = 1;
         Assert.Equal(2, (await leader.AskAsync(leader.Message(5, 1, 5, lists[1])))?.LastIndex);
@@ -86,7 +86,7 @@ public sealed class ListTests
         // Three of four nodes are running and only the newcomer may stand for election. It needs all three votes, so it
         // cannot win until the outdated node has a member list that includes it.
         await Eventually.NeverHolds(() => newcomer.IsLeading, TimeSpan.FromSeconds(1));
-        await unreachable.Node.AdoptMembersAsync(present.Node.MemberList, present.Node.MembersVersion);
+        await unreachable.Node.AdoptMembersAsync(present.Node.EncodedMemberList, present.Node.MembersVersion);
 
         await Eventually.Holds(() => newcomer.IsLeading, "the newcomer leads");
     }
@@ -105,7 +105,7 @@ public sealed class ListTests
         await Eventually.Holds(() => leader.Node.Members.Count == 2, "the leader goes by the new list");
         await newcomer.StopAsync();
         await leader.StopAsync();
-        var self = TestCluster.Member(newcomer.Self.Name, directoryId, newcomer.Self.Raft.Port);
+        var self = TestCluster.Member(newcomer.Self.Name, directoryId, newcomer.Self.RaftEndPoint.Port);
         await using var again = new TestNode($"{newcomer.Directory}-again", self, [], new ClusterSettings())
         {
             IsBootstrap = false,
@@ -113,7 +113,7 @@ public sealed class ListTests
         };
         await again.StartAsync();
 
-        await again.Node.AdoptMembersAsync(leader.Node.MemberList, leader.Node.MembersVersion);
+        await again.Node.AdoptMembersAsync(leader.Node.EncodedMemberList, leader.Node.MembersVersion);
 
         Assert.Equal(isMeant ? 2 : 0, again.Node.Members.Count);
     }

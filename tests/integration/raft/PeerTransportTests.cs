@@ -73,7 +73,7 @@ public sealed class PeerTransportTests
             "the newcomer is removed");
         await cluster.AppendAsync(5);
         var node = cluster.Followers.First();
-        await Eventually.Holds(() => node.Node.IsRemoved(newcomer.NodeId), "the follower knows that it was removed");
+        await Eventually.Holds(() => node.Node.IsNodeRemoved(newcomer.NodeId), "the follower knows that it was removed");
 
         var answer = await AskAsync(node, TlsOf(_secret, newcomer.NodeId), Greeting(newcomer));
 
@@ -91,7 +91,7 @@ public sealed class PeerTransportTests
         foreach (var bytes in (byte[][])[vote[..^1], BitConverter.GetBytes(int.MaxValue).Concat(vote[4..]).ToArray()])
         {
             using var connection = await FakeConnection.OpenAsync(node.Self, TlsOf(_secret, member.NodeId));
-            Assert.Equal(node.NodeId, PeerHello.Read(await connection.AskAsync(Greeting(member).ToBytes())).NodeId);
+            Assert.Equal(node.NodeId, PeerHello.Parse(await connection.AskAsync(Greeting(member).ToBytes())).NodeId);
             await connection.SendAsync(bytes);
             Assert.Empty(await connection.ReceiveAsync());
         }
@@ -152,7 +152,7 @@ public sealed class PeerTransportTests
         // AppendEntries request.
         var far = cluster.Nodes[0];
         far.ListenAt = new IPEndPoint(IPAddress.Loopback, Ports.Hold());
-        using var relay = new Relay(far.Self.Raft, far.ListenAt) { BytesPerSecond = 2_000 };
+        using var relay = new Relay(far.Self.RaftEndPoint, far.ListenAt) { BytesPerSecond = 2_000 };
         await Task.WhenAll(cluster.Nodes[1..].Select(static node => node.StartAsync()));
         await cluster.AppendAsync(1);
         await far.StartAsync();
@@ -206,7 +206,7 @@ public sealed class PeerTransportTests
 
         var answer = await AskAsync(node, keys, Greeting(member));
 
-        Assert.Equal(node.NodeId, PeerHello.Read(answer).NodeId);
+        Assert.Equal(node.NodeId, PeerHello.Parse(answer).NodeId);
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed class RaftLogContractTests : ReplicatedLogContract
                 Loggers = settings.Loggers,
             });
             _replicas[node].Follow(started);
-            started.Form(_members);
+            started.FormCluster(_members);
             await started.StartAsync(TestContext.Current.CancellationToken);
             _nodes[node] = started;
         }

@@ -14,7 +14,7 @@ public sealed class ReElectionTests
     {
         await using var cluster = await TestCluster.StartAsync(Alone with { ElectionTimeoutMs = 600 });
         var node = cluster.Nodes[0];
-        node.Hooks.Elected = index => node.Node.WaitForAppliedAsync(index, TestContext.Current.CancellationToken);
+        node.Hooks.OnElectionWon = index => node.Node.WaitForAppliedAsync(index, TestContext.Current.CancellationToken);
 
         await ReElectAsync(node, 1);
     }

@@ -14,7 +14,7 @@ public sealed class ReplicationTests
         await cluster.AppendAsync(200);
         await cluster.AgreeAsync();
         Assert.Single(cluster.Nodes, node => node.IsLeading);
-        Assert.All(cluster.Followers, node => Assert.Equal(cluster.Leader.Self.Name, node.Node.Leader));
+        Assert.All(cluster.Followers, node => Assert.Equal(cluster.Leader.Self.Name, node.Node.LeaderName));
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ReplicationTests
         Assert.Equal(
             ProposalOutcome.NotAppended, await follower.ProposeAsync(RecordingState.Entry(7, 0), term, new object()));
         await Assert.ThrowsAsync<NotLeaderException>(
-            () => follower.BarrierAsync(term, TestContext.Current.CancellationToken));
+            () => follower.ReadBarrierAsync(term, TestContext.Current.CancellationToken));
     }
 
     [Fact]
@@ -45,9 +45,9 @@ public sealed class ReplicationTests
         await using var cluster = await TestCluster.StartAsync();
         await cluster.AppendAsync(20);
         var (node, before) = (cluster.Leader.Node, cluster.Leader.History.AppliedIndex);
-        var index = await node.BarrierAsync(node.LeaderTerm, TestContext.Current.CancellationToken);
+        var index = await node.ReadBarrierAsync(node.LeaderTerm, TestContext.Current.CancellationToken);
         Assert.InRange(index, before, long.MaxValue);
-        Assert.NotEqual(long.MinValue, node.QuorumContactAt);
+        Assert.NotEqual(long.MinValue, node.LastQuorumTimestamp);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class SkipEntryTests
         await Eventually.Holds(
             () => able.History.Has(Client, 0) && failing.All(static node => node.Exits.Contains(70)),
             "two nodes fail, and one does not");
-        await able.Node.CheckpointAsync(TestContext.Current.CancellationToken);
+        await able.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         await able.StopAsync();
         foreach (var node in failing)
         {
@@ -57,11 +57,11 @@ public sealed class SkipEntryTests
         await node.StopAsync();
 
         await node.StartAsync();
-        await Eventually.Holds(() => node.Node.IsStopped, "the node stops in front of the entry");
+        await Eventually.Holds(() => node.Node.IsBlockedOnFailedEntry, "the node stops in front of the entry");
 
         Assert.Equal(node.Node.AppliedIndex + 1, node.Node.FailedEntry?.Index);
         Assert.True(node.Node.FailedEntry?.IsUnacknowledged);
-        node.Node.TryAgain();
+        node.Node.RetryFailedEntry();
         await Eventually.Holds(() => node.History.Has(Client, 0), "the entry is applied");
         await cluster.AppendAsync(5);
         Assert.Null(node.Node.FailedEntry);

@@ -16,7 +16,7 @@ public sealed class SlowDiskTests
         await using var cluster = TestCluster.Create();
         foreach (var node in cluster.Nodes)
         {
-            node.Hooks.MakeDirectory = disk.Hooks.MakeDirectory;
+            node.Hooks.CreateLogDirectory = disk.Hooks.CreateLogDirectory;
         }
 
         await Task.WhenAll(cluster.Nodes.Select(node => node.StartAsync()));
@@ -25,7 +25,7 @@ public sealed class SlowDiskTests
         foreach (var follower in cluster.Followers)
         {
             await follower.StopAsync();
-            follower.Hooks.MakeDirectory = static path => new LogDirectory(path);
+            follower.Hooks.CreateLogDirectory = static path => new LogDirectory(path);
             await follower.StartAsync();
             await cluster.AppendAsync(1);
         }

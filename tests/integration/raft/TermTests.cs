@@ -11,7 +11,7 @@ public sealed class TermTests
 {
     [Theory]
     [InlineData(long.MaxValue)]
-    [InlineData(DurableLog.TermJumpMax + 100)]
+    [InlineData(DurableLog.MaxTermJump + 100)]
     public async Task A_node_rejects_requests_with_an_implausible_term(long term)
     {
         await using var cluster = await TestCluster.StartAsync();
@@ -33,8 +33,8 @@ public sealed class TermTests
         await using var cluster = TestCluster.Create();
         await cluster.Nodes[0].StartAsync();
         var leader = new FakeLeader(cluster.Nodes[1].Self, cluster.Nodes[0].Self);
-        Assert.Equal(0, (await leader.AskAsync(leader.Message(DurableLog.TermJumpMax, 0, 0)))?.LastIndex);
-        Assert.Equal(DurableLog.TermJumpMax, cluster.Nodes[0].Node.Term);
+        Assert.Equal(0, (await leader.AskAsync(leader.Message(DurableLog.MaxTermJump, 0, 0)))?.LastIndex);
+        Assert.Equal(DurableLog.MaxTermJump, cluster.Nodes[0].Node.Term);
     }
 
     [Fact]
@@ -47,16 +47,16 @@ public sealed class TermTests
             await node.StopAsync();
             using (var votes = new VoteFile(Path.Combine(node.Directory, "vote")))
             {
-                votes.Write(long.MaxValue, vote: null);
+                votes.WriteTermAndVote(long.MaxValue, vote: null);
             }
 
             var rejection = await Assert.ThrowsAsync<InvalidDataException>(node.StartAsync);
             Assert.Contains("schedd lower-term", rejection.Message, StringComparison.Ordinal);
             await node.Node.DisposeAsync();
 
-            var mended = OfflineLog.LowerTerm(node.Options());
+            var mended = OfflineLog.LowerImplausibleTerm(node.Options());
             Assert.True(mended.IsNew);
-            var again = OfflineLog.LowerTerm(node.Options());
+            var again = OfflineLog.LowerImplausibleTerm(node.Options());
             Assert.Equal((mended.Term, false), again);
         }
 

@@ -21,7 +21,7 @@ public sealed class SharedBarrierTests
     public async Task Each_reader_gets_a_barrier_that_started_after_its_call()
     {
         using var log = new CountingLog();
-        var (barrier, scheduler) = (new SharedBarrier(log), new SerialScheduler(isPumpedByPool: true));
+        var (barrier, scheduler) = (new SharedBarrier(log), new SerialScheduler(usesThreadPool: true));
         using var deadline = new CancellationTokenSource(DurationMax);
 
         var outdated = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => ReadAsync()));
@@ -53,13 +53,13 @@ public sealed class SharedBarrierTests
 
         public CountingLog() => new Thread(Answer) { IsBackground = true }.Start();
 
-        public event Action<long> Leading
+        public event Action<long> LeadershipAcquired
         {
             add { }
             remove { }
         }
 
-        public event Action<long> Stopped
+        public event Action<long> LeadershipLost
         {
             add { }
             remove { }
@@ -69,12 +69,12 @@ public sealed class SharedBarrierTests
 
         public long LeaderTerm => 1;
 
-        public long QuorumContactAt => 0;
+        public long LastQuorumTimestamp => 0;
 
         public Task<ProposalOutcome> ProposeAsync(ReadOnlyMemory<byte> entry, long term, object context) =>
             throw new NotSupportedException();
 
-        public async Task<long> BarrierAsync(long term, CancellationToken cancellationToken)
+        public async Task<long> ReadBarrierAsync(long term, CancellationToken cancellationToken)
         {
             var number = Interlocked.Increment(ref _begun);
             var answer = new TaskCompletionSource();

@@ -16,7 +16,7 @@ internal sealed class AckRules(ModelState state)
     {
         Expect.Code(result, ResultCode.Done);
         _runUs = Math.Clamp(ack.MeanRunUs, 0, 1_000L * (long)TimeSpan.FromDays(7).TotalMilliseconds);
-        CheckBitmap(ack, result.Rejected);
+        CheckBitmap(ack, result.RejectedAcks);
         CheckItems(ack.Items.Select(item => item.Seq), result, i => Ack(ack.Session, ack.Items[i]));
     }
 
@@ -86,7 +86,7 @@ internal sealed class AckRules(ModelState state)
     private bool WasSaid(uint ackingSession, AckItem item) =>
         state.Runs.TryGetValue(item.Seq, out var run) && state.Exists(run)
         && run.History.Any(lease => lease.Token == item.Token
-            && (lease.End, item.AckType) is (AttemptOutcome.Failed, AckType.Retry)
+            && (lease.Outcome, item.AckType) is (AttemptOutcome.Failed, AckType.Retry)
                 or (AttemptOutcome.Snoozed, AckType.Snooze) or (AttemptOutcome.Unsupported, AckType.UnsupportedType)
             && MaySpeak(lease.Session, ackingSession, item.Session == 0 ? ackingSession : item.Session));
 
@@ -150,7 +150,7 @@ internal sealed class AckRules(ModelState state)
 
     private void Fail(ModelRun run, AckItem item, bool isQuarantined)
     {
-        var isFree = isQuarantined && item.DelayMs == 0 && run.FreeReturns < Limits.FreeReturnsMax;
+        var isFree = isQuarantined && item.DelayMs == 0 && run.FreeReturns < Limits.MaxUncountedReleases;
         if (run.IsAtMostOnce || item.AckType == AckType.Fail)
         {
             state.Finish(run, RunState.Dead, detail: item.Detail, runMs: item.RunMs);
@@ -184,7 +184,7 @@ internal sealed class AckRules(ModelState state)
         else if (run.IsLive)
         {
             var attempt = run.History.Single(known => known.Token == item.Token);
-            state.Remember(run, attempt with { Detail = item.Detail });
+            state.Remember(run, attempt with { ErrorMessage = item.Detail });
         }
     }
 

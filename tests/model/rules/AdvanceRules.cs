@@ -18,7 +18,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
     {
         var before = state.WheelTimeMs;
         var target = Math.Max(before, Math.Min(Math.Min(advance.ToMs, state.ClockMs), LastOccurrenceMs));
-        var reached = result.Number;
+        var reached = result.ReturnValue;
         if (reached < before || reached > target)
         {
             throw new ModelMismatchException($"The wheel went from {before} to {reached}; it was to go to {target}.");
@@ -30,7 +30,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
             Expect.Code(result, ResultCode.Partial);
         }
 
-        if (!isDone && state.EntriesMade * UnitsPerEntryMadeMax < Limits.UnitsPerEntry)
+        if (!isDone && state.EntriesMade * UnitsPerEntryMadeMax < Limits.MaxWorkUnitsPerEntry)
         {
             throw new ModelMismatchException(
                 $"Time stopped at {reached} before {target}; there cannot be so much to do.");
@@ -48,7 +48,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
         EndOverdueLeases(reached, isDone, effects, facts.FindState);
         bulk.Expire();
         state.Changes.Forget(state.ClockMs - state.SteppedMs);
-        if (state.ClockMs - state.ZoneParts.AtMs > Limits.ZonePartsKeptMs)
+        if (state.ClockMs - state.ZoneParts.AtMs > Limits.TimeZoneUploadTimeoutMs)
         {
             state.ZoneParts = (0, 0, "");
         }
@@ -64,7 +64,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
         state.Era += byMs > 600_000 ? 1 : 0;
         state.PutOffDeadlines(byMs);
         Expect.Code(result, ResultCode.Done);
-        Expect.Number(result.Number, state.ClockMs, "The clock");
+        Expect.Number(result.ReturnValue, state.ClockMs, "The clock");
     }
 
     // Expires the runs that missed their start deadline. If the engine hit the entry's work limit before checking all
@@ -88,7 +88,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
             // A new leader postpones lease deadlines so that workers have time to reconnect, but never by more than the
             // maximum grace period.
             var untilMs = Math.Min(
-                state.TermStartMs + block.Session.Open.TtlMs, block.FirstDeadlineMs + Limits.DeadlineGraceMsMax);
+                state.TermStartMs + block.Session.Open.TtlMs, block.FirstDeadlineMs + Limits.MaxLeaseGraceMs);
             if (block.DeadlineMs <= state.TermStartMs && untilMs > nowMs)
             {
                 block.DeadlineMs = untilMs;

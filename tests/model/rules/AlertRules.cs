@@ -24,15 +24,15 @@ internal sealed class AlertRules
         {
             _notices.RemoveAll(take.Numbers.Contains);
             Expect.Code(result, ResultCode.Done);
-            Expect.Number(result.Number, _notices.Count, "The number of messages that wait");
+            Expect.Number(result.ReturnValue, _notices.Count, "The number of messages that wait");
             return;
         }
 
         var change = (ChangeAlerts)command;
-        if (change.Firing.Any(static alert => alert.Cause.Length > 512 || alert.Key.Object.Length > 128
-            || alert.Key.Namespace.Length > 128 || alert.Key.Name.Length is 0 or > 128)
+        if (change.Firing.Any(static alert => alert.Cause.Length > 512 || alert.Key.SubjectName.Length > 128
+            || alert.Key.Namespace.Length > 128 || alert.Key.Kind.Length is 0 or > 128)
             || change.Notifications.Any(
-                static notice => notice.Target.Length is 0 or > 128 || notice.Body.Length > 4_096))
+                static notice => notice.ChannelName.Length is 0 or > 128 || notice.Body.Length > 4_096))
         {
             Expect.Code(result, ResultCode.OutOfBounds);
             return;
@@ -51,6 +51,6 @@ internal sealed class AlertRules
         }
 
         Expect.Code(result, ResultCode.Done);
-        Expect.Number(result.Number, _open.Count, "The number of open alerts");
+        Expect.Number(result.ReturnValue, _open.Count, "The number of open alerts");
     }
 }

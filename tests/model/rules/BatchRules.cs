@@ -43,7 +43,7 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
             var isSame = known.ContentHash == open.Batch.ContentHash
                 && known.Name == name && (known.Run?.Seq ?? 0) == open.Run;
             Expect.Code(result, isSame ? ResultCode.Duplicate : ResultCode.BatchReused);
-            Expect.Number(result.Number, known.Number, "The batch");
+            Expect.Number(result.ReturnValue, known.Number, "The batch");
         }
         else if (open.Run != 0 && state.Runs[open.Run].IsCancelling)
         {
@@ -52,7 +52,7 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
         else if (open.Run != 0)
         {
             Expect.Code(result, ResultCode.Done);
-            Expect.Number(result.Number, open.Run, "The batch");
+            Expect.Number(result.ReturnValue, open.Run, "The batch");
             var run = state.Runs[open.Run];
             run.Batch = new ModelBatch(open.Namespace, name, open, run.Seq) { Run = run, Members = { run } };
             run.Batch.Wants.Clear();
@@ -84,7 +84,7 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
             throw new ModelMismatchException("A batch was opened, but the namespace allows no more submits.");
         }
 
-        Expect.Number(result.Number, ++state.LastSeq, "The batch");
+        Expect.Number(result.ReturnValue, ++state.LastSeq, "The batch");
         state.Batches.Add(batch);
     }
 

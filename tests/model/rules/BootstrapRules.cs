@@ -44,7 +44,7 @@ internal sealed class BootstrapRules(ModelState state)
             case ResumeCluster:
                 // Resuming changes nothing here, because the model is never used with a paused cluster.
                 Expect.Code(result, ResultCode.Done);
-                Expect.Number(result.Number, state.ClockMs, "The clock");
+                Expect.Number(result.ReturnValue, state.ClockMs, "The clock");
                 break;
             case RecordAuditEvent:
                 Expect.Code(result, ResultCode.Done);
@@ -131,16 +131,16 @@ internal sealed class BootstrapRules(ModelState state)
         var isOverridden = false;
         var limits = new QueueLimits(
             new RunLimit(
-                Choose(0, put.Limits.All.MaxConcurrency, queue.Limits.All.MaxConcurrency),
-                Choose(1, put.Limits.All.Rate, queue.Limits.All.Rate)),
+                Choose(0, put.Limits.WholeQueue.MaxConcurrency, queue.Limits.WholeQueue.MaxConcurrency),
+                Choose(1, put.Limits.WholeQueue.Rate, queue.Limits.WholeQueue.Rate)),
             new RunLimit(
                 Choose(2, put.Limits.PerKey.MaxConcurrency, queue.Limits.PerKey.MaxConcurrency),
                 Choose(3, put.Limits.PerKey.Rate, queue.Limits.PerKey.Rate)));
         Expect.Code(result, isOverridden ? ResultCode.LimitOverridden : ResultCode.Done);
         queue.SetLimits(limits);
-        if (queue.Rate.Rule != limits.All.Rate)
+        if (queue.Rate.Rule != limits.WholeQueue.Rate)
         {
-            queue.Rate = new ModelRate(limits.All.Rate, state.SteadyMs);
+            queue.Rate = new ModelRate(limits.WholeQueue.Rate, state.SteadyMs);
         }
 
         if (put.Application == 0)
@@ -176,7 +176,7 @@ internal sealed class BootstrapRules(ModelState state)
 
     private void SetPolicy(ModelQueue queue, PutQueue put)
     {
-        var runTimeoutMs = put.Defaults.RunTimeoutMs == 0 ? RunPolicy.NoLimitMs : put.Defaults.RunTimeoutMs;
+        var runTimeoutMs = put.Defaults.RunTimeoutMs == 0 ? RunPolicy.NoTimeoutMs : put.Defaults.RunTimeoutMs;
         var retries = put.Defaults.MaxAttempts == 0 ? RunPolicy.Default : put.Defaults;
         queue.Defaults = retries with { RunTimeoutMs = runTimeoutMs, Delivery = Delivery.AtLeastOnce };
         queue.History = put.History;

@@ -82,7 +82,7 @@ internal sealed class BuildRules(ModelState state)
             _builds[gone.Key] = (gone.Value.Order, -1);
         }
 
-        Expect.Number(result.Number, newest.Key == known ? 1 : 0, "Whether the build decides");
+        Expect.Number(result.ReturnValue, newest.Key == known ? 1 : 0, "Whether the build decides");
     }
 
     private bool IsRunning(long seenMs) =>

@@ -44,7 +44,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         Find(space, id) is { } change ? $"{change.EndedMs is null}" : "none";
 
     /// <summary>Removes the finished bulk operations whose retention period has ended.</summary>
-    public void Expire() => _changes.RemoveAll(change => state.ClockMs - change.EndedMs >= Limits.BulkOperationsKeptMs);
+    public void Expire() => _changes.RemoveAll(change => state.ClockMs - change.EndedMs >= Limits.BulkOperationRetentionMs);
 
     /// <summary>Deleting a namespace removes its bulk operations.</summary>
     public void Note(Command command, Result result)
@@ -60,7 +60,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         Expect.Code(result, Start(start));
         if (result.Code == ResultCode.Done)
         {
-            Expect.Number(result.Number, _last, "The number of the change");
+            Expect.Number(result.ReturnValue, _last, "The number of the change");
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
             return ResultCode.NamespaceNotFound;
         }
 
-        if (start.Scope.Batch != 0 && IsCancelling(start))
+        if (start.Scope.BatchNumber != 0 && IsCancelling(start))
         {
             return ResultCode.Duplicate;
         }
@@ -85,11 +85,11 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         }
 
         _changes.RemoveAll(change => change.Start.Namespace == start.Namespace
-            && state.ClockMs - change.EndedMs >= Limits.BulkOperationsKeptMs);
-        var cancelsBatch = start.Scope.Batch != 0;
+            && state.ClockMs - change.EndedMs >= Limits.BulkOperationRetentionMs);
+        var cancelsBatch = start.Scope.BatchNumber != 0;
         var running = _changes.Count(change => change.Start.Namespace == start.Namespace && change.EndedMs is null
-            && (change.Start.Scope.Batch != 0) == cancelsBatch);
-        if (running >= (cancelsBatch ? Limits.BatchCancellationsRunning : Limits.BulkOperationsRunning))
+            && (change.Start.Scope.BatchNumber != 0) == cancelsBatch);
+        if (running >= (cancelsBatch ? Limits.MaxRunningBatchCancellations : Limits.MaxRunningBulkOperations))
         {
             return ResultCode.TooManyBulkOperations;
         }
@@ -118,11 +118,11 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
             }
         }
 
-        Expect.Number(result.Number, changed, "The number of changed runs");
+        Expect.Number(result.ReturnValue, changed, "The number of changed runs");
         if (step.Cursor.IsEmpty)
         {
             End(bulk);
-            _changes.RemoveAll(change => change == bulk && change.Start.Scope.Batch != 0);
+            _changes.RemoveAll(change => change == bulk && change.Start.Scope.BatchNumber != 0);
         }
     }
 
@@ -163,11 +163,11 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         };
         return run.Seq <= bulk.LastSeq
             && run.Queue.Namespace == bulk.Start.Namespace
-            && (scope.Queue.Length == 0 || scope.Queue == run.Queue.Name)
-            && (scope.States == 0 || (scope.States >> (int)run.State & 1) != 0)
-            && (!scope.IsFailed || hasFailed)
+            && (scope.QueueName.Length == 0 || scope.QueueName == run.Queue.Name)
+            && (scope.StateMask == 0 || (scope.StateMask >> (int)run.State & 1) != 0)
+            && (!scope.IsFailedOnly || hasFailed)
             && (run.IsLive || run.NumberInCluster is > 0 and var number && number <= bulk.LastOutcome)
-            && (!hasFailedSince || (bulk.Start.Change.Kind == BulkKind.Cancel && !scope.IsFailed))
+            && (!hasFailedSince || (bulk.Start.Change.Kind == BulkKind.Cancel && !scope.IsFailedOnly))
             && !isChanged;
     }
 

@@ -215,13 +215,13 @@ internal sealed class ChangeRules(ModelState state)
         state.Remember(run, new AttemptRecord
         {
             Token = run.Token,
-            Seq = run.Seq,
+            RunSeq = run.Seq,
             LeasedMs = run.LeasedMs,
             EndedMs = run.FinishedMs,
-            End = run.End == AttemptOutcome.None ? AttemptOutcome.Failed : run.End,
+            Outcome = run.End == AttemptOutcome.None ? AttemptOutcome.Failed : run.End,
             Session = run.Holder,
-            Previous = run.History.LastOrDefault().Token,
-            Detail = run.Detail,
+            PreviousToken = run.History.LastOrDefault().Token,
+            ErrorMessage = run.Detail,
         });
     }
 

@@ -14,19 +14,19 @@ internal sealed class GrantRules(ModelState state)
         if (!state.Sessions.TryGetValue(grant.Session, out var session))
         {
             Expect.Code(result, ResultCode.SessionExpired);
-            Expect.Number(result.Number, 0, "The number of grants");
+            Expect.Number(result.ReturnValue, 0, "The number of grants");
             return;
         }
 
         if (session.IsExpiring)
         {
-            Expect.Number(result.Number, 0, "The number of grants to a session that ends");
+            Expect.Number(result.ReturnValue, 0, "The number of grants to a session that ends");
             return;
         }
 
         Expect.Code(result, ResultCode.Done);
         var credit = new Credit(grant, session);
-        for (var granted = 0L; granted < result.Number;)
+        for (var granted = 0L; granted < result.ReturnValue;)
         {
             granted += Check(effects.NextBlock(), session, credit);
         }
@@ -130,7 +130,7 @@ internal sealed class GrantRules(ModelState state)
     {
         var queue = run.Queue;
         var isOverLimit = queue.IsPaused
-            || !queue.Limits.All.HasCapacityFor(queue.Count(RunState.Leased))
+            || !queue.Limits.WholeQueue.HasCapacityFor(queue.Count(RunState.Leased))
             || !queue.Rate.TryTake(state.SteadyMs)
             || (run.Key.Length > 0 && !HasCapacity(queue, run.Key));
         if (isOverLimit)
@@ -187,5 +187,5 @@ internal sealed class GrantRules(ModelState state)
             run => run.State == RunState.Ready && session.Queues.Contains(run.Queue) && Credit.NeedsSlot(run));
     }
 
-    private bool MayHaveRunOut() => state.EntriesMade >= Limits.UnitsPerEntry / 24;
+    private bool MayHaveRunOut() => state.EntriesMade >= Limits.MaxWorkUnitsPerEntry / 24;
 }

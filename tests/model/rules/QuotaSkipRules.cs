@@ -17,10 +17,10 @@ internal sealed class QuotaSkipRules(ModelState state, Func<long, ScheduleView?>
         var isSkipped = Observe(schedule.Namespace);
         if (findSchedule(schedule.Seq) is { } view)
         {
-            isSkipped = view.Totals.ElementAtOrDefault((int)ScheduleOutcome.SkippedQuota) > schedule.QuotaSkips
-                && view.RecentRuns.All(line => line.Run != occurrence.Run.Seq)
+            isSkipped = view.CountsByOutcome.ElementAtOrDefault((int)ScheduleOutcome.SkippedQuota) > schedule.QuotaSkips
+                && view.RecentRuns.All(line => line.RunSeq != occurrence.Run.Seq)
                 && view.RecentRuns.Any(line => line.Outcome == ScheduleOutcome.SkippedQuota
-                    && line.FirstMs <= occurrence.FireTimeMs && occurrence.FireTimeMs <= line.LastMs);
+                    && line.FirstFireTimeMs <= occurrence.FireTimeMs && occurrence.FireTimeMs <= line.LastFireTimeMs);
         }
 
         _chosen.Add((schedule.Namespace, isSkipped));

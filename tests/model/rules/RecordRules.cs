@@ -75,8 +75,8 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
         {
             var (expected, found) = (attempts.Last(), new AttemptRecord[1]);
             store.ReadAttempts([expected.Token], found);
-            var matchesModel = found[0].Detail.Span.SequenceEqual(expected.Detail.Span)
-                && found[0] with { Detail = default } == expected with { Detail = default };
+            var matchesModel = found[0].ErrorMessage.Span.SequenceEqual(expected.ErrorMessage.Span)
+                && found[0] with { ErrorMessage = default } == expected with { ErrorMessage = default };
             if (!matchesModel)
             {
                 throw new ModelMismatchException($"{expected} was written as {found[0]}.");
@@ -109,12 +109,12 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
         var job = new JobRecord[1];
         store.ReadJobs([run.Seq], job);
         var space = state.Namespaces[run.FirstQueue.Namespace];
-        space.Number ??= job[0].Namespace;
-        run.FirstQueue.Number ??= job[0].Queue;
+        space.Number ??= job[0].NamespaceId;
+        run.FirstQueue.Number ??= job[0].QueueId;
         var isAsSubmitted = job[0].Seq == run.Seq
             && Text(job[0].Id) == (run.HasClientId ? run.Id : "")
-            && job[0].Namespace == space.Number
-            && job[0].Queue == run.FirstQueue.Number
+            && job[0].NamespaceId == space.Number
+            && job[0].QueueId == run.FirstQueue.Number
             && job[0].Spec.StartDeadlineMs == run.Spec.Spec.StartDeadlineMs
             && Text(job[0].Spec.Unique?.Key ?? default) == Text(run.Spec.Spec.Unique?.Key ?? default)
             && job[0].Spec.Unique?.Scope == run.Spec.Spec.Unique?.Scope
@@ -126,10 +126,10 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
             && job[0].Spec.Policy == run.Spec.Spec.Policy
             && job[0].Spec.Key.Span.SequenceEqual(run.Spec.Spec.Key.Span)
             && job[0].Spec.Body.Span.SequenceEqual(run.Spec.Spec.Body.Span)
-            && job[0].Template is null
-            && job[0].Occurrence?.Schedule == run.Schedule?.Seq
+            && job[0].ScheduleTemplate is null
+            && job[0].Occurrence?.ScheduleId == run.Schedule?.Seq
             && (run.Schedule is null || job[0].Occurrence?.FireTimeMs == run.FireTimeMs)
-            && Text(job[0].Occurrence?.Name ?? default) == (run.Schedule?.Name ?? "");
+            && Text(job[0].Occurrence?.ScheduleName ?? default) == (run.Schedule?.Name ?? "");
         if (!isAsSubmitted)
         {
             throw new ModelMismatchException($"{run} was written as {job[0]}.");
@@ -148,8 +148,8 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
         var record = found[0];
         var isAsPut = record.Seq == revision
             && Text(record.Id) == schedule.Name
-            && record.Template is { } template
-            && template.Rules == spec.Rules
+            && record.ScheduleTemplate is { } template
+            && template.Policy == spec.Rules
             && template.Definition.Span.SequenceEqual(spec.Definition.Span)
             && record.Spec.Body.Span.SequenceEqual(spec.Job.Spec.Body.Span);
         if (!isAsPut)
@@ -163,9 +163,9 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
         var name = new NameRecord[1];
         var key = ModelIds.KeyOf(state.HashKey, namespaceNumber, run.Id);
         store.ReadNames([key], name);
-        var isAsSubmitted = name[0].Seq == run.Seq
+        var isAsSubmitted = name[0].JobSeq == run.Seq
             && name[0].ContentHash == run.Spec.ContentHash
-            && Text(name[0].Id) == ModelIds.KeptText(run.Id);
+            && Text(name[0].FullJobId) == ModelIds.KeptText(run.Id);
         if (!isAsSubmitted)
         {
             throw new ModelMismatchException($"The name of {run}, '{run.Id}', was written as {name[0]}.");
@@ -178,34 +178,34 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
         var found = new OutcomeRecord[1];
         store.ReadOutcomes([run.Seq], found);
         var outcome = found[0];
-        run.NumberInQueue = outcome.NumberInQueue;
-        run.NumberInCluster = outcome.NumberInCluster;
+        run.NumberInQueue = outcome.QueueOutcomeSeq;
+        run.NumberInCluster = outcome.ClusterOutcomeSeq;
 
         // Learn the new queue's internal number from the first record that contains it.
-        run.Queue.Number ??= outcome.Queue;
-        var isNumbered = outcome.NumberInCluster >= end.FirstInCluster
-            && outcome.NumberInCluster <= end.LastInCluster
-            && outcome.NumberInQueue >= end.FirstInQueue
-            && outcome.NumberInQueue <= end.LastInQueue
-            && numbers.Add(outcome.NumberInCluster);
+        run.Queue.Number ??= outcome.QueueId;
+        var isNumbered = outcome.ClusterOutcomeSeq >= end.FirstInCluster
+            && outcome.ClusterOutcomeSeq <= end.LastInCluster
+            && outcome.QueueOutcomeSeq >= end.FirstInQueue
+            && outcome.QueueOutcomeSeq <= end.LastInQueue
+            && numbers.Add(outcome.ClusterOutcomeSeq);
         var matchesModel = outcome.Seq == run.Seq
             && outcome.State == end.State
-            && outcome.Queue == run.Queue.Number
-            && outcome.Token == run.Token
+            && outcome.QueueId == run.Queue.Number
+            && outcome.FencingToken == run.Token
             && outcome.AckType == run.AckType
-            && outcome.Attempts == run.Attempts
+            && outcome.AttemptCount == run.Attempts
             && outcome.LeasedMs == run.LeasedMs
             && outcome.Session == run.Holder
-            && outcome.RunMs == run.RunMs
-            && outcome.End == run.End
-            && outcome.LastAttempt == run.History.LastOrDefault().Token
+            && outcome.DurationMs == run.RunMs
+            && outcome.AttemptOutcome == run.End
+            && outcome.LastAttemptToken == run.History.LastOrDefault().Token
             && outcome.FinishedMs == run.FinishedMs
             && outcome.ExpiresMs == (run.IsBlocking ? long.MaxValue : ModelState.ExpiresMs(run))
-            && outcome.KeptHours == (run.IsBlocking ? ushort.MaxValue : run.KeptHours)
+            && outcome.RetentionHours == (run.IsBlocking ? ushort.MaxValue : run.KeptHours)
             && outcome.IsDeleted == run.IsDeleted
-            && outcome.ReplacedBy == run.ReplacedBy
+            && outcome.ReplacedBySeq == run.ReplacedBy
             && outcome.MayHaveRunTwice == run.MayHaveRunTwice
-            && outcome.Detail.Span.SequenceEqual(run.Detail.Span);
+            && outcome.ResultOrError.Span.SequenceEqual(run.Detail.Span);
         if (!isNumbered || !matchesModel)
         {
             throw new ModelMismatchException($"{run}, {end}, was written as {outcome}.");

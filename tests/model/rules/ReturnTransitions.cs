@@ -18,7 +18,7 @@ internal sealed class ReturnTransitions(ModelState state)
         {
             state.Finish(run, RunState.Unknown, AttemptOutcome.Released);
         }
-        else if (run.FreeReturns < Limits.FreeReturnsMax || hasOnlyWaited)
+        else if (run.FreeReturns < Limits.MaxUncountedReleases || hasOnlyWaited)
         {
             var freeReturns = run.FreeReturns + (hasOnlyWaited ? 0 : 1);
             state.EndAttempt(run, AttemptOutcome.Released, default);
@@ -47,7 +47,7 @@ internal sealed class ReturnTransitions(ModelState state)
         {
             state.Finish(run, RunState.Unknown, end);
         }
-        else if (end == AttemptOutcome.WorkerLostBeforeStart && run.FreeReturns < Limits.FreeReturnsMax)
+        else if (end == AttemptOutcome.WorkerLostBeforeStart && run.FreeReturns < Limits.MaxUncountedReleases)
         {
             state.EndAttempt(run, end, default);
             run.MayHaveStarted = true;
@@ -143,7 +143,7 @@ internal sealed class ReturnTransitions(ModelState state)
 
     /// <summary>True if the schedule's next run would be due before this run's next attempt.</summary>
     private bool IsOvertaken(ModelRun run, long waitMs) =>
-        (run.Policy.MaxAttempts, run.Policy.BackoffMs, run.Policy.MaxAgeMs) == (Limits.MaxAttemptsDefault, 0, 0)
+        (run.Policy.MaxAttempts, run.Policy.BackoffMs, run.Policy.MaxAgeMs) == (Limits.DefaultMaxAttempts, 0, 0)
         && run.Policy.Delays.IsEmpty
         && !run.HasLeftSchedule
         && run.Owner is { IsGone: false } schedule

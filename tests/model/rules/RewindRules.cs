@@ -31,7 +31,7 @@ internal sealed class RewindRules(ModelState state)
         state.TermStartMs -= back.ByMs;
         state.WheelTimeMs = Math.Min(state.WheelTimeMs, state.ClockMs);
         state.PutOffDeadlines(-back.ByMs);
-        Expect.Number(result.Number, state.ClockMs, "The clock");
+        Expect.Number(result.ReturnValue, state.ClockMs, "The clock");
         foreach (var run in state.Runs.Values.Where(static run => run.IsWaiting).ToList())
         {
             // The engine may reorder waiting runs during a rewind, so the model stops predicting their positions.

@@ -36,7 +36,7 @@ internal sealed partial class ScheduleCommandRules
         var calendar = state.Namespaces[schedule.Namespace].Calendars
             .GetValueOrDefault(schedule.Spec.Rules.Calendar ?? "").Revision;
         if (step.Revision != schedule.Revision || zones != state.Zones.Count
-            || (step.Calendar?.Revision ?? 0) != calendar || !goesOn || !IsInOrder(in step, schedule.Moves))
+            || (step.Calendar?.CalendarRevision ?? 0) != calendar || !goesOn || !IsInOrder(in step, schedule.Moves))
         {
             return ResultCode.RevisionConflict;
         }
@@ -60,7 +60,7 @@ internal sealed partial class ScheduleCommandRules
             var isMissed = planned.Kind != OccurrenceKind.OnTime;
             var comesNow = (planned.DueMs <= state.ClockMs || isMissed) && schedule.Armed.Count == 0;
             if (schedule.IsExhausted || !schedule.CanArm
-                || (taken >= 2 && _storedBytes >= Limits.SubmitBytesMax))
+                || (taken >= 2 && _storedBytes >= Limits.MaxSubmitBytes))
             {
                 return ResultCode.Done;
             }
@@ -91,7 +91,7 @@ internal sealed partial class ScheduleCommandRules
     }
 
     private static SkippedOccurrences MergedOf(in ScheduleStep step, int index, bool moves) =>
-        moves ? step.Calendar!.Merged.ElementAtOrDefault(index) : default;
+        moves ? step.Calendar!.MergedOccurrences.ElementAtOrDefault(index) : default;
 
     private void Skip(ModelSchedule schedule, in ScheduleStep step)
     {
@@ -105,7 +105,7 @@ internal sealed partial class ScheduleCommandRules
             return;
         }
 
-        var outcome = schedule.Moves ? step.Calendar!.SkippedAs
+        var outcome = schedule.Moves ? step.Calendar!.SkippedOutcome
             : skipped.LastMs <= schedule.PausedUntilMs ? ScheduleOutcome.SkippedPaused
             : ScheduleOutcome.SkippedMisfire;
         schedule.PlannedUntilMs = skipped.LastMs;
@@ -153,7 +153,7 @@ internal sealed partial class ScheduleCommandRules
     private ModelRun Prepare(ModelSchedule schedule, in PlannedOccurrence occurrence, long submittedMs)
     {
         var seq = ++state.LastSeq;
-        _storedBytes += 256 + schedule.Spec.Job.Spec.Bytes;
+        _storedBytes += 256 + schedule.Spec.Job.Spec.VariableFieldBytes;
         return new ModelRun
         {
             Seq = seq,

@@ -80,9 +80,9 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
 
     private static bool HasGoneOn(ModelSchedule schedule, ScheduleView? view) =>
         view is null
-        || view.Waiting != schedule.Waiting.Count
-        || view.Armed.Count != schedule.Armed.Count
-        || (view.Armed.Count > 0 && view.Armed[0].FireTimeMs != schedule.Armed[0].FireTimeMs);
+        || view.WaitingOccurrenceCount != schedule.Waiting.Count
+        || view.UpcomingOccurrences.Count != schedule.Armed.Count
+        || (view.UpcomingOccurrences.Count > 0 && view.UpcomingOccurrences[0].FireTimeMs != schedule.Armed[0].FireTimeMs);
 
     private void Check(PutSchedules put, Result result, RecordRules records)
     {
@@ -104,7 +104,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             }
 
             var known = state.Schedules.GetValueOrDefault((put.Namespace, name));
-            var queue = put.Queues[put.Schedules[i].Job.Queue];
+            var queue = put.Queues[put.Schedules[i].Job.QueueIndex];
             var code = PutInOrder(space, known, in put.Schedules[i], queue, records, result.Items[i].Code);
             var now = state.Schedules.GetValueOrDefault((put.Namespace, name));
             var hasRevision = code != space.WhyNoQueue && code != ResultCode.Partial;
@@ -163,7 +163,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             return ResultCode.CalendarNotFound;
         }
 
-        var isDeferred = known is { Waiting.Count: > 0 } && _storedBytes >= Limits.SubmitBytesMax;
+        var isDeferred = known is { Waiting.Count: > 0 } && _storedBytes >= Limits.MaxSubmitBytes;
         return isDeferred ? ResultCode.Partial : ResultCode.Done;
     }
 
@@ -413,7 +413,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         ModelSchedule schedule, ScheduleChange change, Func<long, ScheduleView?> findSchedule)
     {
         if (change is not (ScheduleChange.Delete or ScheduleChange.DeleteAndCancel)
-            || state.EntriesMade * UnitsPerEntryMadeMax < Limits.UnitsPerEntry)
+            || state.EntriesMade * UnitsPerEntryMadeMax < Limits.MaxWorkUnitsPerEntry)
         {
             throw new ModelMismatchException($"{change} of {schedule} cannot end in part.");
         }
@@ -421,8 +421,8 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         schedule.IsPausedByDelete |= !schedule.IsPaused;
         ScheduleTransitions.Pause(schedule, state.ClockMs);
         var view = findSchedule(schedule.Seq);
-        schedule.Waiting.RemoveRange(0, schedule.Waiting.Count - (view?.Waiting ?? 0));
-        LetGo([.. schedule.Running.Values.SkipLast(view?.Runs.Count ?? 0)], change);
+        schedule.Waiting.RemoveRange(0, schedule.Waiting.Count - (view?.WaitingOccurrenceCount ?? 0));
+        LetGo([.. schedule.Running.Values.SkipLast(view?.LiveRunSeqs.Count ?? 0)], change);
         return ResultCode.Partial;
     }
 
@@ -493,7 +493,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             Install(install.Version, data);
         }
 
-        if (result.Code != outcome || result.Number != state.Zones.Count)
+        if (result.Code != outcome || result.ReturnValue != state.Zones.Count)
         {
             throw new ModelMismatchException(
                 $"The zones {install.Version}: {result} instead of number {state.Zones.Count}.");
@@ -523,7 +523,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
 
     private static void ExpectAnswer(ItemResult result, ResultCode expected, ModelSchedule? schedule, string about)
     {
-        if (result.Code != expected || (schedule is not null && result.Seq != schedule.Revision))
+        if (result.Code != expected || (schedule is not null && result.RunSeq != schedule.Revision))
         {
             throw new ModelMismatchException($"{about}: {result} instead of {expected}; {schedule}.");
         }

@@ -17,7 +17,7 @@ internal sealed class SessionRules(ModelState state)
             return;
         }
 
-        if (open.Queues.Length > Limits.QueuesPerSession)
+        if (open.Queues.Length > Limits.MaxQueuesPerSession)
         {
             Expect.Code(result, ResultCode.TooManyQueues);
             return;
@@ -31,12 +31,12 @@ internal sealed class SessionRules(ModelState state)
         }
 
         Expect.Code(result, ResultCode.Done);
-        if (result.Number is <= 0 or > uint.MaxValue || !state.SessionIds.TryAdd((uint)result.Number, open.Id))
+        if (result.ReturnValue is <= 0 or > uint.MaxValue || !state.SessionIds.TryAdd((uint)result.ReturnValue, open.Id))
         {
-            throw new ModelMismatchException($"{result.Number} cannot be the number of a new session.");
+            throw new ModelMismatchException($"{result.ReturnValue} cannot be the number of a new session.");
         }
 
-        var number = (uint)result.Number;
+        var number = (uint)result.ReturnValue;
         state.Sessions[number] = new ModelSession(number, open, queues!, state.ClockMs);
         foreach (var queue in queues)
         {
@@ -63,7 +63,7 @@ internal sealed class SessionRules(ModelState state)
             _moves.Expire(run, mayHaveStarted ? AttemptOutcome.WorkerLost : AttemptOutcome.WorkerLostBeforeStart);
         }
 
-        Expect.Number(result.Number, session.Leased.Count, "The number of leases still held");
+        Expect.Number(result.ReturnValue, session.Leased.Count, "The number of leases still held");
         Expect.Code(result, session.Leased.Count == 0 ? ResultCode.Done : ResultCode.Partial);
         if (session.Leased.Count == 0)
         {

@@ -21,11 +21,11 @@ internal sealed class SubmitRules(ModelState state)
         for (var i = 0; i < submit.Jobs.Length; i++)
         {
             var (spec, itemResult) = (submit.Jobs[i], result.Items[i]);
-            if (spec.Follows is not { } owed)
+            if (spec.SourceFollowUp is not { } owed)
             {
-                var named = state.FindBatch(submit.Namespace, Encoding.UTF8.GetString(spec.Batch.Span));
+                var named = state.FindBatch(submit.Namespace, Encoding.UTF8.GetString(spec.BatchName.Span));
                 var earlier = EarlierLimitOf(submit, result, i);
-                CheckItem(space, spec, submit.Queues[spec.Queue], named, itemResult, $"item {i}", records, earlier);
+                CheckItem(space, spec, submit.Queues[spec.QueueIndex], named, itemResult, $"item {i}", records, earlier);
                 continue;
             }
 
@@ -36,7 +36,7 @@ internal sealed class SubmitRules(ModelState state)
             }
 
             // A follow-up job joins the batch of the job that triggered it.
-            var parent = owed.Kind is FollowUpKind.OnSuccess or FollowUpKind.OnDead ? state.Runs[owed.Seq] : null;
+            var parent = owed.Kind is FollowUpKind.OnSuccess or FollowUpKind.OnDead ? state.Runs[owed.ParentSeq] : null;
             var batch = parent?.Batch;
             if (batch is { IsCancelled: true })
             {
@@ -44,8 +44,8 @@ internal sealed class SubmitRules(ModelState state)
             }
             else
             {
-                spec = spec with { Batch = default };
-                CheckItem(space, spec, submit.Queues[spec.Queue], batch, itemResult, $"item {i}", records);
+                spec = spec with { BatchName = default };
+                CheckItem(space, spec, submit.Queues[spec.QueueIndex], batch, itemResult, $"item {i}", records);
             }
 
             if (batch is not null && batch.AwaitsFollowUpOf.Remove(parent!) && itemResult.Code != ResultCode.Done)
@@ -61,7 +61,7 @@ internal sealed class SubmitRules(ModelState state)
     private static ResultCode? EarlierLimitOf(SubmitJobs submit, Result result, int index)
     {
         return Enumerable.Range(0, index)
-            .Where(i => SubmitOrder.IsLimit(result.Items[i].Code) && KeysOf(i).Intersect(KeysOf(index)).Any())
+            .Where(i => SubmitOrder.IsLimitRejection(result.Items[i].Code) && KeysOf(i).Intersect(KeysOf(index)).Any())
             .Select(i => (ResultCode?)result.Items[i].Code).LastOrDefault();
 
         IEnumerable<(string? Queue, string Key)> KeysOf(int i)
@@ -69,7 +69,7 @@ internal sealed class SubmitRules(ModelState state)
             var job = submit.Jobs[i];
             if (!job.Spec.Key.IsEmpty)
             {
-                yield return (submit.Queues[job.Queue], Convert.ToHexString(job.Spec.Key.Span));
+                yield return (submit.Queues[job.QueueIndex], Convert.ToHexString(job.Spec.Key.Span));
             }
 
             if (job.Spec.Unique is { } rule)
@@ -97,7 +97,7 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         batch = batch?.Number > state.CheckedSeq ? null : batch;
-        if (!spec.Batch.IsEmpty && batch is not { AcceptsJobs: true })
+        if (!spec.BatchName.IsEmpty && batch is not { AcceptsJobs: true })
         {
             Expect.Answer(result, batch is null ? ResultCode.BatchNotFound : ResultCode.BatchDone, null, about);
             return;
@@ -110,7 +110,7 @@ internal sealed class SubmitRules(ModelState state)
             return;
         }
 
-        if (spec.Follows is null && RejectionOf(space, spec, result) is not ResultCode.Done and var full)
+        if (spec.SourceFollowUp is null && RejectionOf(space, spec, result) is not ResultCode.Done and var full)
         {
             Expect.Answer(result, full, null, about);
             return;
@@ -134,7 +134,7 @@ internal sealed class SubmitRules(ModelState state)
             return;
         }
 
-        if (spec.Follows is null && !space.Submits.TryTake(state.SteadyMs))
+        if (spec.SourceFollowUp is null && !space.Submits.TryTake(state.SteadyMs))
         {
             throw new ModelMismatchException(
                 $"{about} was accepted, but more jobs were submitted than the namespace allows.");
@@ -156,7 +156,7 @@ internal sealed class SubmitRules(ModelState state)
         var old = space.RunsById.GetValueOrDefault(id);
         old = old is not null && (state.Exists(old) || old.Batch is not null) ? old : null;
         var isSame = old?.Spec.ContentHash == spec.ContentHash
-            && (spec.Batch.IsEmpty || batch is null || old!.Batch == batch);
+            && (spec.BatchName.IsEmpty || batch is null || old!.Batch == batch);
         return isSame ? (ResultCode.Duplicate, old)
             : space.Versions.IsSuperseded(VersionOf(spec)) ? (ResultCode.Superseded, null)
             : old is not null ? (ResultCode.JobIdReused, old)
@@ -192,12 +192,12 @@ internal sealed class SubmitRules(ModelState state)
         ModelNamespace space, NewJob spec, ItemResult result, string about, out ModelSchedule? schedule)
     {
         schedule = null;
-        if (spec.Schedule.IsEmpty)
+        if (spec.TriggeredScheduleName.IsEmpty)
         {
             return true;
         }
 
-        var name = Encoding.UTF8.GetString(spec.Schedule.Span);
+        var name = Encoding.UTF8.GetString(spec.TriggeredScheduleName.Span);
         var isKnown = state.Schedules.TryGetValue((space.Name, name), out schedule);
         if (isKnown && schedule!.Revision > state.CheckedSeq)
         {
@@ -211,14 +211,14 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         Expect.Answer(result, isKnown ? ResultCode.InvalidState : ResultCode.ScheduleNotFound, null, about);
-        Expect.Number(result.Seq, isKnown ? schedule!.Running.Keys[0] : 0, $"The live run that rejects {about}");
+        Expect.Number(result.RunSeq, isKnown ? schedule!.Running.Keys[0] : 0, $"The live run that rejects {about}");
         return false;
     }
 
     private bool TakeOffList(FollowUp owed)
     {
-        var isOwed = state.Owed.TryGetValue((owed.Seq, owed.Kind), out var number) && number == owed.Number;
-        return isOwed && state.Owed.Remove((owed.Seq, owed.Kind));
+        var isOwed = state.Owed.TryGetValue((owed.ParentSeq, owed.Kind), out var number) && number == owed.OutcomeNumber;
+        return isOwed && state.Owed.Remove((owed.ParentSeq, owed.Kind));
     }
 
     // Returns the rejection code for a unique key conflict; null if the new job is accepted.

@@ -48,7 +48,7 @@ internal sealed class TokenRules
         else if (_byHash.TryGetValue(hash, out var known))
         {
             Expect.Code(result, ResultCode.Duplicate);
-            Expect.Number(result.Number, known.Number, "The known token");
+            Expect.Number(result.ReturnValue, known.Number, "The known token");
         }
         else if (create.OpenedBy > 0 && _byHash.Values.All(token => token.Number != create.OpenedBy))
         {
@@ -62,7 +62,7 @@ internal sealed class TokenRules
         else
         {
             Expect.Code(result, ResultCode.Done);
-            Expect.Number(result.Number, ++_last, "The new token");
+            Expect.Number(result.ReturnValue, ++_last, "The new token");
             _byHash.Add(hash, (_last, create.Name, create.OpenedBy));
             foreach (var old in _byHash.Where(token => create.OpenedBy is not null && token.Value.Opener is not null
                 && token.Value.Name == create.Name).OrderByDescending(static token => token.Value.Number).Skip(10))
@@ -91,7 +91,7 @@ internal sealed class TokenRules
             && (revoke.Number == 0 || revoke.Number == token.Number)).Select(static token => token.Number)];
         var revoked = End(named);
         Expect.Code(result, revoked == 0 ? ResultCode.TokenNotFound : ResultCode.Done);
-        Expect.Number(result.Number, revoked, "The number of revoked tokens");
+        Expect.Number(result.ReturnValue, revoked, "The number of revoked tokens");
     }
 
     private int End(long[] numbers)

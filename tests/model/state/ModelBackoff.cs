@@ -15,7 +15,7 @@ public static class ModelBackoff
 
     public static long Ms(HashKey key, long seq, int attempt, RunPolicy policy)
     {
-        long[] delays = [.. policy.Delays.Ms];
+        long[] delays = [.. policy.Delays.DelaysMs];
         if (delays.Length > 0)
         {
             return delays.Take(attempt).Last();

@@ -68,7 +68,7 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
         {
             var allowed = Members.All(
                 run => run.State is <= RunState.Leased or RunState.Succeeded || Dismissed.Contains(run));
-            var work = Members.Where(run => run != Run && run.Spec.Follows is null).ToArray();
+            var work = Members.Where(run => run != Run && run.Spec.SourceFollowUp is null).ToArray();
             var didNothing = IsClosed && IsQuiet && work.Length > 0 && work.All(Dismissed.Contains);
             return !IsCancelled && !IsAccepted && (!allowed || Rejected > 0 || didNothing);
         }

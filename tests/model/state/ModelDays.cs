@@ -20,9 +20,9 @@ internal sealed class ModelDays
     /// </summary>
     public bool HasGap { get; private set; }
 
-    public IEnumerable<ScheduleDay> Open => _days.Values.Where(day => !IsClosed(day.Day));
+    public IEnumerable<ScheduleDay> Open => _days.Values.Where(day => !IsClosed(day.EpochDay));
 
-    public IEnumerable<ScheduleDay> Closed => _days.Values.Where(day => IsClosed(day.Day));
+    public IEnumerable<ScheduleDay> Closed => _days.Values.Where(day => IsClosed(day.EpochDay));
 
     public void Begin(int day)
     {
@@ -53,7 +53,7 @@ internal sealed class ModelDays
             day,
             outcome > known.Outcome ? outcome : known.Outcome,
             Math.Min(4_095, known.Runs + runs),
-            Math.Max(known.LongestMs, Rounded(runMs)));
+            Math.Max(known.LongestRunMs, Rounded(runMs)));
         if (!added.IsEmpty)
         {
             _days[day] = added;

@@ -30,9 +30,9 @@ internal sealed class ModelOrder(ModelQueue queue)
 
     public void NoteSubmitted(ModelRun run)
     {
-        if (_started.GetValueOrDefault(run.Key) is { IsLive: false } blocking && run.Spec.Follows is { } cause
-            && ((cause.Kind, cause.Seq) == (FollowUpKind.OnDead, blocking.Seq)
-                || (cause.Kind, cause.Seq) == (FollowUpKind.OnBatchEnd, blocking.Batch?.Number)))
+        if (_started.GetValueOrDefault(run.Key) is { IsLive: false } blocking && run.Spec.SourceFollowUp is { } cause
+            && ((cause.Kind, cause.ParentSeq) == (FollowUpKind.OnDead, blocking.Seq)
+                || (cause.Kind, cause.ParentSeq) == (FollowUpKind.OnBatchEnd, blocking.Batch?.Number)))
         {
             _passing.Add(run);
         }

@@ -6,7 +6,7 @@ namespace Sched.Tests.Model;
 internal sealed class ModelQueue(ModelNamespace space, string name)
 {
     private readonly ModelBand[] _bands =
-        [.. Enumerable.Range(0, Engine.Limits.Priorities).Select(_ => new ModelBand())];
+        [.. Enumerable.Range(0, Engine.Limits.PriorityCount).Select(_ => new ModelBand())];
 
     private readonly Dictionary<RunState, long> _counts = [];
 
@@ -177,8 +177,8 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
     public bool HasToGive => HasReady
         && !IsPaused
         && !HasHeldKeys
-        && !Limits.All.Rate.IsSet
-        && (Limits.All.MaxConcurrency == 0 || Count(RunState.Leased) < Limits.All.MaxConcurrency);
+        && !Limits.WholeQueue.Rate.IsSet
+        && (Limits.WholeQueue.MaxConcurrency == 0 || Count(RunState.Leased) < Limits.WholeQueue.MaxConcurrency);
 
     /// <summary>The runs that may be granted next.</summary>
     public IEnumerable<ModelRun> NextOnes() =>

@@ -211,7 +211,7 @@ internal sealed class ModelRun
     public bool HasAttemptsLeft => !IsAtMostOnce && Attempts < Policy.MaxAttempts;
 
     /// <summary>The smallest n for which 2^n is at least the size of the payload.</summary>
-    public int SizeClass => _sizeClass ??= Enumerable.Range(0, 32).First(n => 1L << n >= Spec.Spec.Bytes);
+    public int SizeClass => _sizeClass ??= Enumerable.Range(0, 32).First(n => 1L << n >= Spec.Spec.VariableFieldBytes);
 
     public long Bytes => 1L << SizeClass;
 

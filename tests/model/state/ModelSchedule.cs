@@ -92,7 +92,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public bool IsBackfill => Spec.BackfillAfterMs is not null;
 
     public int ConcurrentMax => Spec.Rules.Overlap == ScheduleOverlap.AllowAll
-        ? Limits.RunsPerSchedule
+        ? Limits.MaxLiveRunsPerSchedule
         : Math.Max(1, Spec.Rules.ConcurrentMax);
 
     public bool HasCapacity => Running.Count < ConcurrentMax;
@@ -209,10 +209,10 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
         if (run == 0 && History.Count > 0 && History[^1].Outcome == outcome)
         {
             var open = History[^1];
-            firstMs = Math.Min(open.FirstMs, firstMs);
-            lastMs = Math.Max(open.LastMs, lastMs);
+            firstMs = Math.Min(open.FirstFireTimeMs, firstMs);
+            lastMs = Math.Max(open.LastFireTimeMs, lastMs);
             count += open.Count;
-            isAtLeast |= open.IsAtLeast;
+            isAtLeast |= open.IsCountLowerBound;
             History.RemoveAt(History.Count - 1);
         }
 
@@ -225,13 +225,13 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     /// </summary>
     public void NoteEnd(long run, RunState end, int runMs)
     {
-        var line = History.FindIndex(line => line.Run == run);
-        if (line >= 0 && (History[line].State == RunState.None || end != RunState.Cancelled))
+        var line = History.FindIndex(line => line.RunSeq == run);
+        if (line >= 0 && (History[line].FinalRunState == RunState.None || end != RunState.Cancelled))
         {
             History[line] = History[line] with
             {
-                State = end,
-                RunMs = ModelDays.Rounded(runMs),
+                FinalRunState = end,
+                RunDurationMs = ModelDays.Rounded(runMs),
             };
         }
     }
@@ -242,8 +242,8 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
         get
         {
             var times = Enumerable.Reverse(History).Take(20)
-                .Where(static line => line.State == RunState.Succeeded && line.RunMs > 0)
-                .Select(static line => line.RunMs).Order().ToList();
+                .Where(static line => line.FinalRunState == RunState.Succeeded && line.RunDurationMs > 0)
+                .Select(static line => line.RunDurationMs).Order().ToList();
             return times.Count == 0 ? 0 : times[(times.Count - 1) / 2];
         }
     }

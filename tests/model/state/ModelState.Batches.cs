@@ -75,7 +75,7 @@ internal sealed partial class ModelState
         Cancel(batch);
         StartCancel(new StartBulkOperation(
             batch.Namespace, $"cancel-batch-{batch.Number}", new BulkAction(BulkKind.Cancel, IsForced: isForced),
-            new BulkScope("", 0, IsFailed: false, batch.Number), default));
+            new BulkScope("", 0, IsFailedOnly: false, batch.Number), default));
     }
 
     public void Cancel(ModelBatch batch)

@@ -136,7 +136,7 @@ internal sealed partial class ModelState
         run.EndedMs + (long)TimeSpan.FromHours(run.KeptHours).TotalMilliseconds;
 
     public void BeginCommand(Command command) =>
-        (_orderOfCommand, CheckedSeq) = (++_order, command.Restrictions.CheckedSeq ?? long.MaxValue);
+        (_orderOfCommand, CheckedSeq) = (++_order, command.Restrictions.MaxAuthorizedSeq ?? long.MaxValue);
 
     /// <summary>The current command does not apply to jobs, batches and revisions with a higher number.</summary>
     public long CheckedSeq { get; private set; }
@@ -378,13 +378,13 @@ internal sealed partial class ModelState
         Remember(run, new AttemptRecord
         {
             Token = run.Token,
-            Seq = run.Seq,
+            RunSeq = run.Seq,
             LeasedMs = run.LeasedMs,
             EndedMs = ClockMs,
-            End = end,
+            Outcome = end,
             Session = run.Holder,
-            Previous = run.History.LastOrDefault().Token,
-            Detail = error,
+            PreviousToken = run.History.LastOrDefault().Token,
+            ErrorMessage = error,
         });
     }
 
@@ -574,8 +574,8 @@ internal sealed partial class ModelState
 
     private bool IsBelowFloors(ModelRun run)
     {
-        var isPushedOut = run.NumberInQueue <= run.Queue.LastOutcome - Limits.OutcomesKeptPerQueue
-            || run.NumberInCluster <= LastOutcome - Limits.OutcomesKeptPerCluster;
+        var isPushedOut = run.NumberInQueue <= run.Queue.LastOutcome - Limits.MaxOutcomesPerQueue
+            || run.NumberInCluster <= LastOutcome - Limits.MaxOutcomesPerCluster;
         return isPushedOut && ClockMs - SteppedMs >= run.EndedMs + (long)TimeSpan.FromHours(1).TotalMilliseconds;
     }
 }

@@ -28,15 +28,15 @@ await using var node = new RaftNode(new RaftOptions
     FilesAddress = folder,
     Checkpoints = new CheckpointPolicy
     {
-        LogEntries = long.Parse(args[4], CultureInfo.InvariantCulture),
-        IntervalMin = TimeSpan.Zero,
+        LogEntryThreshold = long.Parse(args[4], CultureInfo.InvariantCulture),
+        MinInterval = TimeSpan.Zero,
     },
     ElectionTimeoutLowerMs = 150,
     ElectionTimeoutUpperMs = 300,
-    Hooks = new LogHooks { LogChunkBytes = 1 << 20 },
+    Hooks = new LogTestHooks { LogFileBytes = 1 << 20 },
     Loggers = new ErrorLog(),
 });
-node.Form(members);
+node.FormCluster(members);
 await node.StartAsync(CancellationToken.None);
 var server = new LineServer(node, history, new Lane(node), linePorts[place]);
 await server.RunAsync();

@@ -11,12 +11,12 @@ internal sealed class CrashTarget(string directory, JobStore store, List<StoreCh
 {
     private const int EntriesPerPulse = 64;
     private const int ReportedMax = 5;
-    private const long PageBytes = 1L << StoreFormat.PageBits;
+    private const long PageBytes = 1L << StoreFormat.PageSizeBits;
 
     private static readonly TimeSpan Pulse = TimeSpan.FromMilliseconds(4);
 
     private readonly Random _random = new();
-    private long _index = kept.Count == 0 ? 0 : kept[0].Index;
+    private long _index = kept.Count == 0 ? 0 : kept[0].AppliedIndex;
     private Task<StoreCheckpoint>? _checkpoint;
     private int _pulsesToCheckpoint;
     private int _checkpoints;
@@ -66,11 +66,11 @@ internal sealed class CrashTarget(string directory, JobStore store, List<StoreCh
         {
             kept = [await _checkpoint, .. kept.Take(1)];
             Manifest.Write(directory, kept);
-            store.KeepOnly(kept);
+            store.DeleteCheckpointsExcept(kept);
             _checkpoint = null;
             _pulsesToCheckpoint = _random.Next(80);
             _checkpoints++;
-            Console.WriteLine($"CHECKPOINT {kept[0].Index}");
+            Console.WriteLine($"CHECKPOINT {kept[0].AppliedIndex}");
         }
     }
 }

@@ -18,7 +18,7 @@ internal interface ILogCluster : IAsyncDisposable
     bool IsUp(int node);
 
     /// <summary>
-    /// The current time on the clock used by the node's <see cref="IReplicatedLog.QuorumContactAt"/>.
+    /// The current time on the clock used by the node's <see cref="IReplicatedLog.LastQuorumTimestamp"/>.
     /// </summary>
     long TimestampOf(int node);
 
@@ -68,7 +68,7 @@ internal sealed class RecordingApplier : ILogApplier
         }
     }
 
-    public string? ErrorOf(long term, ReadOnlyMemory<byte> entry) => null;
+    public string? ValidateEntry(long term, ReadOnlyMemory<byte> entry) => null;
 
     public void Apply(long index, long term, in ReadOnlySequence<byte> entry, object? context)
     {
@@ -81,8 +81,8 @@ internal sealed class RecordingApplier : ILogApplier
 
     public void Follow(IReplicatedLog log)
     {
-        log.Leading += term => Note(true, term);
-        log.Stopped += term => Note(false, term);
+        log.LeadershipAcquired += term => Note(true, term);
+        log.LeadershipLost += term => Note(false, term);
     }
 
     private void Note(bool isBegin, long term)

@@ -82,7 +82,7 @@ public abstract class ReplicatedLogContract
             ProposalOutcome.NotAppended,
             await cluster.EndOf(follower.ProposeAsync(Bytes("x"), log.LeaderTerm, new object())));
         await Assert.ThrowsAsync<NotLeaderException>(
-            () => cluster.EndOf(follower.BarrierAsync(log.LeaderTerm, CancellationToken.None)));
+            () => cluster.EndOf(follower.ReadBarrierAsync(log.LeaderTerm, CancellationToken.None)));
     }
 
     [Fact]
@@ -106,10 +106,10 @@ public abstract class ReplicatedLogContract
         await ProposeAsync(cluster, log, "one");
         var acknowledged = cluster.ReplicaOf(leader).AppliedIndex;
 
-        var index = await cluster.EndOf(log.BarrierAsync(log.LeaderTerm, CancellationToken.None));
+        var index = await cluster.EndOf(log.ReadBarrierAsync(log.LeaderTerm, CancellationToken.None));
 
         Assert.InRange(index, acknowledged, long.MaxValue);
-        Assert.InRange(log.QuorumContactAt, long.MinValue + 1, cluster.TimestampOf(leader));
+        Assert.InRange(log.LastQuorumTimestamp, long.MinValue + 1, cluster.TimestampOf(leader));
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public abstract class ReplicatedLogContract
         Assert.Equal(-1, log.LeaderTerm);
         Assert.DoesNotContain(cluster.ReplicaOf(leader).Records, record => record.Text == "alone");
         await Assert.ThrowsAsync<NotLeaderException>(
-            () => cluster.EndOf(log.BarrierAsync(term, CancellationToken.None)));
+            () => cluster.EndOf(log.ReadBarrierAsync(term, CancellationToken.None)));
     }
 
     [Fact]
@@ -203,7 +203,7 @@ public abstract class ReplicatedLogContract
         var (_, log) = await LeaderAsync(cluster);
 
         Assert.Equal(ProposalOutcome.Applied, await ProposeAsync(cluster, log, "one"));
-        var index = await cluster.EndOf(log.BarrierAsync(log.LeaderTerm, CancellationToken.None));
+        var index = await cluster.EndOf(log.ReadBarrierAsync(log.LeaderTerm, CancellationToken.None));
         Assert.Equal(cluster.ReplicaOf(0).AppliedIndex, index);
         Assert.Single(cluster.ReplicaOf(0).Records);
     }

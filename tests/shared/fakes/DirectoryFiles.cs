@@ -21,7 +21,7 @@ public sealed class DirectoryFiles : ICheckpointSource
     /// <summary>Number of chunks read so far.</summary>
     public int Pieces { get; private set; }
 
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> DownloadFileAsync(
         string address,
         long checkpointIndex,
         string path,

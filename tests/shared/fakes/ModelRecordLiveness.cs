@@ -5,9 +5,9 @@ namespace Sched.Tests.Fakes;
 /// <summary>Reports which records <see cref="StoreModel"/> still needs after the last applied entry.</summary>
 internal sealed class ModelRecordLiveness(Func<long> applied) : IRecordLiveness
 {
-    public bool[] AreNeeded(ReadOnlyMemory<long> runs) => Map(runs, StoreModel.IsNeeded);
+    public bool[] AreRunsNeeded(ReadOnlyMemory<long> runs) => Map(runs, StoreModel.IsNeeded);
 
-    public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
+    public bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
         Map(ends, static (end, index) => StoreModel.IsRetained(end.Seq, index));
 
     public bool IsRetained(in SessionRecord session) => true;

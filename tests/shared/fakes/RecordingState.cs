@@ -108,7 +108,7 @@ public sealed class RecordingState : ILogApplier, ICheckpointPart
         }
     }
 
-    public string? ErrorOf(long term, ReadOnlyMemory<byte> entry)
+    public string? ValidateEntry(long term, ReadOnlyMemory<byte> entry)
     {
         var bytes = entry.Span;
         while (bytes.Length >= RecordHeader)
@@ -149,7 +149,7 @@ public sealed class RecordingState : ILogApplier, ICheckpointPart
         (context as TaskCompletionSource<long>)?.TrySetResult(index);
     }
 
-    public void BeginAt(long index)
+    public void CaptureState(long index)
     {
         lock (_stateLock)
         {
@@ -170,17 +170,17 @@ public sealed class RecordingState : ILogApplier, ICheckpointPart
         }
     }
 
-    public async Task<PartManifest> CompleteAsync(string checkpointDirectory, CancellationToken token)
+    public async Task<PartManifest> WriteStateAsync(string checkpointDirectory, CancellationToken token)
     {
         await Saving();
         var path = FileIn(checkpointDirectory);
-        CheckedFile.Replace(path, _cut);
-        return new PartManifest(Name, _cut.AsMemory(0, 8), [HashedFile.Measure(_dataDirectory, path)]);
+        CheckedFile.WriteAtomically(path, _cut);
+        return new PartManifest(Name, _cut.AsMemory(0, 8), [HashedFile.FromFile(_dataDirectory, path)]);
     }
 
-    public PartManifest AfterOpening(PartManifest manifest, PartManifest opened) => manifest;
+    public PartManifest UpdateManifestAfterLoad(PartManifest manifest, PartManifest opened) => manifest;
 
-    public void Verify(PartManifest manifest, string checkpointDirectory)
+    public void VerifyFiles(PartManifest manifest, string checkpointDirectory)
     {
         foreach (var file in manifest.Files)
         {
@@ -188,7 +188,7 @@ public sealed class RecordingState : ILogApplier, ICheckpointPart
         }
     }
 
-    public void Open(PartManifest? manifest, string? checkpointDirectory)
+    public void LoadState(PartManifest? manifest, string? checkpointDirectory)
     {
         Opening?.Invoke();
         lock (_stateLock)
@@ -203,13 +203,13 @@ public sealed class RecordingState : ILogApplier, ICheckpointPart
         }
     }
 
-    public IReadOnlyList<HashedFile> FilesOf(PartManifest manifest) => manifest.Files;
+    public IReadOnlyList<HashedFile> GetFiles(PartManifest manifest) => manifest.Files;
 
-    public void Close()
+    public void CloseState()
     {
     }
 
-    public void Release(IReadOnlyList<PartManifest> kept)
+    public void DeleteUnreferencedFiles(IReadOnlyList<PartManifest> kept)
     {
     }
 

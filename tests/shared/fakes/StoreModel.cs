@@ -68,13 +68,13 @@ internal static class StoreModel
         {
             Seq = seq,
             Id = HasName(seq) ? IdOf(seq) : default,
-            Namespace = (uint)(mix % 5) + 1,
-            Queue = (uint)(mix % 1_000),
+            NamespaceId = (uint)(mix % 5) + 1,
+            QueueId = (uint)(mix % 1_000),
             DueMs = seq * 10,
             SubmittedMs = seq * 7,
             Spec = new JobSpec
             {
-                Priority = (byte)(mix % Limits.Priorities),
+                Priority = (byte)(mix % Limits.PriorityCount),
                 Policy = mix % 4 == 0 ? RunPolicy.Default : null,
                 Key = mix % 5 == 0 ? Encoding.UTF8.GetBytes($"key {mix % 100}") : default,
                 Body = BodyOf(seq, mix % 3_000 == 0 ? BigPayloadBytes : (int)(mix % 400)),
@@ -121,7 +121,7 @@ internal static class StoreModel
                 // Compaction may or may not have removed records that are no longer needed, so substitute the expected
                 // value for any that are missing.
                 jobs[i] = jobs[i].Seq == 0 ? KeptOf(seq) : jobs[i];
-                names[i] = names[i].Seq == 0 && HasName(seq) ? NameOf(seq) : names[i];
+                names[i] = names[i].JobSeq == 0 && HasName(seq) ? NameOf(seq) : names[i];
                 outcomes[i] = outcomes[i].Seq == 0 ? OutcomeAt(seq, index) : outcomes[i];
             }
 
@@ -150,11 +150,11 @@ internal static class StoreModel
     }
 
     private static bool IsSame(in NameRecord left, in NameRecord right) =>
-        left with { Id = default } == right with { Id = default } && left.Id.Span.SequenceEqual(right.Id.Span);
+        left with { FullJobId = default } == right with { FullJobId = default } && left.FullJobId.Span.SequenceEqual(right.FullJobId.Span);
 
     private static bool IsSame(in OutcomeRecord left, in OutcomeRecord right) =>
-        left with { Detail = default } == right with { Detail = default }
-        && left.Detail.Span.SequenceEqual(right.Detail.Span);
+        left with { ResultOrError = default } == right with { ResultOrError = default }
+        && left.ResultOrError.Span.SequenceEqual(right.ResultOrError.Span);
 
     private static bool HasName(long seq) => seq % 3 != 0;
 
@@ -169,10 +169,10 @@ internal static class StoreModel
 
     private static NameRecord NameOf(long seq) => new()
     {
-        Key = NameKeyOf(seq),
-        Seq = seq,
+        LookupKey = NameKeyOf(seq),
+        JobSeq = seq,
         ContentHash = (ulong)Mix(seq + 3),
-        Id = seq % 2 == 0 ? default : IdOf(seq),
+        FullJobId = seq % 2 == 0 ? default : IdOf(seq),
     };
 
     // Returns a run's outcome as of this index, or a default record if it has none.
@@ -183,16 +183,16 @@ internal static class StoreModel
         {
             Seq = seq,
             State = end == EndOf(seq) ? RunState.Dead : RunState.Succeeded,
-            Queue = (uint)(Mix(seq) % 1_000),
-            Token = new FencingToken(end),
+            QueueId = (uint)(Mix(seq) % 1_000),
+            FencingToken = new FencingToken(end),
             AckType = end == EndOf(seq) ? AckType.Fail : AckType.Success,
-            Attempts = (int)(end - seq),
+            AttemptCount = (int)(end - seq),
             LeasedMs = end,
             FinishedMs = end + 1,
             ExpiresMs = end + 2,
-            NumberInQueue = end + 3,
-            NumberInCluster = end + 4,
-            Detail = Encoding.UTF8.GetBytes($"{seq} ended at {end}"),
+            QueueOutcomeSeq = end + 3,
+            ClusterOutcomeSeq = end + 4,
+            ResultOrError = Encoding.UTF8.GetBytes($"{seq} ended at {end}"),
         };
     }
 

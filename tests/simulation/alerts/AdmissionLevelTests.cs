@@ -22,9 +22,9 @@ public sealed class AdmissionLevelTests : IDisposable
 
     private readonly FaultFreeLeader _leader = new();
     private readonly MemberLog _log = new();
-    private readonly NodeReport _report = new() { NodeId = "2", NewestFeatureLevel = FeatureLevels.Newest };
+    private readonly NodeReport _report = new() { NodeId = "2", NewestFeatureLevel = FeatureLevels.MaxSupported };
     private readonly FeatureLevelMonitor _levels;
-    private readonly MemberChanges _changes;
+    private readonly MembershipChanger _changes;
 
     public AdmissionLevelTests()
     {
@@ -37,12 +37,12 @@ public sealed class AdmissionLevelTests : IDisposable
     [Fact]
     public void A_node_with_an_older_feature_level_is_rejected_until_it_is_upgraded()
     {
-        _report.NewestFeatureLevel = FeatureLevels.Newest - 1;
+        _report.NewestFeatureLevel = FeatureLevels.MaxSupported - 1;
         Add();
         Assert.Empty(_log.Members);
         Assert.Equal("CANNOT_JOIN", ReasonOf(Add));
 
-        _report.NewestFeatureLevel = FeatureLevels.Newest;
+        _report.NewestFeatureLevel = FeatureLevels.MaxSupported;
         Add();
         Assert.Equal("n2", Assert.Single(_log.Members).Name);
     }
@@ -52,14 +52,14 @@ public sealed class AdmissionLevelTests : IDisposable
     {
         _report.TotalFetchBytes = 1;
         Add();
-        Assert.Equal("CHANGE_IN_PROGRESS", ReasonOf(() => _leader.Run(() => _levels.FinalizeAsync("test"))));
+        Assert.Equal("CHANGE_IN_PROGRESS", ReasonOf(() => _leader.Run(() => _levels.FinalizeUpgradeAsync("test"))));
     }
 
     private static string? ReasonOf(Action call) => ErrorTrailer.Read(Assert.Throws<RpcException>(call))?.Reason;
 
     private void Add() => _leader.Run(async () =>
     {
-        await _changes.AddAsync(NewMember, replaces: "", "test", CancellationToken.None);
+        await _changes.AddMemberAsync(NewMember, replaces: "", "test", CancellationToken.None);
         await _leader.PauseAsync(TimeSpan.FromSeconds(1));
     });
 

@@ -22,10 +22,10 @@ public sealed class AlertLimitTests : IDisposable
         Propose(new SubmitJobs("default", queues, [.. queues.Select(static (queue, i) => new NewJob
         {
             Id = Encoding.UTF8.GetBytes(queue),
-            Queue = i,
+            QueueIndex = i,
         })]));
         _cluster.Leader.Rest(Minute);
-        string[] listed = [.. _cluster.Opened.Select(static alert => alert.Key.Object).Where(queues.Contains)];
+        string[] listed = [.. _cluster.Opened.Select(static alert => alert.Key.SubjectName).Where(queues.Contains)];
         Assert.Equal(100, listed.Length);
 
         Propose(new CancelJobs(
@@ -39,45 +39,45 @@ public sealed class AlertLimitTests : IDisposable
     [Fact]
     public void An_alert_fires_while_another_namespace_has_filled_the_table()
     {
-        Propose(new ChangeAlerts(AlertsOf("flood", Limits.AlertsMax), []));
+        Propose(new ChangeAlerts(AlertsOf("flood", Limits.MaxFiringAlerts), []));
 
         _cluster.Leader.Run(() => _cluster.Leader.SubmitAsync("default", "lonely", jobs: 1));
         _cluster.Leader.Rest(Minute);
 
-        var stored = _cluster.Leader.Read(static engine => engine.Cluster.Alerts);
-        Assert.Equal(Limits.AlertsMax, stored.Count);
+        var stored = _cluster.Leader.Read(static engine => engine.Cluster.FiringAlerts);
+        Assert.Equal(Limits.MaxFiringAlerts, stored.Count);
         Assert.Contains(new AlertKey("default", Kind, "lonely"), stored.Select(static alert => alert.Key));
     }
 
     [Fact]
     public void A_node_alert_evicts_even_the_only_alert_of_a_namespace()
     {
-        var firing = Enumerable.Range(0, Limits.AlertsMax).SelectMany(static i => AlertsOf($"n{i}", 1));
+        var firing = Enumerable.Range(0, Limits.MaxFiringAlerts).SelectMany(static i => AlertsOf($"n{i}", 1));
         List<Alert> changes = [.. AlertsOf("late", 1), .. AlertsOf("", 2)];
 
-        Assert.Equal(2, AlertCapacity.Fit(firing, changes).Length);
+        Assert.Equal(2, AlertCapacity.TrimToLimit(firing, changes).Length);
         Assert.Equal(AlertsOf("", 2), changes);
     }
 
     [Fact]
     public void Two_namespaces_with_too_many_alerts_keep_equal_and_stable_shares()
     {
-        Alert[] all = [.. AlertsOf("a", Limits.AlertsMax), .. AlertsOf("b", Limits.AlertsMax)];
+        Alert[] all = [.. AlertsOf("a", Limits.MaxFiringAlerts), .. AlertsOf("b", Limits.MaxFiringAlerts)];
         List<Alert> first = [.. all];
-        AlertCapacity.Fit(all[..Limits.AlertsMax], first);
+        AlertCapacity.TrimToLimit(all[..Limits.MaxFiringAlerts], first);
         Assert.Equal([500, 500], first.CountBy(static alert => alert.Key.Namespace).Select(static each => each.Value));
 
         List<Alert> second = [.. all];
-        Assert.Empty(AlertCapacity.Fit(first, second));
+        Assert.Empty(AlertCapacity.TrimToLimit(first, second));
         Assert.Equal(first, second);
     }
 
     [Fact]
     public void The_longest_alert_and_its_notification_are_within_the_limits_of_the_engine()
     {
-        var (name, text) = (new string('\u20ac', Limits.NameCharsMax), new string('\u20ac', 2_000));
+        var (name, text) = (new string('\u20ac', Limits.MaxNameChars), new string('\u20ac', 2_000));
         var key = new DetectedAlert(new AlertKey(name, Kind, text), 0).Key;
-        var body = AlertMonitor.BodyOf(new V1.AlertNotification
+        var body = AlertMonitor.SerializeNotification(new V1.AlertNotification
         {
             Alert = new V1.Alert { Namespace = name, Object = name, Message = text, Unaffected = text, Command = text },
         });
@@ -90,7 +90,7 @@ public sealed class AlertLimitTests : IDisposable
     {
         var alert = new V1.Alert { Kind = Kind, Since = new(), Message = $"{new string('a', 119)}\U0001F600" };
 
-        var title = NotificationMessage.Of("c", "", new V1.AlertNotification { Alert = alert }).Title;
+        var title = NotificationMessage.Create("c", "", new V1.AlertNotification { Alert = alert }).Title;
 
         Assert.DoesNotContain(title, char.IsSurrogate);
     }

@@ -41,7 +41,7 @@ public sealed class AlertMonitorTests : IDisposable
         }
 
         var alert = Assert.Single(_cluster.Opened);
-        Assert.Equal(("QUEUE_FAILING", "mail"), (alert.Key.Name, alert.Key.Object));
+        Assert.Equal(("QUEUE_FAILING", "mail"), (alert.Key.Kind, alert.Key.SubjectName));
         Assert.Equal("\"Connection refused\".", alert.Cause);
         Assert.Empty(_cluster.Open);
     }
@@ -68,7 +68,7 @@ public sealed class AlertMonitorTests : IDisposable
     {
         var (name, id) = ("b"u8.ToArray(), "b/a"u8.ToArray());
         Propose(new OpenBatch("default", new NewJob { Id = name }));
-        Propose(new SubmitJobs("default", ["q"], [new NewJob { Id = id, Batch = name }]));
+        Propose(new SubmitJobs("default", ["q"], [new NewJob { Id = id, BatchName = name }]));
         Propose(new CancelJobs("default", [new JobRef(id)], Force: false));
         Propose(new CloseBatch("default", "b"));
 
@@ -332,7 +332,7 @@ public sealed class AlertMonitorTests : IDisposable
             _cluster.Leader, queue, handlerTime, () => _outage ?? (_random.Next(50) == 0 ? "Not now." : null))
         {
             Failure = failure,
-            Acked = items => _cluster.Returned.Record(items),
+            Acked = items => _cluster.Returned.RecordAcks(items),
         };
         _ = _cluster.Leader.Scheduler.RunAsync(worker.RunAsync);
         return worker;

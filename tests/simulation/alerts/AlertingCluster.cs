@@ -43,7 +43,7 @@ internal sealed class AlertingCluster : IDisposable
     public IReadOnlyList<Alert> Opened => _opened;
 
     /// <summary>The alerts that are currently firing.</summary>
-    public IEnumerable<string> Open => _open.Select(static key => $"{key.Name} {key.Object}");
+    public IEnumerable<string> Open => _open.Select(static key => $"{key.Kind} {key.SubjectName}");
 
     /// <summary>Simulates a leader change. The new leader loses all state that is not in the log.</summary>
     public void ChangeLeader()
@@ -69,14 +69,14 @@ internal sealed class AlertingCluster : IDisposable
     }
 
     /// <summary>Creates the feature level monitor of a cluster's first node, backed by the given leader.</summary>
-    public static (FeatureLevelMonitor Levels, MemberChanges Changes, PeerTable Peers) NewLevelMonitor(
+    public static (FeatureLevelMonitor Levels, MembershipChanger Changes, PeerTable Peers) NewLevelMonitor(
         FaultFreeLeader leader, MemberLog log, string[] members, Func<MemberAddress, CallInvoker>? connect = null,
         bool isManual = false)
     {
         var (self, status, node, peers) = NewNode(leader, new MemoryStore(), members, connect, isManual);
         var reports = new NodeReportBuilder(self, node, status, peers, log);
         var transfer = new LeadershipTransfer(self, status.Alerts, peers, log, reports);
-        var changes = new MemberChanges(self, leader.Runtime, peers, log, reports, transfer);
+        var changes = new MembershipChanger(self, leader.Runtime, peers, log, reports, transfer);
         return (new FeatureLevelMonitor(node, peers, changes), changes, peers);
     }
 
@@ -89,14 +89,14 @@ internal sealed class AlertingCluster : IDisposable
         var settings = new NodeSettings
         {
             Name = "n1",
-            NeedsTokens = false,
+            RequiresApiTokens = false,
             ManualFinalize = isManual,
-            Cluster = "watched",
+            ClusterName = "watched",
             DataDirectory = "/",
-            Api = address,
-            ApiAddress = "127.0.0.1:1",
-            Raft = address,
-            Peer = address,
+            ApiEndPoint = address,
+            AdvertisedAddress = "127.0.0.1:1",
+            RaftEndPoint = address,
+            PeerEndPoint = address,
             Members = [.. members.Select(name => new MemberAddress(name, address, address))],
         };
         var self = new LocalNode(settings, "1", leader.Time, NullLoggerFactory.Instance);
@@ -106,16 +106,16 @@ internal sealed class AlertingCluster : IDisposable
             Scheduler = leader.Scheduler,
             Host = leader.Host,
             Runtime = leader.Runtime,
-            Readers = store,
+            RecordReader = store,
         };
-        var peers = new PeerTable(settings, leader.Time, tls: null, connect) { ClusterId = static () => Guid.Empty };
+        var peers = new PeerTable(settings, leader.Time, tls: null, connect) { GetClusterId = static () => Guid.Empty };
         return (self, status, replica, peers);
     }
 
     private Func<Task> Watch()
     {
         var (self, status, node, peers) = NewNode(Leader, Reader, ["n1"]);
-        Returned = node.Returned;
+        Returned = node.ReleasedJobs;
         var monitor = new AlertMonitor(node, status.Alerts, peers, self.Loggers);
         monitor.Start();
         return () => monitor.DisposeAsync().AsTask();

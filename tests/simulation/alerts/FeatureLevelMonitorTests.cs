@@ -28,14 +28,14 @@ public sealed class FeatureLevelMonitorTests
 
     internal static void Hold(string last)
     {
-        using var leader = new FaultFreeLeader(level: FeatureLevels.First);
+        using var leader = new FaultFreeLeader(level: FeatureLevels.Initial);
         var (levels, _, peers) = AlertingCluster.NewLevelMonitor(leader, new MemberLog(), ["n1", last]);
 
         // The setting also cancels a deadline that is already running.
         Pass(hours: 23, isManual: false);
         Assert.NotNull(Next()?.AtMs);
         Pass(hours: 72, isManual: true);
-        Assert.Equal((FeatureLevels.Newest, null), Next());
+        Assert.Equal((FeatureLevels.MaxSupported, null), Next());
 
         // Removing the setting starts a whole day.
         Pass(hours: 23, isManual: false);
@@ -44,21 +44,21 @@ public sealed class FeatureLevelMonitorTests
         // The leader's own setting counts too.
         (levels, _, peers) = AlertingCluster.NewLevelMonitor(leader, new MemberLog(), ["n1", last], isManual: true);
         Pass(hours: 72, isManual: false);
-        Assert.Equal((FeatureLevels.Newest, null), Next());
+        Assert.Equal((FeatureLevels.MaxSupported, null), Next());
 
-        leader.Run(() => levels.FinalizeAsync("test"));
-        Assert.Equal(FeatureLevels.Newest, leader.Read(static engine => engine.Level));
+        leader.Run(() => levels.FinalizeUpgradeAsync("test"));
+        Assert.Equal(FeatureLevels.MaxSupported, leader.Read(static engine => engine.FeatureLevel));
 
-        (int Level, long? AtMs)? Next() => leader.Read(FeatureLevelMonitor.Next);
+        (int Level, long? AtMs)? Next() => leader.Read(FeatureLevelMonitor.GetPendingLevel);
 
         void Pass(int hours, bool isManual)
         {
             for (var end = leader.Time.Elapsed + TimeSpan.FromHours(hours); leader.Time.Elapsed < end;)
             {
                 leader.Rest(BetweenLooks);
-                peers.Find(last)!.Receive(
-                    new NodeReport { NewestFeatureLevel = FeatureLevels.Newest, IsFinalizeManual = isManual });
-                leader.Run(levels.CheckAsync);
+                peers.FindLink(last)!.RecordReport(
+                    new NodeReport { NewestFeatureLevel = FeatureLevels.MaxSupported, IsFinalizeManual = isManual });
+                leader.Run(levels.AdvanceLevelIfDueAsync);
             }
         }
     }
@@ -66,51 +66,51 @@ public sealed class FeatureLevelMonitorTests
     /// <summary>The test body. It is a static method so that it can be run against the next version's engine.</summary>
     internal static void Rise(string last)
     {
-        using var leader = new FaultFreeLeader(level: FeatureLevels.First);
+        using var leader = new FaultFreeLeader(level: FeatureLevels.Initial);
         var (levels, _, peers) = NewNode();
 
         // One node is not upgraded for a month.
-        Pass(hours: 30 * 24, FeatureLevels.First);
+        Pass(hours: 30 * 24, FeatureLevels.Initial);
         Assert.Null(Next());
 
         // Rolling back an upgraded node restarts the 24-hour wait.
-        Pass(hours: 20, FeatureLevels.Newest);
-        Assert.Equal(FeatureLevels.Newest, Next()?.Level);
-        Pass(hours: 1, FeatureLevels.First);
+        Pass(hours: 20, FeatureLevels.MaxSupported);
+        Assert.Equal(FeatureLevels.MaxSupported, Next()?.Level);
+        Pass(hours: 1, FeatureLevels.Initial);
         Assert.Null(Next());
 
         // Neither a leader change nor an unreachable member restarts the wait. However, the level is raised only when
         // all members are reachable.
-        Pass(hours: 10, FeatureLevels.Newest);
+        Pass(hours: 10, FeatureLevels.MaxSupported);
         leader.ChangeTerm();
         (levels, _, peers) = NewNode();
-        Pass(hours: 13, FeatureLevels.Newest);
-        Assert.Equal(FeatureLevels.First, Level());
+        Pass(hours: 13, FeatureLevels.MaxSupported);
+        Assert.Equal(FeatureLevels.Initial, Level());
         Pass(hours: 5, known: null);
-        Assert.Equal(FeatureLevels.First, Level());
-        Pass(hours: 1, FeatureLevels.Newest);
-        Assert.Equal(FeatureLevels.Newest, Level());
+        Assert.Equal(FeatureLevels.Initial, Level());
+        Pass(hours: 1, FeatureLevels.MaxSupported);
+        Assert.Equal(FeatureLevels.MaxSupported, Level());
         Assert.Null(Next());
 
-        (FeatureLevelMonitor, MemberChanges, PeerTable) NewNode() =>
+        (FeatureLevelMonitor, MembershipChanger, PeerTable) NewNode() =>
             AlertingCluster.NewLevelMonitor(leader, new MemberLog(), ["n1", "n2", last]);
 
-        int Level() => leader.Read(static engine => engine.Level);
+        int Level() => leader.Read(static engine => engine.FeatureLevel);
 
-        (int Level, long? AtMs)? Next() => leader.Read(FeatureLevelMonitor.Next);
+        (int Level, long? AtMs)? Next() => leader.Read(FeatureLevelMonitor.GetPendingLevel);
 
         void Pass(int hours, int? known)
         {
             for (var end = leader.Time.Elapsed + TimeSpan.FromHours(hours); leader.Time.Elapsed < end;)
             {
                 leader.Rest(BetweenLooks);
-                peers.Find("n2")!.Receive(new NodeReport { NewestFeatureLevel = FeatureLevels.Newest });
+                peers.FindLink("n2")!.RecordReport(new NodeReport { NewestFeatureLevel = FeatureLevels.MaxSupported });
                 if (known is { } level)
                 {
-                    peers.Find(last)!.Receive(new NodeReport { NewestFeatureLevel = level });
+                    peers.FindLink(last)!.RecordReport(new NodeReport { NewestFeatureLevel = level });
                 }
 
-                leader.Run(levels.CheckAsync);
+                leader.Run(levels.AdvanceLevelIfDueAsync);
             }
         }
     }

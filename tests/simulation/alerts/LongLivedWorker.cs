@@ -34,20 +34,20 @@ internal sealed class LongLivedWorker(
             }
             else if (_session is { } session)
             {
-                await session.KeepAlive();
+                await session.KeepAliveAsync();
             }
             else if (group.Runtime.IsLeading)
             {
                 var hello = new WorkerHello("default", [queue], "steady", "1", 30_000, "", [], []);
-                _session = await group.Runtime.OpenWorkerAsync("test", hello, this);
-                _session.Credit(Slots, Slots, 16 << 20);
+                _session = await group.Runtime.OpenWorkerSessionAsync("test", hello, this);
+                _session.SetCredit(Slots, Slots, 16 << 20);
             }
 
             await group.PauseAsync(Beat);
         }
     }
 
-    public void Deliver(DeliveredBlock block)
+    public void SendLeases(DeliveredBlock block)
     {
         foreach (var run in block.Runs)
         {
@@ -55,19 +55,19 @@ internal sealed class LongLivedWorker(
         }
     }
 
-    public void Notify(IReadOnlyList<LeaseNotice> notices)
+    public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices)
     {
     }
 
-    public void Drain() => Assert.Fail("No worker is drained.");
+    public void SendDrain() => Assert.Fail("No worker is drained.");
 
-    public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+    public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
     public void OnClosed(string reason) => _session = null;
 
     private async Task HandleAsync(LeaseView lease, SessionConnection session)
     {
-        session.Started([lease.Token.Value]);
+        session.ReportStarted([lease.Token.Value]);
         var error = errorOf();
         await group.PauseAsync(handlerTime);
         if (_session == session)

@@ -38,7 +38,7 @@ public sealed class MemoryMonitorTests : IDisposable
         var store = new MemoryStore();
         _leader = new FaultFreeLeader(ownStore: store);
         (_, _status, var node, _peers) = AlertingCluster.NewNode(_leader, store, ["n1", "n2", "n3"]);
-        _jobs = new JobEndpoint(node, new OutputReplicator(own: null, _peers, _leader.Time));
+        _jobs = new JobEndpoint(node, new OutputReplicator(localStore: null, _peers, _leader.Time));
         var pressure = new MemoryPressure(() => new MemoryUsage(_percent, 100), static () => { }, _leader.Time);
         _monitor = new MemoryMonitor(node, _status, _peers, pressure, (name, _) =>
         {
@@ -74,7 +74,7 @@ public sealed class MemoryMonitorTests : IDisposable
 
         Use(50, 50, 50);
         Assert.Null(ReasonOf(() => Submit("new")));
-        Assert.Empty(_status.Alerts.All);
+        Assert.Empty(_status.Alerts.FiringAlerts);
     }
 
     [Fact]
@@ -146,15 +146,15 @@ public sealed class MemoryMonitorTests : IDisposable
     {
         _percent = own;
         _leader.Rest(TimeSpan.FromSeconds(10));
-        foreach (var (link, percent) in _peers.Others.Zip(others).Where(static pair => pair.Second != Down))
+        foreach (var (link, percent) in _peers.PeerLinks.Zip(others).Where(static pair => pair.Second != Down))
         {
-            link.Receive(
+            link.RecordReport(
                 new NodeReport { MemoryBytes = percent, MemoryLimitBytes = 100, IsMemoryFull = percent >= 85 });
         }
 
         _leader.Run(() =>
         {
-            _monitor.Check(CancellationToken.None);
+            _monitor.CheckMemory(CancellationToken.None);
             return Task.CompletedTask;
         });
     }

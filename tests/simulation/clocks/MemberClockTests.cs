@@ -9,9 +9,9 @@ namespace Sched.Tests.Simulation.Clocks;
 public sealed class MemberClockTests
 {
     private readonly VirtualTime _time = new(new DateTimeOffset(2026, 3, 1, 0, 0, 0, TimeSpan.Zero));
-    private readonly MemberClock _clock;
+    private readonly MemberClockEstimator _clock;
 
-    public MemberClockTests() => _clock = new MemberClock(_time);
+    public MemberClockTests() => _clock = new MemberClockEstimator(_time);
 
     /// <summary>The measured offset of the other clock in milliseconds; null if unknown.</summary>
     private double? AheadMs =>
@@ -35,7 +35,7 @@ public sealed class MemberClockTests
 
         // The other two members agree with each other, so they outvote this node.
         var own = _time.WallOffsetTicks();
-        var time = InitialClusterTime.Decide([own, _clock.OffsetTicks, _clock.OffsetTicks], log: null);
+        var time = InitialClusterTime.ChooseOffset([own, _clock.MinOffsetTicks, _clock.MinOffsetTicks], logOffset: null);
         Assert.Equal(-3 * TimeSpan.TicksPerMillisecond, time - own);
     }
 
@@ -49,9 +49,9 @@ public sealed class MemberClockTests
         var behind = new ClockReading(own.OffsetTicks - TimeSpan.TicksPerHour);
         var member = new ClockReading(own.OffsetTicks - (3 * Ms), (3 + 10 + 1) * Ms);
 
-        Assert.Equal(member, _clock.Reading);
-        Assert.Equal(member, ClockVote.Measure([behind, member, member]));
-        Assert.Equal(member with { UncertaintyTicks = 3 * Ms }, ClockVote.Measure([own, member, member]));
+        Assert.Equal(member, _clock.OffsetWithUncertainty);
+        Assert.Equal(member, ClockVote.FindMajorityReading([behind, member, member]));
+        Assert.Equal(member with { UncertaintyTicks = 3 * Ms }, ClockVote.FindMajorityReading([own, member, member]));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class MemberClockTests
         Pass(toMs);
         var wallMs = _time.UnixMs + aheadMs;
         Pass(backMs);
-        _clock.Record(askedAt, wallMs);
+        _clock.RecordSample(askedAt, wallMs);
     }
 
     private void Pass(int ms)

@@ -17,13 +17,13 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
     private long _lastTerm;
     private long _quorumLostAt;
 
-    public event Action<long>? Leading;
+    public event Action<long>? LeadershipAcquired;
 
-    public event Action<long>? Stopped;
+    public event Action<long>? LeadershipLost;
 
     public long LeaderTerm { get; private set; } = -1;
 
-    public long QuorumContactAt => LeaderTerm < 0 ? _quorumLostAt : time.GetTimestamp();
+    public long LastQuorumTimestamp => LeaderTerm < 0 ? _quorumLostAt : time.GetTimestamp();
 
     /// <summary>Set to false to stop injecting faults.</summary>
     public bool HasFaults { get; set; } = true;
@@ -54,7 +54,7 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
         return proposal.Fate.Task;
     }
 
-    public async Task<long> BarrierAsync(long term, CancellationToken token)
+    public async Task<long> ReadBarrierAsync(long term, CancellationToken token)
     {
         await Task.Delay(Delay(), time, token);
         return term == LeaderTerm ? host.AppliedIndex : throw new NotLeaderException();
@@ -66,7 +66,7 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
         var term = _lastTerm += random.Next(1, 3);
         LeaderTerm = term;
         transcript.Add($"elected {term}");
-        time.After(TimeSpan.FromMilliseconds(random.Next(20)), () => Leading?.Invoke(term));
+        time.After(TimeSpan.FromMilliseconds(random.Next(20)), () => LeadershipAcquired?.Invoke(term));
     }
 
     /// <summary>Ends this node's leadership. Entries in flight randomly succeed or fail.</summary>
@@ -81,7 +81,7 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
             Settle(proposal);
         }
 
-        time.After(TimeSpan.FromMilliseconds(random.Next(100)), () => Stopped?.Invoke(term));
+        time.After(TimeSpan.FromMilliseconds(random.Next(100)), () => LeadershipLost?.Invoke(term));
         if (Happens(1, 2))
         {
             LetAnotherLead();
@@ -110,7 +110,7 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
     private void LetAnotherLead()
     {
         var (isBootstrapped, epochMs, level) = host.Read(
-            static engine => (engine.IsBootstrapped, engine.EpochUnixMs, engine.Level));
+            static engine => (engine.IsBootstrapped, engine.EpochUnixMs, engine.FeatureLevel));
         if (!isBootstrapped)
         {
             return;

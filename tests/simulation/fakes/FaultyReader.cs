@@ -34,9 +34,9 @@ internal sealed class FaultyReader(IRecordReader store) : IRecordReader
     public async Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) =>
         Array.ConvertAll(await store.ReadOutcomesAsync(seqs), end => LostOutcomes.Contains(end.Seq) ? default : end);
 
-    public Task<OutcomePage[]> ReadEndsAsync(long[] pages) => store.ReadEndsAsync(pages);
+    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => store.ReadOutcomePagesAsync(pages);
 
-    public Task<PeriodRecord[]> ReadPeriodsAsync(PeriodKey[] keys) => store.ReadPeriodsAsync(keys);
+    public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) => store.ReadPeriodStatsAsync(keys);
 
     public Task<AttemptRecord> ReadAttemptAsync(FencingToken token) => store.ReadAttemptAsync(token);
 }

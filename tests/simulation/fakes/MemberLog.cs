@@ -7,16 +7,16 @@ internal sealed class MemberLog : IClusterLog
 {
     public IReadOnlyList<ClusterMember> Members { get; set; } = [];
     public long Term { get; set; } = 1;
-    public string? Leader { get; set; } = "n1";
+    public string? LeaderName { get; set; } = "n1";
     public long LeaderTerm { get; set; } = 1;
     public FailedEntry? FailedEntry => null;
-    public (long Bytes, long TotalBytes) FetchProgress => default;
+    public (long Bytes, long TotalBytes) CheckpointFetchProgress => default;
     public long LastIndex => 0;
     public long CommitIndex => 0;
     public long AppliedIndex { get; set; }
     public long MembersVersion => 0;
-    public ReadOnlyMemory<byte> MemberList => default;
-    public long RetainedEntries => 0;
+    public ReadOnlyMemory<byte> EncodedMemberList => default;
+    public long RetainedEntryCount => 0;
     public long LatestCheckpointIndex => 0;
 
     public Task<bool> AddMemberAsync(ClusterMember member, CancellationToken token)
@@ -43,11 +43,11 @@ internal sealed class MemberLog : IClusterLog
         return Task.CompletedTask;
     }
 
-    public Task<long> CheckpointAsync(CancellationToken token) => throw new NotSupportedException();
+    public Task<long> TakeCheckpointAsync(CancellationToken token) => throw new NotSupportedException();
     public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
-    public Task UpdateAddressAsync(ClusterMember member) => throw new NotSupportedException();
+    public Task UpdateMemberAddressAsync(ClusterMember member) => throw new NotSupportedException();
     public IDisposable PauseProposals() => throw new NotSupportedException();
-    public bool IsRemoved(string nodeId) => false;
+    public bool IsNodeRemoved(string nodeId) => false;
 
     public bool IsRemovedName(string name) => false;
 }

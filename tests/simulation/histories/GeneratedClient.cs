@@ -53,7 +53,7 @@ internal sealed class GeneratedClient(GeneratedCluster cluster)
         {
             Id = Encoding.UTF8.GetBytes($"job-{cluster.Jobs.Count}"),
             ContentHash = 1,
-            Queue = cluster.Random.Next(2),
+            QueueIndex = cluster.Random.Next(2),
             DueIsDelay = isDelay,
             DueMs = isDelay ? waitMs : (cluster.Now / TimeSpan.TicksPerMillisecond) + waitMs,
             Spec = new JobSpec { Priority = (byte)cluster.Random.Next(8) },

@@ -32,7 +32,7 @@ public sealed class BrokenWorkerTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 60);
             await WhenDoneAsync();
 
-            Assert.Equal((55, 5), (Queue.Succeeded, Queue.Dead));
+            Assert.Equal((55, 5), (Queue.SucceededCount, Queue.DeadCount));
             Assert.Equal((55, 5), (healthy.Starts.Count, broken.Starts.Count));
         });
     }
@@ -49,7 +49,7 @@ public sealed class BrokenWorkerTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 60);
             await WhenDoneAsync();
 
-            Assert.Equal((60, 0), (Queue.Succeeded, Queue.Dead));
+            Assert.Equal((60, 0), (Queue.SucceededCount, Queue.DeadCount));
         });
     }
 
@@ -78,7 +78,7 @@ public sealed class BrokenWorkerTests : IDisposable
                 Assert.InRange((tries[i].At - tries[i - 1].At).TotalSeconds, 1 << i, (1 << i) + 1.1);
             }
 
-            Assert.Equal((61, 0), (Queue.Succeeded, Queue.Dead));
+            Assert.Equal((61, 0), (Queue.SucceededCount, Queue.DeadCount));
             Assert.Equal(61, healthy.Starts.Count);
             Assert.InRange(_entries, 1, 1_000);
         });
@@ -121,7 +121,7 @@ public sealed class BrokenWorkerTests : IDisposable
             await WhenDoneAsync();
 
             Assert.Equal(120, first.Starts.Count + second.Starts.Count);
-            Assert.Equal(60, Queue.Dead);
+            Assert.Equal(60, Queue.DeadCount);
             Assert.Null(Session(first).QuarantinedUntilMs);
             Assert.InRange(_leader.Time.Elapsed - begin, Second, 2 * Second);
         });
@@ -232,11 +232,11 @@ public sealed class BrokenWorkerTests : IDisposable
         });
     }
 
-    private QueueView Queue => _leader.Read(static engine => engine.Queues.Get(1));
+    private QueueView Queue => _leader.Read(static engine => engine.Queues.GetView(1));
 
     private SessionView Session(FixedDurationWorker worker) => _leader.Read(
         engine => engine.Sessions.List(0, 10).Single(
-            session => Sched.Leader.SessionIds.TextOf(session.Id) == worker.Session.Id));
+            session => Sched.Leader.SessionIds.Format(session.Id) == worker.Session.SessionIdText));
 
     private async Task PutQueueAsync(int attempts) => await _leader.Runtime.ProposeAsync(
         "test", new PutQueue("default", "mail", new RunPolicy(attempts, 0, 0) { Delays = new RetryDelays(1_000) }));

@@ -35,7 +35,7 @@ public sealed class CostlyScheduleTests : IDisposable
             await _leader.PauseAsync(TimeSpan.FromSeconds(1));
         });
 
-        Assert.All(_leader.Schedules(), static schedule => Assert.Equal(2, schedule.Armed.Count));
+        Assert.All(_leader.Schedules(), static schedule => Assert.Equal(2, schedule.UpcomingOccurrences.Count));
         Assert.Equal(Enumerable.Repeat(1, CostlySchedules), _plannedTogether[^CostlySchedules..]);
         Assert.Equal(Schedules, _plannedTogether.Sum());
     }
@@ -47,15 +47,15 @@ public sealed class CostlyScheduleTests : IDisposable
 
         public static ReadOnlyMemory<byte> Costly { get; } = new byte[] { 1 };
 
-        public InstallTimeZoneData? DefaultZones => null;
+        public InstallTimeZoneData? DefaultTimeZoneData => null;
 
         public bool IsOverBudget { get; private set; }
 
-        public void Use(in ZoneFile zones)
+        public void SetTimeZoneData(in ZoneFile zones)
         {
         }
 
-        public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
+        public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
         {
             IsOverBudget = isQuick && !definition.IsEmpty;
             return IsOverBudget ? throw new InvalidOperationException("It takes too long.") : _calendar;

@@ -9,22 +9,22 @@ public sealed class DeliveredBlockTests
     [Fact]
     public void Redelivered_leases_are_split_to_fit_the_message_size_limit()
     {
-        var block = BlockOf(FencingToken.None, Enumerable.Repeat(Limits.PayloadBytesMax, 40).Prepend(0));
+        var block = BlockOf(FencingToken.None, Enumerable.Repeat(Limits.MaxPayloadBytes, 40).Prepend(0));
 
-        var parts = block.Split().ToList();
+        var parts = block.SplitForRedelivery().ToList();
 
         Assert.Equal(3, parts.Count);
         Assert.All(parts, static part => Assert.InRange(
-            part.Runs.Sum(static run => run.Job.Spec.Bytes), 1, Limits.BytesPerGrant));
+            part.Runs.Sum(static run => run.Job.Spec.VariableFieldBytes), 1, Limits.MaxBytesPerGrant));
         Assert.Equal(block.Runs, parts.SelectMany(static part => part.Runs));
     }
 
     [Fact]
     public void A_block_with_its_own_token_range_is_not_split()
     {
-        var block = BlockOf(new FencingToken(7), Enumerable.Repeat(Limits.PayloadBytesMax, 40));
+        var block = BlockOf(new FencingToken(7), Enumerable.Repeat(Limits.MaxPayloadBytes, 40));
 
-        Assert.Same(block, Assert.Single(block.Split()));
+        Assert.Same(block, Assert.Single(block.SplitForRedelivery()));
     }
 
     private static DeliveredBlock BlockOf(FencingToken first, IEnumerable<int> sizes) => new(

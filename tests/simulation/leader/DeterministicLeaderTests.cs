@@ -23,7 +23,7 @@ public sealed class DeterministicLeaderTests
     [
         nameof(CommitUnknownException), nameof(NotLeaderException), nameof(ResultCode.Duplicate), "died",
         "resumed True",
-        "attempt 3", "follow-up", "Success False", DisconnectReason.Goodbye, DisconnectReason.NotLeader,
+        "attempt 3", "follow-up", "Success False", DisconnectReason.WorkerShutdown, DisconnectReason.NotLeader,
     ];
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class EngineHostTests : IDisposable
     {
         Apply(_host, Submit("a", 5), Submit("b", 0));
         using var restored = new EngineHost(_store);
-        restored.ReadSnapshot(Snapshot(_host));
+        restored.RestoreSnapshot(Snapshot(_host));
 
         Assert.Equal(_host.AppliedIndex, restored.AppliedIndex);
         Assert.Equal(_host.AppliedTerm, restored.AppliedTerm);
@@ -42,11 +42,11 @@ public sealed class EngineHostTests : IDisposable
     public void A_snapshot_is_loaded_separately_and_then_replaces_the_state()
     {
         var (digest, index, snapshot) = (Digest(_host), _host.AppliedIndex, Snapshot(_host));
-        var loaded = _host.Load(snapshot);
+        var loaded = _host.LoadState(snapshot);
         Apply(_host, Submit("a", 5));
         Assert.NotEqual(digest, Digest(_host));
 
-        _host.Use(loaded);
+        _host.SwapInState(loaded);
 
         Assert.Equal((digest, index), (Digest(_host), _host.AppliedIndex));
         Assert.Equal(snapshot.ToArray(), Snapshot(_host).ToArray());
@@ -58,10 +58,10 @@ public sealed class EngineHostTests : IDisposable
         using var empty = new EngineHost(_store);
         var needs = new EngineRecordLiveness(empty);
 
-        Assert.Throws<InvalidOperationException>(() => needs.AreNeeded(new long[] { 1 }));
-        Assert.Throws<InvalidOperationException>(() => needs.AreRetained(new OutcomeRecord[] { new() { Seq = 1 } }));
+        Assert.Throws<InvalidOperationException>(() => needs.AreRunsNeeded(new long[] { 1 }));
+        Assert.Throws<InvalidOperationException>(() => needs.AreOutcomesRetained(new OutcomeRecord[] { new() { Seq = 1 } }));
         Assert.Throws<InvalidOperationException>(() => needs.IsRetained(default(SessionRecord)));
-        Assert.False(new EngineRecordLiveness(_host).AreNeeded(new long[] { 1 })[0]);
+        Assert.False(new EngineRecordLiveness(_host).AreRunsNeeded(new long[] { 1 })[0]);
     }
 
     [Fact]
@@ -80,10 +80,10 @@ public sealed class EngineHostTests : IDisposable
     public void An_entry_written_in_another_term_is_rejected_before_it_is_stored()
     {
         var entry = Entry(1, Submit("a", 0)).ToArray();
-        Assert.Null(_host.ErrorOf(1, entry));
-        Assert.Matches(@"(?=.*\bterm\b)(?=.*\b2\b)(?=.*\b1\b)", _host.ErrorOf(2, entry));
+        Assert.Null(_host.ValidateEntry(1, entry));
+        Assert.Matches(@"(?=.*\bterm\b)(?=.*\b2\b)(?=.*\b1\b)", _host.ValidateEntry(2, entry));
         entry[^9] ^= 1;
-        Assert.Contains("checksum", _host.ErrorOf(1, entry), StringComparison.Ordinal);
+        Assert.Contains("checksum", _host.ValidateEntry(1, entry), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class EngineHostTests : IDisposable
         bytes[^20] ^= 1;
         using var restored = new EngineHost(_store);
 
-        Assert.Throws<InvalidDataException>(() => restored.ReadSnapshot(new MemoryStream(bytes)));
+        Assert.Throws<InvalidDataException>(() => restored.RestoreSnapshot(new MemoryStream(bytes)));
         Assert.Equal(0, restored.AppliedIndex);
         Assert.False(restored.Read(static engine => engine.IsBootstrapped));
     }
@@ -121,14 +121,14 @@ public sealed class EngineHostTests : IDisposable
             () => _host.TakeSnapshot(),
             () => _host.WriteSnapshot(Stream.Null),
             () => _host.Read(static engine => engine.Digest),
-            () => _host.Locked(static _ => { }),
+            () => _host.RunLocked(static _ => { }),
         ];
         Assert.All(uses, use => Assert.Matches(
             $@"\b{index}\b", Assert.Throws<CorruptStateException>(use).Message));
         Assert.Equal((index, 0), (_host.AppliedIndex, told));
 
         // Loading a new store discards the old state, so the host is usable again.
-        _host.UseStore(_store);
+        _host.ResetWithStore(_store);
         Assert.False(_host.Read(static engine => engine.IsBootstrapped));
     }
 
@@ -155,26 +155,26 @@ public sealed class EngineHostTests : IDisposable
         var applied = new List<AppliedEntry>();
         _host.Applied += applied.Add;
         Apply(_host, Submit("a", 0), new OpenSession(new SessionId(1, 2), "default", ["q"], 3_000, "w"));
-        var session = (uint)applied[0].Results[1].Number;
+        var session = (uint)applied[0].Results[1].ReturnValue;
         Apply(_host, new GrantLeases(session, 1, 1, 1_000));
         Apply(_host, Submit("b", 0));
 
-        Assert.Empty(applied[0].Effects.Granted);
-        Assert.Single(applied[1].Effects.Granted);
-        Assert.Empty(applied[2].Effects.Granted);
+        Assert.Empty(applied[0].Effects.GrantedLeases);
+        Assert.Single(applied[1].Effects.GrantedLeases);
+        Assert.Empty(applied[2].Effects.GrantedLeases);
         Assert.Equal([_index - 2, _index - 1, _index], applied.Select(static entry => entry.Index));
     }
 
     [Fact]
     public void A_cached_job_does_not_keep_its_request_in_memory()
     {
-        _host.Jobs.Start();
+        _host.JobCache.Start();
         Apply(_host, Submit("small", 0), Submit("large", 0) with
         {
             Jobs = [new NewJob { Id = "large"u8.ToArray(), Spec = new JobSpec { Body = new byte[100_000] } }],
         });
 
-        Assert.True(_host.Jobs.TryTake(1, out var job));
+        Assert.True(_host.JobCache.TryTake(1, out var job));
         Assert.True(MemoryMarshal.TryGetArray(job.Id, out var id));
         Assert.Equal("small"u8.ToArray(), id.Array);
     }
@@ -190,7 +190,7 @@ public sealed class EngineHostTests : IDisposable
     private string ErrorOf(byte[] snapshot)
     {
         using var restored = new EngineHost(_store);
-        return Assert.Throws<InvalidDataException>(() => restored.ReadSnapshot(new MemoryStream(snapshot))).Message;
+        return Assert.Throws<InvalidDataException>(() => restored.RestoreSnapshot(new MemoryStream(snapshot))).Message;
     }
 
     private static ulong Digest(EngineHost host) => host.Read(static engine => engine.Digest);

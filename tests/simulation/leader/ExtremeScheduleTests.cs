@@ -49,8 +49,8 @@ public sealed class ExtremeScheduleTests : IDisposable
         });
         _leader.Rest(TimeSpan.FromSeconds(1));
         var run = _leader.Read(engine => engine.Runs.FindStarted(seq))!.Value;
-        AckItem[] items = [new(seq, run.Token, AckType.Success, default)];
-        Propose(new AckRuns(run.Session, FencingToken.None, 0, default, items) { MeanRunUs = 7 * DayMs * 1_000 });
+        AckItem[] items = [new(seq, run.LeaseToken, AckType.Success, default)];
+        Propose(new AckRuns(run.SessionNumber, FencingToken.None, 0, default, items) { MeanRunUs = 7 * DayMs * 1_000 });
         Put(Schedule(new V1.ScheduleTimes { Every = { "1s" } }) with
         {
             Rules = new SchedulePolicy { Overlap = ScheduleOverlap.AllowAll },
@@ -61,11 +61,11 @@ public sealed class ExtremeScheduleTests : IDisposable
         var groups = new ScheduleGroups(new(), new Dictionary<long, string>());
         V1.ScheduleTimeline timeline = null!;
         _leader.Run(async () => timeline = await new TimelineForecast(node, Namespace, groups, nowMs, nowMs + DayMs)
-            .ReadAsync(static question => Task.FromResult(question()), EpochUnixMs));
+            .BuildTimelineAsync(static question => Task.FromResult(question()), EpochUnixMs));
 
         var runs = timeline.Others + timeline.Runs.Sum(static each => 1 + each.SimilarCount);
-        Assert.InRange(runs, TimelineForecast.ForecastRunsMax, TimelineForecast.ForecastRunsMax + 10);
-        Assert.Equal(EpochUnixMs + Limits.DueMsMax, timeline.Ends.ToDateTimeOffset().ToUnixTimeMilliseconds());
+        Assert.InRange(runs, TimelineForecast.MaxForecastRuns, TimelineForecast.MaxForecastRuns + 10);
+        Assert.Equal(EpochUnixMs + Limits.MaxDueMs, timeline.Ends.ToDateTimeOffset().ToUnixTimeMilliseconds());
     }
 
     private static ScheduleSpec Schedule(V1.ScheduleTimes times) => new()

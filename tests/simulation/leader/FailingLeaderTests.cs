@@ -34,6 +34,6 @@ public sealed class FailingLeaderTests : IDisposable
         _leader.Rest(TimeSpan.FromSeconds(2));
         Assert.Single(worker.Started);
         _leader.Rest(Period);
-        Assert.NotEmpty(_leader.Schedules()[0].Armed);
+        Assert.NotEmpty(_leader.Schedules()[0].UpcomingOccurrences);
     }
 }

@@ -16,7 +16,7 @@ public sealed class FailingPumpTests : IDisposable
     private const string Poison = "poison";
 
     private readonly VirtualTime _time = new(DateTimeOffset.UnixEpoch);
-    private readonly SerialScheduler _scheduler = new(isPumpedByPool: false);
+    private readonly SerialScheduler _scheduler = new(usesThreadPool: false);
     private readonly EngineHost _host = new(new InMemoryJobStore());
     private readonly List<Exception> _errors = [];
     private readonly ProposalLanes _lanes;
@@ -28,11 +28,11 @@ public sealed class FailingPumpTests : IDisposable
         _lanes = new ProposalLanes(
             log, new BackgroundTasks(_scheduler, _time, _errors.Add), new LeaderClock(_time), options,
             NullLogger.Instance);
-        _lanes.Attach(new PoisonedSource());
-        _host.Applied += applied => _lanes.Complete((PendingEntry)applied.Context!, applied);
+        _lanes.SetCommandSources(new PoisonedSource());
+        _host.Applied += applied => _lanes.CompleteEntry((PendingEntry)applied.ProposerContext!, applied);
         log.Elect();
-        _lanes.Open(log.LeaderTerm);
-        _lanes.Serve(level: 1);
+        _lanes.OpenTerm(log.LeaderTerm);
+        _lanes.StartProposing(level: 1);
     }
 
     public void Dispose()
@@ -60,7 +60,7 @@ public sealed class FailingPumpTests : IDisposable
         var answer = _scheduler.RunAsync(() => _lanes.ProposeAsync("test", new PutNamespace(space, null)));
         while (!answer.IsCompleted)
         {
-            Assert.True(_scheduler.RunOne() || _time.RunNext(), "The request was forgotten.");
+            Assert.True(_scheduler.TryRunNextTask() || _time.RunNext(), "The request was forgotten.");
         }
 
         answer.GetAwaiter().GetResult();
@@ -68,11 +68,11 @@ public sealed class FailingPumpTests : IDisposable
 
     private sealed class PoisonedSource : ICommandSource
     {
-        public void AddFirst(PendingEntry entry)
+        public void AddLeadingCommands(PendingEntry entry)
         {
         }
 
-        public void AddLast(PendingEntry entry)
+        public void AddTrailingCommands(PendingEntry entry)
         {
             if (entry.Proposals.Any(static proposal => proposal.Command is PutNamespace { Name: Poison }))
             {
@@ -80,7 +80,7 @@ public sealed class FailingPumpTests : IDisposable
             }
         }
 
-        public void Release(PendingEntry entry)
+        public void OnEntryFinished(PendingEntry entry)
         {
         }
     }

@@ -23,16 +23,16 @@ public sealed class FullDiskTests : IDisposable
         _leader.Rest(TimeSpan.FromSeconds(1));
         _leader.IsFull = true;
         _leader.Rest(10 * Period);
-        Assert.Empty(_leader.Schedules()[0].Armed);
+        Assert.Empty(_leader.Schedules()[0].UpcomingOccurrences);
         Assert.Equal(ArmedMax, OccurrencesOf(_leader));
 
         _leader.IsFull = false;
         _leader.Rest(TimeSpan.FromSeconds(5));
 
         var schedule = _leader.Schedules()[0];
-        Assert.Equal(ArmedMax, schedule.Armed.Count);
+        Assert.Equal(ArmedMax, schedule.UpcomingOccurrences.Count);
         Assert.Equal(10, OccurrencesOf(_leader));
-        Assert.True(schedule.Totals[(int)ScheduleOutcome.SkippedMisfire] > 0);
+        Assert.True(schedule.CountsByOutcome[(int)ScheduleOutcome.SkippedMisfire] > 0);
     }
 
     [Fact]
@@ -48,10 +48,10 @@ public sealed class FullDiskTests : IDisposable
             _leader.Log.Elect();
         });
         _leader.Rest(2 * Period);
-        Assert.Equal(ArmedMax, _leader.Schedules()[0].Armed.Count);
+        Assert.Equal(ArmedMax, _leader.Schedules()[0].UpcomingOccurrences.Count);
     }
 
     // Returns the number of occurrences so far, by summing the schedule's outcome totals. Each occurrence has exactly
     // one outcome.
-    private static long OccurrencesOf(FaultFreeLeader leader) => leader.Schedules()[0].Totals.Sum();
+    private static long OccurrencesOf(FaultFreeLeader leader) => leader.Schedules()[0].CountsByOutcome.Sum();
 }

@@ -45,7 +45,7 @@ public sealed class GrantTests
     public void Grants_of_another_namespace_delay_a_job_by_at_most_one_entry()
     {
         const int Jobs = 20;
-        const int GrantsOfAnEntryMax = 64 * Limits.RunsPerGrant;
+        const int GrantsOfAnEntryMax = 64 * Limits.MaxRunsPerGrant;
         using var leader = new FaultFreeLeader();
         var monitor = new GrantMonitor();
         leader.Applied += monitor.Note;
@@ -54,7 +54,7 @@ public sealed class GrantTests
             await leader.PutNamespaceAsync("large");
             await leader.PutNamespaceAsync("small");
             var small = await leader.OpenAsync("small", "single", 1, 0, TimeSpan.Zero);
-            monitor.Session = small.Session.Number;
+            monitor.Session = small.Session.SessionNumber;
             await leader.SubmitAsync("small", "single", 1);
             for (var i = 0; i < 200; i++)
             {
@@ -63,7 +63,7 @@ public sealed class GrantTests
 
             for (var i = 0; i < 100; i++)
             {
-                await leader.OpenAsync("large", "spike", Limits.RunsPerGrant, 0, TimeSpan.FromMilliseconds(100));
+                await leader.OpenAsync("large", "spike", Limits.MaxRunsPerGrant, 0, TimeSpan.FromMilliseconds(100));
             }
 
             for (var i = 0; i < Jobs; i++)

@@ -49,7 +49,7 @@ public sealed class JitterTests : IDisposable
         Propose(Put(version: 2));
         _leader.Rest(29 * Minute);
 
-        Assert.All(_leader.Schedules(), static schedule => Assert.Equal(1, schedule.Totals.Sum() + schedule.Waiting));
+        Assert.All(_leader.Schedules(), static schedule => Assert.Equal(1, schedule.CountsByOutcome.Sum() + schedule.WaitingOccurrenceCount));
         Assert.InRange(Fired(), Schedules * 95 / 100, Schedules);
     }
 
@@ -72,7 +72,7 @@ public sealed class JitterTests : IDisposable
         }
 
         Assert.InRange(most, 20, Schedules / 5);
-        Assert.Equal(Schedules, _leader.Schedules().Count(static schedule => schedule.Totals.Sum() > 3));
+        Assert.Equal(Schedules, _leader.Schedules().Count(static schedule => schedule.CountsByOutcome.Sum() > 3));
     }
 
     private static PutSchedules Put(ulong version) => new(JobEngine.DefaultNamespace, ["q"], [
@@ -88,8 +88,8 @@ public sealed class JitterTests : IDisposable
         JobEngine.DefaultNamespace, [.. Names.Select(static name => (ReadOnlyMemory<byte>)name)], change);
 
     private int Fired() => (int)_leader.Schedules().Sum(static schedule =>
-        schedule.Totals.Count == 0 ? 0
-            : schedule.Totals[(int)ScheduleOutcome.Fired] + schedule.Totals[(int)ScheduleOutcome.FiredLate]);
+        schedule.CountsByOutcome.Count == 0 ? 0
+            : schedule.CountsByOutcome[(int)ScheduleOutcome.Fired] + schedule.CountsByOutcome[(int)ScheduleOutcome.FiredLate]);
 
     private void Propose(Command command) => _leader.Run(async () =>
     {

@@ -38,16 +38,16 @@ public sealed class JobCacheTests
             cache.Add(new JobRecord { Seq = seq });
         }
 
-        cache.EvictOld();
+        cache.EvictOldGeneration();
         cache.Add(new JobRecord { Seq = jobs + 1 });
-        Assert.True(cache.Has(1));
+        Assert.True(cache.Contains(1));
 
-        cache.EvictOld();
-        Assert.False(cache.Has(1));
-        Assert.True(cache.Has(jobs + 1));
+        cache.EvictOldGeneration();
+        Assert.False(cache.Contains(1));
+        Assert.True(cache.Contains(jobs + 1));
 
-        cache.EvictOld();
-        Assert.False(cache.Has(jobs + 1));
+        cache.EvictOldGeneration();
+        Assert.False(cache.Contains(jobs + 1));
         Assert.InRange(YoungOf(cache).Capacity, 0, 100);
     }
 

@@ -13,10 +13,10 @@ namespace Sched.Tests.Simulation.Leader;
 /// </summary>
 public sealed class LargeRequestTests : IDisposable
 {
-    private const int Items = Limits.JobsPerSubmitMax;
+    private const int Items = Limits.MaxJobsPerSubmit;
     private const int EntryBytesMax = 262_144;
 
-    private static readonly byte[] Payload = new byte[Limits.PayloadBytesMax];
+    private static readonly byte[] Payload = new byte[Limits.MaxPayloadBytes];
 
     private readonly FaultFreeLeader _leader = new(new PeriodicCalendar(3_600_000));
     private readonly List<AppliedEntry> _entries = [];
@@ -28,14 +28,14 @@ public sealed class LargeRequestTests : IDisposable
 
     private static Dictionary<string, Command> Largest { get; } = new Command[]
     {
-        new SubmitJobs("default", Queues(), Jobs(Limits.SubmitBytesMax / Items)),
+        new SubmitJobs("default", Queues(), Jobs(Limits.MaxSubmitBytes / Items)),
         new CancelJobs("default", Ids(), Force: true),
         new RequeueJobs("default", Ids(), AllowDuplicateRun: true),
         new RescheduleJobs("default", Ids(), 5, DueIsDelay: true, AllowDuplicateRun: true),
         new MoveJobs("default", Ids(), LongName(0)),
         new PutSchedules("default", Queues(), Schedules()),
         new ChangeSchedules("default", [.. Ids().Select(static job => job.Id)], ScheduleChange.Pause),
-        new AckRuns(1, new FencingToken(1), Limits.RunsPerGrant, AllSet(), [.. Tokens().Select(Ack)]),
+        new AckRuns(1, new FencingToken(1), Limits.MaxRunsPerGrant, AllSet(), [.. Tokens().Select(Ack)]),
         new ReleaseRuns(1, [.. Tokens().Select(static token => new RunRef(-1, token))]) { Started = Tokens() },
         new PlanOccurrences([.. Enumerable.Range(1, Items).Select(Step)]),
     }.ToDictionary(static command => command.GetType().Name);
@@ -52,7 +52,7 @@ public sealed class LargeRequestTests : IDisposable
         Assert.Equal(ResultCode.Done, applied.Result.Code);
         Assert.Equal(command.CountItems(), applied.Result.Items.Length);
         Assert.Equal(AnswersTo(command.GetType()), applied.Result.Items);
-        Assert.Equal(command is AckRuns ? Limits.RunsPerGrant : 0, applied.Result.Rejected.Length);
+        Assert.Equal(command is AckRuns ? Limits.MaxRunsPerGrant : 0, applied.Result.RejectedAcks.Length);
     }
 
     [Theory]
@@ -65,7 +65,7 @@ public sealed class LargeRequestTests : IDisposable
         NewJob[] large = [Job("a", Payload), .. Enumerable.Repeat(Job("", Payload), jobsBetween)];
         NewJob[] small =
         [
-            Job("a"), Job("b"), Job("a") with { Queue = 1 }, Job("a", rule: unique), Job(""), Job("", rule: unique),
+            Job("a"), Job("b"), Job("a") with { QueueIndex = 1 }, Job("a", rule: unique), Job(""), Job("", rule: unique),
         ];
 
         var results = Propose(new SubmitJobs("default", ["q", "other"], [.. large, .. small])).Result.Items;
@@ -84,7 +84,7 @@ public sealed class LargeRequestTests : IDisposable
     public void Pending_schedule_changes_use_bounded_memory()
     {
         var put = Largest[nameof(PutSchedules)].Slice(..60);
-        var bytes = new Proposal(1, "test", put).Bytes;
+        var bytes = new Proposal(1, "test", put).EstimatedBytes;
         Assert.InRange(bytes, 3 << 20, 5 << 20);
         var taken = new List<Task>();
         _leader.IsDiskHung = true;
@@ -115,14 +115,14 @@ public sealed class LargeRequestTests : IDisposable
     {
         var batch = new NewJob { Spec = new JobSpec { OnSuccess = Payload } };
 
-        Assert.InRange(new Proposal(1, "test", new OpenBatch("default", batch)).Bytes, Payload.Length, int.MaxValue);
+        Assert.InRange(new Proposal(1, "test", new OpenBatch("default", batch)).EstimatedBytes, Payload.Length, int.MaxValue);
     }
 
     [Fact]
     public void Commands_that_cannot_be_split_fit_in_one_entry()
     {
-        var delays = new RetryDelays([.. Enumerable.Repeat(long.MaxValue, Limits.DelaysMax)]);
-        var queues = Queues()[..Limits.QueuesPerSession];
+        var delays = new RetryDelays([.. Enumerable.Repeat(long.MaxValue, Limits.MaxRetryDelayCount)]);
+        var queues = Queues()[..Limits.MaxQueuesPerSession];
         Command[] commands =
         [
             new ExpireSession(1, [.. Tokens().Select(static token => new FencingToken(token.Value << 50))]),
@@ -148,7 +148,7 @@ public sealed class LargeRequestTests : IDisposable
         Assert.All(changed.Result.Items, static item => Assert.Equal(ResultCode.Done, item.Code));
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(10)));
 
-        Assert.Equal(Items, _leader.Schedules().Count(static schedule => schedule.Armed.Count == 2));
+        Assert.Equal(Items, _leader.Schedules().Count(static schedule => schedule.UpcomingOccurrences.Count == 2));
         Assert.InRange(_leader.Log.LongestEntry, 1, EntryBytesMax);
     }
 
@@ -180,7 +180,7 @@ public sealed class LargeRequestTests : IDisposable
         var items = Propose(new SubmitJobs("default", Queues(), jobs)).Result.Items;
 
         Assert.Equal((ResultCode.Done, ResultCode.Duplicate), (items[0].Code, items[^1].Code));
-        Assert.Equal(items[0].Seq, items[^1].Seq);
+        Assert.Equal(items[0].RunSeq, items[^1].RunSeq);
     }
 
     [Fact]
@@ -218,12 +218,12 @@ public sealed class LargeRequestTests : IDisposable
         _leader.Applied += entry =>
         {
             arrived += entry.Entry.Commands.OfType<InstallTimeZoneData>().Sum(static part => part.Data.Length);
-            Assert.Equal(arrived == data.Length, _leader.Read(static engine => engine.Planning.Zones.Number) == 1);
+            Assert.Equal(arrived == data.Length, _leader.Read(static engine => engine.SchedulePlanning.TimeZoneData.InstallCount) == 1);
         };
         var applied = Propose(new InstallTimeZoneData("2026a", data));
 
-        Assert.Equal((ResultCode.Done, 1), (applied.Result.Code, applied.Result.Number));
-        Assert.True(_leader.Read(static engine => engine.Planning.Zones.Data).Span.SequenceEqual(data));
+        Assert.Equal((ResultCode.Done, 1), (applied.Result.Code, applied.Result.ReturnValue));
+        Assert.True(_leader.Read(static engine => engine.SchedulePlanning.TimeZoneData.Data).Span.SequenceEqual(data));
         Assert.InRange(_leader.Log.LongestEntry, 1, EntryBytesMax);
     }
 
@@ -232,20 +232,20 @@ public sealed class LargeRequestTests : IDisposable
     {
         var entry = NewEntry();
         ulong id = 0;
-        while (entry.TryAdd(new Proposal(++id, "test",
+        while (entry.TryAddClientProposal(new Proposal(++id, "test",
             new SubmitJobs("a", ["b"], [new NewJob { Spec = new JobSpec { Body = Payload } }]))))
         {
         }
 
-        while (entry.TryAdd(new Proposal(++id, "test", new PauseQueue("a", "b", true))))
+        while (entry.TryAddClientProposal(new Proposal(++id, "test", new PauseQueue("a", "b", true))))
         {
         }
 
         var callers = entry.Proposals.Count;
-        entry.Add(new Proposal(++id, "leader", new AdvanceTime(long.MaxValue)));
+        entry.AddLeaderProposal(new Proposal(++id, "leader", new AdvanceTime(long.MaxValue)));
         for (var i = 0; i < new LeaderOptions().GrantsPerEntry; i++)
         {
-            entry.Add(new Proposal(++id, "leader", new GrantLeases(uint.MaxValue, -1, -1, -1)));
+            entry.AddLeaderProposal(new Proposal(++id, "leader", new GrantLeases(uint.MaxValue, -1, -1, -1)));
         }
 
         Assert.Equal(callers + 1 + 64, entry.Proposals.Count);
@@ -256,9 +256,9 @@ public sealed class LargeRequestTests : IDisposable
     public void A_command_that_cannot_be_serialized_uses_no_space()
     {
         var entry = NewEntry();
-        Assert.True(entry.TryAdd(new Proposal(1, "test", new PutNamespace("\uD800", true))));
-        Assert.True(entry.TryAdd(new Proposal(2, "test", Largest[nameof(SubmitJobs)])));
-        Assert.False(entry.TryAdd(new Proposal(3, "test", Largest[nameof(SubmitJobs)])));
+        Assert.True(entry.TryAddClientProposal(new Proposal(1, "test", new PutNamespace("\uD800", true))));
+        Assert.True(entry.TryAddClientProposal(new Proposal(2, "test", Largest[nameof(SubmitJobs)])));
+        Assert.False(entry.TryAddClientProposal(new Proposal(3, "test", Largest[nameof(SubmitJobs)])));
         Assert.Equal([2UL], entry.Proposals.Select(static proposal => proposal.Id));
     }
 
@@ -285,24 +285,24 @@ public sealed class LargeRequestTests : IDisposable
         select item;
 
     // Returns a name of the maximum size: 128 characters, nearly all of which take three bytes in UTF-8.
-    private static string LongName(int number) => $"{number:0000}".PadLeft(Limits.NameCharsMax, '\u20AC');
+    private static string LongName(int number) => $"{number:0000}".PadLeft(Limits.MaxNameChars, '\u20AC');
 
     private static string[] Queues() => [.. Enumerable.Range(0, Items).Select(LongName)];
 
     private static JobRef[] Ids() => [.. Queues().Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))];
 
     private static FencingToken[] Tokens() =>
-        [.. Enumerable.Range(1, Limits.LeasesPerSession).Select(static token => new FencingToken(token))];
+        [.. Enumerable.Range(1, Limits.MaxLeasesPerSession).Select(static token => new FencingToken(token))];
 
     private static AckItem Ack(FencingToken token) =>
-        new(-1, token, AckType.Success, Payload.AsMemory(0, Limits.ResultBytesMax));
+        new(-1, token, AckType.Success, Payload.AsMemory(0, Limits.MaxResultBytes));
 
-    private static byte[] AllSet() => [.. Enumerable.Repeat((byte)255, Limits.RunsPerGrant / 8)];
+    private static byte[] AllSet() => [.. Enumerable.Repeat((byte)255, Limits.MaxRunsPerGrant / 8)];
 
     private static NewJob[] Jobs(int bytes) => [.. Ids().Select((job, i) => new NewJob
     {
         Id = job.Id,
-        Queue = i,
+        QueueIndex = i,
         DueIsDelay = true,
         DueMs = 1_000,
         Spec = new JobSpec { Body = Payload.AsMemory(0, bytes) },
@@ -311,7 +311,7 @@ public sealed class LargeRequestTests : IDisposable
     private static ScheduleSpec[] Schedules() => [.. Ids().Select(static (name, i) => new ScheduleSpec
     {
         Name = name.Id,
-        Job = new NewJob { Queue = i, ContentHash = 1, Spec = new JobSpec { Body = Payload } },
+        Job = new NewJob { QueueIndex = i, ContentHash = 1, Spec = new JobSpec { Body = Payload } },
     })];
 
     private static ScheduleStep Step(int schedule) =>

@@ -13,11 +13,11 @@ public sealed class LeaderChangeTests
     {
         const int Jobs = 20;
         using var cluster = new FaultFreeLeader(nextBulkStep: static bulk => Task.FromResult(new BulkStep(
-            bulk.Number, bulk.Steps + 1, [bulk.Steps + 1], bulk.Steps + 1 == Jobs ? default : new byte[] { 1 })));
+            bulk.Number, bulk.AppliedStepCount + 1, [bulk.AppliedStepCount + 1], bulk.AppliedStepCount + 1 == Jobs ? default : new byte[] { 1 })));
         cluster.Run(() => cluster.SubmitAsync(Namespace, "q", Jobs));
         cluster.Run(() => cluster.Runtime.ProposeAsync("test", new StartBulkOperation(
-            Namespace, "all", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, IsFailed: false), default)));
-        while (Operation().Steps < 5)
+            Namespace, "all", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, IsFailedOnly: false), default)));
+        while (Operation().AppliedStepCount < 5)
         {
             cluster.RunEvents(1);
         }
@@ -26,10 +26,10 @@ public sealed class LeaderChangeTests
         Assert.Equal(BulkState.Running, Operation().State);
         cluster.Rest(TimeSpan.FromSeconds(10));
 
-        Assert.Equal((BulkState.Done, Jobs), (Operation().State, Operation().Changed));
-        Assert.Equal(Jobs, cluster.Read(static engine => engine.Queues.Get(1).Cancelled));
+        Assert.Equal((BulkState.Done, Jobs), (Operation().State, Operation().ChangedJobCount));
+        Assert.Equal(Jobs, cluster.Read(static engine => engine.Queues.GetView(1).CancelledCount));
 
-        BulkView Operation() => cluster.Read(static engine => engine.BulkOperations.Retained.Single());
+        BulkView Operation() => cluster.Read(static engine => engine.BulkOperations.RetainedOperations.Single());
     }
 
     [Fact]
@@ -42,15 +42,15 @@ public sealed class LeaderChangeTests
 
         // All these workers have the same name, but a worker of another queue cannot be the same worker.
         Open("other");
-        Assert.Empty(cluster.Runtime.CountAbandoned());
+        Assert.Empty(cluster.Runtime.CountAbandonedSessions());
 
         Open("q");
-        Assert.Equal([2U, 4U], cluster.Runtime.WorkersOf(1, 10).Select(static worker => worker.Session));
-        Assert.Equal([1], cluster.Runtime.CountAbandoned().Values);
+        Assert.Equal([2U, 4U], cluster.Runtime.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
+        Assert.Equal([1], cluster.Runtime.CountAbandonedSessions().Values);
 
         Open("q");
         Open("q");
-        Assert.Equal([4U, 5U, 6U], cluster.Runtime.WorkersOf(1, 10).Select(static worker => worker.Session));
+        Assert.Equal([4U, 5U, 6U], cluster.Runtime.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
 
         void Open(string queue) =>
             cluster.Run(() => cluster.OpenAsync(Namespace, queue, slots: 1, prefetch: 0, TimeSpan.Zero));
@@ -65,9 +65,9 @@ public sealed class LeaderChangeTests
 
         cluster.ChangeTerm();
         cluster.Rest(TimeSpan.FromSeconds(10));
-        Assert.Equal(1, cluster.Read(static engine => engine.Queues.Get(1).Ready));
+        Assert.Equal(1, cluster.Read(static engine => engine.Queues.GetView(1).ReadyCount));
 
         cluster.Rest(TimeSpan.FromSeconds(11));
-        Assert.Equal(1, cluster.Read(static engine => engine.Queues.Get(1).Expired));
+        Assert.Equal(1, cluster.Read(static engine => engine.Queues.GetView(1).ExpiredCount));
     }
 }

@@ -16,9 +16,9 @@ public sealed class LongPollTests : IDisposable
     private static readonly SessionId Session = new(1, 2);
 
     private static readonly WorkerHello Hello =
-        new("default", ["q"], "w", "", 10_000, SessionIds.TextOf(Session), [], [])
+        new("default", ["q"], "w", "", 10_000, SessionIds.Format(Session), [], [])
         {
-            NewId = Session,
+            NewSessionId = Session,
             IsPolling = true,
         };
 
@@ -68,7 +68,7 @@ public sealed class LongPollTests : IDisposable
 
         _leader.Run(() => SucceedAsync(running));
         _leader.Run(() => _leader.PauseAsync(Second));
-        Assert.Equal(0, _leader.Read(static engine => engine.Sessions.Open.Count));
+        Assert.Equal(0, _leader.Read(static engine => engine.Sessions.OpenSessionNumbers.Count));
     }
 
     [Fact]
@@ -113,11 +113,11 @@ public sealed class LongPollTests : IDisposable
     });
 
     private Task<V1.PollJobsResponse> PollAsync(WorkerHello hello, TimeSpan wait, bool isAbandoned = false) =>
-        new LongPoll(_replica, max: 1).RunAsync("test", hello, wait, new CancellationToken(isAbandoned));
+        new LongPoll(_replica, maxJobs: 1).PollAsync("test", hello, wait, new CancellationToken(isAbandoned));
 
     private async Task SucceedAsync(RunRef run) => Assert.Equal(
         ResultCode.Done,
-        await _leader.Runtime.AckAsync(Session, new AckItem(run.Seq, run.Token, AckType.Success, default)));
+        await _leader.Runtime.AckLeaseAsync(Session, new AckItem(run.Seq, run.Token, AckType.Success, default)));
 
     private RunRef StartJob(WorkerHello hello)
     {
@@ -134,6 +134,6 @@ public sealed class LongPollTests : IDisposable
     {
         _leader.Run(() => _leader.PauseAsync(Second));
         var run = _leader.Read(engine => engine.Runs.FindStarted(running.Seq));
-        Assert.Equal((RunState.Leased, running.Token), (run?.State, run?.Token));
+        Assert.Equal((RunState.Leased, running.Token), (run?.State, run?.LeaseToken));
     }
 }

@@ -20,15 +20,15 @@ public sealed class MissingRecordTests : IDisposable
     private readonly List<CorruptRecordException> _reported = [];
     private readonly FaultyReader _store;
     private readonly FaultFreeLeader _leader;
-    private readonly CheckedReader _reader;
+    private readonly CorruptionCheckingReader _reader;
 
     public MissingRecordTests()
     {
         var store = new MemoryStore();
         _store = new FaultyReader(store);
         _leader = new FaultFreeLeader(
-            ownStore: store, readerOf: host => new CheckedReader(_store, host, _reported.Add));
-        _reader = new CheckedReader(_store, _leader.Host, _reported.Add);
+            ownStore: store, readerOf: host => new CorruptionCheckingReader(_store, host, _reported.Add));
+        _reader = new CorruptionCheckingReader(_store, _leader.Host, _reported.Add);
     }
 
     public void Dispose() => _leader.Dispose();
@@ -130,18 +130,18 @@ public sealed class MissingRecordTests : IDisposable
         var jobs = Enumerable.Repeat(new NewJob { Spec = spec }, 70).ToArray();
         _leader.Run(async () => lost.UnionWith(
             (await _leader.Runtime.ProposeAsync("test", new SubmitJobs(Namespace, ["mail"], jobs)))
-                .Result.Items[..65].Select(static job => job.Seq)));
+                .Result.Items[..65].Select(static job => job.RunSeq)));
 
         var worker = StartWorker(slots: 1);
         _leader.Rest(TimeSpan.FromSeconds(10));
         Assert.Equal(70 + 5, worker.Started.Count);
-        Assert.Equal(65, _leader.Read(static engine => engine.History.ListFollowUps(100)).Count);
+        Assert.Equal(65, _leader.Read(static engine => engine.History.ListPendingFollowUps(100)).Count);
         Assert.Equal(65, _reported.Count);
 
         lost.Clear();
         _leader.ChangeTerm();
         _leader.Rest(TimeSpan.FromSeconds(1));
-        Assert.Empty(_leader.Read(static engine => engine.History.ListFollowUps(100)));
+        Assert.Empty(_leader.Read(static engine => engine.History.ListPendingFollowUps(100)));
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class MissingRecordTests : IDisposable
         _leader.Run(async () => failing =
         [
             .. (await _leader.Runtime.ProposeAsync("test", new SubmitJobs(Namespace, ["mail"], jobs)))
-                .Result.Items[..65].Select(static job => job.Seq),
+                .Result.Items[..65].Select(static job => job.RunSeq),
         ]);
         _store.ReadingJobs = read =>
         {
@@ -169,7 +169,7 @@ public sealed class MissingRecordTests : IDisposable
 
         failing = [];
         _leader.Rest(TimeSpan.FromSeconds(1));
-        Assert.Empty(_leader.Read(static engine => engine.History.ListFollowUps(100)));
+        Assert.Empty(_leader.Read(static engine => engine.History.ListPendingFollowUps(100)));
     }
 
     [Fact]
@@ -177,15 +177,15 @@ public sealed class MissingRecordTests : IDisposable
     {
         var store = new InMemoryJobStore();
         using var host = new EngineHost(store);
-        Apply(host, new Genesis(0, new HashKey(1, 2), Guid.NewGuid(), FeatureLevels.First));
+        Apply(host, new Genesis(0, new HashKey(1, 2), Guid.NewGuid(), FeatureLevels.Initial));
         Apply(host, new SubmitJobs(Namespace, ["mail"], [new NewJob()]));
         store.LoseJob(1);
 
         var failure = Assert.Throws<EntryFailedException>(
-            () => Apply(host, new AdvanceTime(1), Cancel(JobIds.TextFromSeq(1))));
+            () => Apply(host, new AdvanceTime(1), Cancel(JobIds.FormatFromSeq(1))));
 
         Assert.IsType<CorruptRecordException>(failure.InnerException);
-        Assert.Equal(nameof(CancelJobs), failure.Command);
+        Assert.Equal(nameof(CancelJobs), failure.CommandType);
     }
 
     [Theory]
@@ -195,19 +195,19 @@ public sealed class MissingRecordTests : IDisposable
     {
         var store = new InMemoryJobStore();
         using var host = new EngineHost(store);
-        Apply(host, new Genesis(0, new HashKey(1, 2), Guid.NewGuid(), FeatureLevels.First));
+        Apply(host, new Genesis(0, new HashKey(1, 2), Guid.NewGuid(), FeatureLevels.Initial));
         Apply(host, new SubmitJobs(Namespace, ["mail"], [new NewJob()]));
         Apply(host, new OpenSession(new SessionId(1, 1), Namespace, ["mail"], 10_000, "worker"));
         Apply(host, new GrantLeases(Session: 1, Slots: 1, WindowJobs: 1, WindowBytes: 1 << 20));
-        var token = host.Read(static engine => engine.Runs.FindStarted(1))!.Value.Token;
+        var token = host.Read(static engine => engine.Runs.FindStarted(1))!.Value.LeaseToken;
         Apply(host, new AckRuns(1, FencingToken.None, 0, default, [new AckItem(1, token, AckType.Fail, default)]));
         (isJobLost ? (Action<long>)store.LoseJob : store.LoseOutcome)(1);
-        var requeue = new RequeueJobs(Namespace, [new JobRef(JobIds.TextFromSeq(1))], AllowDuplicateRun: false);
+        var requeue = new RequeueJobs(Namespace, [new JobRef(JobIds.FormatFromSeq(1))], AllowDuplicateRun: false);
 
         var failure = Assert.Throws<EntryFailedException>(() => Apply(host, new AdvanceTime(1), requeue));
 
         Assert.IsType<CorruptRecordException>(failure.InnerException);
-        Assert.Equal(nameof(RequeueJobs), failure.Command);
+        Assert.Equal(nameof(RequeueJobs), failure.CommandType);
     }
 
     private static CancelJobs Cancel(byte[] id) => new(Namespace, [new JobRef(id)], Force: false);

@@ -13,7 +13,7 @@ public sealed class PausedClusterTests : IDisposable
     private readonly List<FencingToken> _tokens = [];
 
     public PausedClusterTests() => _group.Applied += applied =>
-        _tokens.AddRange(applied.Effects.Granted.Select(static block => block.FirstToken));
+        _tokens.AddRange(applied.Effects.GrantedLeases.Select(static block => block.FirstToken));
 
     public void Dispose() => _group.Dispose();
 
@@ -27,9 +27,9 @@ public sealed class PausedClusterTests : IDisposable
         _group.Rest(TimeSpan.FromHours(2));
         _group.Run(() => _group.SubmitAsync("default", "q", 1));
 
-        Assert.True(_group.Runtime.IsPaused);
+        Assert.True(_group.Runtime.IsClusterPaused);
         Assert.Equal((held, held), (_group.Runtime.NowMs, _group.Read(static engine => engine.Clock.NowMs)));
-        Assert.Equal(4, Count(static queue => queue.Scheduled));
+        Assert.Equal(4, Count(static queue => queue.ScheduledCount));
         Assert.Equal(ResultCode.ClusterPaused, RejectionOfWorker());
 
         Release();
@@ -58,14 +58,14 @@ public sealed class PausedClusterTests : IDisposable
         Release();
         _group.Rest(TimeSpan.FromSeconds(1));
         Assert.Equal(0, _group.Read(static engine => engine.Sessions.LeasedCount));
-        Assert.Equal(1, Count(static queue => queue.Unknown));
+        Assert.Equal(1, Count(static queue => queue.UnknownCount));
 
         // The second job runs again, with a fencing token higher than any that the old cluster could have issued.
         _group.Rest(TimeSpan.FromMinutes(1));
         Open();
         _group.Rest(TimeSpan.FromSeconds(1));
         Assert.True(_tokens[^1] > former.Plus(int.MaxValue));
-        Assert.Equal(1, Count(static queue => queue.Succeeded));
+        Assert.Equal(1, Count(static queue => queue.SucceededCount));
     }
 
     [Theory]
@@ -83,9 +83,9 @@ public sealed class PausedClusterTests : IDisposable
         Release();
 
         Wait(seconds: 24);
-        Assert.Equal(1, Count(static queue => queue.Ready));
+        Assert.Equal(1, Count(static queue => queue.ReadyCount));
         Wait(seconds: 2);
-        Assert.Equal(0, Count(static queue => queue.Ready));
+        Assert.Equal(0, Count(static queue => queue.ReadyCount));
     }
 
     [Fact]
@@ -118,13 +118,13 @@ public sealed class PausedClusterTests : IDisposable
         Release();
 
         Assert.InRange(_group.Runtime.NowMs - before, 0, 1_000);
-        Assert.False(_group.Runtime.IsPaused);
+        Assert.False(_group.Runtime.IsClusterPaused);
     }
 
     // Unlike Rest, this does not continue to the next timer.
     private void Wait(int seconds) => _group.Run(() => _group.PauseAsync(TimeSpan.FromSeconds(seconds)));
 
-    private long Count(Func<QueueView, long> of) => _group.Read(engine => of(engine.Queues.Get(1)));
+    private long Count(Func<QueueView, long> of) => _group.Read(engine => of(engine.Queues.GetView(1)));
 
     private void Restore()
     {

@@ -14,7 +14,7 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
     private const int Jobs = 300;
 
     private readonly VirtualTime _time = new(new DateTimeOffset(2026, 3, 1, 11, 0, 0, TimeSpan.Zero));
-    private readonly SerialScheduler _scheduler = new(isPumpedByPool: false);
+    private readonly SerialScheduler _scheduler = new(usesThreadPool: false);
     private readonly InMemoryJobStore _store = new();
     private readonly EngineHost _host;
     private readonly FakeLog _log;
@@ -85,9 +85,9 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
     private async Task OpenWorkerAsync(int slots)
     {
         await Runtime.ProposeAsync("test", new PutQueue("default", "mail", RunPolicy.Default));
-        var hello = new WorkerHello("default", ["mail"], "worker", "", Limits.SessionTtlMsMax, "", [], []);
-        var session = await Runtime.OpenWorkerAsync("worker", hello, _sink);
-        session.Credit(slots, 0, 1 << 20);
+        var hello = new WorkerHello("default", ["mail"], "worker", "", Limits.MaxSessionTtlMs, "", [], []);
+        var session = await Runtime.OpenWorkerSessionAsync("worker", hello, _sink);
+        session.SetCredit(slots, 0, 1 << 20);
         _ = KeepAliveAsync(session);
     }
 
@@ -96,7 +96,7 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
         while (_time.Elapsed < TimeSpan.FromDays(1))
         {
             await Task.Delay(TimeSpan.FromSeconds(10), _time);
-            await session.KeepAlive();
+            await session.KeepAliveAsync();
         }
     }
 
@@ -126,7 +126,7 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
     {
         while (!holds())
         {
-            if (!_scheduler.RunOne())
+            if (!_scheduler.TryRunNextTask())
             {
                 Assert.True(_time.RunNext(), "Nothing will ever happen again.");
             }
@@ -157,17 +157,17 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
     {
         public int Delivered { get; private set; }
 
-        public void Deliver(DeliveredBlock block)
+        public void SendLeases(DeliveredBlock block)
         {
             Assert.All(block.Runs, run => Assert.Equal(run.Lease.Run.Seq, run.Job.Seq));
             Delivered += block.Runs.Length;
         }
 
-        public void Notify(IReadOnlyList<LeaseNotice> notices) => Assert.Fail("Nothing was cancelled.");
+        public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => Assert.Fail("Nothing was cancelled.");
 
-        public void Drain() => Assert.Fail("No worker is drained.");
+        public void SendDrain() => Assert.Fail("No worker is drained.");
 
-        public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+        public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
         public void OnClosed(string reason) => Assert.Equal(DisconnectReason.NotLeader, reason);
     }

@@ -18,17 +18,17 @@ public sealed class PollingWorkerViewTests
     [InlineData(3, 3)]
     [InlineData(null, 1)]
     public void A_busy_worker_is_shown_with_its_declared_slots(int? declared, int shown) =>
-        WithBusyWorker(declared, (_, counts) => Assert.Equal((1, shown), (counts().Able, (int)counts().Slots)));
+        WithBusyWorker(declared, (_, counts) => Assert.Equal((1, shown), (counts().AcceptingWorkerCount, (int)counts().AcceptingSlotCount)));
 
     [Fact]
     public void A_keep_alive_shows_a_new_leader_the_slots_and_running_jobs() => WithBusyWorker(3, (leader, counts) =>
     {
         leader.ChangeTerm();
-        Assert.Equal(0, counts().Able);
+        Assert.Equal(0, counts().AcceptingWorkerCount);
 
         Assert.True(Renew(leader, slots: 3));
 
-        Assert.Equal((1, 3L, 3L, false), (counts().Able, counts().Slots, counts().Running, counts().HasFreeSlot));
+        Assert.Equal((1, 3L, 3L, false), (counts().AcceptingWorkerCount, counts().AcceptingSlotCount, counts().RunningHandlerCount, counts().HasFreeSlot));
     });
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class PollingWorkerViewTests
     {
         Assert.True(Renew(leader, slots: 0));
 
-        Assert.Equal((1, 0, 3L), (counts().Workers, counts().Able, counts().Running));
+        Assert.Equal((1, 0, 3L), (counts().WorkerCount, counts().AcceptingWorkerCount, counts().RunningHandlerCount));
     });
 
     [Fact]
@@ -45,13 +45,13 @@ public sealed class PollingWorkerViewTests
         for (var i = 0; i < 8; i++)
         {
             leader.Run(() => leader.PauseAsync(Ttl / 4));
-            Assert.Equal((1, 3L), (counts().Able, counts().Slots));
+            Assert.Equal((1, 3L), (counts().AcceptingWorkerCount, counts().AcceptingSlotCount));
             Assert.True(Renew(leader, slots: null));
         }
 
         leader.Run(() => leader.PauseAsync(Ttl + TimeSpan.FromSeconds(2)));
 
-        Assert.Equal(0, counts().Workers);
+        Assert.Equal(0, counts().WorkerCount);
         Assert.False(Renew(leader, slots: 3));
     });
 
@@ -63,18 +63,18 @@ public sealed class PollingWorkerViewTests
         using var peers = parts.Peers;
         var hello = new WorkerHello("default", ["q"], "w", "", (long)Ttl.TotalMilliseconds, "", [], [])
         {
-            NewId = Session,
+            NewSessionId = Session,
             IsPolling = true,
             DeclaredSlots = slots,
         };
         leader.Run(async () =>
         {
             await leader.SubmitAsync("default", "q", jobs: 3, type: "t");
-            var poll = await new LongPoll(parts.Replica, max: 3).RunAsync("test", hello, Ttl, CancellationToken.None);
+            var poll = await new LongPoll(parts.Replica, maxJobs: 3).PollAsync("test", hello, Ttl, CancellationToken.None);
             Assert.Equal(3, poll.Jobs.Count);
         });
 
-        test(leader, () => QueueWorkerCounts.OfAll(parts.Replica).Values.SingleOrDefault());
+        test(leader, () => QueueWorkerCounts.CountForAllQueues(parts.Replica).Values.SingleOrDefault());
     }
 
     private static bool Renew(FaultFreeLeader leader, int? slots)

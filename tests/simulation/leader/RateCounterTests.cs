@@ -9,17 +9,17 @@ public sealed class RateCounterTests
     public void The_rate_is_the_greater_of_this_second_and_the_last()
     {
         var count = new RateCounter();
-        Assert.Equal(0, count.Of(500));
+        Assert.Equal(0, count.GetRatePerSecond(500));
 
         count.Add(7, 900);
-        Assert.Equal(7, count.Of(999));
-        Assert.Equal(7, count.Of(1_500));
+        Assert.Equal(7, count.GetRatePerSecond(999));
+        Assert.Equal(7, count.GetRatePerSecond(1_500));
 
         count.Add(3, 1_600);
         count.Add(6, 1_700);
-        Assert.Equal(9, count.Of(1_999));
-        Assert.Equal(9, count.Of(2_999));
-        Assert.Equal(0, count.Of(3_000));
+        Assert.Equal(9, count.GetRatePerSecond(1_999));
+        Assert.Equal(9, count.GetRatePerSecond(2_999));
+        Assert.Equal(0, count.GetRatePerSecond(3_000));
     }
 
     [Fact]
@@ -27,6 +27,6 @@ public sealed class RateCounterTests
     {
         var count = new RateCounter();
         count.Add(7, 900);
-        Assert.Equal(0, count.Of(60_000));
+        Assert.Equal(0, count.GetRatePerSecond(60_000));
     }
 }

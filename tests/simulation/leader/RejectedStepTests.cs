@@ -33,7 +33,7 @@ public sealed class RejectedStepTests : IDisposable
 
         _calendar.Day = 1;
         Assert.Equal(1, PutAndCountProposals());
-        Assert.Equal([0, 2], _leader.Schedules().Select(static schedule => schedule.Armed.Count).Order());
+        Assert.Equal([0, 2], _leader.Schedules().Select(static schedule => schedule.UpcomingOccurrences.Count).Order());
     }
 
     private int PutAndCountProposals()
@@ -60,27 +60,27 @@ public sealed class RejectedStepTests : IDisposable
         /// <summary>If true, the next fire time is not after the previous fire time.</summary>
         public bool IsStuck { get; set; }
 
-        public InstallTimeZoneData? DefaultZones => null;
+        public InstallTimeZoneData? DefaultTimeZoneData => null;
 
         public bool IsOverBudget => false;
 
-        public void Use(in ZoneFile zones)
+        public void SetTimeZoneData(in ZoneFile zones)
         {
         }
 
-        public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) =>
+        public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) =>
             this;
 
-        public int DayOf(long ms) => Day;
+        public int GetLocalDay(long ms) => Day;
 
-        public long EndOfDay(int day) => _calendar.EndOfDay(day);
+        public long GetEndOfDayMs(int day) => _calendar.GetEndOfDayMs(day);
 
-        public bool TryNext(long afterMs, out long fireTimeMs)
+        public bool TryGetNext(long afterMs, out long fireTimeMs)
         {
             fireTimeMs = afterMs;
-            return IsStuck || _calendar.TryNext(afterMs, out fireTimeMs);
+            return IsStuck || _calendar.TryGetNext(afterMs, out fireTimeMs);
         }
 
-        public bool TryPrevious(long beforeMs, out long fireTimeMs) => _calendar.TryPrevious(beforeMs, out fireTimeMs);
+        public bool TryGetPrevious(long beforeMs, out long fireTimeMs) => _calendar.TryGetPrevious(beforeMs, out fireTimeMs);
     }
 }

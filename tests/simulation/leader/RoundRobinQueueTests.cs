@@ -15,8 +15,8 @@ public sealed class RoundRobinQueueTests
         Add("c", 20, 21);
 
         Assert.Equal([1, 10, 20, 2, 21, 3], _ring);
-        Assert.Equal([1, 10, 20, 2, 21, 3], TakeAll(_ring.Take));
-        Assert.Equal(0, _ring.Owners);
+        Assert.Equal([1, 10, 20, 2, 21, 3], TakeAll(_ring.Dequeue));
+        Assert.Equal(0, _ring.OwnerCount);
     }
 
     [Fact]
@@ -25,12 +25,12 @@ public sealed class RoundRobinQueueTests
         Add("a", 1, 2, 3);
         Add("b", 10, 11);
 
-        Assert.Equal((1, false), (_ring.TakeKeepingTurn(out var isLast), isLast));
-        Assert.Equal((2, false), (_ring.TakeKeepingTurn(out isLast), isLast));
-        _ring.EndTurn();
-        Assert.Equal((10, false), (_ring.TakeKeepingTurn(out isLast), isLast));
-        Assert.Equal((11, true), (_ring.TakeKeepingTurn(out isLast), isLast));
-        Assert.Equal((3, true), (_ring.TakeKeepingTurn(out isLast), isLast));
+        Assert.Equal((1, false), (_ring.DequeueKeepingTurn(out var isLast), isLast));
+        Assert.Equal((2, false), (_ring.DequeueKeepingTurn(out isLast), isLast));
+        _ring.MoveToNextOwner();
+        Assert.Equal((10, false), (_ring.DequeueKeepingTurn(out isLast), isLast));
+        Assert.Equal((11, true), (_ring.DequeueKeepingTurn(out isLast), isLast));
+        Assert.Equal((3, true), (_ring.DequeueKeepingTurn(out isLast), isLast));
         Assert.Empty(_ring);
     }
 
@@ -39,14 +39,14 @@ public sealed class RoundRobinQueueTests
     {
         Add("a", 1);
         Add("b", 10, 11);
-        Assert.Equal(1, _ring.Take());
+        Assert.Equal(1, _ring.Dequeue());
         Add("a", 2);
 
         Assert.Equal(10, _ring.Peek());
-        Assert.Equal([10, 2, 11], TakeAll(_ring.Take));
+        Assert.Equal([10, 2, 11], TakeAll(_ring.Dequeue));
     }
 
-    private void Add(string owner, params int[] items) => Array.ForEach(items, item => _ring.Add(owner, item));
+    private void Add(string owner, params int[] items) => Array.ForEach(items, item => _ring.Enqueue(owner, item));
 
     private List<int> TakeAll(Func<int> take)
     {

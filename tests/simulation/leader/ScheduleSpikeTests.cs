@@ -27,10 +27,10 @@ public sealed class ScheduleSpikeTests : IDisposable
         _leader.Run(async () =>
         {
             await StartRushAsync();
-            Assert.All(_leader.Schedules(), static schedule => Assert.Single(schedule.Armed));
+            Assert.All(_leader.Schedules(), static schedule => Assert.Single(schedule.UpcomingOccurrences));
 
             await PauseUntilAsync(AfterRush);
-            Assert.All(_leader.Schedules(), static schedule => Assert.Equal(2, schedule.Armed.Count));
+            Assert.All(_leader.Schedules(), static schedule => Assert.Equal(2, schedule.UpcomingOccurrences.Count));
         });
     }
 
@@ -43,8 +43,8 @@ public sealed class ScheduleSpikeTests : IDisposable
             await _leader.PutSchedulesAsync("q", 1);
             await _leader.PauseAsync(TimeSpan.FromSeconds(1));
 
-            Assert.Equal(2, _leader.Schedules()[^1].Armed.Count);
-            Assert.Single(_leader.Schedules()[0].Armed);
+            Assert.Equal(2, _leader.Schedules()[^1].UpcomingOccurrences.Count);
+            Assert.Single(_leader.Schedules()[0].UpcomingOccurrences);
         });
     }
 

@@ -11,15 +11,15 @@ public sealed class SessionLimitTests
     public void The_limit_per_client_survives_a_leader_change()
     {
         using var cluster = new FaultFreeLeader();
-        cluster.Run(() => Task.WhenAll(Enumerable.Range(0, Limits.SessionsMax / 4).Select(_ => OpenAsync("greedy"))));
+        cluster.Run(() => Task.WhenAll(Enumerable.Range(0, Limits.MaxSessions / 4).Select(_ => OpenAsync("greedy"))));
 
         cluster.ChangeTerm();
 
         Assert.Throws<SessionRejectedException>(() => cluster.Run(() => OpenAsync("greedy")));
         cluster.Run(() => OpenAsync("other"));
 
-        Task OpenAsync(string client) => cluster.Runtime.OpenWorkerAsync(
-            client, new WorkerHello("default", ["q"], "poller", "1", Limits.PollTtlMsMax, "", [], []),
+        Task OpenAsync(string client) => cluster.Runtime.OpenWorkerSessionAsync(
+            client, new WorkerHello("default", ["q"], "poller", "1", Limits.MaxPollSessionTtlMs, "", [], []),
             new FixedDurationWorker(cluster.Time, 0, TimeSpan.Zero, null));
     }
 }

@@ -20,13 +20,13 @@ public sealed class SingleAttemptTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 1);
             await _leader.PauseAsync(TimeSpan.FromSeconds(1));
             Assert.Single(worker.Started);
-            worker.Session.Started([1]);
+            worker.Session.ReportStarted([1]);
         });
         _leader.ChangeTerm();
         _leader.Rest(TimeSpan.FromMinutes(2));
 
         Assert.Equal(0, _leader.Read(static engine => engine.Runs.LiveCount));
-        Assert.Equal(1, _leader.Read(static engine => engine.Queues.Get(1).Unknown));
+        Assert.Equal(1, _leader.Read(static engine => engine.Queues.GetView(1).UnknownCount));
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class SingleAttemptTests : IDisposable
         var (leases, releases) = (new List<RunRef>(), new List<ReleaseRuns>());
         _leader.Applied += applied =>
         {
-            leases.AddRange(applied.Effects.Granted.SelectMany(
+            leases.AddRange(applied.Effects.GrantedLeases.SelectMany(
                 static block => block.Runs.Select((run, i) => new RunRef(run.Seq, block.FirstToken.Plus(i)))));
             releases.AddRange(applied.Entry.Commands.OfType<ReleaseRuns>());
         };
@@ -51,7 +51,7 @@ public sealed class SingleAttemptTests : IDisposable
                 FencingToken.None, 0, default,
                 [.. leases.Select(static lease => new AckItem(lease.Seq, lease.Token, AckType.Fail, default))]);
 
-            await worker.Session.ReleaseAsync(
+            await worker.Session.ReleaseLeasesAsync(
                 [.. leases], [.. leases.Select(static lease => lease.Token.Value)], isPrefetched: false);
         });
 

@@ -15,7 +15,7 @@ public sealed class StallTests : IDisposable
     public StallTests() => _leader.Run(async () => _worker = await _leader.OpenAsync(
         "default", "mail", slots: 1, prefetch: 0, TimeSpan.FromMilliseconds(1), Ttl));
 
-    private bool HasSession => _leader.Read(static engine => engine.Sessions.Open.Count) == 1;
+    private bool HasSession => _leader.Read(static engine => engine.Sessions.OpenSessionNumbers.Count) == 1;
 
     public void Dispose() => _leader.Dispose();
 
@@ -36,7 +36,7 @@ public sealed class StallTests : IDisposable
         _leader.Rest(TimeSpan.FromSeconds(1));
         Assert.True(HasSession);
 
-        _leader.Run(() => _worker.Session.KeepAlive());
+        _leader.Run(() => _worker.Session.KeepAliveAsync());
         _leader.Rest(TimeSpan.FromSeconds(4));
         Assert.True(HasSession);
 

@@ -80,21 +80,21 @@ public sealed class SubmitBacklogTests
             IdLow = 0,
             DueMs = 0,
             Spec = new JobSpec { Body = common, Key = common, OnSuccess = common, OnDead = common },
-            Hashes = new byte[Jobs * JobBlock.HashBytes],
-            Lengths = new byte[Jobs * JobBlock.LengthBytes],
+            Hashes = new byte[Jobs * JobBlock.BytesPerHash],
+            Lengths = new byte[Jobs * JobBlock.BytesPerLength],
             Bodies = default,
         });
 
-        var singly = new Proposal(1, "test", block.Split()).Bytes;
-        Assert.InRange(new Proposal(2, "test", block).Bytes, Jobs * 4 * common.Length, singly);
+        var singly = new Proposal(1, "test", block.Split()).EstimatedBytes;
+        Assert.InRange(new Proposal(2, "test", block).EstimatedBytes, Jobs * 4 * common.Length, singly);
     }
 
     private List<string> Fill()
     {
         var entry = new PendingEntry(1, 0, new EntryWriter());
         entry.Writer.Begin(1, 0, 0);
-        _lane.Fill(entry);
-        return [.. entry.Submits.Select(static submit => submit.Namespace)];
+        _lane.FillEntry(entry);
+        return [.. entry.SubmitJobsCommands.Select(static submit => submit.Namespace)];
     }
 
     private int AddUntilFull(string space)

@@ -34,8 +34,8 @@ public sealed class WorkerSendQueueTests : IDisposable
     [Fact]
     public void A_block_that_needs_the_disk_does_not_delay_others()
     {
-        _outbox.Add(Block(1));
-        _outbox.Add(Block(2));
+        _outbox.Enqueue(Block(1));
+        _outbox.Enqueue(Block(2));
         _reader.Answer(2);
         Assert.Equal(["block 2"], _sent);
         _reader.Answer(1);
@@ -45,10 +45,10 @@ public sealed class WorkerSendQueueTests : IDisposable
     [Fact]
     public void A_notice_waits_only_for_earlier_leases_of_its_own_worker()
     {
-        _outbox.Add(Block(1));
-        _outbox.Add(Notice(1));
-        _outbox.Add(Block(2));
-        _outbox.Add(Notice(2));
+        _outbox.Enqueue(Block(1));
+        _outbox.Enqueue(Notice(1));
+        _outbox.Enqueue(Block(2));
+        _outbox.Enqueue(Notice(2));
         _reader.Answer(2);
         Assert.Equal(["block 2"], _sent);
         _reader.Answer(1);
@@ -58,10 +58,10 @@ public sealed class WorkerSendQueueTests : IDisposable
     [Fact]
     public void Nothing_is_sent_after_disconnect()
     {
-        _outbox.Add(Block(1));
-        _outbox.Add(Notice(1));
-        _outbox.End(DisconnectReason.NotLeader);
-        _outbox.Add(Block(2));
+        _outbox.Enqueue(Block(1));
+        _outbox.Enqueue(Notice(1));
+        _outbox.CloseWithReason(DisconnectReason.NotLeader);
+        _outbox.Enqueue(Block(2));
         _reader.Answer(1);
         Assert.Equal(["ended NOT_LEADER"], _sent);
     }
@@ -69,22 +69,22 @@ public sealed class WorkerSendQueueTests : IDisposable
     [Fact]
     public void A_worker_receives_the_current_names_for_a_reused_queue_number()
     {
-        _outbox.Add(Block(1));
+        _outbox.Enqueue(Block(1));
         _reader.Answer(1);
         Apply(clockMs: 1, new DeleteQueue(JobEngine.DefaultNamespace, "mail"));
         Apply(
-            Limits.HistoryKeptMsMin + 1, new PutNamespace("shop", CreateQueues: true),
+            Limits.MinRetentionMs + 1, new PutNamespace("shop", CreateQueues: true),
             new PutQueue("shop", "bills", RunPolicy.Default));
 
-        _outbox.Add(Block(2));
+        _outbox.Enqueue(Block(2));
         _reader.Answer(2);
 
         Assert.Equal(["default/mail", "shop/bills"], _names);
     }
 
-    private void Apply(long clockMs, params Command[] commands) => _host.Locked(engine =>
+    private void Apply(long clockMs, params Command[] commands) => _host.RunLocked(engine =>
     {
-        var header = new EntryHeader(engine.LastIndex + 1, 1, clockMs, 1);
+        var header = new EntryHeader(engine.LastAppliedIndex + 1, 1, clockMs, 1);
         var results = new Result[commands.Length];
         engine.Apply(in header, commands, results, new Effects());
         Assert.All(results, result => Assert.Equal(ResultCode.Done, result.Code));
@@ -115,17 +115,17 @@ public sealed class WorkerSendQueueTests : IDisposable
 
     private sealed class Sink(List<string> sent, List<string> names) : IWorkerSink
     {
-        public void Deliver(DeliveredBlock block)
+        public void SendLeases(DeliveredBlock block)
         {
             sent.Add($"block {Assert.Single(block.Runs).Job.Seq}");
             names.Add($"{block.NamespaceName}/{block.QueueName}");
         }
 
-        public void Notify(IReadOnlyList<LeaseNotice> notices) => sent.Add($"notice {Assert.Single(notices).Seq}");
+        public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => sent.Add($"notice {Assert.Single(notices).RunSeq}");
 
-        public void Drain() => sent.Add("drain");
+        public void SendDrain() => sent.Add("drain");
 
-        public void Recall(IReadOnlyList<string> queues) => sent.Add($"recall {Assert.Single(queues)}");
+        public void SendRecall(IReadOnlyList<string> queues) => sent.Add($"recall {Assert.Single(queues)}");
 
         public void OnClosed(string reason) => sent.Add($"ended {reason}");
     }

@@ -81,7 +81,7 @@ public sealed class ModelLogContractTests : ReplicatedLogContract
     {
         public long AppliedIndex => records.AppliedIndex;
 
-        public string? ErrorOf(long term, ReadOnlyMemory<byte> entry) => records.ErrorOf(term, entry);
+        public string? ValidateEntry(long term, ReadOnlyMemory<byte> entry) => records.ValidateEntry(term, entry);
 
         public void Apply(
             long index, long term, in System.Buffers.ReadOnlySequence<byte> entry, object? context) =>

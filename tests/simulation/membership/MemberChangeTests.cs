@@ -27,7 +27,7 @@ public sealed class MemberChangeTests : IDisposable
     private readonly Dictionary<string, NodeReport> _running = [];
     private readonly FindMemberResponse _found = new();
     private readonly PeerTable _peers;
-    private readonly MemberChanges _changes;
+    private readonly MembershipChanger _changes;
     private readonly AutoReplaceMonitor _monitor;
     private readonly LocalMember _member;
     private bool _isRetired;
@@ -39,12 +39,12 @@ public sealed class MemberChangeTests : IDisposable
             address => new VirtualInvoker(null!, null!, "").Intercept(new ScriptedPeer(this, address.Name)));
         var reports = new NodeReportBuilder(self, node, status, _peers, _log);
         var transfer = new LeadershipTransfer(self, status.Alerts, _peers, _log, reports);
-        _changes = new MemberChanges(self, _leader.Runtime, _peers, _log, reports, transfer);
+        _changes = new MembershipChanger(self, _leader.Runtime, _peers, _log, reports, transfer);
         _monitor = new AutoReplaceMonitor(node, _peers, _changes, self.Loggers);
         _member = new LocalMember(
             self, node, status, _peers, _log, duplicates: null, static _ => Task.CompletedTask, _ => _isRetired = true);
         _log.Members = [AddressOf("n1").ToMember("1"), AddressOf("n2").ToMember("2"), AddressOf("n3").ToMember("3")];
-        _peers.Follow(_log.Members);
+        _peers.AdoptRaftMembers(_log.Members);
         Start("n2");
         Start("n3");
     }
@@ -92,11 +92,11 @@ public sealed class MemberChangeTests : IDisposable
     [Fact]
     public void A_node_that_always_fails_does_not_starve_other_automatic_replacements()
     {
-        StartWaiting("n4", isAdmitted: true).NewestFeatureLevel = FeatureLevels.Newest - 1;
+        StartWaiting("n4", isAdmitted: true).NewestFeatureLevel = FeatureLevels.MaxSupported - 1;
         StartWaiting("n5", isAdmitted: true);
         for (var check = 0; check < 3; check++)
         {
-            Run(() => _monitor.CheckAsync(CancellationToken.None));
+            Run(() => _monitor.ReplaceNextMemberAsync(CancellationToken.None));
         }
 
         Assert.Equal(["n1", "n2", "n3", "n5"], Members);
@@ -115,7 +115,7 @@ public sealed class MemberChangeTests : IDisposable
     {
         Assert.Equal("MEMBER_EXISTS", ReasonOf(() => Add("n3", replaces: "n2")));
         Assert.Equal("MEMBER_EXISTS", ReasonOf(
-            () => Run(() => _changes.AddAsync(AddressOf("n3"), replaces: "n2", "test", CancellationToken.None))));
+            () => Run(() => _changes.AddMemberAsync(AddressOf("n3"), replaces: "n2", "test", CancellationToken.None))));
 
         StartWaiting("n4");
         Assert.False(Add("n4", replaces: "n2"));
@@ -147,11 +147,11 @@ public sealed class MemberChangeTests : IDisposable
     private static string? ReasonOf(Action call) => ErrorTrailer.Read(Assert.Throws<RpcException>(call))?.Reason;
 
     private NodeReport Start(string name) =>
-        _running[name] = new NodeReport { Name = name, NodeId = name[1..], NewestFeatureLevel = FeatureLevels.Newest };
+        _running[name] = new NodeReport { Name = name, NodeId = name[1..], NewestFeatureLevel = FeatureLevels.MaxSupported };
 
     private NodeReport StartWaiting(string name, bool isAdmitted = false)
     {
-        _peers.RecordWaiting(AddressOf(name) with { NodeId = name[1..] }, isAdmitted);
+        _peers.RecordWaitingNode(AddressOf(name) with { NodeId = name[1..] }, isAdmitted);
         return Start(name);
     }
 
@@ -160,18 +160,18 @@ public sealed class MemberChangeTests : IDisposable
     {
         var isDone = false;
         Run(async () =>
-            isDone = (await _changes.AddWaitingAsync(name, replaces, "test", CancellationToken.None)).IsDone);
+            isDone = (await _changes.AddWaitingNodeAsync(name, replaces, "test", CancellationToken.None)).IsDone);
         return isDone;
     }
 
-    private void Remove(string name) => Run(() => _changes.RemoveAsync(name, "test", CancellationToken.None));
+    private void Remove(string name) => Run(() => _changes.RemoveMemberAsync(name, "test", CancellationToken.None));
 
     // Runs a request and then the work that it has started in the background.
     private void Run(Func<Task> request)
     {
         _leader.Run(request);
         _leader.Rest(TimeSpan.FromSeconds(1));
-        _peers.Follow(_log.Members);
+        _peers.AdoptRaftMembers(_log.Members);
     }
 
     private object? Respond(string name, Type response) => _running.GetValueOrDefault(name) switch

@@ -16,7 +16,7 @@ public sealed class ServingLeaderTests : IDisposable
     private readonly FaultFreeLeader _leader = new();
     private readonly MemberLog _log = new();
     private readonly PeerTable _peers;
-    private readonly LeaderRoute _route;
+    private readonly LeaderRouter _route;
     private readonly ReadinessCheck _readiness;
     private readonly StalledLeaderMonitor _monitor;
 
@@ -25,7 +25,7 @@ public sealed class ServingLeaderTests : IDisposable
         (var self, var status, var node, _peers) = AlertingCluster.NewNode(_leader, new MemoryStore(), ["n1"]);
         var reports = new NodeReportBuilder(self, node, status, _peers, _log);
         _log.Members = [_peers.Members[0].ToMember(self.NodeId)];
-        _route = new LeaderRoute(node, status, _peers, _log);
+        _route = new LeaderRouter(node, status, _peers, _log);
         _readiness = new ReadinessCheck(self, node, status, _route, _log);
         _monitor = new StalledLeaderMonitor(
             node, _peers, _log, new LeadershipTransfer(self, status.Alerts, _peers, _log, reports), self.Loggers);
@@ -43,7 +43,7 @@ public sealed class ServingLeaderTests : IDisposable
     {
         Check(20);
 
-        Assert.Equal((1, "n1", null), (_log.LeaderTerm, _route.ServingLeader, _readiness.WhyNotReady()));
+        Assert.Equal((1, "n1", null), (_log.LeaderTerm, _route.ServingLeaderName, _readiness.GetNotReadyReason()));
     }
 
     [Fact]
@@ -52,8 +52,8 @@ public sealed class ServingLeaderTests : IDisposable
         StopServing();
 
         Check(5);
-        Assert.Equal((1, "n1", null), (_log.LeaderTerm, _route.Leader, _route.ServingLeader));
-        Assert.NotNull(_readiness.WhyNotReady());
+        Assert.Equal((1, "n1", null), (_log.LeaderTerm, _route.LeaderName, _route.ServingLeaderName));
+        Assert.NotNull(_readiness.GetNotReadyReason());
 
         Check(1);
         Assert.Equal(2, _log.LeaderTerm);
@@ -86,15 +86,15 @@ public sealed class ServingLeaderTests : IDisposable
     {
         StopServing();
         var (term, index) = (_leader.Host.AppliedTerm, _leader.Host.AppliedIndex);
-        _peers.Update([_peers.Members[0], _peers.Members[0] with { Name = "n2" }]);
-        _peers.Others[0].Receive(new NodeReport { IsLeader = true, Term = term });
-        (_log.Leader, _log.LeaderTerm, _log.Term) = ("n2", -1, term);
-        Assert.Null(_readiness.WhyNotReady());
+        _peers.ReplaceMembers([_peers.Members[0], _peers.Members[0] with { Name = "n2" }]);
+        _peers.PeerLinks[0].RecordReport(new NodeReport { IsLeader = true, Term = term });
+        (_log.LeaderName, _log.LeaderTerm, _log.Term) = ("n2", -1, term);
+        Assert.Null(_readiness.GetNotReadyReason());
 
-        _peers.Others[0].Receive(new NodeReport { IsLeader = isLeader, Term = term, AppliedIndex = index - reportLag });
+        _peers.PeerLinks[0].RecordReport(new NodeReport { IsLeader = isLeader, Term = term, AppliedIndex = index - reportLag });
         _log.Term += newTerms;
 
-        Assert.Equal((isServing, isServing), (_route.ServingLeader == "n2", _readiness.WhyNotReady() is null));
+        Assert.Equal((isServing, isServing), (_route.ServingLeaderName == "n2", _readiness.GetNotReadyReason() is null));
     }
 
     // Ends the term for the leader runtime only. The member log still reports this node as elected.
@@ -111,7 +111,7 @@ public sealed class ServingLeaderTests : IDisposable
     {
         for (var i = 0; i < times; i++)
         {
-            _leader.Run(() => _monitor.CheckAsync(CancellationToken.None));
+            _leader.Run(() => _monitor.StepDownIfStalledAsync(CancellationToken.None));
         }
     }
 }

@@ -24,8 +24,8 @@ internal sealed partial class ClientActor
         var request = new V1.AddMemberRequest
         {
             Name = address.Name,
-            RaftAddress = $"{address.Raft}",
-            PeerAddress = $"{address.Peer}",
+            RaftAddress = $"{address.RaftEndPoint}",
+            PeerAddress = $"{address.PeerEndPoint}",
         };
         return UntilDoneAsync(() => V1.LongRunningOperation.FinishAsync(
             () => Cluster.AddMemberAsync(request), time: _process.Clock));

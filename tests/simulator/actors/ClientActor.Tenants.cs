@@ -11,7 +11,7 @@ internal sealed partial class ClientActor
 {
     private const string Batch = "bills";
 
-    private static readonly TimeSpan RetentionMin = TimeSpan.FromHours(Engine.Limits.SuccessKeptHours);
+    private static readonly TimeSpan RetentionMin = TimeSpan.FromHours(Engine.Limits.DefaultSuccessRetentionHours);
 
     private async Task LiveAsync()
     {

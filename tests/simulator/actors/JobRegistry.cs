@@ -94,7 +94,7 @@ internal sealed class JobRegistry(Plan.Options options)
             var common = drawn with { Unique = null, Key = options.IsOrdered && count > 100 ? null : drawn.Key };
             for (var i = 0; i < count; i++)
             {
-                var id = Encoding.UTF8.GetString(JobIds.TextOf(SeriesHigh, SeriesLow + ((ulong)first << 10) + (uint)i));
+                var id = Encoding.UTF8.GetString(JobIds.FormatUuid(SeriesHigh, SeriesLow + ((ulong)first << 10) + (uint)i));
                 _ids.Add(first + i, id);
                 _requests.Add(id, common with { Id = id, Payload = new byte[i % 60] });
             }

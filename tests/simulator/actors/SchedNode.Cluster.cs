@@ -19,7 +19,7 @@ internal sealed partial class SchedNode
 
     public long MembersVersion => Disk.Members.Version;
 
-    public ReadOnlyMemory<byte> MemberList => JsonSerializer.SerializeToUtf8Bytes(Disk.Members.Nodes);
+    public ReadOnlyMemory<byte> EncodedMemberList => JsonSerializer.SerializeToUtf8Bytes(Disk.Members.Nodes);
 
     public IReadOnlyList<ClusterMember> Members =>
         [.. Disk.Members.Nodes.Select(static node => AddressOf(node.Number + 1).ToMember(node.Id))];
@@ -43,7 +43,7 @@ internal sealed partial class SchedNode
         return Task.CompletedTask;
     }
 
-    public Task UpdateAddressAsync(ClusterMember member) => Task.CompletedTask;
+    public Task UpdateMemberAddressAsync(ClusterMember member) => Task.CompletedTask;
 
     public Task SuspendCandidacyAsync(CancellationToken token)
     {
@@ -59,7 +59,7 @@ internal sealed partial class SchedNode
 
     public IDisposable PauseProposals() => new Hold(Log);
 
-    public bool IsRemoved(string nodeId) => false;
+    public bool IsNodeRemoved(string nodeId) => false;
 
     public bool IsRemovedName(string name) => false;
 
@@ -69,9 +69,9 @@ internal sealed partial class SchedNode
     private PeerTable NewPeers(NodeSettings settings)
     {
         var peers = new PeerTable(
-            settings, Process.Clock, tls: null, member => _world.Network.Connect(Process, member.Peer.ToString()))
+            settings, Process.Clock, tls: null, member => _world.Network.Connect(Process, member.PeerEndPoint.ToString()))
         {
-            ClusterId = () => Disk.IsAdmitted ? Group : null,
+            GetClusterId = () => Disk.IsAdmitted ? Group : null,
         };
         Follow(peers);
         return peers;
@@ -81,7 +81,7 @@ internal sealed partial class SchedNode
     // dominate the simulator's run time, so here only the leader and nodes that know of no leader do it.
     private void KeepAsking(LocalMember member, ClockMonitor clocks) => Process.After(2 * Timeline.Second, () =>
     {
-        if (Disk.IsAdmitted && (Leader is null || Runtime.IsLeading))
+        if (Disk.IsAdmitted && (LeaderName is null || Runtime.IsLeading))
         {
             Process.Scheduler.Post(() => _ = AskOthersAsync(member, clocks));
         }
@@ -91,16 +91,16 @@ internal sealed partial class SchedNode
 
     private async Task AskOthersAsync(LocalMember member, ClockMonitor clocks)
     {
-        foreach (var link in _peers.Others)
+        foreach (var link in _peers.PeerLinks)
         {
             var timeout = TimeSpan.FromSeconds(1);
-            if (await link.ExchangeAsync(_reports.Build(), timeout, CancellationToken.None) is { } report)
+            if (await link.ExchangeReportsAsync(_reports.Build(), timeout, CancellationToken.None) is { } report)
             {
-                await member.FollowAsync(report);
+                await member.AdoptTimeAndMembersAsync(report);
             }
         }
 
-        clocks.Check();
+        clocks.CheckClocks();
     }
 
     private Task JoinAsync()
@@ -120,13 +120,13 @@ internal sealed partial class SchedNode
     {
         if (Disk.Members.Count > 0)
         {
-            peers.Update([.. Disk.Members.Nodes.Select(static node => AddressOf(node.Number + 1))]);
+            peers.ReplaceMembers([.. Disk.Members.Nodes.Select(static node => AddressOf(node.Number + 1))]);
         }
 
-        foreach (var link in peers.Others.Where(static link => link.Report is null))
+        foreach (var link in peers.PeerLinks.Where(static link => link.LastReport is null))
         {
-            var api = $"{link.Member.Peer.Address}:7070";
-            link.Receive(new NodeReport { Name = link.Member.Name, Cluster = Cluster, ApiAddress = api });
+            var api = $"{link.Member.PeerEndPoint.Address}:7070";
+            link.RecordReport(new NodeReport { Name = link.Member.Name, Cluster = Cluster, ApiAddress = api });
         }
     }
 

@@ -19,13 +19,13 @@ internal sealed partial class SchedNode
         if (_world.HasFault(FaultKind.HangDisk))
         {
             AskDisk();
-            LookAtDisk(new HangMonitor(self, _status, Runtime, _peers, leadershipTransfer));
+            LookAtDisk(new DiskHangMonitor(self, _status, Runtime, _peers, leadershipTransfer));
         }
     }
 
     private void AskDisk()
     {
-        _diskState.Ask();
+        _diskState.BeginProbe();
         Log.WhenDiskResponds(() =>
         {
             _diskState.CompleteProbe(hasWritten: true);
@@ -33,14 +33,14 @@ internal sealed partial class SchedNode
         });
     }
 
-    private void LookAtDisk(HangMonitor monitor) =>
+    private void LookAtDisk(DiskHangMonitor monitor) =>
         Process.After(DiskLook, () => Process.Scheduler.Post(() => _ = LookAtDiskAsync(monitor)));
 
-    private async Task LookAtDiskAsync(HangMonitor monitor)
+    private async Task LookAtDiskAsync(DiskHangMonitor monitor)
     {
         try
         {
-            await monitor.CheckAsync(CancellationToken.None);
+            await monitor.CheckDiskAsync(CancellationToken.None);
             LookAtDisk(monitor);
         }
         catch (Exception error)

@@ -57,7 +57,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
     private readonly EngineHost _host;
     private readonly LateReader _payloads;
     private readonly LateReader _records;
-    private readonly LeaderRoute _route;
+    private readonly LeaderRouter _route;
     private readonly NodeStatus _status;
 
     [SuppressMessage("Usage", "CA2213", Justification = "Its connections are virtual, and end with the process.")]
@@ -91,7 +91,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         {
             Scheduler = process.Scheduler,
             Host = _host,
-            Readers = Checked(_records),
+            RecordReader = Checked(_records),
         };
         _reports = new NodeReportBuilder(self, _replica, _status, _peers, this);
         Runtime = _replica.Runtime = NewRuntime();
@@ -103,7 +103,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         KeepAsking(member, new ClockMonitor(_replica, _status, _peers));
         WatchDisk(self, leadershipTransfer);
         _alerts = new AlertMonitor(_replica, alerts, _peers, self.Loggers);
-        _route = new LeaderRoute(_replica, _status, _peers, this);
+        _route = new LeaderRouter(_replica, _status, _peers, this);
         Listen(self, member, leadershipTransfer);
     }
 
@@ -121,21 +121,21 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
 
     /// <summary>True if schedules have planned runs that were computed with older time zone data.</summary>
     public bool HasOutdatedOccurrences =>
-        _host.Read(static engine => engine.Planning.ListOutdated(0, 1).Schedules.Count > 0);
+        _host.Read(static engine => engine.SchedulePlanning.ListWithStaleTimeZoneData(0, 1).Schedules.Count > 0);
 
-    public string? Leader => Log.LeaderHint is { } node ? AddressOf(node + 1).Name : null;
+    public string? LeaderName => Log.LeaderHint is { } node ? AddressOf(node + 1).Name : null;
 
     public long LeaderTerm => Log.LeaderTerm;
 
     public FailedEntry? FailedEntry => null;
 
-    public (long Bytes, long TotalBytes) FetchProgress => default;
+    public (long Bytes, long TotalBytes) CheckpointFetchProgress => default;
 
     public long LastIndex => Log.LastIndex;
 
     public long CommitIndex => Log.Commit;
 
-    public long RetainedEntries => Log.RetainedEntries;
+    public long RetainedEntryCount => Log.RetainedEntries;
 
     public long LatestCheckpointIndex => Disk.Newest?.Index ?? 0;
 
@@ -154,7 +154,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         }
     }
 
-    public string? ErrorOf(long term, ReadOnlyMemory<byte> entry) => _host.ErrorOf(term, entry);
+    public string? ValidateEntry(long term, ReadOnlyMemory<byte> entry) => _host.ValidateEntry(term, entry);
 
     public void Apply(long index, long term, in ReadOnlySequence<byte> entry, object? context)
     {
@@ -176,7 +176,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         var hash = XxHash3.HashToUInt64(snapshot);
         _cut = (cut, hash);
         _world.Saw(new SnapshotCut(_world.Timeline.Now, Process.FullName, _host.AppliedIndex, hash));
-        _host.Locked(_store.Forget);
+        _host.RunLocked(_store.Forget);
         if (!_world.Options.IsBlackBox)
         {
             _world.Restores.Offer(snapshot, _store);
@@ -192,7 +192,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         ShowState();
     }
 
-    public Task<long> CheckpointAsync(CancellationToken token) => Task.FromResult(LatestCheckpointIndex);
+    public Task<long> TakeCheckpointAsync(CancellationToken token) => Task.FromResult(LatestCheckpointIndex);
 
     public void Dispose()
     {
@@ -231,7 +231,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
 
     // Wraps a reader so that a corrupt-record report fails the simulation, because the simulated store never loses
     // records.
-    private CheckedReader Checked(LateReader reader) => new(reader, _host, _world.Fail);
+    private CorruptionCheckingReader Checked(LateReader reader) => new(reader, _host, _world.Fail);
 
     private LateReader NewReader(string what, int failures) => new(
         Process, new SeededRandom(_world.Options.Seed, $"{Process.Name}/{Process.Life}/{what}"),
@@ -261,7 +261,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         {
             // Drop the store that belonged to the corrupt checkpoint.
             UseStore(new ListStore());
-            _host.UseStore(_store);
+            _host.ResetWithStore(_store);
         }
     }
 
@@ -282,7 +282,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
     {
         UseStore(state.Store.Copy(state.Length));
         using var snapshot = new MemoryStream(corrupt ?? state.Snapshot);
-        _host.Reload(_store, snapshot);
+        _host.ReloadFromCheckpoint(_store, snapshot);
     }
 
     private void UseStore(ListStore store)
@@ -295,13 +295,13 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
     private NodeSettings NewSettings() => new()
     {
         Name = Process.Name,
-        NeedsTokens = false,
-        Cluster = Cluster,
+        RequiresApiTokens = false,
+        ClusterName = Cluster,
         DataDirectory = "/",
-        Api = new IPEndPoint(AddressOf(Number).Peer.Address, 7070),
-        ApiAddress = ApiOf(Number),
-        Raft = AddressOf(Number).Raft,
-        Peer = AddressOf(Number).Peer,
+        ApiEndPoint = new IPEndPoint(AddressOf(Number).PeerEndPoint.Address, 7070),
+        AdvertisedAddress = ApiOf(Number),
+        RaftEndPoint = AddressOf(Number).RaftEndPoint,
+        PeerEndPoint = AddressOf(Number).PeerEndPoint,
         Members = [AddressOf(Number)],
     };
 
@@ -320,21 +320,21 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
     {
         var alerts = _status.Alerts;
         var errors = new ErrorTranslator(
-            alerts.ReportCorruption, alerts.InternalErrors.Report, self.Time,
+            alerts.ReportCorruption, alerts.InternalErrorTracker.ReportFailure, self.Time,
             self.Loggers.CreateLogger<ErrorTranslator>());
         var tokens = new TokenLookup(_replica);
         var authenticator = new Authenticator(
             _replica, tokens, _route, new AuthFailureTracker(Process.Clock, NullLogger<AuthFailureTracker>.Instance));
-        var streams = new OpenStreams(tokens, Process.Clock);
+        var streams = new StreamTokenMonitor(tokens, Process.Clock);
         var server = new VirtualServer(
             new ErrorInterceptor(_status, errors),
             new AccessInterceptor(authenticator, streams),
             new WaitInterceptor(self, _status, streams, new Server.Platform.MemoryBudget(limitBytes: 0)),
             new ForwardingInterceptor(_route, tokens, Process.Scheduler));
-        var outputs = new OutputReplicator(own: null, _peers, self.Time);
+        var outputs = new OutputReplicator(localStore: null, _peers, self.Time);
         var jobs = new JobEndpoint(_replica, outputs);
-        var changes = new MemberChanges(self, Runtime, _peers, this, _reports, leadershipTransfer);
-        var forwarded = new ForwardedRequests(_route, jobs, errors, authenticator, tokens);
+        var changes = new MembershipChanger(self, Runtime, _peers, this, _reports, leadershipTransfer);
+        var forwarded = new ForwardedRequestHandler(_route, jobs, errors, authenticator, tokens);
         JobService.BindService(server, jobs);
         ScheduleService.BindService(server, new ScheduleEndpoint(_replica));
         StreamingWorkerService.Bind(server, new WorkerEndpoint(_replica, _status, _route, outputs, self.Loggers));
@@ -345,7 +345,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         PeerService.BindService(
             server, new PeerEndpoint(_replica, alerts, _reports, member, forwarded, cluster, output: null, raft: null));
         _world.Network.Listen(ApiOf(Number), new Listener(Process, server, IsPeer: false));
-        _world.Network.Listen(AddressOf(Number).Peer.ToString(), new Listener(Process, server, IsPeer: true));
+        _world.Network.Listen(AddressOf(Number).PeerEndPoint.ToString(), new Listener(Process, server, IsPeer: true));
     }
 
     // Simulated disks hang, but never fill up.

@@ -16,43 +16,43 @@ internal sealed class ShortDayCalendar : ICalendar
 
     private readonly ScheduleCalendar _real = new();
 
-    public InstallTimeZoneData? DefaultZones => _real.DefaultZones;
+    public InstallTimeZoneData? DefaultTimeZoneData => _real.DefaultTimeZoneData;
 
     public bool IsOverBudget => _real.IsOverBudget;
 
     /// <summary>The date of a day of the cycle, counted from 0.</summary>
     public static string DateOf(long day) => $"1970-01-{day + 1:00}";
 
-    public void Use(in ZoneFile zones) => _real.Use(in zones);
+    public void SetTimeZoneData(in ZoneFile zones) => _real.SetTimeZoneData(in zones);
 
-    public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
+    public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
     {
-        var real = _real.Read(definition, isQuick, holidays);
+        var real = _real.ParseSchedule(definition, isQuick, holidays);
         if (holidays is not { Name: Name })
         {
             return real;
         }
 
         var policy = V1.ScheduleSpec.Parser.ParseFrom(definition.Span).Times.NonBusinessDay;
-        var dates = V1.CalendarSpec.Parser.ParseFrom(holidays.Data.Span).Dates;
+        var dates = V1.CalendarSpec.Parser.ParseFrom(holidays.EncodedDays.Span).Dates;
         return new Daily(real, [.. dates], policy == V1.NonBusinessDayPolicy.Next ? 1 : -1);
     }
 
     private sealed class Daily(ISchedule real, HashSet<string> dates, int direction) : ISchedule
     {
-        public bool TryNext(long afterMs, out long fireTimeMs)
+        public bool TryGetNext(long afterMs, out long fireTimeMs)
         {
             fireTimeMs = ((afterMs / DayMs) + 1) * DayMs;
             return true;
         }
 
-        public bool TryPrevious(long beforeMs, out long fireTimeMs)
+        public bool TryGetPrevious(long beforeMs, out long fireTimeMs)
         {
             fireTimeMs = (beforeMs - 1) / DayMs * DayMs;
             return true;
         }
 
-        public long MovedTo(long fireTimeMs)
+        public long GetMovedTimeMs(long fireTimeMs)
         {
             while (dates.Contains(DateOf(fireTimeMs / DayMs % CycleDays)))
             {
@@ -62,8 +62,8 @@ internal sealed class ShortDayCalendar : ICalendar
             return fireTimeMs;
         }
 
-        public int DayOf(long ms) => real.DayOf(ms);
+        public int GetLocalDay(long ms) => real.GetLocalDay(ms);
 
-        public long EndOfDay(int day) => real.EndOfDay(day);
+        public long GetEndOfDayMs(int day) => real.GetEndOfDayMs(day);
     }
 }

@@ -71,7 +71,7 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
 
     private void Note(int group, Command[] commands, Result[] results, Effects effects)
     {
-        foreach (var block in effects.Granted)
+        foreach (var block in effects.GrantedLeases)
         {
             for (var i = 0; i < block.Runs.Length; i++)
             {
@@ -83,7 +83,7 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
             .Where(static pair => pair.First is SubmitJobs or SubmitBlock)
             .SelectMany(static pair => pair.Second.Items).Where(static item => item.Code == ResultCode.Done))
         {
-            MustBeFirst(_runs, submitted.Seq, group, "run");
+            MustBeFirst(_runs, submitted.RunSeq, group, "run");
         }
     }
 
@@ -109,16 +109,16 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
             _store = store;
             _host = new EngineHost(store);
             using var bytes = new MemoryStream(snapshot);
-            _host.ReadSnapshot(bytes);
+            _host.RestoreSnapshot(bytes);
         }
 
         public void Begin(Guid id, DateTimeOffset now)
         {
-            _host.Locked(engine => engine.RestoreAsNewCluster(id, now.ToUnixTimeMilliseconds(), isPaused: true));
+            _host.RunLocked(engine => engine.RestoreAsNewCluster(id, now.ToUnixTimeMilliseconds(), isPaused: true));
             Apply(new ResumeCluster(0));
             var open = new OpenSession(
-                new SessionId(1, 1), "default", [World.Queues[0]], Limits.SessionTtlMsMax, "restored");
-            _session = (uint)Apply(open).Results[0].Number;
+                new SessionId(1, 1), "default", [World.Queues[0]], Limits.MaxSessionTtlMs, "restored");
+            _session = (uint)Apply(open).Results[0].ReturnValue;
         }
 
         public Func<Restored> BackUp()
@@ -145,10 +145,10 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
         private (Command[] Commands, Result[] Results, Effects Effects) Apply(params Command[] commands)
         {
             var (results, effects) = (new Result[commands.Length], new Effects());
-            _host.Locked(engine => engine.Apply(
-                new EntryHeader(engine.LastIndex + 1, engine.LastTerm, engine.Clock.NowMs, engine.Level)
+            _host.RunLocked(engine => engine.Apply(
+                new EntryHeader(engine.LastAppliedIndex + 1, engine.LastAppliedTerm, engine.Clock.NowMs, engine.FeatureLevel)
                 {
-                    Rewinds = (byte)engine.Clock.Rewinds,
+                    ClockRewindCount = (byte)engine.Clock.RewindCount,
                 },
                 commands, results, effects));
             _store.EndEntry();

@@ -35,10 +35,10 @@ internal sealed class Process
     /// <summary>Called when the process is paused, resumes or exits.</summary>
     public Action<ProcessState> Changed { get; set; } = static _ => { };
 
-    public SerialScheduler Scheduler { get; } = new(isPumpedByPool: false);
+    public SerialScheduler Scheduler { get; } = new(usesThreadPool: false);
 
     /// <summary>The scheduler for job handlers.</summary>
-    public SerialScheduler Handlers { get; } = new(isPumpedByPool: false);
+    public SerialScheduler Handlers { get; } = new(usesThreadPool: false);
 
     public ProcessClock Clock { get; }
 
@@ -88,11 +88,11 @@ internal sealed class Process
     }
 
     /// <summary>True if another thread queued a task on this process, which makes the run nondeterministic.</summary>
-    public bool HasForeignTask => Scheduler.HasForeignTask || Handlers.HasForeignTask;
+    public bool HasForeignTask => Scheduler.HasTaskFromOtherThread || Handlers.HasTaskFromOtherThread;
 
     /// <summary>Runs one waiting task. Returns false if there is none.</summary>
     public bool RunOne() =>
-        IsAwake = IsAwake && IsAlive && !IsPaused && (Scheduler.RunOne() || Handlers.RunOne());
+        IsAwake = IsAwake && IsAlive && !IsPaused && (Scheduler.TryRunNextTask() || Handlers.TryRunNextTask());
 
     public void Kill()
     {

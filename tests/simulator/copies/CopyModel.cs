@@ -116,7 +116,7 @@ internal sealed class CopyModel
         }
         else
         {
-            var isKept = DuplicateNodeDetector.HasPriority(ask.Known, NodeId, copy.Process);
+            var isKept = DuplicateNodeDetector.HasKnownProcessPriority(ask.Known, NodeId, copy.Process);
             copy.IsRejected |= isKept;
             if (!isKept)
             {

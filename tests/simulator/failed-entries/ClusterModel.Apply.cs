@@ -120,13 +120,13 @@ internal sealed partial class ClusterModel
             Index = entry.Index,
             Term = entry.Term,
             Checksum = 0,
-            Command = "",
+            CommandKind = "",
             Caller = "",
-            Error = "",
-            Build = node.Status.Build,
-            AtMs = MsAt(entry.At),
+            ErrorText = "",
+            LastFailedBuild = node.Status.Build,
+            ClusterTimeMs = MsAt(entry.At),
             IsUnacknowledged = isUnacknowledged,
-            IsOwnCommand = entry.IsOwn && _dropped != Condition.OwnCommand,
+            IsInternalCommand = entry.IsOwn && _dropped != Condition.OwnCommand,
         }.MergeWith(node.Failed);
         node.End();
         Say($"{node.Name} fails on {entry.Index}{(isUnacknowledged ? ", which it proposed in this life" : "")}");
@@ -216,7 +216,7 @@ internal sealed partial class ClusterModel
     // leadership check.
     private bool IsStandingStill(ModelNode node) =>
         node.IsStopped && node.State.Index + 1 == node.Failed!.Index
-        && DecisionOf(node).Step == FailedEntryStep.StayReadOnly
+        && DecisionOf(node).NextStep == FailedEntryStep.StayReadOnly
         && FactsOf(node).IsSafeToRead;
 
     private static long MsAt(int step) => step * 5_000L;

@@ -18,7 +18,7 @@ internal sealed partial class ClusterModel
         }
     }
 
-    private FailedEntryDecision DecisionOf(ModelNode node) => FailedEntryPolicy.Decide(FactsOf(node));
+    private FailedEntryDecision DecisionOf(ModelNode node) => FailedEntryPolicy.DecideNextStep(FactsOf(node));
 
     private FailedEntryInfo FactsOf(ModelNode node)
     {
@@ -26,12 +26,12 @@ internal sealed partial class ClusterModel
         var leftOut = node.Log.FindLast(static entry => entry.LeftOut is not null);
         return new FailedEntryInfo
         {
-            Own = node.Status,
-            Others = [.. Living.Select(other => node.Heard[other.Id]).OfType<MemberStatus>()
-                .Select(other => _dropped == Condition.FromServing ? other with { IsServing = true } : other)],
+            OwnStatus = node.Status,
+            OtherMembers = [.. Living.Select(other => node.Heard[other.Id]).OfType<MemberStatus>()
+                .Select(other => _dropped == Condition.FromServing ? other with { IsServingLeader = true } : other)],
             MemberCount = _dropped == Condition.Majority ? 1 : _nodes.Length,
             HasLaterCommand = _dropped != Condition.NoLaterCommand && HasLaterCommand(node, failed),
-            LastSkipped = leftOut?.LeftOut is { } gone
+            LastAutoSkippedEntry = leftOut?.LeftOut is { } gone
                 ? new SkippedEntry(
                     gone.Index,
                     gone.Term,
@@ -54,8 +54,8 @@ internal sealed partial class ClusterModel
         }
 
         var decision = DecisionOf(node);
-        var holder = _nodes.FirstOrDefault(other => other.Name == decision.Member);
-        switch (decision.Step)
+        var holder = _nodes.FirstOrDefault(other => other.Name == decision.MemberName);
+        switch (decision.NextStep)
         {
             case FailedEntryStep.SkipEntry when node.Leads > 0:
                 AppendSkipEntry(node, node.At((int)node.Failed.Index));
@@ -162,7 +162,7 @@ internal sealed partial class ClusterModel
         return true;
     }
 
-    private bool IsReadOnly(ModelNode node) => node.IsStopped && DecisionOf(node).Step switch
+    private bool IsReadOnly(ModelNode node) => node.IsStopped && DecisionOf(node).NextStep switch
     {
         FailedEntryStep.StayReadOnly => true,
         FailedEntryStep.Wait => _nodes.Any(static other => other.IsLost),

@@ -69,7 +69,7 @@ internal sealed class ModelNode(int id, int groupSize)
 
     public MemberStatus Status => new(Name, $"b{Build}", State.Index, IsServing, Failed);
 
-    public bool IsStopped => IsUp && Status.IsStopped;
+    public bool IsStopped => IsUp && Status.IsBlockedOnFailedEntry;
 
     public void Follow(int term)
     {

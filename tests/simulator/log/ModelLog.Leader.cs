@@ -21,7 +21,7 @@ internal sealed partial class ModelLog
         _quorumAt = Now;
         _unheardBeats = 0;
         _beliefFor = _random.Between(Options.BeliefMin, Options.BeliefMax);
-        QuorumContactAt = Process.Clock.GetTimestamp();
+        LastQuorumTimestamp = Process.Clock.GetTimestamp();
         _followers.Clear();
         FollowList();
 
@@ -42,7 +42,7 @@ internal sealed partial class ModelLog
         _leaderHeard = null;
         LeaveProposals(term);
         FailBarriers();
-        Process.After(_random.Between(0, Options.EventMax), () => Stopped?.Invoke(term));
+        Process.After(_random.Between(0, Options.EventMax), () => LeadershipLost?.Invoke(term));
     }
 
     private LogEntry Append(byte[]? bytes, NodeList? members = null)
@@ -194,9 +194,9 @@ internal sealed partial class ModelLog
 
     private void NoteQuorum(long sentAt)
     {
-        if (sentAt > QuorumContactAt || _disk.Members.Count == 1)
+        if (sentAt > LastQuorumTimestamp || _disk.Members.Count == 1)
         {
-            QuorumContactAt = sentAt;
+            LastQuorumTimestamp = sentAt;
             _quorumAt = Now;
             _unheardBeats = 0;
         }

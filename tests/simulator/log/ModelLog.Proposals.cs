@@ -26,7 +26,7 @@ internal sealed partial class ModelLog
         return pending.Fate.Task;
     }
 
-    public Task<long> BarrierAsync(long term, CancellationToken token)
+    public Task<long> ReadBarrierAsync(long term, CancellationToken token)
     {
         if (term < 0 || term != LeaderTerm)
         {

@@ -36,9 +36,9 @@ internal sealed partial class ModelLog : IReplicatedLog
         _heardLeaderAt = raft.Timeline.Now;
     }
 
-    public event Action<long>? Leading;
+    public event Action<long>? LeadershipAcquired;
 
-    public event Action<long>? Stopped;
+    public event Action<long>? LeadershipLost;
 
     public int Node { get; }
 
@@ -46,7 +46,7 @@ internal sealed partial class ModelLog : IReplicatedLog
 
     public long LeaderTerm { get; private set; } = -1;
 
-    public long QuorumContactAt { get; private set; } = long.MinValue;
+    public long LastQuorumTimestamp { get; private set; } = long.MinValue;
 
     /// <summary>This node's commit index.</summary>
     public long Commit { get; private set; }
@@ -180,7 +180,7 @@ internal sealed partial class ModelLog : IReplicatedLog
     {
         if (term == LeaderTerm)
         {
-            Process.After(_random.Between(0, Options.EventMax), () => Leading?.Invoke(term));
+            Process.After(_random.Between(0, Options.EventMax), () => LeadershipAcquired?.Invoke(term));
         }
     }
 

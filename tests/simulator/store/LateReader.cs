@@ -19,7 +19,7 @@ internal sealed class LateReader(Process process, SeededRandom random, long late
         return found;
     });
 
-    public Task<BlockRecord[]?> ReadSlicesAsync(long[] seqs) => ReadAsync(() => Store.SlicesOf(seqs));
+    public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) => ReadAsync(() => Store.SlicesOf(seqs));
 
     public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => ReadAsync(() =>
     {
@@ -42,9 +42,9 @@ internal sealed class LateReader(Process process, SeededRandom random, long late
         return found;
     });
 
-    public Task<OutcomePage[]> ReadEndsAsync(long[] pages) => ReadAsync(() => Array.ConvertAll(pages, Store.PageOf));
+    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => ReadAsync(() => Array.ConvertAll(pages, Store.PageOf));
 
-    public Task<PeriodRecord[]> ReadPeriodsAsync(PeriodKey[] keys) =>
+    public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) =>
         ReadAsync(() => Array.ConvertAll(keys, Store.PeriodOf));
 
     public Task<AttemptRecord> ReadAttemptAsync(FencingToken token) => ReadAsync(() =>

@@ -16,7 +16,7 @@ internal sealed class ListStore : IJobStore
     private readonly List<object> _entry = [];
 
     // Index over the record list. It shares the record objects instead of copying them, because they are large.
-    private readonly RecordTables _tables = new();
+    private readonly InMemoryRecordTables _tables = new();
     private readonly Dictionary<uint, SessionRecord> _sessions = [];
     private readonly List<BlockRecord> _blocks = [];
     private readonly Dictionary<long, OutcomePage> _pages = [];
@@ -51,11 +51,11 @@ internal sealed class ListStore : IJobStore
         _entry.Clear();
     }
 
-    public void Put(in JobRecord record) => _entry.Add(record.Copy());
+    public void Put(in JobRecord record) => _entry.Add(record.DeepCopy());
 
     public void Put(in BlockRecord record)
     {
-        record.PutEach(this);
+        record.StoreEachJob(this);
         var jobs = record.Jobs;
         var copy = new JobBlock
         {
@@ -63,7 +63,7 @@ internal sealed class ListStore : IJobStore
             IdLow = jobs.IdLow,
             DueMs = jobs.DueMs,
             DueIsDelay = jobs.DueIsDelay,
-            Spec = new JobRecord { Spec = jobs.Spec }.Copy().Spec,
+            Spec = new JobRecord { Spec = jobs.Spec }.DeepCopy().Spec,
             Hashes = Own(jobs.Hashes),
             DueOffsets = Own(jobs.DueOffsets),
             Lengths = Own(jobs.Lengths),
@@ -72,17 +72,17 @@ internal sealed class ListStore : IJobStore
         _entry.Add(record with { Jobs = copy });
     }
 
-    public void Put(in NameRecord record) => _entry.Add(record with { Id = Own(record.Id) });
+    public void Put(in NameRecord record) => _entry.Add(record with { FullJobId = Own(record.FullJobId) });
 
-    public void Put(in OutcomeRecord record) => _entry.Add(record with { Detail = Own(record.Detail) });
+    public void Put(in OutcomeRecord record) => _entry.Add(record with { ResultOrError = Own(record.ResultOrError) });
 
-    public void Put(in AttemptRecord record) => _entry.Add(record with { Detail = Own(record.Detail) });
+    public void Put(in AttemptRecord record) => _entry.Add(record with { ErrorMessage = Own(record.ErrorMessage) });
 
     public void Put(in SessionRecord record) => _entry.Add(record);
 
     public void Put(in OutcomePage record) => _entry.Add(record);
 
-    public void Put(in PeriodRecord record) => _entry.Add(record with { Data = Own(record.Data) });
+    public void Put(in PeriodRecord record) => _entry.Add(record with { SerializedStats = Own(record.SerializedStats) });
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found) => _tables.ReadNames(keys, found);
 
@@ -102,7 +102,7 @@ internal sealed class ListStore : IJobStore
         foreach (var seq in seqs)
         {
             var block = _blocks.FindLast(each => each.FirstSeq <= seq);
-            if (block.Jobs is null || seq >= block.FirstSeq + block.Count || !_tables.Jobs.ContainsKey(seq))
+            if (block.Jobs is null || seq >= block.FirstSeq + block.JobCount || !_tables.Jobs.ContainsKey(seq))
             {
                 return null;
             }
@@ -131,14 +131,14 @@ internal sealed class ListStore : IJobStore
                 _blocks.Add(block);
                 break;
             case NameRecord name:
-                Once(!_tables.Names.TryGetValue(name.Key, out var known) || IsFree(in name, known), record);
-                _tables.Names[name.Key] = record;
+                Once(!_tables.Names.TryGetValue(name.LookupKey, out var known) || IsFree(in name, known), record);
+                _tables.Names[name.LookupKey] = record;
                 break;
             case AttemptRecord attempt:
                 _tables.Attempts[attempt.Token] = record;
                 break;
             case OutcomePage page:
-                Once(_pages.TryAdd(page.Number, page), record);
+                Once(_pages.TryAdd(page.PageNumber, page), record);
                 break;
             case PeriodRecord period:
                 _periods[period.Key] = period;
@@ -157,11 +157,11 @@ internal sealed class ListStore : IJobStore
     // the previous job has finished. ContentHash distinguishes the two: for a unique key it holds a UniqueScope value
     // instead of a hash.
     private bool IsFree(in NameRecord name, object known) => name.ContentHash <= (ulong)UniqueScope.WhilePending
-        || (known is NameRecord { Seq: var last } && last < name.Seq && _tables.Outcomes.ContainsKey(last));
+        || (known is NameRecord { JobSeq: var last } && last < name.JobSeq && _tables.Outcomes.ContainsKey(last));
 
     private static bool Replaces(in OutcomeRecord outcome, object old) =>
         old is OutcomeRecord { State: RunState.Dead or RunState.Unknown } last
-        && outcome.NumberInCluster > last.NumberInCluster;
+        && outcome.ClusterOutcomeSeq > last.ClusterOutcomeSeq;
 
     private static void Once(bool isFirst, object record) =>
         Rule.Hold("store", isFirst, $"The store was given this a second time: {record}.");

@@ -84,9 +84,9 @@ public sealed class StatusCommandTests
             from name in ConstantsOf(typeof(AlertKinds))
             from what in Objects
             let key = new AlertKey("shop", name, what)
-            select text.Of(new global::Sched.Engine.Alert(key, SinceMs: 0, Count: 1) { Cause = "mail" });
+            select text.Format(new global::Sched.Engine.Alert(key, FiringSinceMs: 0, Count: 1) { Cause = "mail" });
         var ofNodes = ConstantsOf(typeof(NodeAlerts)).Select(
-            static name => NodeAlertCatalog.Help(new Alert { Kind = name }));
+            static name => NodeAlertCatalog.AddGuidance(new Alert { Kind = name }));
         string[] commands = [.. ofJobs.Concat(ofNodes).Select(static alert => alert.Command)];
 
         foreach (var command in commands.Where(static command => command.Length > 0))

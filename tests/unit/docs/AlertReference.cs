@@ -20,15 +20,15 @@ internal static class AlertReference
         var formatter = new AlertFormatter(new RelativeTimes(0, 0));
         AddAlerts(page, "Namespace alerts", typeof(AlertKinds), kind =>
         {
-            var alert = formatter.Of(
-                new Alert(new AlertKey("NAMESPACE", kind, "NAME"), SinceMs: 0, Count: 1) { Cause = "QUEUE" });
+            var alert = formatter.Format(
+                new Alert(new AlertKey("NAMESPACE", kind, "NAME"), FiringSinceMs: 0, Count: 1) { Cause = "QUEUE" });
 
             // This text depends on the alert's jobs.
             alert.Unaffected = "";
             return alert;
         });
         AddAlerts(
-            page, "Node alerts", typeof(NodeAlerts), static kind => NodeAlertCatalog.Help(new() { Kind = kind }));
+            page, "Node alerts", typeof(NodeAlerts), static kind => NodeAlertCatalog.AddGuidance(new() { Kind = kind }));
         return page;
     }
 

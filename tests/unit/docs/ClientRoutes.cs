@@ -13,8 +13,8 @@ internal static partial class ClientRoutes
         "Do not edit. To regenerate, run ReferenceTests (tests/unit/docs) with UPDATE_GOLDEN=1.";
 
     private static IEnumerable<string> Patterns => HttpRoute.All
-        .Where(static route => !RpcOptions.Find(RpcOptions.PathOf(route.Call))!.IsIdempotent)
-        .Select(static route => $"{route.Method} {PathField().Replace(route.Path, "[^/]+")}")
+        .Where(static route => !RpcOptions.Find(RpcOptions.PathOf(route.RpcMethod))!.IsIdempotent)
+        .Select(static route => $"{route.Method} {PathField().Replace(route.PathTemplate, "[^/]+")}")
         .Order(StringComparer.Ordinal);
 
     public static string GeneratePython() =>

@@ -18,8 +18,8 @@ internal static class ConfigurationReference
             + "the leading dashes, and a switch is `true` or `false`. For subcommands and the development node "
             + "(`--dev`), run `schedd --help`. To check the settings without starting a node, add `--check-config`.");
         page.Code("json", """{ "name": "n1", "data-dir": "/var/lib/sched", "api": "10.0.0.1:7070" }""");
-        AddSettings(page, "Settings", SettingKeys.Usual);
-        AddSettings(page, "Advanced settings", SettingKeys.Seldom);
+        AddSettings(page, "Settings", SettingKeys.CommonSettings);
+        AddSettings(page, "Advanced settings", SettingKeys.AdvancedSettings);
         page.Heading(2, "Exit codes");
         page.Paragraph(DocComments.Remarks(typeof(SettingKeys)));
         page.Table(
@@ -43,9 +43,9 @@ internal static class ConfigurationReference
             var constant = DocComments.ConstantsOf(typeof(SettingKeys))
                 .Single(field => key.Name.Equals(field.GetRawConstantValue()));
             page.Heading(3, key.Name);
-            page.Paragraph($"`--{key.Name}{(key.IsSwitch ? "" : $" {key.Value}")}` or `{key.Variable}`."
+            page.Paragraph($"`--{key.Name}{(key.IsSwitch ? "" : $" {key.ValuePlaceholder}")}` or `{key.EnvironmentVariable}`."
                 + (key.Default is null ? "" : $" Default: `{key.Default}`."));
-            page.Paragraph($"{ReferencePage.Escape(key.Meaning)} {DocComments.Find(constant, "summary")}");
+            page.Paragraph($"{ReferencePage.Escape(key.Description)} {DocComments.Find(constant, "summary")}");
         }
     }
 

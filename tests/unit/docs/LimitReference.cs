@@ -22,48 +22,48 @@ internal static class LimitReference
     private static readonly (string Heading, FieldInfo[] Constants)[] Sections =
     [
         ("Jobs", [
-            .. InEngine(nameof(PayloadBytesMax), nameof(IdCharsMax), nameof(NameCharsMax)),
+            .. InEngine(nameof(MaxPayloadBytes), nameof(MaxJobIdChars), nameof(MaxNameChars)),
             .. In(typeof(FieldValidator), "MapEntriesMax", "MapBytesMax"),
             .. InEngine(
-                nameof(ResultBytesMax), nameof(ErrorBytesMax), nameof(FollowUpPlainBytesMax), nameof(FollowUpBytesMax),
-                nameof(DueMsMax), nameof(Priorities), nameof(PriorityDefault))]),
+                nameof(MaxResultBytes), nameof(MaxErrorBytes), nameof(MaxFollowUpMetadataBytes), nameof(MaxFollowUpBytes),
+                nameof(MaxDueMs), nameof(PriorityCount), nameof(DefaultPriority))]),
         ("Retries and timeouts", InEngine(
-            nameof(MaxAttemptsDefault), nameof(MaxAttemptsMax), nameof(BackoffMsDefault), nameof(BackoffMsMaxDefault),
-            nameof(DelaysMax), nameof(RunTimeoutMsMin), nameof(RunTimeoutMsMax), nameof(SnoozeMsMin),
-            nameof(FreeReturnsMax))),
+            nameof(DefaultMaxAttempts), nameof(MaxAllowedAttempts), nameof(DefaultInitialBackoffMs), nameof(DefaultMaxBackoffMs),
+            nameof(MaxRetryDelayCount), nameof(MinRunTimeoutMs), nameof(MaxRunTimeoutMs), nameof(MinSnoozeMs),
+            nameof(MaxUncountedReleases))),
         ("Retention", InEngine(
-            nameof(SuccessKeptHours), nameof(FailureKeptHours), nameof(KeptHoursMax), nameof(OutcomesKeptPerQueue),
-            nameof(OutcomesKeptPerCluster), nameof(HistoryKeptMsMin), nameof(BulkOperationsKeptMs),
-            nameof(VersionKeptMs), nameof(VersionBytes), nameof(VersionsPerJob), nameof(VersionsPerNamespaceDefault),
-            nameof(AuditKeptMs), nameof(AuditRowsMax))),
+            nameof(DefaultSuccessRetentionHours), nameof(DefaultFailureRetentionHours), nameof(MaxRetentionHours), nameof(MaxOutcomesPerQueue),
+            nameof(MaxOutcomesPerCluster), nameof(MinRetentionMs), nameof(BulkOperationRetentionMs),
+            nameof(KeyVersionRetentionMs), nameof(QuotaBytesPerVersion), nameof(VersionQuotaPerJob), nameof(DefaultVersionQuota),
+            nameof(AuditRetentionMs), nameof(MaxAuditEvents))),
         ("Requests", [
-            .. InEngine(nameof(JobsPerSubmitMax), nameof(SubmitBytesMax)),
-            .. In(typeof(FieldValidator), nameof(FieldValidator.MessageBytesMax)),
-            .. In(typeof(RequestDefaults), "PageSizeDefault", nameof(RequestDefaults.PageSizeMax))]),
+            .. InEngine(nameof(MaxJobsPerSubmit), nameof(MaxSubmitBytes)),
+            .. In(typeof(FieldValidator), nameof(FieldValidator.MaxMessageBytes)),
+            .. In(typeof(RequestDefaults), "PageSizeDefault", nameof(RequestDefaults.MaxPageSize))]),
         ("Queues and workers", InEngine(
-            nameof(RateMax), nameof(RatePeriodMsMax), nameof(QueuesPerSession), nameof(LeasesPerSession),
-            nameof(SessionTtlMsDefault), nameof(SessionTtlMsMin), nameof(SessionTtlMsMax), nameof(PollTtlMsDefault),
-            nameof(PollTtlMsMin), nameof(PollTtlMsMax))),
+            nameof(MaxJobsPerRatePeriod), nameof(MaxRatePeriodMs), nameof(MaxQueuesPerSession), nameof(MaxLeasesPerSession),
+            nameof(DefaultSessionTtlMs), nameof(MinSessionTtlMs), nameof(MaxSessionTtlMs), nameof(DefaultPollSessionTtlMs),
+            nameof(MinPollSessionTtlMs), nameof(MaxPollSessionTtlMs))),
         ("Schedules", [
-            .. In(typeof(ScheduleRequests), nameof(ScheduleRequests.NameCharsMax)),
+            .. In(typeof(ScheduleRequestConverter), nameof(ScheduleRequestConverter.MaxNameChars)),
             .. In(
-                typeof(CalendarLimits), nameof(CalendarLimits.PatternCharactersMax), nameof(CalendarLimits.SpecsMax),
-                nameof(CalendarLimits.ExclusionsMax), nameof(CalendarLimits.RRuleCountMax)),
-            .. In(typeof(ScheduleTimesValidator), nameof(ScheduleTimesValidator.StepsMax)),
+                typeof(CalendarLimits), nameof(CalendarLimits.MaxPatternLength), nameof(CalendarLimits.MaxRulesPerSchedule),
+                nameof(CalendarLimits.MaxExclusions), nameof(CalendarLimits.MaxRRuleCount)),
+            .. In(typeof(ScheduleTimesValidator), nameof(ScheduleTimesValidator.MaxCalendarSteps)),
             .. InEngine(
-                nameof(ScheduleIntervalMsDefault), nameof(RunsPerSchedule), nameof(WaitingPerSchedule),
-                nameof(MissedMaxDefault), nameof(MissedMax), nameof(MisfireThresholdMsDefault),
-                nameof(MisfireThresholdMsMin), nameof(MisfireThresholdMsMax), nameof(LateMsMin), nameof(LateMsMax),
-                nameof(ChangesKeptMs), nameof(ChangesPerSchedule)),
+                nameof(DefaultMinScheduleIntervalMs), nameof(MaxLiveRunsPerSchedule), nameof(MaxWaitingOccurrences),
+                nameof(DefaultCatchUpOccurrences), nameof(MaxCatchUpOccurrences), nameof(DefaultMisfireThresholdMs),
+                nameof(MinMisfireThresholdMs), nameof(MaxMisfireThresholdMs), nameof(MinLateScheduleGraceMs), nameof(MaxLateScheduleGraceMs),
+                nameof(ScheduleChangeRetentionMs), nameof(MaxChangesPerSchedule)),
             .. In(typeof(OccurrenceHistory), nameof(OccurrenceHistory.RecentMax))]),
-        ("Calendars", InEngine(nameof(CalendarBytesMax), nameof(CalendarsPerNamespace), nameof(CalendarsMax))),
-        ("Batches", InEngine(nameof(JobsPerBatch), nameof(BatchesPerNamespace), nameof(BatchesKeptPerNamespace))),
+        ("Calendars", InEngine(nameof(MaxCalendarBytes), nameof(MaxCalendarsPerNamespace), nameof(MaxCalendars))),
+        ("Batches", InEngine(nameof(MaxJobsPerBatch), nameof(MaxLiveBatchesPerNamespace), nameof(MaxRetainedBatchesPerNamespace))),
         ("Namespaces", InEngine(
-            nameof(QueuesPerNamespaceDefault), nameof(SchedulesPerNamespaceDefault), nameof(PoliciesMax),
-            nameof(BulkOperationsRunning))),
+            nameof(DefaultQueueQuota), nameof(DefaultScheduleQuota), nameof(MaxPoliciesPerNamespace),
+            nameof(MaxRunningBulkOperations))),
         ("Cluster", InEngine(
-            nameof(JobsMax), nameof(SchedulesMax), nameof(QueuesMax), nameof(NamespacesMax), nameof(SessionsMax),
-            nameof(TokensMax), nameof(TokensPerName), nameof(LoginsPerName))),
+            nameof(MaxLiveJobs), nameof(MaxSchedules), nameof(MaxQueues), nameof(MaxNamespaces), nameof(MaxSessions),
+            nameof(MaxApiTokens), nameof(MaxApiTokensPerName), nameof(MaxLoginsPerUser))),
     ];
 
     public static ReferencePage Generate()

@@ -42,8 +42,8 @@ internal static class MetricReference
 
         page.Heading(2, "Histogram buckets");
         page.Paragraph("The upper bounds of the Raft and request histograms, in seconds, are "
-            + $"{string.Join(", ", MetricsPipeline.LatencyBounds)} and `+Inf`. Those of the queue histograms are "
-            + $"{string.Join(", ", Histogram.BoundsMs.ToArray().Select(static ms => ms / 1_000m))} and `+Inf`.");
+            + $"{string.Join(", ", MetricsPipeline.LatencyBucketSeconds)} and `+Inf`. Those of the queue histograms are "
+            + $"{string.Join(", ", Histogram.BucketBoundsMs.ToArray().Select(static ms => ms / 1_000m))} and `+Inf`.");
         return page;
     }
 
@@ -71,6 +71,6 @@ internal static class MetricReference
             "CreateCounter" or "CreateObservableCounter" => "counter",
             _ => "gauge",
         };
-        return [$"`{PrometheusWriter.NameOf(texts[0], texts[1], type == "counter")}`", type, texts[^1]];
+        return [$"`{PrometheusWriter.ToPrometheusName(texts[0], texts[1], type == "counter")}`", type, texts[^1]];
     }
 }

@@ -35,13 +35,13 @@ internal static partial class RouteReference
 
     private static string[] RowOf(MethodDescriptor method)
     {
-        var route = HttpRoute.All.SingleOrDefault(route => route.Call == method);
+        var route = HttpRoute.All.SingleOrDefault(route => route.RpcMethod == method);
         var rpc = RpcOptions.Find(RpcOptions.PathOf(method))!;
         var access = rpc.Access;
         return
         [
             $"`{method.Name}`",
-            route is null ? "gRPC only" : $"`{route.Method} {route.Path}`",
+            route is null ? "gRPC only" : $"`{route.Method} {route.PathTemplate}`",
             NameOf(access.RequiredRole) + (access.ClusterScoped ? " (cluster)" : "")
                 + (access.OwnerRole == Role.Unspecified ? "" : $"; owner: {NameOf(access.OwnerRole)}"),
             rpc.IsReadOnly ? "read-only" : rpc.IsIdempotent ? "idempotent" : "non-idempotent",
@@ -56,7 +56,7 @@ internal static partial class RouteReference
             .Where(static (sentence, index) => index == 0 || RoleName().IsMatch(sentence))
             .Select(static sentence => $"{sentence.TrimEnd('.')}."));
 
-    private static string NameOf(Role role) => role == Role.Unspecified ? "any token" : $"`{AuthErrors.NameOf(role)}`";
+    private static string NameOf(Role role) => role == Role.Unspecified ? "any token" : $"`{AuthErrors.GetRoleName(role)}`";
 
     [GeneratedRegex(@"\b(role|ADMIN|OPERATE)\b")]
     private static partial Regex RoleName();

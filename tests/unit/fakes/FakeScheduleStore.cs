@@ -100,7 +100,7 @@ internal sealed class FakeScheduleStore
             ? new StoredSchedule(there.Spec.Set, there.Etag, there.State)
             : null;
         var put = ScheduleSetRules.FindConflict(request, declared, stored) is { } conflict
-            ? new ScheduleResult { Error = conflict.ToItem() }
+            ? new ScheduleResult { Error = conflict.ToItemError() }
             : Put(ScheduleSetRules.ToPut(request, declared, stored), request.ValidateOnly);
         var result = new AppliedSchedule { Name = declared.Name };
         ScheduleSetRules.SetResult(result, put, ScheduleSetRules.OutcomeOf(put));

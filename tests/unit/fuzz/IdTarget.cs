@@ -14,10 +14,10 @@ internal static class IdTarget
 {
     public static FuzzTarget Target { get; } = new("id", Read,
     [
-        ("server-made", JobIds.TextFromSeq(1_234_567)),
+        ("server-made", JobIds.FormatFromSeq(1_234_567)),
         ("uuid", "0190a6f2-8b7e-7cc3-9d4f-0123456789ab"u8.ToArray()),
-        ("session", Encoding.UTF8.GetBytes(SessionIds.TextOf(new SessionId(0x0123456789abcdef, 42)))),
-        ("page", Encoding.UTF8.GetBytes(new SearchCursor(0, 77).ToToken())),
+        ("session", Encoding.UTF8.GetBytes(SessionIds.Format(new SessionId(0x0123456789abcdef, 42)))),
+        ("page", Encoding.UTF8.GetBytes(new SearchCursor(0, 77).ToPageToken())),
     ]);
 
     public static bool Read(ReadOnlySpan<byte> input)
@@ -36,11 +36,11 @@ internal static class IdTarget
 
         // A client-chosen ID must not look like a server-generated ID, and must fit the hash buffer.
         var utf8 = Encoding.UTF8.GetBytes(text);
-        var isNew = FieldValidator.NewId("id", text) is null;
+        var isNew = FieldValidator.ValidateNewJobId("id", text) is null;
         Assert.False(isNew && isOurs);
         if (isNew)
         {
-            _ = JobIds.KeyOf(new HashKey(1, 2), 1, utf8);
+            _ = JobIds.ComputeIdKey(new HashKey(1, 2), 1, utf8);
         }
 
         return isOurs || JobIds.IsUuid(id);
@@ -53,7 +53,7 @@ internal static class IdTarget
             return false;
         }
 
-        Assert.Equal(text, SessionIds.TextOf(id), ignoreCase: true);
+        Assert.Equal(text, SessionIds.Format(id), ignoreCase: true);
         return true;
     }
 
@@ -66,12 +66,12 @@ internal static class IdTarget
 
         if (text.Length > 0)
         {
-            Assert.True(SearchCursor.TryParse(place.ToToken(), out var again));
+            Assert.True(SearchCursor.TryParse(place.ToPageToken(), out var again));
             Assert.Equal(place, again);
         }
 
         using var engine = new JobEngine(new InMemoryJobStore());
-        Assert.Equal(0, engine.Runs.NextLive(place.First));
+        Assert.Equal(0, engine.Runs.FindNextLiveSeq(place.PrimaryPosition));
         return text.Length > 0;
     }
 }

@@ -19,7 +19,7 @@ internal static class RecordTarget
     [
         ("job", Input(0, Job with { Id = "order-1"u8.ToArray(), Spec = Job.Spec with { Key = "eu"u8.ToArray() } })),
         ("job-with-uuid",
-            Input(0, Job with { Id = JobIds.TextFromSeq(1), Spec = Job.Spec with { Policy = RunPolicy.Default } })),
+            Input(0, Job with { Id = JobIds.FormatFromSeq(1), Spec = Job.Spec with { Policy = RunPolicy.Default } })),
         ("outcome", Outcome()),
         ("name", Name()),
     ]);
@@ -27,8 +27,8 @@ internal static class RecordTarget
     private static JobRecord Job => new()
     {
         Seq = 7,
-        Namespace = 1,
-        Queue = 2,
+        NamespaceId = 1,
+        QueueId = 2,
         DueMs = 1_000,
         SubmittedMs = 900,
         Spec = new JobSpec
@@ -132,16 +132,16 @@ internal static class RecordTarget
         {
             Seq = 7,
             State = RunState.Dead,
-            Queue = 2,
-            Token = new FencingToken(9),
+            QueueId = 2,
+            FencingToken = new FencingToken(9),
             AckType = AckType.Fail,
-            Attempts = 2,
+            AttemptCount = 2,
             LeasedMs = 3,
             FinishedMs = 4,
             ExpiresMs = 5,
-            NumberInQueue = 1,
-            NumberInCluster = 1,
-            Detail = "boom"u8.ToArray(),
+            QueueOutcomeSeq = 1,
+            ClusterOutcomeSeq = 1,
+            ResultOrError = "boom"u8.ToArray(),
         };
         var value = new byte[OutcomeRecordLayout.LengthMax(in outcome)];
         var length = OutcomeRecordLayout.Write(in outcome, value);
@@ -152,13 +152,13 @@ internal static class RecordTarget
     {
         var name = new NameRecord
         {
-            Key = new NameKey(1UL << 63, 5),
-            Seq = 7,
+            LookupKey = new NameKey(1UL << 63, 5),
+            JobSeq = 7,
             ContentHash = 11,
-            Id = "order-1"u8.ToArray(),
+            FullJobId = "order-1"u8.ToArray(),
         };
         var value = new byte[NameRecordLayout.LengthMax(in name)];
-        return Input(2, RecordKey.OfName(name.Key), value.AsSpan(0, NameRecordLayout.Write(in name, value)));
+        return Input(2, RecordKey.OfName(name.LookupKey), value.AsSpan(0, NameRecordLayout.Write(in name, value)));
     }
 
     private static byte[] Input(byte kind, RecordKey key, ReadOnlySpan<byte> value)

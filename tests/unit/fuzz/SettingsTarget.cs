@@ -49,7 +49,7 @@ internal static class SettingsTarget
             return false;
         }
 
-        var settings = new SettingsValidator(raw).Check();
+        var settings = new SettingsValidator(raw).Validate();
         Assert.Equal(raw.Errors.Count == 0, settings is not null);
         Assert.All(raw.Errors, Assert.NotEmpty);
         return settings is not null || raw.IsDev;
@@ -61,8 +61,8 @@ internal static class SettingsTarget
     // Skip host names, which would trigger DNS lookups.
     private static bool HasOnlyAddresses(RawSettings raw)
     {
-        string[] keys = [SettingKeys.Api, SettingKeys.Raft, SettingKeys.Peer];
-        var ends = keys.SelectMany(raw.GetAll).Concat(raw.GetAll(SettingKeys.Member).Select(EndPointOf));
+        string[] keys = [SettingKeys.ApiListener, SettingKeys.RaftListener, SettingKeys.PeerListener];
+        var ends = keys.SelectMany(raw.GetValues).Concat(raw.GetValues(SettingKeys.Member).Select(EndPointOf));
         return ends.All(end => IPAddress.TryParse(end[..Math.Max(0, end.LastIndexOf(':'))].Trim('[', ']'), out _));
     }
 

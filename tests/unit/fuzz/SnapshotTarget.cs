@@ -27,7 +27,7 @@ internal static class SnapshotTarget
     {
         var bytes = input.ToArray();
         using var host = new EngineHost(new Model.InMemoryJobStore());
-        var isTaken = IsTaken(() => host.ReadSnapshot(new MemoryStream(bytes)));
+        var isTaken = IsTaken(() => host.RestoreSnapshot(new MemoryStream(bytes)));
         return isTaken | IsTaken(() => SnapshotSamples.Read(Resealed(bytes), Kinds));
     }
 

@@ -43,21 +43,21 @@ internal static class SubmitTarget
 
     private static bool Submit(SubmitJobsRequest request)
     {
-        var space = RequestDefaults.Namespace(request.Namespace);
-        if (FieldValidator.Namespace("namespace", space) is { } error)
+        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        if (FieldValidator.ValidateNamespace("namespace", space) is { } error)
         {
             throw error.ToException();
         }
 
-        RequestDefaults.CheckBlock("jobs", request.Jobs.Count);
-        RequestDefaults.CheckBytes(request.CalculateSize());
-        var requests = new JobRequests(Epoch, AnyCaller.Anna, "default");
+        RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
+        RequestDefaults.ValidateSubmitSize(request.CalculateSize());
+        var requests = new JobRequestConverter(Epoch, AnyCaller.Anna, "default");
         var specs = new List<Sched.Engine.NewJob>();
         foreach (var job in request.Jobs)
         {
-            if (requests.Read(job, "jobs[0]", out var spec) is { } rejected)
+            if (requests.ValidateAndConvert(job, "jobs[0]", out var spec) is { } rejected)
             {
-                Assert.NotEmpty(rejected.ToItem().Message);
+                Assert.NotEmpty(rejected.ToItemError().Message);
                 continue;
             }
 
@@ -65,7 +65,7 @@ internal static class SubmitTarget
             specs.Add(spec);
         }
 
-        Apply(new SubmitJobs(space, requests.Queues, [.. specs]), specs.Count);
+        Apply(new SubmitJobs(space, requests.QueueNames, [.. specs]), specs.Count);
         return specs.Count > 0;
     }
 

@@ -62,21 +62,21 @@ internal static class WorkerTarget
     {
         if (isFirst)
         {
-            return message.Hello is { } hello && IsGood(WorkerMapper.ErrorOf(hello)) && Open(engine, hello);
+            return message.Hello is { } hello && IsGood(WorkerMapper.Validate(hello)) && Open(engine, hello);
         }
 
         switch (message.KindCase)
         {
             case WorkerMessage.KindOneofCase.Credit:
-                return IsGood(WorkerMapper.ErrorOf(message.Credit)) && Grant(engine, message.Credit);
+                return IsGood(WorkerMapper.Validate(message.Credit)) && Grant(engine, message.Credit);
             case WorkerMessage.KindOneofCase.Started:
                 engine.Apply(new ExpireSession(
                     Session + 1, [.. message.Started.Tokens.Order().Select(token => new FencingToken(token))]));
                 return true;
             case WorkerMessage.KindOneofCase.Ack:
-                return IsGood(WorkerMapper.ErrorOf(message.Ack)) && Ack(engine, message.Ack);
+                return IsGood(WorkerMapper.Validate(message.Ack)) && Ack(engine, message.Ack);
             case WorkerMessage.KindOneofCase.Release:
-                return IsGood(WorkerMapper.ErrorOf(message.Release)) && Release(engine, message.Release);
+                return IsGood(WorkerMapper.Validate(message.Release)) && Release(engine, message.Release);
             case WorkerMessage.KindOneofCase.Goodbye:
                 engine.Apply(new ExpireSession(Session, []));
                 return true;
@@ -93,15 +93,15 @@ internal static class WorkerTarget
 
     private static bool Open(FuzzedEngine engine, Hello message)
     {
-        var hello = WorkerMapper.Of(message);
-        var open = new OpenSession(new SessionId(1, 2), hello.Namespace, hello.Queues, hello.TtlMs, hello.Worker);
-        return ApiErrors.Of(engine.Apply(open).Code, hello.Namespace) is null;
+        var hello = WorkerMapper.MapMessage(message);
+        var open = new OpenSession(new SessionId(1, 2), hello.Namespace, hello.Queues, hello.TtlMs, hello.WorkerName);
+        return ApiErrors.FromResultCode(engine.Apply(open).Code, hello.Namespace) is null;
     }
 
     private static bool Grant(FuzzedEngine engine, Credit credit)
     {
         var window = credit.Slots + credit.Prefetch;
-        engine.Apply(new GrantLeases(Session, credit.Slots, window, WorkerMapper.BytesOf(credit)));
+        engine.Apply(new GrantLeases(Session, credit.Slots, window, WorkerMapper.GetCreditBytes(credit)));
         return true;
     }
 
@@ -109,14 +109,14 @@ internal static class WorkerTarget
     {
         var command = new AckRuns(
             Session, new FencingToken((long)ack.FirstToken), ack.Count, ack.Succeeded.Memory,
-            WorkerMapper.ItemsOf(ack, static session => session.Length < 9 ? (uint)session.Length : null));
-        _ = WorkerMapper.Of(Leader.AckOutcome.Of(command, engine.Apply(command)), ack.Sequence).ToByteArray();
+            WorkerMapper.ToAckItems(ack, static session => session.Length < 9 ? (uint)session.Length : null));
+        _ = WorkerMapper.MapMessage(Leader.AckOutcome.FromResult(command, engine.Apply(command)), ack.Sequence).ToByteArray();
         return true;
     }
 
     private static bool Release(FuzzedEngine engine, Release release)
     {
-        engine.Apply(new ReleaseRuns(Session, WorkerMapper.RunsOf(release)));
+        engine.Apply(new ReleaseRuns(Session, WorkerMapper.ToRunRefs(release)));
         return true;
     }
 

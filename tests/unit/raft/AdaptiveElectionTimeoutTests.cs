@@ -52,7 +52,7 @@ public sealed class AdaptiveElectionTimeoutTests : IDisposable
         Pass(TimeSpan.FromMinutes(1));
         SetLed(true);
         Pass(TimeSpan.FromSeconds(4));
-        Assert.Equal(8, _pace.Factor);
+        Assert.Equal(8, _pace.TimeoutFactor);
 
         Pass(TimeSpan.FromMinutes(2));
         Assert.Equal([2, 4, 8, 4, 2, 1], _used);
@@ -70,7 +70,7 @@ public sealed class AdaptiveElectionTimeoutTests : IDisposable
             _time.Advance(Election);
         }
 
-        Assert.Equal(8, _pace.Factor);
+        Assert.Equal(8, _pace.TimeoutFactor);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class AdaptiveElectionTimeoutTests : IDisposable
     private void SetLed(bool isLed)
     {
         _isLed = isLed;
-        _pace.LeaderChanged();
+        _pace.OnLeaderChanged();
     }
 
     // Advances in small steps, so that a timer started by another timer's callback gets the right start time.

@@ -17,7 +17,7 @@ public sealed class CheckpointTriggerTests
     [Fact]
     public void An_idle_cluster_truncates_its_log_once_a_day()
     {
-        _due.RecordStart();
+        _due.RecordCheckpointStart();
         var minutes = 0;
         do
         {
@@ -35,10 +35,10 @@ public sealed class CheckpointTriggerTests
     [Fact]
     public void The_first_checkpoint_after_startup_ignores_the_minimum_interval()
     {
-        Assert.True(_due.RecordEntry(2 * Policy.LogBytes));
-        _due.RecordStart();
-        Assert.False(_due.RecordEntry(2 * Policy.LogBytes));
-        _time.Advance(Policy.IntervalMin);
+        Assert.True(_due.RecordEntry(2 * Policy.LogBytesThreshold));
+        _due.RecordCheckpointStart();
+        Assert.False(_due.RecordEntry(2 * Policy.LogBytesThreshold));
+        _time.Advance(Policy.MinInterval);
         Assert.True(_due.RecordEntry(bytes: 100));
     }
 }

@@ -12,5 +12,5 @@ public sealed class ClientNetworkTests
     [InlineData("10.0.0.5", "10.0.0.5")]
     [InlineData("::ffff:10.0.0.5", "::ffff:10.0.0.5")]
     public void All_addresses_of_one_network_are_one_client(string address, string client) =>
-        Assert.Equal(IPAddress.Parse(client), ClientNetwork.Of(IPAddress.Parse(address)));
+        Assert.Equal(IPAddress.Parse(client), ClientNetwork.FromAddress(IPAddress.Parse(address)));
 }

@@ -11,21 +11,21 @@ internal sealed class CrashableDirectory : ILogDirectory
 
     private readonly Dictionary<string, Content> _files = [];
 
-    public IReadOnlyList<string> Names => [.. _files.Keys];
+    public IReadOnlyList<string> FileNames => [.. _files.Keys];
 
     /// <summary>Number of operations until the simulated power failure, or null for none.</summary>
     public int? StepsLeft { get; set; }
 
-    public ILogFile Open(string name) => new OpenedFile(this, _files[name]);
+    public ILogFile OpenFile(string name) => new OpenedFile(this, _files[name]);
 
-    public ILogFile Create(string name, int bytes)
+    public ILogFile CreateFile(string name, int bytes)
     {
         Step();
         _files[name] = new Content(bytes);
-        return Open(name);
+        return OpenFile(name);
     }
 
-    public void Delete(string name)
+    public void DeleteFile(string name)
     {
         Step();
         _files.Remove(name);

@@ -84,7 +84,7 @@ public sealed class EntryLogModelTests
             }
 
             Flush();
-            Assert.True(_log.Mark());
+            Assert.True(_log.TryWriteFlushMarker());
             _directory.Flip(_random);
             try
             {
@@ -112,7 +112,7 @@ public sealed class EntryLogModelTests
                     Flush();
                     break;
                 case 16:
-                    _log.Mark();
+                    _log.TryWriteFlushMarker();
                     break;
                 case 17:
                     TakeCheckpoint();
@@ -142,7 +142,7 @@ public sealed class EntryLogModelTests
             _term++;
             var bytes = MakeBytes();
             var conflict = Now.Last - known + 1;
-            _log.Store([new LogEntry(RecordKind.Commands, conflict, _term, bytes)]);
+            _log.StoreReplicatedEntries([new LogEntry(RecordKind.Commands, conflict, _term, bytes)]);
             _states.Add(Now with { Entries = [.. Now.Entries[..^known], (_term, bytes)] });
         }
 
@@ -159,7 +159,7 @@ public sealed class EntryLogModelTests
             var index = _random.NextInt64(_checkpoint, Now.Last + 1);
             _log.TryCommit(index);
             _checkpoint = Math.Max(index, Now.Base);
-            _log.RemoveThrough(_checkpoint, Now.TermAt(_checkpoint));
+            _log.CompactThrough(_checkpoint, Now.TermAt(_checkpoint));
         }
 
         private void Install()
@@ -167,7 +167,7 @@ public sealed class EntryLogModelTests
             Flush();
             var index = Now.Last + 1 + _random.Next(5);
             _term++;
-            _log.Restart(index, _term);
+            _log.ResetToCheckpoint(index, _term);
             _states.Add(new State(index, []) { BaseTerm = _term });
             Flush();
             _checkpoint = index;
@@ -183,15 +183,15 @@ public sealed class EntryLogModelTests
             // Without a power failure only the process dies, and the OS still has everything it wrote.
             _directory.StepsLeft = null;
             Open();
-            Assert.True(_log.FilesEnd >= _filesEnd, $"Seed {seed}: the newest file seems to be missing.");
+            Assert.True(_log.AllocatedEndPosition >= _filesEnd, $"Seed {seed}: the newest file seems to be missing.");
             var found = _states.FindLast(state => state.Matches(_log, _checkpoint));
             Assert.True(found is not null, $"Seed {seed}: after a power failure the log is as it never was.");
-            _log.SyncRecovered();
+            _log.SyncRecoveredEntries();
             _states.Clear();
             _states.Add(found);
             if (_checkpoint > 0 && _checkpoint <= found.Last)
             {
-                _log.RemoveThrough(_checkpoint, found.TermAt(_checkpoint));
+                _log.CompactThrough(_checkpoint, found.TermAt(_checkpoint));
             }
         }
 
@@ -232,8 +232,8 @@ public sealed class EntryLogModelTests
         /// <summary>True if the log contains these entries, at least those after the checkpoint.</summary>
         public bool Matches(EntryLog log, long checkpoint)
         {
-            var first = Math.Max(Math.Max(Base, checkpoint), log.Base.Index) + 1;
-            if (log.Last.Index != Last || log.Base.Index > Math.Max(Base, checkpoint))
+            var first = Math.Max(Math.Max(Base, checkpoint), log.LastCompacted.Index) + 1;
+            if (log.LastEntry.Index != Last || log.LastCompacted.Index > Math.Max(Base, checkpoint))
             {
                 return false;
             }

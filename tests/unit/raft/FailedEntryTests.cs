@@ -15,13 +15,13 @@ public sealed class FailedEntryTests : IDisposable
         Index = 17,
         Term = 3,
         Checksum = 0xfeed,
-        Command = "SubmitJobs",
+        CommandKind = "SubmitJobs",
         Caller = "billing",
-        Error = "Index was outside the bounds of the array.",
-        Build = "0.1.0",
-        AtMs = 1_000,
+        ErrorText = "Index was outside the bounds of the array.",
+        LastFailedBuild = "0.1.0",
+        ClusterTimeMs = 1_000,
         IsUnacknowledged = true,
-        IsOwnCommand = false,
+        IsInternalCommand = false,
     };
 
     public void Dispose() => _directory.Delete(recursive: true);
@@ -66,9 +66,9 @@ public sealed class FailedEntryTests : IDisposable
     [Fact]
     public void A_second_failure_keeps_the_details_of_the_first()
     {
-        var second = Entry with { IsUnacknowledged = false, Build = "0.2.0" };
+        var second = Entry with { IsUnacknowledged = false, LastFailedBuild = "0.2.0" };
 
-        Assert.Equal(Entry with { Failures = 2, Build = "0.2.0" }, second.MergeWith(Entry));
+        Assert.Equal(Entry with { FailureCount = 2, LastFailedBuild = "0.2.0" }, second.MergeWith(Entry));
         Assert.Equal(second, second.MergeWith(Entry with { Term = 2 }));
     }
 }

@@ -13,7 +13,7 @@ public sealed class FrameTests
     public bool A_message_is_reassembled_however_its_bytes_are_split(byte[] text, byte pieceBytes)
     {
         byte[] message = [1, .. text];
-        var reader = new FrameReader { BytesMax = BytesMax };
+        var reader = new FrameReader { MaxMessageBytes = BytesMax };
 
         // Read it twice, because the reader is reused for the next message.
         return Feed(reader, FrameOf(message), pieceBytes + 1).SequenceEqual(message)
@@ -29,7 +29,7 @@ public sealed class FrameTests
         try
         {
             // If the flipped bit increased the length, the reader waits for more bytes.
-            return Feed(new FrameReader { BytesMax = BytesMax }, frame, frame.Length).Length == 0;
+            return Feed(new FrameReader { MaxMessageBytes = BytesMax }, frame, frame.Length).Length == 0;
         }
         catch (InvalidDataException)
         {
@@ -45,7 +45,7 @@ public sealed class FrameTests
     public void An_impossible_length_is_rejected_before_memory_is_allocated(int length)
     {
         byte[] head = [.. BitConverter.GetBytes(length), .. new byte[8]];
-        var reader = new FrameReader { BytesMax = BytesMax };
+        var reader = new FrameReader { MaxMessageBytes = BytesMax };
         var before = GC.GetAllocatedBytesForCurrentThread();
 
         Assert.Throws<InvalidDataException>(() => Feed(reader, head, head.Length));
@@ -55,13 +55,13 @@ public sealed class FrameTests
     [Fact]
     public void A_second_message_before_the_response_is_rejected() =>
         Assert.Throws<InvalidDataException>(() => Feed(
-            new FrameReader { BytesMax = BytesMax }, [.. FrameOf([1]), .. FrameOf([2])], BytesMax));
+            new FrameReader { MaxMessageBytes = BytesMax }, [.. FrameOf([1]), .. FrameOf([2])], BytesMax));
 
     private static byte[] FrameOf(byte[] message)
     {
         var writer = new FrameWriter();
         writer.Write(message);
-        return writer.Finish().ToArray();
+        return writer.CompleteFrame().ToArray();
     }
 
     // Feeds the bytes in chunks. Returns the message, or an empty array if it is incomplete.
@@ -71,10 +71,10 @@ public sealed class FrameTests
         var rest = bytes.AsMemory();
         while (!rest.IsEmpty)
         {
-            var count = Math.Min(Math.Min(pieceBytes, rest.Length), reader.Free.Length);
-            rest[..count].CopyTo(reader.Free);
+            var count = Math.Min(Math.Min(pieceBytes, rest.Length), reader.FreeBuffer.Length);
+            rest[..count].CopyTo(reader.FreeBuffer);
             rest = rest[count..];
-            reader.TryTake(count, out message);
+            reader.TryReadMessage(count, out message);
         }
 
         return message.ToArray();

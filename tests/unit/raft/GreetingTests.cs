@@ -16,7 +16,7 @@ public sealed class GreetingTests
     private static readonly PeerHello Good = new(Guid.NewGuid(), $"{Guid.NewGuid()}", "n-1");
 
     [Fact]
-    public void A_greeting_round_trips() => Assert.Equal(Good, PeerHello.Read(Good.ToBytes()));
+    public void A_greeting_round_trips() => Assert.Equal(Good, PeerHello.Parse(Good.ToBytes()));
 
     [Fact]
     public void A_greeting_with_invalid_node_names_is_rejected()
@@ -35,7 +35,7 @@ public sealed class GreetingTests
 
     [Fact]
     public void A_rejection_is_shown_without_control_characters() =>
-        Assert.Equal("No?[2J, 'n1'.", ErrorOf(PeerHello.Rejection("No\u001b[2J, 'n1'.")));
+        Assert.Equal("No?[2J, 'n1'.", ErrorOf(PeerHello.EncodeRejection("No\u001b[2J, 'n1'.")));
 
     [Fact]
     public void At_most_thirty_distinct_messages_are_logged_per_minute()
@@ -57,7 +57,7 @@ public sealed class GreetingTests
     {
         try
         {
-            return $"{PeerHello.Read(greeting)}";
+            return $"{PeerHello.Parse(greeting)}";
         }
         catch (InvalidDataException e)
         {

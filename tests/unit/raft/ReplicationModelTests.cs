@@ -122,7 +122,7 @@ public sealed class ReplicationModelTests
         {
             var term = candidate.Term + 1;
             var voters = _nodes.Where(node => node == candidate || _random.Next(3) > 0)
-                .Where(node => node.Term < term && candidate.Log.Last.CompareByTerm(node.Log.Last) >= 0).ToArray();
+                .Where(node => node.Term < term && candidate.Log.LastEntry.CompareByTerm(node.Log.LastEntry) >= 0).ToArray();
             if (!voters.Contains(candidate))
             {
                 return;
@@ -136,7 +136,7 @@ public sealed class ReplicationModelTests
 
             foreach (var (index, (itsTerm, _)) in _committed)
             {
-                if (candidate.Log.TermAt(index) != itsTerm)
+                if (candidate.Log.GetTermAt(index) != itsTerm)
                 {
                     _loss = $"Node {candidate.Id} leads term {term} without entry {index}, which was committed.";
                 }
@@ -152,11 +152,11 @@ public sealed class ReplicationModelTests
                 return;
             }
 
-            var last = leader.Log.Last.Index;
+            var last = leader.Log.LastEntry.Index;
             var previous = Math.Min(leader.NextOf(follower), last + 1) - 1;
             var entries = previous < last ? leader.Log.Read(previous + 1, last, _random.Next(1, 5), 1 << 20) : [];
             var message = new Message(
-                leader.Id, follower.Id, leader.Term, previous, leader.Log.TermAt(previous)!.Value,
+                leader.Id, follower.Id, leader.Term, previous, leader.Log.GetTermAt(previous)!.Value,
                 leader.Log.CommitIndex, entries);
             _network.Add(message);
             if (_random.Next(10) == 0)
@@ -198,14 +198,14 @@ public sealed class ReplicationModelTests
         private void Commit(Node leader)
         {
             var members = _fault == Fault.CountsAnswersOnly ? leader.Answered(Members) : Members;
-            var stored = leader.Progress.StoredByMajority(members);
+            var stored = leader.Progress.GetMajorityMatchIndex(members);
             if (!leader.IsLeader || (stored < leader.TermStart && _fault != Fault.CommitsEarlierTerms)
                 || !leader.Log.TryCommit(stored))
             {
                 return;
             }
 
-            for (var index = leader.Log.Base.Index + 1; index <= leader.Log.CommitIndex; index++)
+            for (var index = leader.Log.LastCompacted.Index + 1; index <= leader.Log.CommitIndex; index++)
             {
                 var entry = leader.Log.Read(index);
                 var now = (entry.Term, entry.Bytes.Span[0]);
@@ -237,7 +237,7 @@ public sealed class ReplicationModelTests
 
         public long TermStart { get; private set; }
 
-        public long NextOf(Node follower) => _next.GetValueOrDefault(follower, Log.Last.Index + 1);
+        public long NextOf(Node follower) => _next.GetValueOrDefault(follower, Log.LastEntry.Index + 1);
 
         public IPEndPoint[] Answered(IPEndPoint[] members) => [.. members.Where(_answered.Contains)];
 
@@ -248,8 +248,8 @@ public sealed class ReplicationModelTests
             (Term, IsLeader) = (term, true);
             _next.Clear();
             _answered.Clear();
-            Progress.Begin(term);
-            TermStart = Append(RecordKind.TermStart, 0);
+            Progress.BeginTerm(term);
+            TermStart = Append(RecordKind.TermStartNoOp, 0);
         }
 
         public long Append(RecordKind kind, byte value) => Log.Append(kind, Term, [value]);
@@ -258,7 +258,7 @@ public sealed class ReplicationModelTests
         {
             Log.Flush();
             _answered.Add(Address);
-            Progress.Record(Address, Term, Log.FlushedIndex, sentAt: 0);
+            Progress.RecordResponse(Address, Term, Log.FlushedIndex, sentAt: 0);
         }
 
         public void Note(Node follower, long? stored)
@@ -271,7 +271,7 @@ public sealed class ReplicationModelTests
 
             _next[follower] = stored.Value + 1;
             _answered.Add(follower.Address);
-            Progress.Record(follower.Address, Term, stored.Value, sentAt: 0);
+            Progress.RecordResponse(follower.Address, Term, stored.Value, sentAt: 0);
         }
 
         /// <summary>
@@ -280,13 +280,13 @@ public sealed class ReplicationModelTests
         public long? Take(Message message, Fault fault)
         {
             Follow(message.Term);
-            if (Log.TermAt(message.PreviousIndex) != message.PreviousTerm)
+            if (Log.GetTermAt(message.PreviousIndex) != message.PreviousTerm)
             {
                 return null;
             }
 
             var last = message.PreviousIndex + message.Entries.Length;
-            Log.Store(message.Entries);
+            Log.StoreReplicatedEntries(message.Entries);
             if (fault != Fault.AnswersBeforeFlush)
             {
                 Log.Flush();
@@ -311,7 +311,7 @@ public sealed class ReplicationModelTests
         private void Start()
         {
             Log = new EntryLog(_directory, fileBytes: 2048);
-            Log.SyncRecovered();
+            Log.SyncRecoveredEntries();
             IsLeader = false;
         }
     }
@@ -326,15 +326,15 @@ public sealed class ReplicationModelTests
         {
             var writer = new FrameWriter();
             writer.Write(message.ToBytes());
-            var frame = writer.Finish();
+            var frame = writer.CompleteFrame();
             var length = random.Next(10) == 0 ? random.Next(frame.Length) : frame.Length;
-            var reader = new FrameReader { BytesMax = 1 << 20 };
+            var reader = new FrameReader { MaxMessageBytes = 1 << 20 };
             for (var at = 0; at < length;)
             {
-                var count = Math.Min(Math.Min(random.Next(1, 200), length - at), reader.Free.Length);
-                frame.Slice(at, count).CopyTo(reader.Free);
+                var count = Math.Min(Math.Min(random.Next(1, 200), length - at), reader.FreeBuffer.Length);
+                frame.Slice(at, count).CopyTo(reader.FreeBuffer);
                 at += count;
-                if (reader.TryTake(count, out var bytes))
+                if (reader.TryReadMessage(count, out var bytes))
                 {
                     return Read(bytes.ToArray());
                 }

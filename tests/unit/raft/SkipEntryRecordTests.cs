@@ -5,7 +5,7 @@ namespace Sched.Tests.Raft;
 
 public sealed class SkipEntryRecordTests
 {
-    private static readonly SkipEntryRecord Record = new(17, 3, 1_000, 0xfeed, IsForced: true) { RecordIndex = 21 };
+    private static readonly SkipEntryRecord Record = new(17, 3, 1_000, 0xfeed, IsForcedByOperator: true) { RecordIndex = 21 };
 
     [Fact]
     public void A_record_round_trips_and_is_distinguished_from_commands()
@@ -13,10 +13,10 @@ public sealed class SkipEntryRecordTests
         var bytes = Record.Encode();
 
         Assert.Equal(Record, SkipEntryRecord.Decode(bytes));
-        Assert.Equal(RecordKind.SkipEntry, SkipEntryRecord.KindOf(isMemberList: false, bytes));
-        Assert.Equal(RecordKind.Commands, SkipEntryRecord.KindOf(isMemberList: false, [1, 0]));
-        Assert.Equal(RecordKind.TermStart, SkipEntryRecord.KindOf(isMemberList: false, []));
-        Assert.Equal(RecordKind.Members, SkipEntryRecord.KindOf(isMemberList: true, bytes));
+        Assert.Equal(RecordKind.SkipEntry, SkipEntryRecord.DetectRecordKind(isMemberList: false, bytes));
+        Assert.Equal(RecordKind.Commands, SkipEntryRecord.DetectRecordKind(isMemberList: false, [1, 0]));
+        Assert.Equal(RecordKind.TermStartNoOp, SkipEntryRecord.DetectRecordKind(isMemberList: false, []));
+        Assert.Equal(RecordKind.MemberList, SkipEntryRecord.DetectRecordKind(isMemberList: true, bytes));
     }
 
     [Fact]

@@ -96,17 +96,17 @@ public sealed class ImportedCrontabTests : IDisposable
     {
         var epochMs = Start.ToUnixTimeMilliseconds();
         Apply(0, new Genesis(epochMs, default, Guid.Empty, 1));
-        var requests = new ScheduleRequests(
+        var requests = new ScheduleRequestConverter(
             epochMs, JobEngine.DefaultNamespace, Sched.Calendar.ZoneData.Embedded, AnyCaller.Anna);
         var specs = schedules.Select(schedule =>
         {
-            Assert.Null(requests.Read(new PutSchedule { Schedule = schedule }, "schedule", out EngineSpec spec));
+            Assert.Null(requests.ValidateAndConvert(new PutSchedule { Schedule = schedule }, "schedule", out EngineSpec spec));
             return spec;
         }).ToArray();
-        var put = Apply(0, new PutSchedules(JobEngine.DefaultNamespace, requests.Queues, specs));
+        var put = Apply(0, new PutSchedules(JobEngine.DefaultNamespace, requests.QueueNames, specs));
         foreach (var (result, schedule) in put.Items.Zip(schedules))
         {
-            _schedules.Add(result.Seq, schedule);
+            _schedules.Add(result.RunSeq, schedule);
         }
 
         Plan();
@@ -119,13 +119,13 @@ public sealed class ImportedCrontabTests : IDisposable
             Apply(nowMs, new AdvanceTime(nowMs));
             Plan();
         }
-        while (_engine.Due.NextMs <= nowMs);
+        while (_engine.DueRuns.NextDueMs <= nowMs);
     }
 
     // Plans the next runs as the leader would.
     private void Plan()
     {
-        while (_engine.Planning.ListUnplanned(100) is { Count: > 0 } needed)
+        while (_engine.SchedulePlanning.ListUnplanned(100) is { Count: > 0 } needed)
         {
             Apply(_engine.Clock.NowMs, new PlanOccurrences([.. needed.Select(Step)]));
         }
@@ -134,9 +134,9 @@ public sealed class ImportedCrontabTests : IDisposable
     private ScheduleStep Step(PlanningRequest needed)
     {
         var record = Read(needed.Revision);
-        var template = record.Template!;
-        var times = _calendar.Read(template.Definition);
-        var planner = new OccurrencePlanner(times, template.Rules, _engine.EpochUnixMs, _engine.Clock.NowMs);
+        var template = record.ScheduleTemplate!;
+        var times = _calendar.ParseSchedule(template.Definition);
+        var planner = new OccurrencePlanner(times, template.Policy, _engine.EpochUnixMs, _engine.Clock.NowMs);
         return planner.Plan(in needed)!.Value with { Job = new NewJob { Id = record.Id, Spec = record.Spec } };
     }
 
@@ -159,7 +159,7 @@ public sealed class ImportedCrontabTests : IDisposable
         {
             host.Session = (uint)Apply(nowMs, new OpenSession(
                 new SessionId(1, (ulong)nowMs + 1), JobEngine.DefaultNamespace, [$"{host.Name}-ops"],
-                Limits.SessionTtlMsDefault, host.Name)).Number;
+                Limits.DefaultSessionTtlMs, host.Name)).ReturnValue;
         }
 
         foreach (var run in host.Running.Where(run => run.EndMs <= nowMs).ToList())
@@ -170,7 +170,7 @@ public sealed class ImportedCrontabTests : IDisposable
         }
 
         Apply(nowMs, new GrantLeases(host.Session, 100, 100, 1 << 30));
-        foreach (var block in _effects.Granted.ToList())
+        foreach (var block in _effects.GrantedLeases.ToList())
         {
             Begin(host, block, nowMs);
         }
@@ -181,7 +181,7 @@ public sealed class ImportedCrontabTests : IDisposable
         foreach (var (place, leased) in block.Runs.Index())
         {
             var occurrence = Read(leased.Seq).Occurrence!;
-            var payload = Encoding.UTF8.GetString(_schedules[occurrence.Schedule].Job.Payload.Span);
+            var payload = Encoding.UTF8.GetString(_schedules[occurrence.ScheduleId].Job.Payload.Span);
             var run = new Run(payload.Split('"')[7], occurrence.FireTimeMs, nowMs);
             host.Started.Add(run);
             var lastsMs = run.Command == LongJob ? LongJobMs : MinuteMs / 2;
@@ -205,7 +205,7 @@ public sealed class ImportedCrontabTests : IDisposable
     {
         var results = new Result[1];
         _effects.Clear();
-        _engine.Apply(new EntryHeader(_engine.LastIndex + 1, 1, clockMs, 1), [command], results, _effects);
+        _engine.Apply(new EntryHeader(_engine.LastAppliedIndex + 1, 1, clockMs, 1), [command], results, _effects);
         return results[0];
     }
 

@@ -13,14 +13,14 @@ public sealed class MissingZoneTests
     [Fact]
     public void A_schedule_uses_the_embedded_data_if_the_installed_data_lacks_its_zone()
     {
-        var data = InstalledZones.Own.Data.ToArray();
+        var data = InstalledTimeZones.InstallEmbeddedCommand.Data.ToArray();
         for (var at = data.AsSpan().IndexOf("Asia/Tokyo"u8); at >= 0; at = data.AsSpan().IndexOf("Asia/Tokyo"u8))
         {
             data[at + 9] = (byte)'p';
         }
 
         var calendar = new ScheduleCalendar();
-        calendar.Use(new ZoneFile(1, "corrupt", data));
+        calendar.SetTimeZoneData(new ZoneFile(1, "corrupt", data));
         var definition = new Sched.V1.ScheduleSpec
         {
             Name = "default/s",
@@ -28,7 +28,7 @@ public sealed class MissingZoneTests
         };
 
         // Midnight in UTC is nine o'clock in Tokyo.
-        Assert.True(calendar.Read(definition.ToByteArray()).TryNext(0, out var fireTimeMs));
+        Assert.True(calendar.ParseSchedule(definition.ToByteArray()).TryGetNext(0, out var fireTimeMs));
         Assert.Equal(24 * 3_600_000L, fireTimeMs);
     }
 }

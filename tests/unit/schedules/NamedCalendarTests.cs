@@ -38,8 +38,8 @@ public sealed class NamedCalendarTests : IDisposable
 
     private (string FireTime, string At)[] Runs =>
     [
-        .. _outcomes.Where(static outcome => outcome.Line.Run != 0)
-            .Select(outcome => (Text(LocalOf(outcome.Line.FirstMs)), Text(outcome.At))),
+        .. _outcomes.Where(static outcome => outcome.Line.RunSeq != 0)
+            .Select(outcome => (Text(LocalOf(outcome.Line.FirstFireTimeMs)), Text(outcome.At))),
     ];
 
     private ModelSchedule Schedule => _engine.State.Schedules[("default", "s")];
@@ -123,7 +123,7 @@ public sealed class NamedCalendarTests : IDisposable
         Assert.Equal((firstRun, missed), (Runs[0].At, CountOf(ScheduleOutcome.SkippedMisfire)));
 
         void PutEveryDayExcept(string dates) => Apply(
-            CalendarCodec.Read("default", new V1.CalendarSpec { Name = "c", Dates = { dates }, Weekend = { "none" } }));
+            CalendarCodec.ToPutCommand("default", new V1.CalendarSpec { Name = "c", Dates = { dates }, Weekend = { "none" } }));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class NamedCalendarTests : IDisposable
     {
         var calendar = new BusinessCalendar([new DateRange(0, 0)], [DayOfWeek.Wednesday]);
 
-        Assert.Equal((-2, 1), (calendar.Previous(0), calendar.Next(-1)));
+        Assert.Equal((-2, 1), (calendar.BusinessDayOnOrBefore(0), calendar.BusinessDayOnOrAfter(-1)));
     }
 
     [Theory]
@@ -151,7 +151,7 @@ public sealed class NamedCalendarTests : IDisposable
         }
 
         var days = _outcomes.SelectMany(outcome => Enumerable.Range(0, outcome.Line.Count)
-            .Select(day => LocalOf(outcome.Line.FirstMs).Date.AddDays(day))).Order().ToArray();
+            .Select(day => LocalOf(outcome.Line.FirstFireTimeMs).Date.AddDays(day))).Order().ToArray();
         Assert.Equal(days.Select(static (_, day) => new DateTime(2027, 1, 1).AddDays(day)), days);
         Assert.InRange((days[^1] - LocalOf(_nowMs)).TotalDays, -14, 14);
         Assert.True(CountOf(ScheduleOutcome.Merged) > 0 && CountOf(ScheduleOutcome.FiredLate) > 0);
@@ -208,7 +208,7 @@ public sealed class NamedCalendarTests : IDisposable
         Assert.All(_outcomes, static each => Assert.Equal(ScheduleOutcome.SkippedPaused, each.Line.Outcome));
         Assert.Equal(
             [("2027-01-02 09:00", 1), ("2027-01-03 13:00", 2)],
-            _outcomes.Select(each => (Text(LocalOf(each.Line.FirstMs)), each.Line.Count)));
+            _outcomes.Select(each => (Text(LocalOf(each.Line.FirstFireTimeMs)), each.Line.Count)));
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class NamedCalendarTests : IDisposable
         Change(ScheduleChange.Resume);
         RunUntil(Text(LocalOf(_nowMs).AddDays(7)));
         var days = _outcomes.SelectMany(outcome => Enumerable.Range(0, outcome.Line.Count)
-            .Select(day => LocalOf(outcome.Line.FirstMs).Date.AddDays(day))).Order().ToArray();
+            .Select(day => LocalOf(outcome.Line.FirstFireTimeMs).Date.AddDays(day))).Order().ToArray();
         Assert.Equal(days.Select(static (_, day) => new DateTime(2027, 1, 1).AddDays(day)), days);
         Assert.InRange((days[^1] - LocalOf(_nowMs)).TotalDays, -5, 5);
     }
@@ -269,7 +269,7 @@ public sealed class NamedCalendarTests : IDisposable
                 Rules = new SchedulePolicy { Calendar = "c" },
             })));
             cluster.Apply(new PlanOccurrences([.. Unplanned().Select(static needed => new ScheduleStep(
-                needed.Schedule, needed.Revision, needed.AfterMs, null, [new(500, 500, default)], IsLast: true)
+                needed.ScheduleSeq, needed.Revision, needed.PlanAfterMs, null, [new(500, 500, default)], IsLast: true)
             {
                 Job = new NewJob { Id = new byte[1] },
                 Calendar = new CalendarPlan(needed.Calendar!.Revision),
@@ -286,9 +286,9 @@ public sealed class NamedCalendarTests : IDisposable
         }
 
         Assert.Equal(Schedules, Unplanned().Count);
-        Assert.All(Unplanned(), needed => Assert.Empty(cluster.Engine.Schedules.Find(needed.Schedule)!.RecentRuns));
+        Assert.All(Unplanned(), needed => Assert.Empty(cluster.Engine.Schedules.Find(needed.ScheduleSeq)!.RecentRuns));
 
-        IReadOnlyList<PlanningRequest> Unplanned() => cluster.Engine.Planning.ListUnplanned(int.MaxValue);
+        IReadOnlyList<PlanningRequest> Unplanned() => cluster.Engine.SchedulePlanning.ListUnplanned(int.MaxValue);
     }
 
     private static bool IsHoliday(DateTime day) => Holidays.Any(range =>
@@ -303,13 +303,13 @@ public sealed class NamedCalendarTests : IDisposable
     private int CountOf(ScheduleOutcome outcome) =>
         _outcomes.Where(each => each.Line.Outcome == outcome).Sum(static each => each.Line.Count);
 
-    private DateTime LocalOf(long ms) => InBerlin().LocalTimeOf(_epochMs + ms).DateTime;
+    private DateTime LocalOf(long ms) => InBerlin().ToLocalTime(_epochMs + ms).DateTime;
 
-    private long MsOf(string local) => InBerlin().InstantOfLocalMs(
+    private long MsOf(string local) => InBerlin().LocalToUnixMs(
         (long)(DateTime.Parse(local, CultureInfo.InvariantCulture) - DateTime.UnixEpoch).TotalMilliseconds) - _epochMs;
 
     private void PutCalendar(params string[] dates) =>
-        Apply(CalendarCodec.Read("default", new V1.CalendarSpec { Name = "c", Dates = { dates } }));
+        Apply(CalendarCodec.ToPutCommand("default", new V1.CalendarSpec { Name = "c", Dates = { dates } }));
 
     // Without a policy, the schedule has no calendar.
     private void PutSchedule(string cron, V1.NonBusinessDayPolicy? policy, ScheduleMisfire misfire = default)
@@ -327,7 +327,7 @@ public sealed class NamedCalendarTests : IDisposable
                 {
                     Calendar = policy is null ? null : "c",
                     MovesOccurrences = policy > V1.NonBusinessDayPolicy.Skip,
-                    TimesHash = (long)(ContentHash.Hash(times.ToByteArray()) >> 1),
+                    TimesHash = (long)(ContentHash.HashBytes(times.ToByteArray()) >> 1),
                     Misfire = misfire,
                     Overlap = ScheduleOverlap.AllowAll,
                 },
@@ -383,10 +383,10 @@ public sealed class NamedCalendarTests : IDisposable
     // Plans like the leader.
     private void Plan()
     {
-        while (_engine.Engine.Planning.ListUnplanned(1) is [var needed])
+        while (_engine.Engine.SchedulePlanning.ListUnplanned(1) is [var needed])
         {
             var rules = Schedule.Spec.Rules;
-            var times = _calendar.Read(Schedule.Spec.Definition, holidays: needed.Calendar);
+            var times = _calendar.ParseSchedule(Schedule.Spec.Definition, holidays: needed.Calendar);
             var step = (rules.MovesOccurrences
                 ? new MovedOccurrencePlanner(times, rules, _epochMs, _nowMs, needed).Plan()
                 : new OccurrencePlanner(times, rules, _epochMs, _nowMs).Plan(in needed))!.Value;

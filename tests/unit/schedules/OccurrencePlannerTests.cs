@@ -40,7 +40,7 @@ public sealed class OccurrencePlannerTests
     {
         const long OutageMs = 50 * 24 * HourMs;
         var definition = new V1.ScheduleSpec { Name = "a/b", Times = new V1.ScheduleTimes { Every = { "1s" } } };
-        var times = new ScheduleCalendar().Read(definition.ToByteArray());
+        var times = new ScheduleCalendar().ParseSchedule(definition.ToByteArray());
 
         var step = Plan(times, new SchedulePolicy(), NowMs - OutageMs, NowMs);
 
@@ -92,7 +92,7 @@ public sealed class OccurrencePlannerTests
 
         var needed = new PlanningRequest(1, 1, first.Occurrences[^1].FireTimeMs, long.MinValue, 2, IsBackfill: false)
         {
-            MissedDueMs = first.Occurrences[^1].DueMs,
+            LastCatchUpDueMs = first.Occurrences[^1].DueMs,
         };
         var second = new OccurrencePlanner(times, rules, epochUnixMs: 0, NowMs + 5).Plan(in needed)!.Value;
         Assert.Equal(36, second.Occurrences.Length);
@@ -137,7 +137,7 @@ public sealed class OccurrencePlannerTests
             Times = new V1.ScheduleTimes { Cron = { cron } },
             Job = new V1.JobSpec { Queue = "ping/b" },
         };
-        var times = new ScheduleCalendar().Read(definition.ToByteArray());
+        var times = new ScheduleCalendar().ParseSchedule(definition.ToByteArray());
 
         var step = Plan(times, default, NowMs, NowMs);
 
@@ -153,7 +153,7 @@ public sealed class OccurrencePlannerTests
             Name = "a/b",
             Times = new V1.ScheduleTimes { TimeZone = "Europe/Berlin", Cron = { "30 23 * * SAT", "10 0 * * SUN" } },
         };
-        var times = new ScheduleCalendar().Read(definition.ToByteArray());
+        var times = new ScheduleCalendar().ParseSchedule(definition.ToByteArray());
         var toMs = new DateTimeOffset(2025, 12, 31, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
         var planner = new OccurrencePlanner(times, default, 0, toMs);
 
@@ -292,7 +292,7 @@ public sealed class OccurrencePlannerTests
     {
         public List<long> Between(long afterMs, long untilMs) => [.. ms.Where(one => one > afterMs && one <= untilMs)];
 
-        public bool TryNext(long afterMs, out long fireTimeMs)
+        public bool TryGetNext(long afterMs, out long fireTimeMs)
         {
             var place = Array.BinarySearch(ms, afterMs + 1);
             place = place < 0 ? ~place : place;
@@ -300,7 +300,7 @@ public sealed class OccurrencePlannerTests
             return place < ms.Length;
         }
 
-        public bool TryPrevious(long beforeMs, out long fireTimeMs)
+        public bool TryGetPrevious(long beforeMs, out long fireTimeMs)
         {
             var place = Array.BinarySearch(ms, beforeMs);
             place = (place < 0 ? ~place : place) - 1;
@@ -308,8 +308,8 @@ public sealed class OccurrencePlannerTests
             return place >= 0;
         }
 
-        public int DayOf(long ms) => (int)(ms / DayMs);
+        public int GetLocalDay(long ms) => (int)(ms / DayMs);
 
-        public long EndOfDay(int day) => (day + 1) * DayMs;
+        public long GetEndOfDayMs(int day) => (day + 1) * DayMs;
     }
 }

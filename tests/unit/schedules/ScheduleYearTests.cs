@@ -40,8 +40,8 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
         Apply(engine, 0, new Genesis(Start.ToUnixTimeMilliseconds(), default, Guid.Empty, 1));
         var put = Apply(engine, 0, new PutSchedules(
             JobEngine.DefaultNamespace, ["q"], [.. samples.Index().Select(NewSchedule)]));
-        var leader = new Planner(engine, samples, [.. put.Items.Select(static schedule => schedule.Seq)]);
-        for (var nextMs = 0L; nextMs <= untilMs; nextMs = Math.Max(engine.Due.NextMs, engine.Clock.NowMs))
+        var leader = new Planner(engine, samples, [.. put.Items.Select(static schedule => schedule.RunSeq)]);
+        for (var nextMs = 0L; nextMs <= untilMs; nextMs = Math.Max(engine.DueRuns.NextDueMs, engine.Clock.NowMs))
         {
             Apply(engine, nextMs, new AdvanceTime(nextMs));
             leader.Refill();
@@ -52,14 +52,14 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
         var jobs = new JobRecord[store.JobsCount];
         store.ReadJobs([.. Enumerable.Range(1, jobs.Length).Select(static seq => (long)seq)], jobs);
         var fireTime = jobs.Where(static job => job.Occurrence is not null).ToLookup(
-            static job => job.Occurrence!.Schedule, static job => job.Occurrence!.FireTimeMs);
+            static job => job.Occurrence!.ScheduleId, static job => job.Occurrence!.FireTimeMs);
         var occurrences = 0;
         foreach (var (number, sample) in samples.Index())
         {
-            var view = engine.Schedules.Find(put.Items[number].Seq)!;
+            var view = engine.Schedules.Find(put.Items[number].RunSeq)!;
             var found = fireTime[view.Seq].Where(ms => ms <= untilMs).ToList();
             Assert.Equal(sample.Occurrences, found);
-            Assert.Equal(found.Count, view.Totals.Sum());
+            Assert.Equal(found.Count, view.CountsByOutcome.Sum());
             occurrences += found.Count;
         }
 
@@ -115,7 +115,7 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
     private static Result Apply(JobEngine engine, long clockMs, Command command)
     {
         var results = new Result[1];
-        engine.Apply(new EntryHeader(engine.LastIndex + 1, 1, clockMs, 1), [command], results, new Effects());
+        engine.Apply(new EntryHeader(engine.LastAppliedIndex + 1, 1, clockMs, 1), [command], results, new Effects());
         return results[0];
     }
 
@@ -128,7 +128,7 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
 
         public void Refill()
         {
-            while (engine.Planning.ListUnplanned(TogetherMax) is { Count: > 0 } needed)
+            while (engine.SchedulePlanning.ListUnplanned(TogetherMax) is { Count: > 0 } needed)
             {
                 Apply(engine, engine.Clock.NowMs, new PlanOccurrences([.. needed.Select(Step)]));
             }
@@ -136,8 +136,8 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
 
         private ScheduleStep Step(PlanningRequest needed)
         {
-            var number = schedules.BinarySearch(needed.Schedule);
-            var times = _calendar.Read(DefinitionOf(samples[number]));
+            var number = schedules.BinarySearch(needed.ScheduleSeq);
+            var times = _calendar.ParseSchedule(DefinitionOf(samples[number]));
             return new OccurrencePlanner(times, default, engine.EpochUnixMs, engine.Clock.NowMs)
                 .Plan(in needed)!.Value with
             {

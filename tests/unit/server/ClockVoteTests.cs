@@ -45,12 +45,12 @@ public sealed class ClockVoteTests
 
     [Theory, MemberData(nameof(Votes))]
     public void The_clocks_of_a_majority_within_one_second_decide(double?[] clocks, double? right) =>
-        Assert.Equal(Ticks(right), ClockVote.Decide([.. clocks.Select(Ticks)]));
+        Assert.Equal(Ticks(right), ClockVote.FindMajorityOffset([.. clocks.Select(Ticks)]));
 
     [Theory, MemberData(nameof(Starts))]
     public void After_the_whole_cluster_was_down_time_is_never_ahead_of_a_majority(
         double?[] clocks, double? log, double? time) =>
-        Assert.Equal(Ticks(time), InitialClusterTime.Decide([.. clocks.Select(Ticks)], Ticks(log)));
+        Assert.Equal(Ticks(time), InitialClusterTime.ChooseOffset([.. clocks.Select(Ticks)], Ticks(log)));
 
     private static long? Ticks(double? seconds) => (long?)(seconds * TimeSpan.TicksPerSecond);
 }

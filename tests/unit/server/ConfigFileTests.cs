@@ -97,7 +97,7 @@ public sealed class ConfigFileTests : IDisposable
     public void A_new_level_applies_to_existing_loggers(string category)
     {
         var raw = ScheddArguments.Read(["--data-dir", Data], new Hashtable());
-        using var log = new NodeLog(new SettingsValidator(raw).Check()!);
+        using var log = new NodeLog(new SettingsValidator(raw).Validate()!);
         var logger = log.Loggers.CreateLogger(category);
         Assert.False(logger.IsEnabled(LogLevel.Debug));
 
@@ -124,7 +124,7 @@ public sealed class ConfigFileTests : IDisposable
     private void Change(ConfigFileMonitor monitor, string json)
     {
         File.WriteAllText(Config, json);
-        monitor.Check();
-        monitor.Check();
+        monitor.CheckForChanges();
+        monitor.CheckForChanges();
     }
 }

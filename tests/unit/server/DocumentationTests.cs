@@ -13,10 +13,10 @@ public sealed class DocumentationTests
 
         Assert.All(SettingKeys.All, key =>
         {
-            Assert.Contains($"  --{key.Name} {(key.IsSwitch ? "" : $"<{key.Value}>")}", help, StringComparison.Ordinal);
-            Assert.Contains($"({key.Variable})", help, StringComparison.Ordinal);
+            Assert.Contains($"  --{key.Name} {(key.IsSwitch ? "" : $"<{key.ValuePlaceholder}>")}", help, StringComparison.Ordinal);
+            Assert.Contains($"({key.EnvironmentVariable})", help, StringComparison.Ordinal);
             Assert.Contains(
-                key.Default is null ? key.Meaning : $"{key.Meaning} Default {key.Default}.", help,
+                key.Default is null ? key.Description : $"{key.Description} Default {key.Default}.", help,
                 StringComparison.Ordinal);
         });
     }

@@ -13,16 +13,16 @@ public sealed class InternalErrorAlertTests
     {
         var time = new FakeTimeProvider();
         var alerts = new NodeAlerts("n1", time, NullLogger.Instance);
-        alerts.InternalErrors.Report("GetJob");
+        alerts.InternalErrorTracker.ReportFailure("GetJob");
         time.Advance(TimeSpan.FromMinutes(10));
-        alerts.InternalErrors.Report("metrics");
+        alerts.InternalErrorTracker.ReportFailure("metrics");
 
         time.Advance(TimeSpan.FromMinutes(14));
-        alerts.InternalErrors.ResolveIfQuiet();
-        MessageAssert.Mentions(Assert.Single(alerts.All).Message, "GetJob|metrics");
+        alerts.InternalErrorTracker.ResolveIfNoRecentFailure();
+        MessageAssert.Mentions(Assert.Single(alerts.FiringAlerts).Message, "GetJob|metrics");
 
         time.Advance(TimeSpan.FromMinutes(1));
-        alerts.InternalErrors.ResolveIfQuiet();
-        Assert.Empty(alerts.All);
+        alerts.InternalErrorTracker.ResolveIfNoRecentFailure();
+        Assert.Empty(alerts.FiringAlerts);
     }
 }

@@ -15,7 +15,7 @@ public sealed class MemberAddressTests
     {
         var time = new ImmediateTimeProvider();
 
-        Assert.Null(await MemberAddress.FindEndPointAsync(
+        Assert.Null(await MemberAddress.ResolveEndPointAsync(
             "slow.example:7071", static (_, _) => new TaskCompletionSource<IPAddress[]>().Task, time, Token));
         Assert.Equal(TimeSpan.FromSeconds(5), Assert.Single(time.Waits));
     }
@@ -29,7 +29,7 @@ public sealed class MemberAddressTests
     [InlineData("n1.example:0", null)]
     public async Task Host_names_are_resolved_to_addresses(string text, string? expected) => Assert.Equal(
         expected,
-        (await MemberAddress.FindEndPointAsync(
+        (await MemberAddress.ResolveEndPointAsync(
             text, static (_, _) => Task.FromResult<IPAddress[]>([IPAddress.IPv6Loopback, IPAddress.Parse("10.0.0.1")]),
             TimeProvider.System, Token))?.ToString());
 }

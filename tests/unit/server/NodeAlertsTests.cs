@@ -15,32 +15,32 @@ public sealed class NodeAlertsTests
     [Fact]
     public void An_alert_keeps_its_start_time_when_its_message_changes_and_resolves_on_null()
     {
-        _alerts.Set(NodeAlerts.DiskLow, "first");
-        var since = Assert.Single(_alerts.All).Since;
-        _alerts.Set(NodeAlerts.DiskLow, "second");
-        _alerts.Set(NodeAlerts.ClockSkew, "other");
+        _alerts.RaiseOrResolve(NodeAlerts.DiskLow, "first");
+        var since = Assert.Single(_alerts.FiringAlerts).Since;
+        _alerts.RaiseOrResolve(NodeAlerts.DiskLow, "second");
+        _alerts.RaiseOrResolve(NodeAlerts.ClockSkew, "other");
 
-        Assert.Equal(["CLOCK_SKEW", "DISK_LOW"], _alerts.All.Select(alert => alert.Kind));
-        Assert.Equal(("second", since), (_alerts.All.Last().Message, _alerts.All.Last().Since));
+        Assert.Equal(["CLOCK_SKEW", "DISK_LOW"], _alerts.FiringAlerts.Select(alert => alert.Kind));
+        Assert.Equal(("second", since), (_alerts.FiringAlerts.Last().Message, _alerts.FiringAlerts.Last().Since));
 
-        _alerts.Set(NodeAlerts.DiskLow, null);
-        _alerts.End(NodeAlerts.ClockSkew);
-        _alerts.End(NodeAlerts.ClockSkew);
-        Assert.Empty(_alerts.All);
+        _alerts.RaiseOrResolve(NodeAlerts.DiskLow, null);
+        _alerts.Resolve(NodeAlerts.ClockSkew);
+        _alerts.Resolve(NodeAlerts.ClockSkew);
+        Assert.Empty(_alerts.FiringAlerts);
     }
 
     [Fact]
     public void Submits_are_rejected_while_any_alert_has_a_rejection()
     {
-        Assert.Null(_alerts.Rejection);
-        _alerts.Set(NodeAlerts.ClockSkew, "no more than that");
-        Assert.Null(_alerts.Rejection);
-        _alerts.Set(NodeAlerts.DiskLow, "full", ApiErrors.DiskFull("n1"));
-        _alerts.Set(NodeAlerts.LogFull, "long", ApiErrors.LogFull("n1"));
-        Assert.NotNull(_alerts.Rejection);
-        _alerts.End(NodeAlerts.LogFull);
-        Assert.Equal("DISK_FULL", ApiErrors.NameOf(_alerts.Rejection!.Reason));
-        _alerts.Set(NodeAlerts.DiskLow, "almost full");
-        Assert.Null(_alerts.Rejection);
+        Assert.Null(_alerts.SubmitRejection);
+        _alerts.RaiseOrResolve(NodeAlerts.ClockSkew, "no more than that");
+        Assert.Null(_alerts.SubmitRejection);
+        _alerts.RaiseOrResolve(NodeAlerts.DiskLow, "full", ApiErrors.DiskFull("n1"));
+        _alerts.RaiseOrResolve(NodeAlerts.LogFull, "long", ApiErrors.LogFull("n1"));
+        Assert.NotNull(_alerts.SubmitRejection);
+        _alerts.Resolve(NodeAlerts.LogFull);
+        Assert.Equal("DISK_FULL", ApiErrors.GetReasonName(_alerts.SubmitRejection!.Reason));
+        _alerts.RaiseOrResolve(NodeAlerts.DiskLow, "almost full");
+        Assert.Null(_alerts.SubmitRejection);
     }
 }

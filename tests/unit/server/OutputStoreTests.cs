@@ -84,7 +84,7 @@ public sealed class OutputStoreTests : IDisposable
         await AppendAsync(store, Token, 10, 10);
         await AppendAsync(store, Token + 1, 0, 10);
 
-        Assert.Equal(["2031-07-02", "2031-07-01"], store.Days.All.Select(static day => Path.GetFileName(day.Path)));
+        Assert.Equal(["2031-07-02", "2031-07-01"], store.DayDirectories.All.Select(static day => Path.GetFileName(day.Path)));
         Assert.Equal(20, (await ReadAsync(store)).Length);
     }
 
@@ -108,7 +108,7 @@ public sealed class OutputStoreTests : IDisposable
             for (var i = 1; i <= 4; i++)
             {
                 await AppendAsync(store, (day * 10) + i, 0, 4_000);
-                var file = Path.Combine(store.Days.All[0].Path, $"{(day * 10) + i}");
+                var file = Path.Combine(store.DayDirectories.All[0].Path, $"{(day * 10) + i}");
                 File.SetLastWriteTimeUtc(file, _time.GetUtcNow().UtcDateTime.AddMinutes(i));
             }
 
@@ -117,16 +117,16 @@ public sealed class OutputStoreTests : IDisposable
 
         using var host = new EngineHost(new InMemoryJobStore());
         var budget = new OutputBudget(
-            store.Days, host, bytesMax: 3 * 4_096, () => _isDiskLow, NullLogger<OutputBudget>.Instance);
-        budget.Look();
+            store.DayDirectories, host, bytesMax: 3 * 4_096, () => _isDiskLow, NullLogger<OutputBudget>.Instance);
+        budget.DeleteOldOutput();
 
-        var last = Assert.Single(store.Days.All);
+        var last = Assert.Single(store.DayDirectories.All);
         Assert.Equal("2031-07-03", Path.GetFileName(last.Path));
         Assert.Equal(["23", "24"], Directory.GetFiles(last.Path).Select(static path => Path.GetFileName(path)).Order());
-        Assert.Equal(2 * 4_096, last.Bytes);
+        Assert.Equal(2 * 4_096, last.UsedBytes);
 
         _isDiskLow = true;
-        budget.Look();
+        budget.DeleteOldOutput();
         Assert.Empty(Directory.GetFiles(last.Path));
     }
 

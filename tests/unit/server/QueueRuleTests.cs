@@ -27,7 +27,7 @@ public sealed class QueueRuleTests
 
     [Theory, MemberData(nameof(Rejected))]
     public void A_malformed_limit_is_reported(string field, WireLimits limits) =>
-        Assert.Contains(field, PolicyValidator.QueueLimits("limits", limits)!.Fields.Select(static each => each.Path));
+        Assert.Contains(field, PolicyValidator.ValidateQueueLimits("limits", limits)!.FieldViolations.Select(static each => each.Path));
 
     [Fact]
     public void Limits_round_trip()
@@ -39,36 +39,36 @@ public sealed class QueueRuleTests
             Rate = new WireRate { Count = 10, Period = Days(1), Burst = 3 },
         };
 
-        Assert.Null(PolicyValidator.QueueLimits("limits", limits));
-        Assert.Equal(limits, PolicyMapper.ToMessage(PolicyMapper.LimitsOf(limits)));
-        Assert.Null(PolicyMapper.ToMessage(PolicyMapper.LimitsOf(null)));
+        Assert.Null(PolicyValidator.ValidateQueueLimits("limits", limits));
+        Assert.Equal(limits, PolicyMapper.ToMessage(PolicyMapper.ToQueueLimits(limits)));
+        Assert.Null(PolicyMapper.ToMessage(PolicyMapper.ToQueueLimits(null)));
     }
 
     [Fact]
     public void By_default_a_rate_is_per_second_with_a_burst_of_one() =>
-        Assert.Equal(new Sched.Engine.Rate(10, 1_000, 1), PolicyMapper.RateOf(new WireRate { Count = 10 }));
+        Assert.Equal(new Sched.Engine.Rate(10, 1_000, 1), PolicyMapper.ToEngineRate(new WireRate { Count = 10 }));
 
     [Fact]
     public void A_policy_with_only_a_number_of_attempts_has_the_default_backoffs()
     {
-        var rule = PolicyMapper.PolicyOf(new RetryPolicy { MaxAttempts = 12 });
+        var rule = PolicyMapper.ToRunPolicy(new RetryPolicy { MaxAttempts = 12 });
 
         Assert.Equal(new RunPolicy(12, 0, 0), rule);
-        Assert.Equal(new TimeSpan(21, 52, 40), TimeSpan.FromMilliseconds(PolicyMapper.TriedMs(rule)));
-        Assert.Equal(new RetryPolicy { MaxAttempts = 12 }, PolicyMapper.ToRetry(rule));
-        Assert.Null(PolicyMapper.ToRetry(RunPolicy.Unset));
+        Assert.Equal(new TimeSpan(21, 52, 40), TimeSpan.FromMilliseconds(PolicyMapper.ComputeRetryWindowMs(rule)));
+        Assert.Equal(new RetryPolicy { MaxAttempts = 12 }, PolicyMapper.ToRetryMessage(rule));
+        Assert.Null(PolicyMapper.ToRetryMessage(RunPolicy.Unset));
     }
 
     [Fact]
     public void A_job_can_disable_its_queues_run_timeout()
     {
-        var queue = RunPolicy.Unset with { RunTimeoutMs = PolicyMapper.RunTimeoutOf(Days(1)) };
+        var queue = RunPolicy.Unset with { RunTimeoutMs = PolicyMapper.ToRunTimeoutMs(Days(1)) };
         var noLimit = Duration.FromTimeSpan(Timeout.InfiniteTimeSpan);
-        var job = RunPolicy.Unset with { RunTimeoutMs = PolicyMapper.RunTimeoutOf(noLimit) };
+        var job = RunPolicy.Unset with { RunTimeoutMs = PolicyMapper.ToRunTimeoutMs(noLimit) };
 
-        Assert.Null(PolicyValidator.RunTimeout("run_timeout", noLimit));
-        Assert.Equal(Days(1), PolicyMapper.ToRunTimeout(RunPolicy.Unset.WithDefaults(queue).RunTimeoutMs));
-        Assert.Equal(noLimit, PolicyMapper.ToRunTimeout(job.WithDefaults(queue).RunTimeoutMs));
+        Assert.Null(PolicyValidator.ValidateRunTimeout("run_timeout", noLimit));
+        Assert.Equal(Days(1), PolicyMapper.ToRunTimeoutDuration(RunPolicy.Unset.WithQueueDefaults(queue).RunTimeoutMs));
+        Assert.Equal(noLimit, PolicyMapper.ToRunTimeoutDuration(job.WithQueueDefaults(queue).RunTimeoutMs));
     }
 
     private static Duration Days(int days) => Duration.FromTimeSpan(TimeSpan.FromDays(days));

@@ -28,10 +28,10 @@ public sealed class RestartMonitorTests : IDisposable
         Assert.True(IsRaised);
 
         var monitor = Start();
-        monitor.Check();
+        monitor.ResolveAlertIfStable();
         Assert.True(IsRaised);
         _time.Advance(TimeSpan.FromMinutes(30));
-        monitor.Check();
+        monitor.ResolveAlertIfStable();
         Assert.False(IsRaised);
     }
 

@@ -41,7 +41,7 @@ public sealed class ScheddCommandTests
     [InlineData("restore f --data-dir d", false)]
     [InlineData("setup", false)]
     public void Only_development_commands_are_portable(string line, bool isPortable) =>
-        Assert.Equal(isPortable, ScheddCommand.IsPortable(ScheddArguments.Parse(line.Split(' '))));
+        Assert.Equal(isPortable, ScheddCommand.IsSupportedOnAllPlatforms(ScheddArguments.Parse(line.Split(' '))));
 
     [Fact]
     public void A_response_file_is_not_read()
@@ -98,22 +98,22 @@ public sealed class ScheddCommandTests
     public async Task Options_may_come_in_any_order(string line) => Assert.Equal(1, (await RunAsync(line)).Code);
 
     [Theory]
-    [InlineData("--name setup", SettingKeys.Name, "setup")]
-    [InlineData("--name a --name=b", SettingKeys.Name, "b")]
-    [InlineData("--socket= --bootstrap", SettingKeys.Socket, "")]
-    [InlineData("--api [::1]:7070", SettingKeys.Api, "[::1]:7070")]
-    [InlineData("--data-dir @d", SettingKeys.Data, "@d")]
+    [InlineData("--name setup", SettingKeys.NodeName, "setup")]
+    [InlineData("--name a --name=b", SettingKeys.NodeName, "b")]
+    [InlineData("--socket= --bootstrap", SettingKeys.AdminSocketPath, "")]
+    [InlineData("--api [::1]:7070", SettingKeys.ApiListener, "[::1]:7070")]
+    [InlineData("--data-dir @d", SettingKeys.DataDir, "@d")]
     [InlineData("--bootstrap=false", SettingKeys.Bootstrap, "false")]
     [InlineData("--bootstrap --bootstrap", SettingKeys.Bootstrap, "true")]
     [InlineData("--bootstrap=false --bootstrap", SettingKeys.Bootstrap, "true")]
-    [InlineData("--no-auth=true --no-auth=false", SettingKeys.NoTokens, "false")]
+    [InlineData("--no-auth=true --no-auth=false", SettingKeys.NoAuth, "false")]
     [InlineData("--bootstrap=True", SettingKeys.Bootstrap, "true")]
     public void A_setting_has_the_last_value_given(string line, string name, string value)
     {
         var raw = ScheddArguments.Read(line.Split(' '), new Hashtable());
 
         Assert.Empty(raw.Errors);
-        Assert.Equal(value, raw.Get(name));
+        Assert.Equal(value, raw.GetValue(name));
     }
 
     [Theory]

@@ -32,7 +32,7 @@ public sealed class SettingsTests
         Assert.Empty(faults);
         var member = Assert.Single(settings!.Members);
         Assert.Equal("n1", member.Name);
-        Assert.Equal(settings.Raft, member.Raft);
+        Assert.Equal(settings.RaftEndPoint, member.RaftEndPoint);
         Assert.False(settings.Bootstrap);
     }
 
@@ -42,7 +42,7 @@ public sealed class SettingsTests
         var settings = Check(Good, out var faults, ("SCHED_TLS_SAN", "sched.shop.svc, *.example.org,10.0.0.9"));
 
         Assert.Empty(faults);
-        Assert.Equal(["sched.shop.svc", "*.example.org", "10.0.0.9"], settings!.CertificateNames);
+        Assert.Equal(["sched.shop.svc", "*.example.org", "10.0.0.9"], settings!.ExtraCertificateNames);
     }
 
     [Theory]
@@ -71,7 +71,7 @@ public sealed class SettingsTests
 
         Assert.Empty(faults);
         var member = Assert.Single(settings!.Members);
-        Assert.Equal(("n1", "127.0.0.1:7071", "127.0.0.1:7072"), (member.Name, $"{member.Raft}", $"{member.Peer}"));
+        Assert.Equal(("n1", "127.0.0.1:7071", "127.0.0.1:7072"), (member.Name, $"{member.RaftEndPoint}", $"{member.PeerEndPoint}"));
         Assert.True(settings.Bootstrap);
         Assert.False(Check(["--data-dir", "data"], out _)!.Bootstrap);
     }
@@ -94,7 +94,7 @@ public sealed class SettingsTests
 
         Assert.Empty(faults);
         Assert.Equal(["n1", "n2", "n3"], settings!.Members.Select(member => member.Name));
-        Assert.Equal(IPEndPoint.Parse("127.0.0.1:7092"), settings.Members[2].Peer);
+        Assert.Equal(IPEndPoint.Parse("127.0.0.1:7092"), settings.Members[2].PeerEndPoint);
         Assert.True(settings.Bootstrap);
     }
 
@@ -125,7 +125,7 @@ public sealed class SettingsTests
         var settings = Check(
             [.. Good, "--cluster-name", "blue"], out _, ("SCHED_CLUSTER_NAME", "green"), ("SCHED_LOG_LEVEL", "debug"));
 
-        Assert.Equal("blue", settings!.Cluster);
+        Assert.Equal("blue", settings!.ClusterName);
         Assert.Equal(Microsoft.Extensions.Logging.LogLevel.Debug, settings.LogLevel);
     }
 
@@ -151,7 +151,7 @@ public sealed class SettingsTests
             [.. Good, "--no-auth"], out var faults, ("SCHED_MEMBER", $"n1=127.0.0.1:7071:7072,{member}"));
 
         Assert.Equal(isGood, faults.Count == 0);
-        Assert.NotEqual(true, settings?.Members[1].IsKnown);
+        Assert.NotEqual(true, settings?.Members[1].IsResolved);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class SettingsTests
             var settings = Check(["--config", file], out var faults, ("SCHED_CLUSTER_NAME", "blue"));
 
             Assert.Empty(faults);
-            Assert.Equal("blue", settings!.Cluster);
+            Assert.Equal("blue", settings!.ClusterName);
             Assert.Equal(2, settings.Members.Count);
             Assert.True(settings.Bootstrap);
             Assert.Equal(5000, settings.ExpectedJobs);
@@ -197,14 +197,14 @@ public sealed class SettingsTests
     {
         string[] open = [.. Good, "--api", "0.0.0.0:7070"];
 
-        Assert.False(Check(Good, out _)!.MakesCertificate);
-        Assert.True(Check(open, out _)!.MakesCertificate);
+        Assert.False(Check(Good, out _)!.IssuesOwnCertificate);
+        Assert.True(Check(open, out _)!.IssuesOwnCertificate);
         Assert.Null(Check([.. open, "--insecure-listen-beyond-loopback"], out _)!.ApiCertificate);
     }
 
     [Fact]
     public void A_certificate_name_enables_TLS_on_loopback() =>
-        Assert.True(Check([.. Good, "--tls-san", "sched.example.org"], out _)!.MakesCertificate);
+        Assert.True(Check([.. Good, "--tls-san", "sched.example.org"], out _)!.IssuesOwnCertificate);
 
     [Fact]
     public void The_listen_address_may_differ_from_the_member_address()
@@ -215,7 +215,7 @@ public sealed class SettingsTests
 
         var settings = Check([.. Good, "--raft", "127.0.0.9:7071", .. Members], out faults);
         Assert.Empty(faults);
-        Assert.Equal(("127.0.0.1:7071", "127.0.0.9:7071"), ($"{settings!.Raft}", $"{settings.RaftListener}"));
+        Assert.Equal(("127.0.0.1:7071", "127.0.0.9:7071"), ($"{settings!.RaftEndPoint}", $"{settings.RaftListenEndPoint}"));
     }
 
     [Fact]
@@ -296,7 +296,7 @@ public sealed class SettingsTests
         var settings = Check(["--name", "n2", "--data-dir", "data", .. Members], out var faults);
 
         Assert.Empty(faults);
-        Assert.Equal((settings!.Members[1].Raft, settings.Members[1].Peer), (settings.RaftListener, settings.Peer));
+        Assert.Equal((settings!.Members[1].RaftEndPoint, settings.Members[1].PeerEndPoint), (settings.RaftListenEndPoint, settings.PeerEndPoint));
     }
 
     [Fact]
@@ -304,7 +304,7 @@ public sealed class SettingsTests
     {
         var settings = Check(Good, out var faults);
         Assert.Empty(faults);
-        Assert.Equal(new CheckpointBounds(), settings!.Checkpoints);
+        Assert.Equal(new CheckpointBounds(), settings!.CheckpointBounds);
         Assert.Equal(new LogBounds(), settings.LogBounds);
 
         settings = Check(
@@ -315,7 +315,7 @@ public sealed class SettingsTests
             ],
             out faults);
         Assert.Empty(faults);
-        Assert.Equal(new CheckpointBounds(50, TimeSpan.Zero), settings!.Checkpoints);
+        Assert.Equal(new CheckpointBounds(50, TimeSpan.Zero), settings!.CheckpointBounds);
         Assert.Equal(new LogBounds(90, 101), settings.LogBounds);
 
         Check([.. Good, "--log-lag-alert-entries", "800000"], out faults);
@@ -366,7 +366,7 @@ public sealed class SettingsTests
         Golden.Check(Assert.Single(faults), "--secret-file");
 
         // A node that starts alone generates a secret in its directory.
-        Assert.True(Check([.. Good, .. beyond], out faults)!.NodeKeys.IsOwn);
+        Assert.True(Check([.. Good, .. beyond], out faults)!.NodeKeys.IsSecretGenerated);
         Assert.Empty(faults);
     }
 
@@ -414,16 +414,16 @@ public sealed class SettingsTests
         Golden.Check(Assert.Single(raw.Errors), "--raft");
 
         raw = ScheddArguments.Read(["--dev", "--api", "127.0.0.1:7170"], new Hashtable());
-        Assert.Equal(7170, DevSettings.ReadApi(raw)?.Port);
+        Assert.Equal(7170, DevSettings.ReadApiEndPoint(raw)?.Port);
         Assert.Empty(raw.Errors);
 
         raw = ScheddArguments.Read(["--dev", "--api", "0.0.0.0:7170"], new Hashtable());
-        Assert.Null(DevSettings.ReadApi(raw));
+        Assert.Null(DevSettings.ReadApiEndPoint(raw));
         MessageAssert.Mentions(Assert.Single(raw.Errors), "127.0.0.1:PORT");
         Assert.Empty(ScheddArguments.Read(["--dev"], new Hashtable { ["SCHED_NAME"] = "n1" }).Errors);
 
         raw = ScheddArguments.Read(["--dev", "--data-dir", "here", "--exit-on-stdin-close"], new Hashtable());
-        Assert.Equal(("here", true), (raw.DevData, raw.IsChild));
+        Assert.Equal(("here", true), (raw.DevDataDirectory, raw.ExitsWithParent));
         Assert.Empty(raw.Errors);
     }
 
@@ -437,7 +437,7 @@ public sealed class SettingsTests
         }
 
         var raw = ScheddArguments.Read(arguments, environment);
-        var settings = new SettingsValidator(raw).Check();
+        var settings = new SettingsValidator(raw).Validate();
         faults = raw.Errors;
         return settings;
     }

@@ -36,9 +36,9 @@ public sealed class SetupTests : IDisposable
     {
         Assert.Equal(0, (await RunAsync([.. Files, "--address", "127.0.0.1"])).Code);
         string[] join = member is null ? [] : ["--join", member];
-        var options = SetupOptions.Read(ScheddArguments.Parse(["setup", .. Files, "--name", "n7", .. join]));
+        var options = SetupOptions.FromArguments(ScheddArguments.Parse(["setup", .. Files, "--name", "n7", .. join]));
         await File.WriteAllTextAsync(
-            Config, SetupSettingsWriter.Of(options, IPAddress.Parse("10.0.0.7")),
+            Config, SetupSettingsWriter.CreateConfigJson(options, IPAddress.Parse("10.0.0.7")),
             TestContext.Current.CancellationToken);
 
         // Restrict the secret file to its owner, as schedd does for the files it creates.
@@ -48,13 +48,13 @@ public sealed class SetupTests : IDisposable
         }
 
         var raw = ScheddArguments.Read(["--config", Config], new Hashtable());
-        var settings = new SettingsValidator(raw).Check();
+        var settings = new SettingsValidator(raw).Validate();
 
         Assert.Empty(raw.Errors);
-        Assert.Equal(("n7", "10.0.0.7:7070", Data), (settings!.Name, $"{settings.Api}", settings.DataDirectory));
-        Assert.Equal(("10.0.0.7:7071", "10.0.0.7:7072"), ($"{settings.Own.Raft}", $"{settings.Own.Peer}"));
-        Assert.True(settings is { MakesCertificate: true, NeedsTokens: true, NodeKeys.AreNamed: true });
-        Assert.Equal((false, asked), (settings.Bootstrap, settings.Join));
+        Assert.Equal(("n7", "10.0.0.7:7070", Data), (settings!.Name, $"{settings.ApiEndPoint}", settings.DataDirectory));
+        Assert.Equal(("10.0.0.7:7071", "10.0.0.7:7072"), ($"{settings.LocalAddress.RaftEndPoint}", $"{settings.LocalAddress.PeerEndPoint}"));
+        Assert.True(settings is { IssuesOwnCertificate: true, RequiresApiTokens: true, NodeKeys.IsConfigured: true });
+        Assert.Equal((false, asked), (settings.Bootstrap, settings.JoinAddress));
     }
 
     [Fact]
@@ -72,15 +72,15 @@ public sealed class SetupTests : IDisposable
 
         MessageAssert.Mentions(output, $"--join 127.0.0.1 {string.Join(' ', ports)}");
         var settings = new SettingsValidator(ScheddArguments.Read(["--config", Config], new Hashtable()));
-        Assert.Equal((8070, 8071, 8072, 8073), PortsOf(settings.Check()!));
+        Assert.Equal((8070, 8071, 8072, 8073), PortsOf(settings.Validate()!));
         string[] join = ["setup", .. Files, "--join", "10.0.0.1"];
-        Assert.Equal("10.0.0.1:8072", SetupOptions.Read(ScheddArguments.Parse([.. join, .. ports])).JoinPeer);
+        Assert.Equal("10.0.0.1:8072", SetupOptions.FromArguments(ScheddArguments.Parse([.. join, .. ports])).JoinPeerAddress);
         Assert.Equal(
             "10.0.0.1:8072",
-            RejoinSetup.WithConfiguredPeerPort(SetupOptions.Read(ScheddArguments.Parse(join))).JoinPeer);
+            RejoinSetup.WithConfiguredPeerPort(SetupOptions.FromArguments(ScheddArguments.Parse(join))).JoinPeerAddress);
 
         static (int, int, int, int) PortsOf(NodeSettings node) =>
-            (node.Api.Port, node.Raft.Port, node.Peer.Port, node.Http.Port);
+            (node.ApiEndPoint.Port, node.RaftEndPoint.Port, node.PeerEndPoint.Port, node.HttpEndPoint.Port);
     }
 
     [Fact]
@@ -149,14 +149,14 @@ public sealed class SetupTests : IDisposable
     {
         IPAddress[] two = [IPAddress.Parse("10.0.0.1"), IPAddress.Parse("172.17.0.1")];
 
-        Assert.Equal(two[0], LocalAddress.Choose(two[..1], NewTerminal("")));
-        Assert.Equal(two[1], LocalAddress.Choose(two, NewTerminal("172.17.0.1\n") with { HasPerson = true }));
+        Assert.Equal(two[0], LocalAddress.ChooseOrPrompt(two[..1], NewTerminal("")));
+        Assert.Equal(two[1], LocalAddress.ChooseOrPrompt(two, NewTerminal("172.17.0.1\n") with { IsInteractive = true }));
         Assert.Contains("--address ADDRESS", ErrorOf([], hasPerson: true), StringComparison.Ordinal);
         Assert.Contains("10.0.0.1, 172.17.0.1", ErrorOf(two, hasPerson: false), StringComparison.Ordinal);
         Golden.Check(ErrorOf(two, hasPerson: true));
 
         static string ErrorOf(IPAddress[] found, bool hasPerson) => Assert.Throws<InvalidDataException>(
-            () => LocalAddress.Choose(found, NewTerminal("10.0.0.9\n") with { HasPerson = hasPerson })).Message;
+            () => LocalAddress.ChooseOrPrompt(found, NewTerminal("10.0.0.9\n") with { IsInteractive = hasPerson })).Message;
     }
 
     private static Terminal NewTerminal(string input) => new()

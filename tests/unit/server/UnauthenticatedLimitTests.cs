@@ -15,13 +15,13 @@ public sealed class UnauthenticatedLimitTests
     {
         var shares = new PerClientQuota(8);
 
-        Assert.True(shares.TryTake("a", 2));
-        Assert.False(shares.TryTake("a", 1));
-        Assert.All("bcd", client => Assert.True(shares.TryTake($"{client}", 2)));
-        Assert.False(shares.TryTake("e", 1));
+        Assert.True(shares.TryAcquire("a", 2));
+        Assert.False(shares.TryAcquire("a", 1));
+        Assert.All("bcd", client => Assert.True(shares.TryAcquire($"{client}", 2)));
+        Assert.False(shares.TryAcquire("e", 1));
 
-        shares.Return("a", 2);
-        Assert.True(shares.TryTake("e", 1));
+        shares.Release("a", 2);
+        Assert.True(shares.TryAcquire("e", 1));
     }
 
     [Fact]
@@ -32,13 +32,13 @@ public sealed class UnauthenticatedLimitTests
         var asked = 0;
         for (var i = 0; i < 6_100; i++)
         {
-            asked += rejected.MayAsk("10.0.0.5") ? 1 : 0;
-            rejected.Count("10.0.0.5");
+            asked += rejected.IsBelowFailureLimit("10.0.0.5") ? 1 : 0;
+            rejected.RecordFailure("10.0.0.5");
             time.Advance(TimeSpan.FromMilliseconds(10));
         }
 
         Assert.Equal(2, log.Events.Count(static e => e.Is(LogLevel.Warning, "Rejected", "Address=10.0.0.5")));
         Assert.InRange(asked, 60, 130);
-        Assert.True(rejected.MayAsk("10.0.0.6"));
+        Assert.True(rejected.IsBelowFailureLimit("10.0.0.6"));
     }
 }

@@ -32,15 +32,15 @@ internal static class AlertLayouts
     private static Alert SerializeAlert(ref LayoutFields fields, Alert alert) => alert with
     {
         Key = SerializeKey(ref fields, alert.Key),
-        SinceMs = fields.SerializeVarint(alert.SinceMs),
+        FiringSinceMs = fields.SerializeVarint(alert.FiringSinceMs),
         Count = fields.SerializeVarint(alert.Count),
-        UntilMs = fields.SerializeVarint(alert.UntilMs),
+        RetriesEndAtMs = fields.SerializeVarint(alert.RetriesEndAtMs),
         Cause = fields.Serialize(alert.Cause),
     };
 
     private static AlertKey SerializeKey(ref LayoutFields fields, AlertKey key) =>
-        new(fields.Serialize(key.Namespace), fields.Serialize(key.Name), fields.Serialize(key.Object));
+        new(fields.Serialize(key.Namespace), fields.Serialize(key.Kind), fields.Serialize(key.SubjectName));
 
     private static NewNotification SerializeNotification(ref LayoutFields fields, NewNotification notification) =>
-        new(fields.Serialize(notification.Target), fields.Serialize(notification.Body));
+        new(fields.Serialize(notification.ChannelName), fields.Serialize(notification.Body));
 }

@@ -27,7 +27,7 @@ internal static class QueueLayouts
             Name = fields.Serialize(put.Name),
             Defaults = fields.SerializeWith(put.Defaults, RunPolicyLayout.Write, RunPolicyLayout.Read),
             Limits = new QueueLimits(
-                SerializeLimit(ref fields, put.Limits.All), SerializeLimit(ref fields, put.Limits.PerKey)),
+                SerializeLimit(ref fields, put.Limits.WholeQueue), SerializeLimit(ref fields, put.Limits.PerKey)),
             History = new RetentionPolicy(
                 fields.SerializeVarint(put.History.SucceededHours), fields.SerializeVarint(put.History.FailedHours)),
             AgingMs = fields.SerializeVarint(put.AgingMs),

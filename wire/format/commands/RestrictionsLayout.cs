@@ -16,10 +16,10 @@ internal static class RestrictionsLayout
 
     public static void Write(IBufferWriter<byte> output, Restrictions restrictions)
     {
-        output.WriteByte((byte)((restrictions.CheckedSeq is null ? 0 : HasCheckedSeq)
-            | (restrictions.WithoutCommands ? WithoutCommands : 0) | (restrictions.Token == 0 ? 0 : HasToken)));
-        if (restrictions.CheckedSeq is { } seq) { output.WriteVarint64(seq); }
-        if (restrictions.Token != 0) { output.WriteVarint64(restrictions.Token); }
+        output.WriteByte((byte)((restrictions.MaxAuthorizedSeq is null ? 0 : HasCheckedSeq)
+            | (restrictions.LacksCommandRole ? WithoutCommands : 0) | (restrictions.ApiTokenId == 0 ? 0 : HasToken)));
+        if (restrictions.MaxAuthorizedSeq is { } seq) { output.WriteVarint64(seq); }
+        if (restrictions.ApiTokenId != 0) { output.WriteVarint64(restrictions.ApiTokenId); }
     }
 
     public static Restrictions Read(ref ByteReader input)
@@ -32,9 +32,9 @@ internal static class RestrictionsLayout
 
         return new Restrictions
         {
-            CheckedSeq = (flags & HasCheckedSeq) != 0 ? input.ReadVarint64("checked seq") : null,
-            WithoutCommands = (flags & WithoutCommands) != 0,
-            Token = (flags & HasToken) != 0 ? input.ReadVarint64("token") : 0,
+            MaxAuthorizedSeq = (flags & HasCheckedSeq) != 0 ? input.ReadVarint64("checked seq") : null,
+            LacksCommandRole = (flags & WithoutCommands) != 0,
+            ApiTokenId = (flags & HasToken) != 0 ? input.ReadVarint64("token") : 0,
         };
     }
 }

@@ -12,19 +12,19 @@ public static class AttemptRecordLayout
 
     private const int FixedBytes = RecordChecksum.Bytes + 1 + 6 + 1 + 4 + (3 * 8);
 
-    public static int LengthMax(in AttemptRecord record) => FixedBytes + record.Detail.Length;
+    public static int LengthMax(in AttemptRecord record) => FixedBytes + record.ErrorMessage.Length;
 
     /// <summary>Writes a record and returns its length.</summary>
     public static int Write(in AttemptRecord record, Span<byte> value)
     {
         var writer = new RecordWriter(value, Version);
-        writer.UInt48(record.Seq);
-        writer.Byte((byte)record.End);
+        writer.UInt48(record.RunSeq);
+        writer.Byte((byte)record.Outcome);
         writer.UInt32(record.Session);
         writer.Int64(record.LeasedMs);
         writer.Int64(record.EndedMs);
-        writer.Int64(record.Previous.Value);
-        writer.Blob(record.Detail.Span);
+        writer.Int64(record.PreviousToken.Value);
+        writer.Blob(record.ErrorMessage.Span);
         return writer.Seal(RecordKey.OfAttempt(record.Token));
     }
 
@@ -40,13 +40,13 @@ public static class AttemptRecordLayout
         record = new AttemptRecord
         {
             Token = new FencingToken((long)key.Low),
-            Seq = parser.UInt48(),
-            End = (AttemptOutcome)parser.Byte(),
+            RunSeq = parser.UInt48(),
+            Outcome = (AttemptOutcome)parser.Byte(),
             Session = parser.UInt32(),
             LeasedMs = parser.Int64(),
             EndedMs = parser.Int64(),
-            Previous = new FencingToken(parser.Int64()),
-            Detail = parser.Blob(parser.BytesLeft).ToArray(),
+            PreviousToken = new FencingToken(parser.Int64()),
+            ErrorMessage = parser.Blob(parser.BytesLeft).ToArray(),
         };
         return !parser.IsBroken;
     }

@@ -23,12 +23,12 @@ public static class BlockRecordLayout
         var output = _buffer ??= new ArrayBufferWriter<byte>();
         output.ResetWrittenCount();
         output.WriteVarint64(record.FirstSeq);
-        output.WriteVarint32((int)record.Namespace);
-        output.WriteVarint32((int)record.Queue);
+        output.WriteVarint32((int)record.NamespaceId);
+        output.WriteVarint32((int)record.QueueId);
         output.WriteVarint64(record.DueMs);
         output.WriteVarint64(record.SubmittedMs);
-        output.WriteUInt64(record.FirstName.High);
-        output.WriteUInt64(record.FirstName.Low);
+        output.WriteUInt64(record.FirstIdKey.High);
+        output.WriteUInt64(record.FirstIdKey.Low);
         JobBlockLayout.Write(output, record.Jobs);
         var writer = new RecordWriter(value, Version);
         writer.Blob(output.WrittenSpan);
@@ -53,11 +53,11 @@ public static class BlockRecordLayout
             record = new BlockRecord
             {
                 FirstSeq = input.ReadVarint64("first seq"),
-                Namespace = (uint)input.ReadVarint32("namespace"),
-                Queue = (uint)input.ReadVarint32("queue"),
+                NamespaceId = (uint)input.ReadVarint32("namespace"),
+                QueueId = (uint)input.ReadVarint32("queue"),
                 DueMs = input.ReadVarint64("due"),
                 SubmittedMs = input.ReadVarint64("submitted"),
-                FirstName = new NameKey(input.ReadUInt64("first name"), input.ReadUInt64("first name")),
+                FirstIdKey = new NameKey(input.ReadUInt64("first name"), input.ReadUInt64("first name")),
                 Jobs = JobBlockLayout.Read(ref input),
             };
             input.ExpectEnd();

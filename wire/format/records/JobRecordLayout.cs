@@ -46,12 +46,12 @@ public static class JobRecordLayout
 
     public static int LengthMax(in JobRecord record) =>
         FixedBytesMax + record.Id.Length
-        + (record.Occurrence is { } occurrence ? OccurrenceBytesMax + occurrence.Name.Length : 0)
-        + (record.Template is { } template
-            ? SchedulePolicyLayout.BytesOf(template.Rules) + LengthBytesMax + template.Definition.Length
+        + (record.Occurrence is { } occurrence ? OccurrenceBytesMax + occurrence.ScheduleName.Length : 0)
+        + (record.ScheduleTemplate is { } template
+            ? SchedulePolicyLayout.BytesOf(template.Policy) + LengthBytesMax + template.Definition.Length
             : 0)
-        + (record.Change is { } change
-            ? ChangeBytesMax + Encoding.UTF8.GetMaxByteCount(change.By.Name.Length + change.Note.Length)
+        + (record.RecordedChange is { } change
+            ? ChangeBytesMax + Encoding.UTF8.GetMaxByteCount(change.Author.Name.Length + change.PauseNote.Length)
             : 0)
         + JobSpecLayout.LengthMax(record.Spec);
 
@@ -96,32 +96,32 @@ public static class JobRecordLayout
     {
         var parts = PartsOf(in record);
         output.WriteByte((byte)parts);
-        output.WriteVarint32((int)record.Namespace);
-        output.WriteVarint32((int)record.Queue);
+        output.WriteVarint32((int)record.NamespaceId);
+        output.WriteVarint32((int)record.QueueId);
         output.WriteVarint64(record.DueMs);
         output.WriteVarint64(record.SubmittedMs);
         WriteId(output, parts, record.Id.Span);
         if (record.Occurrence is { } occurrence)
         {
-            output.WriteBytes(occurrence.Name.Span);
-            output.WriteVarint64(occurrence.Schedule);
+            output.WriteBytes(occurrence.ScheduleName.Span);
+            output.WriteVarint64(occurrence.ScheduleId);
             output.WriteVarint64(occurrence.FireTimeMs);
         }
 
-        if (record.Template is { } template)
+        if (record.ScheduleTemplate is { } template)
         {
-            SchedulePolicyLayout.Write(output, template.Rules);
+            SchedulePolicyLayout.Write(output, template.Policy);
             output.WriteBytes(template.Definition.Span);
         }
 
-        if (record.Change is { } change)
+        if (record.RecordedChange is { } change)
         {
             output.WriteByte((byte)change.Kind);
             output.WriteByte(change.WasPaused ? (byte)1 : (byte)0);
-            output.WriteVarint64(change.Before);
-            output.WriteString(change.By.Name);
-            output.WriteVarint64(change.By.Call);
-            output.WriteString(change.Note);
+            output.WriteVarint64(change.PreviousRevision);
+            output.WriteString(change.Author.Name);
+            output.WriteVarint64(change.Author.RequestId);
+            output.WriteString(change.PauseNote);
         }
 
         if (record.ContentHash != 0)
@@ -142,8 +142,8 @@ public static class JobRecordLayout
         {
             Seq = seq,
             DueIsDelay = parts.HasFlag(Parts.Delay),
-            Namespace = (uint)input.ReadVarint32("namespace"),
-            Queue = (uint)input.ReadVarint32("queue"),
+            NamespaceId = (uint)input.ReadVarint32("namespace"),
+            QueueId = (uint)input.ReadVarint32("queue"),
             DueMs = input.ReadVarint64("due"),
             SubmittedMs = input.ReadVarint64("submitted"),
             Id = ReadId(ref input, parts),
@@ -152,10 +152,10 @@ public static class JobRecordLayout
                     input.ReadBytes("schedule name"), input.ReadVarint64("schedule"),
                         input.ReadVarint64("fire time"))
                 : null,
-            Template = parts.HasFlag(Parts.Template)
+            ScheduleTemplate = parts.HasFlag(Parts.Template)
                 ? new ScheduleTemplate(SchedulePolicyLayout.Read(ref input), input.ReadBytes("definition"))
                 : null,
-            Change = parts.HasFlag(Parts.Change) ? ReadChange(ref input) : null,
+            RecordedChange = parts.HasFlag(Parts.Change) ? ReadChange(ref input) : null,
             ContentHash = parts.HasFlag(Parts.Hash) ? input.ReadUInt64("content hash") : 0,
             Spec = JobSpecLayout.Read(ref input),
         };
@@ -170,11 +170,11 @@ public static class JobRecordLayout
         return Enum.IsDefined(kind) && wasPaused <= 1
             ? new RecordedChange(
                 kind,
-                Before: input.ReadVarint64("revision before"),
-                By: new ChangeAuthor(input.ReadString("by"), input.ReadVarint64("call")),
+                PreviousRevision: input.ReadVarint64("revision before"),
+                Author: new ChangeAuthor(input.ReadString("by"), input.ReadVarint64("call")),
                 WasPaused: wasPaused == 1)
             {
-                Note = input.ReadString("note"),
+                PauseNote = input.ReadString("note"),
             }
             : throw input.Corrupt("change", $"invalid change kind {(byte)kind} or paused flag {wasPaused}");
     }
@@ -182,8 +182,8 @@ public static class JobRecordLayout
     private static Parts PartsOf(in JobRecord record) =>
         (record.Id.IsEmpty ? Parts.None : JobIds.IsUuid(record.Id.Span) ? Parts.Uuid : Parts.IdText)
         | (record.Occurrence is null ? Parts.None : Parts.Occurrence)
-        | (record.Template is null ? Parts.None : Parts.Template)
-        | (record.Change is null ? Parts.None : Parts.Change)
+        | (record.ScheduleTemplate is null ? Parts.None : Parts.Template)
+        | (record.RecordedChange is null ? Parts.None : Parts.Change)
         | (record.DueIsDelay ? Parts.Delay : Parts.None)
         | (record.ContentHash == 0 ? Parts.None : Parts.Hash);
 

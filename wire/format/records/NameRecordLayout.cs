@@ -13,16 +13,16 @@ public static class NameRecordLayout
 
     private const int FixedBytes = RecordChecksum.Bytes + 1 + 6 + 8;
 
-    public static int LengthMax(in NameRecord record) => FixedBytes + record.Id.Length;
+    public static int LengthMax(in NameRecord record) => FixedBytes + record.FullJobId.Length;
 
     /// <summary>Writes a record and returns its length.</summary>
     public static int Write(in NameRecord record, Span<byte> value)
     {
         var writer = new RecordWriter(value, Version);
-        writer.UInt48(record.Seq);
+        writer.UInt48(record.JobSeq);
         writer.UInt64(record.ContentHash);
-        writer.Blob(record.Id.Span);
-        return writer.Seal(RecordKey.OfName(record.Key));
+        writer.Blob(record.FullJobId.Span);
+        return writer.Seal(RecordKey.OfName(record.LookupKey));
     }
 
     /// <summary>Reads the run's sequence number from a value whose checksum was already verified.</summary>
@@ -36,10 +36,10 @@ public static class NameRecordLayout
         var parser = new RecordParser(key, value, Version);
         record = new NameRecord
         {
-            Key = key.Name,
-            Seq = parser.UInt48(),
+            LookupKey = key.Name,
+            JobSeq = parser.UInt48(),
             ContentHash = parser.UInt64(),
-            Id = parser.Blob(parser.BytesLeft).ToArray(),
+            FullJobId = parser.Blob(parser.BytesLeft).ToArray(),
         };
         return !parser.IsBroken;
     }

@@ -16,14 +16,14 @@ public static class OutcomePageLayout
     public static int Write(in OutcomePage page, Span<byte> value)
     {
         var writer = new RecordWriter(value, Version);
-        writer.Int64(page.EndedMs);
+        writer.Int64(page.LastFinishedAtMs);
         foreach (var (high, low) in page.Outcomes!)
         {
             writer.UInt64(high);
             writer.UInt64(low);
         }
 
-        return writer.Seal(RecordKey.OfEnds(page.Number));
+        return writer.Seal(RecordKey.OfEnds(page.PageNumber));
     }
 
     /// <summary>Reads a record. Returns false if it is corrupt or has another version.</summary>

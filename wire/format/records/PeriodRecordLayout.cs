@@ -11,14 +11,14 @@ public static class PeriodRecordLayout
 
     private const int FixedBytes = RecordChecksum.Bytes + 1 + 8;
 
-    public static int LengthMax(in PeriodRecord record) => FixedBytes + record.Data.Length;
+    public static int LengthMax(in PeriodRecord record) => FixedBytes + record.SerializedStats.Length;
 
     /// <summary>Writes a record and returns its length.</summary>
     public static int Write(in PeriodRecord record, Span<byte> value)
     {
         var writer = new RecordWriter(value, Version);
         writer.Int64(record.ExpiresMs);
-        writer.Blob(record.Data.Span);
+        writer.Blob(record.SerializedStats.Span);
         return writer.Seal(RecordKey.OfPeriod(record.Key));
     }
 

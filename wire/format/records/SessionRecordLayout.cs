@@ -20,7 +20,7 @@ public static class SessionRecordLayout
     public static int Write(in SessionRecord record, Span<byte> value)
     {
         var writer = new RecordWriter(value, Version);
-        writer.UInt32(record.Namespace);
+        writer.UInt32(record.NamespaceId);
         writer.Int64(record.OpenedMs);
         writer.Int64(record.ClosedMs);
         var name = Encoding.UTF8.GetBytes(record.WorkerName);
@@ -37,7 +37,7 @@ public static class SessionRecordLayout
         record = new SessionRecord
         {
             Number = (uint)key.Low,
-            Namespace = parser.UInt32(),
+            NamespaceId = parser.UInt32(),
             OpenedMs = parser.Int64(),
             ClosedMs = parser.Int64(),
             WorkerName = Encoding.UTF8.GetString(parser.Blob(parser.UInt16())),

@@ -15,54 +15,54 @@ public enum KeyOrdering : byte
 }
 
 /// <summary>One key of an ordered queue. The row exists while the key has a head or a passing follow-up.</summary>
-internal struct OrderedKeyRow : IListRow
+internal struct OrderedKeyRow : ITicketListRow
 {
     /// <summary>The ready runs that must wait, oldest first. Stale tickets are dropped lazily.</summary>
-    public ChunkList Tickets;
+    public ChunkList WaitingTickets;
 
-    /// <summary>See <see cref="KeyRow.Number"/>.</summary>
-    public long Number;
+    /// <summary>See <see cref="FairnessKeyRow.KeyHash"/>.</summary>
+    public long KeyHash;
 
     /// <summary>The run at the front of the line; 0 if it has left while a follow-up is passing.</summary>
-    public long Head;
+    public long HeadSeq;
 
     /// <summary>
     /// The follow-ups that pass a blocked head, in order; 0 for none. These are its on-dead job and its batch's
     /// on-finish job. The head cannot die again before they finish, so there are at most two.
     /// </summary>
-    public long FollowUp;
+    public long FollowUpSeq;
 
-    public long NextFollowUp;
+    public long NextFollowUpSeq;
 
     /// <summary>The number of ready runs that must wait.</summary>
-    public long Behind;
+    public long WaitingCount;
 
-    public uint Queue;
+    public uint QueueId;
 
     /// <summary>Whether the head was leased, after which it keeps its place.</summary>
-    public bool HasStarted;
+    public bool HasHeadStarted;
 
     /// <summary>Whether the head is dead or unknown.</summary>
     public bool IsBlocked;
 
     /// <summary>The only run of this key that may be leased.</summary>
-    public readonly long First => FollowUp != 0 ? FollowUp : Head;
+    public readonly long LeasableSeq => FollowUpSeq != 0 ? FollowUpSeq : HeadSeq;
 
-    readonly ChunkList IListRow.Tickets => Tickets;
+    readonly ChunkList ITicketListRow.Tickets => WaitingTickets;
 
-    void IListRow.ReadTickets(ref SnapshotInput input, long tickets, ChunkPool pool) =>
-        Tickets.ReadFrom(ref input, tickets, pool);
+    void ITicketListRow.ReadTickets(ref SnapshotInput input, long tickets, ChunkPool pool) =>
+        WaitingTickets.ReadFrom(ref input, tickets, pool);
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref Number);
-        fields.Serialize(ref Head);
-        fields.Serialize(ref FollowUp);
-        fields.Serialize(ref NextFollowUp);
-        fields.Serialize(ref Behind);
-        fields.Serialize(ref Queue);
-        fields.Serialize(ref HasStarted);
+        fields.Serialize(ref KeyHash);
+        fields.Serialize(ref HeadSeq);
+        fields.Serialize(ref FollowUpSeq);
+        fields.Serialize(ref NextFollowUpSeq);
+        fields.Serialize(ref WaitingCount);
+        fields.Serialize(ref QueueId);
+        fields.Serialize(ref HasHeadStarted);
         fields.Serialize(ref IsBlocked);
     }
 }

@@ -11,22 +11,22 @@ namespace Sched.Engine;
 internal struct PriorityBand
 {
     /// <summary>The slot of the subqueue for runs that were requeued immediately when their lease ended.</summary>
-    public int Returned;
+    public int ReturnedSubqueue;
 
     /// <summary>The subqueue of runs without a fairness key.</summary>
-    public int Plain;
+    public int UnkeyedSubqueue;
 
     /// <summary>The subqueue being served; -1 if all are empty.</summary>
-    public int Current;
+    public int CurrentSubqueue;
 
     /// <summary>The number of runs taken from the current subqueue during its round-robin turn.</summary>
-    public int TakenInTurn;
+    public int RunsTakenInTurn;
 
     public PriorityBand(PagedTable<SubqueueRow> subqueues, int priority)
     {
-        Returned = SubqueueRow.AddTo(subqueues, key: -1, priority);
-        Plain = SubqueueRow.AddTo(subqueues, key: -1, priority);
-        Current = -1;
+        ReturnedSubqueue = SubqueueRow.CreateInTable(subqueues, key: -1, priority);
+        UnkeyedSubqueue = SubqueueRow.CreateInTable(subqueues, key: -1, priority);
+        CurrentSubqueue = -1;
         Invariant.Holds(IsCreated);
     }
 
@@ -34,81 +34,81 @@ internal struct PriorityBand
     /// Whether the Returned and Plain subqueues exist. They are created for the band's first run. Plain is allocated
     /// second, so slot 0 can only mean "not created".
     /// </summary>
-    public readonly bool IsCreated => Plain > 0;
+    public readonly bool IsCreated => UnkeyedSubqueue > 0;
 
     /// <summary>Appends a subqueue to the round-robin ring, unless it is already in the ring.</summary>
-    public void Join(PagedTable<SubqueueRow> subqueues, int subqueue)
+    public void AddToRoundRobin(PagedTable<SubqueueRow> subqueues, int subqueue)
     {
         if (subqueues[subqueue].IsInRing)
         {
             return;
         }
 
-        if (Current < 0)
+        if (CurrentSubqueue < 0)
         {
-            (Current, TakenInTurn) = (subqueue, 0);
-            subqueues[subqueue].Previous = subqueues[subqueue].Next = subqueue;
+            (CurrentSubqueue, RunsTakenInTurn) = (subqueue, 0);
+            subqueues[subqueue].PreviousInRing = subqueues[subqueue].NextInRing = subqueue;
             return;
         }
 
-        var last = subqueues[Current].Previous;
-        subqueues[subqueue].Previous = last;
-        subqueues[subqueue].Next = Current;
-        subqueues[last].Next = subqueue;
-        subqueues[Current].Previous = subqueue;
+        var last = subqueues[CurrentSubqueue].PreviousInRing;
+        subqueues[subqueue].PreviousInRing = last;
+        subqueues[subqueue].NextInRing = CurrentSubqueue;
+        subqueues[last].NextInRing = subqueue;
+        subqueues[CurrentSubqueue].PreviousInRing = subqueue;
     }
 
-    public void Leave(PagedTable<SubqueueRow> subqueues, int subqueue)
+    public void RemoveFromRoundRobin(PagedTable<SubqueueRow> subqueues, int subqueue)
     {
         if (!subqueues[subqueue].IsInRing)
         {
             return;
         }
 
-        var (before, after) = (subqueues[subqueue].Previous, subqueues[subqueue].Next);
-        subqueues[before].Next = after;
-        subqueues[after].Previous = before;
-        subqueues[subqueue].Previous = subqueues[subqueue].Next = -1;
-        if (subqueue == Current)
+        var (previous, next) = (subqueues[subqueue].PreviousInRing, subqueues[subqueue].NextInRing);
+        subqueues[previous].NextInRing = next;
+        subqueues[next].PreviousInRing = previous;
+        subqueues[subqueue].PreviousInRing = subqueues[subqueue].NextInRing = -1;
+        if (subqueue == CurrentSubqueue)
         {
-            (Current, TakenInTurn) = (after == subqueue ? -1 : after, 0);
+            (CurrentSubqueue, RunsTakenInTurn) = (next == subqueue ? -1 : next, 0);
         }
     }
 
     /// <summary>
     /// Counts a run taken from the current subqueue, and moves on to the next subqueue when the turn is used up.
     /// </summary>
-    public void Charge(PagedTable<SubqueueRow> subqueues, int runsPerTurn)
+    public void CountRunInTurn(PagedTable<SubqueueRow> subqueues, int runsPerTurn)
     {
-        Invariant.Holds(Current >= 0);
-        TakenInTurn++;
-        if (TakenInTurn >= runsPerTurn)
+        Invariant.Holds(CurrentSubqueue >= 0);
+        RunsTakenInTurn++;
+        if (RunsTakenInTurn >= runsPerTurn)
         {
-            (Current, TakenInTurn) = (subqueues[Current].Next, 0);
+            (CurrentSubqueue, RunsTakenInTurn) = (subqueues[CurrentSubqueue].NextInRing, 0);
         }
     }
 
     /// <summary>Frees all tickets. Call only when the queue has no ready runs.</summary>
-    public void Clear(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
+    public void ClearTickets(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
     {
-        subqueues[Returned].Tickets.Clear(pool);
-        subqueues[Plain].Tickets.Clear(pool);
-        Leave(subqueues, Plain);
+        subqueues[ReturnedSubqueue].Tickets.Clear(pool);
+        subqueues[UnkeyedSubqueue].Tickets.Clear(pool);
+        RemoveFromRoundRobin(subqueues, UnkeyedSubqueue);
     }
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref Returned);
-        fields.Serialize(ref Plain);
-        fields.Serialize(ref Current);
-        fields.Serialize(ref TakenInTurn);
+        fields.Serialize(ref ReturnedSubqueue);
+        fields.Serialize(ref UnkeyedSubqueue);
+        fields.Serialize(ref CurrentSubqueue);
+        fields.Serialize(ref RunsTakenInTurn);
     }
 }
 
 /// <summary>The bands of a queue, by priority.</summary>
-[InlineArray(Limits.Priorities)]
+[InlineArray(Limits.PriorityCount)]
 internal struct PriorityBands
 {
-    private PriorityBand _first;
+    private PriorityBand _element0;
 }

@@ -15,40 +15,40 @@ internal struct RateLimiter
     private const long BatchWindowMs = 10;
 
     /// <summary>When the full burst is available again, in units of 2⁻²⁰ ms.</summary>
-    public long FullAt;
+    public long RefilledAtFixedPoint;
 
     /// <summary>Whether this many leases are allowed now.</summary>
-    public readonly bool Allows(in Rate rate, long nowMs, int count = 1) =>
-        !rate.IsSet || Math.Max(0, FullAt - (nowMs << FractionBits)) <= (rate.Burst - count) * CostOf(in rate);
+    public readonly bool CanAcquire(in Rate rate, long nowMs, int count = 1) =>
+        !rate.IsSet || Math.Max(0, RefilledAtFixedPoint - (nowMs << FractionBits)) <= (rate.Burst - count) * GetEmissionInterval(in rate);
 
-    public void Charge(in Rate rate, long nowMs, int count = 1)
+    public void ConsumePermits(in Rate rate, long nowMs, int count = 1)
     {
         if (rate.IsSet)
         {
-            FullAt = Math.Max(FullAt, nowMs << FractionBits) + (count * CostOf(in rate));
+            RefilledAtFixedPoint = Math.Max(RefilledAtFixedPoint, nowMs << FractionBits) + (count * GetEmissionInterval(in rate));
         }
     }
 
     /// <summary>
     /// Changes the rate. Capacity that was already consumed stays consumed, up to one full burst at the new rate.
     /// </summary>
-    public void Change(in Rate rate, long nowMs) => FullAt = rate.IsSet
-        ? Math.Min(FullAt, (nowMs << FractionBits) + (rate.Burst * CostOf(in rate)))
+    public void ChangeRate(in Rate rate, long nowMs) => RefilledAtFixedPoint = rate.IsSet
+        ? Math.Min(RefilledAtFixedPoint, (nowMs << FractionBits) + (rate.Burst * GetEmissionInterval(in rate)))
         : 0;
 
     /// <summary>When a throttled queue or key should be checked again.</summary>
-    public readonly long NextAllowedMs(in Rate rate)
+    public readonly long GetNextAllowedMs(in Rate rate)
     {
-        var cost = CostOf(in rate);
-        var batchSize = Math.Clamp((BatchWindowMs << FractionBits) / cost, 1, rate.Burst);
-        return CeilingMs(FullAt - ((rate.Burst - batchSize) * cost));
+        var interval = GetEmissionInterval(in rate);
+        var batchSize = Math.Clamp((BatchWindowMs << FractionBits) / interval, 1, rate.Burst);
+        return RoundUpToMs(RefilledAtFixedPoint - ((rate.Burst - batchSize) * interval));
     }
 
     /// <summary>The time at which the bucket is full again. The limiter can then be discarded.</summary>
-    public readonly long FullMs => CeilingMs(FullAt);
+    public readonly long RefilledAtMs => RoundUpToMs(RefilledAtFixedPoint);
 
-    private static long CostOf(in Rate rate) => ((rate.PeriodMs << FractionBits) + rate.Count - 1) / rate.Count;
+    private static long GetEmissionInterval(in Rate rate) => ((rate.PeriodMs << FractionBits) + rate.Count - 1) / rate.Count;
 
-    private static long CeilingMs(long parts) =>
-        Math.Min((Math.Max(0, parts) + (1L << FractionBits) - 1) >> FractionBits, Ticket.DueMax);
+    private static long RoundUpToMs(long fixedPointTime) =>
+        Math.Min((Math.Max(0, fixedPointTime) + (1L << FractionBits) - 1) >> FractionBits, Ticket.DueMax);
 }

@@ -7,89 +7,89 @@ internal sealed partial class ReadyRuns
 {
     // How many tickets of one subqueue to examine in the search for a key's oldest run. It is under a millisecond of
     // work, and covers the jobs that many workers release at once.
-    private const int TicketsPerKeyScan = 16_384;
+    private const int MaxTicketsPerKeyScan = 16_384;
 
-    /// <inheritdoc cref="QueueQueries.ListKeys"/>
-    public int ListKeys(uint space, int from, int keysMax, List<KeyView> into)
+    /// <inheritdoc cref="QueueQueries.ListFairnessKeys"/>
+    public int ListFairnessKeys(uint space, int from, int maxKeys, List<KeyView> into)
     {
-        var slot = _keys.Next(from);
-        for (var i = 0; i < keysMax && slot >= 0; i++, slot = _keys.Next(slot + 1))
+        var slot = _keyRows.FindNextUsedSlot(from);
+        for (var i = 0; i < maxKeys && slot >= 0; i++, slot = _keyRows.FindNextUsedSlot(slot + 1))
         {
-            ref readonly var key = ref _keys.Peek(slot);
-            if (ReadyOf(in key) > 0 && queues[key.Queue] is var queue && queue.Namespace == space)
+            ref readonly var key = ref _keyRows.GetReadOnly(slot);
+            if (CountReadyRunsOfKey(in key) > 0 && queues[key.QueueId] is var queue && queue.NamespaceNumber == space)
             {
-                into.Add(ViewOf(queue, in key));
+                into.Add(CreateKeyView(queue, in key));
             }
         }
 
         return slot;
     }
 
-    public KeyView? FindKey(QueueState queue, ReadOnlySpan<byte> name) =>
-        queue.ReadOnlyRow.Ready + queue.ReadOnlyRow.Leased > 0
-        && TryFindKey(queue, JobIds.KeyNumberOf(entry.HashKey, queue.Number, name), out var key)
-        && ReadyOf(in key) + key.Leased > 0
-            ? ViewOf(queue, in key)
+    public KeyView? FindKeyView(QueueState queue, ReadOnlySpan<byte> name) =>
+        queue.ReadOnlyRow.ReadyCount + queue.ReadOnlyRow.LeasedCount > 0
+        && TryFindKey(queue, JobIds.ComputeKeyHash(entry.HashKey, queue.Number, name), out var key)
+        && CountReadyRunsOfKey(in key) + key.LeasedCount > 0
+            ? CreateKeyView(queue, in key)
             : null;
 
-    /// <inheritdoc cref="QueueQueries.OldestOfKey"/>
-    public KeyHead OldestOfKey(QueueState queue, long number)
+    /// <inheritdoc cref="QueueQueries.FindOldestRunOfKey"/>
+    public OldestKeyRun FindOldestRunOfKey(QueueState queue, long keyHash)
     {
-        var oldest = default(KeyHead);
-        if (!TryFindKey(queue, number, out var key) || ReadyOf(in key) == 0)
+        var oldest = default(OldestKeyRun);
+        if (!TryFindKey(queue, keyHash, out var key) || CountReadyRunsOfKey(in key) == 0)
         {
             return oldest;
         }
 
-        for (var subqueue = key.FirstSubqueue; subqueue >= 0; subqueue = _subqueues.Peek(subqueue).NextOfKey)
+        for (var subqueue = key.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
-            FindOlder(subqueue, key.Number, ref oldest);
+            FindOlderRun(subqueue, key.KeyHash, ref oldest);
         }
 
-        FindOlder(PeekOrder(key.Number).Tickets, isShared: false, key.Number, ref oldest);
+        FindOlderRun(PeekOrderedKey(key.KeyHash).WaitingTickets, isShared: false, key.KeyHash, ref oldest);
 
         // Released and skipped runs wait in subqueues that all keys share.
-        foreach (ref readonly var band in queue.ReadOnlyRow.Bands[..])
+        foreach (ref readonly var band in queue.ReadOnlyRow.BandsByPriority[..])
         {
             if (band.IsCreated)
             {
-                FindOlder(band.Returned, key.Number, ref oldest);
+                FindOlderRun(band.ReturnedSubqueue, key.KeyHash, ref oldest);
             }
         }
 
-        for (var subqueue = queue.ReadOnlyRow.FirstSkipped;
+        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueue;
             subqueue > 0;
-            subqueue = _subqueues.Peek(subqueue).NextOfKey)
+            subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
-            FindOlder(subqueue, key.Number, ref oldest);
+            FindOlderRun(subqueue, key.KeyHash, ref oldest);
         }
 
-        return oldest with { IsBeyondScan = oldest.Seq == 0 };
+        return oldest with { IsBeyondScanLimit = oldest.Seq == 0 };
     }
 
-    private void FindOlder(int subqueue, long number, ref KeyHead oldest) =>
-        FindOlder(
-            _subqueues.Peek(subqueue).Tickets, isShared: _subqueues.Peek(subqueue).Key == NoKey, number, ref oldest);
+    private void FindOlderRun(int subqueue, long keyHash, ref OldestKeyRun oldest) =>
+        FindOlderRun(
+            _subqueues.GetReadOnly(subqueue).Tickets, isShared: _subqueues.GetReadOnly(subqueue).KeySlot == NoKey, keyHash, ref oldest);
 
-    private void FindOlder(in ChunkList tickets, bool isShared, long number, ref KeyHead oldest)
+    private void FindOlderRun(in ChunkList tickets, bool isShared, long keyHash, ref OldestKeyRun oldest)
     {
         var scanned = 0;
         foreach (var ticket in tickets)
         {
-            if (runs.IsReadyFor(in ticket) && KeyNumberOf(ticket.Seq) == number)
+            if (runs.IsReadyTicketValid(in ticket) && GetKeyHash(ticket.Seq) == keyHash)
             {
                 oldest = oldest.IsReady && oldest.DueMs <= ticket.Due
                     ? oldest
-                    : new KeyHead(ticket.Seq, ticket.Due, IsReady: true);
+                    : new OldestKeyRun(ticket.Seq, ticket.Due, IsReady: true);
                 return;
             }
 
             if (!isShared && !oldest.IsReady)
             {
-                oldest = new KeyHead(ticket.Seq, ticket.Due, IsReady: false);
+                oldest = new OldestKeyRun(ticket.Seq, ticket.Due, IsReady: false);
             }
 
-            if (++scanned == TicketsPerKeyScan)
+            if (++scanned == MaxTicketsPerKeyScan)
             {
                 return;
             }
@@ -98,23 +98,23 @@ internal sealed partial class ReadyRuns
 
     // The limits are evaluated here, because a key is marked as throttled only when a grant reaches it. That does not
     // happen while all workers are busy.
-    private KeyView ViewOf(QueueState queue, in KeyRow key) =>
-        new(key.Queue, key.Number, ReadyOf(in key), key.Leased, BlockerOf(queue.Limits.PerKey, in key).Kind);
+    private KeyView CreateKeyView(QueueState queue, in FairnessKeyRow key) =>
+        new(key.QueueId, key.KeyHash, CountReadyRunsOfKey(in key), key.LeasedCount, GetBlockReason(queue.Limits.PerKey, in key).Reason);
 
-    private long ReadyOf(in KeyRow key) => key.Ready + PeekOrder(key.Number).Behind;
+    private long CountReadyRunsOfKey(in FairnessKeyRow key) => key.ReadyCount + PeekOrderedKey(key.KeyHash).WaitingCount;
 }
 
 /// <summary>The due runs of one fairness key in one queue.</summary>
-/// <param name="Queue">The queue.</param>
-/// <param name="Number">The key's hash. The key's name is stored only in its jobs.</param>
-/// <param name="Ready">The number of ready runs.</param>
-/// <param name="Leased">The number of leased runs.</param>
-/// <param name="Limit">The per-key limit that the key has reached, if any.</param>
-public readonly record struct KeyView(uint Queue, long Number, long Ready, long Leased, BlockReason Limit);
+/// <param name="QueueId">The queue.</param>
+/// <param name="KeyHash">The key's hash. The key's name is stored only in its jobs.</param>
+/// <param name="ReadyCount">The number of ready runs.</param>
+/// <param name="LeasedCount">The number of leased runs.</param>
+/// <param name="ReachedLimit">The per-key limit that the key has reached, if any.</param>
+public readonly record struct KeyView(uint QueueId, long KeyHash, long ReadyCount, long LeasedCount, BlockReason ReachedLimit);
 
 /// <summary>The run at the head of a fairness key's backlog.</summary>
 /// <param name="Seq">The run; 0 if none was found.</param>
 /// <param name="DueMs">The run's due time.</param>
 /// <param name="IsReady">False if the search found only runs that have left the backlog.</param>
-/// <param name="IsBeyondScan">True if the key has ready runs, but the bounded search found none.</param>
-public readonly record struct KeyHead(long Seq, long DueMs, bool IsReady, bool IsBeyondScan = false);
+/// <param name="IsBeyondScanLimit">True if the key has ready runs, but the bounded search found none.</param>
+public readonly record struct OldestKeyRun(long Seq, long DueMs, bool IsReady, bool IsBeyondScanLimit = false);

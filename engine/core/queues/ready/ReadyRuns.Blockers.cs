@@ -3,20 +3,20 @@ namespace Sched.Engine;
 /// <summary>Explains which queue setting blocks a ready run from being leased.</summary>
 internal sealed partial class ReadyRuns
 {
-    public BlockedRun BlockerOf(QueueState queue, long seq) => PeekOrder(KeyNumberOf(seq)) switch
+    public BlockedRun GetBlockReason(QueueState queue, long seq) => PeekOrderedKey(GetKeyHash(seq)) switch
     {
-        var order when order.NextFollowUp == seq => new BlockedRun(BlockReason.KeyOrder) { Head = order.FollowUp },
-        { First: > 0 } order when order.First != seq => BlockerOf(in order),
-        _ when runs.KeyTakeovers.TryFindOlder(seq, out var takeover) && takeover.MustWait =>
-            new BlockedRun(BlockReason.KeyOrder) { Head = takeover.Older },
-        _ => BlockerOfKey(queue, KeyNumberOf(seq)),
+        var order when order.NextFollowUpSeq == seq => new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = order.FollowUpSeq },
+        { LeasableSeq: > 0 } order when order.LeasableSeq != seq => GetBlockReason(in order),
+        _ when runs.KeyTakeovers.TryFindByNewerRun(seq, out var takeover) && takeover.NewerMustWait =>
+            new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = takeover.OlderRunSeq },
+        _ => GetKeyBlockReason(queue, GetKeyHash(seq)),
     };
 
     /// <summary>The number of a live run's fairness key; 0 if it has no key.</summary>
-    public long KeyNumberOf(long seq) =>
-        runs.TryGetOptionSlot(seq, out var optionSlot) ? runs.OptionRows.Peek(optionSlot).Options.Key : 0;
+    public long GetKeyHash(long seq) =>
+        runs.TryGetOptionSlot(seq, out var optionSlot) ? runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash : 0;
 
-    public BlockedRun BlockerOfKey(QueueState queue, long number)
+    public BlockedRun GetKeyBlockReason(QueueState queue, long keyHash)
     {
         var limits = queue.Limits;
         if (queue.IsPaused)
@@ -24,43 +24,43 @@ internal sealed partial class ReadyRuns
             return new BlockedRun(BlockReason.Paused);
         }
 
-        if (!limits.All.HasCapacityFor(queue.Leased))
+        if (!limits.WholeQueue.HasCapacityFor(queue.LeasedCount))
         {
-            return new BlockedRun(BlockReason.QueueConcurrency) { Leased = queue.Leased };
+            return new BlockedRun(BlockReason.QueueConcurrency) { LeasedCount = queue.LeasedCount };
         }
 
         if (queue.ThrottledUntilMs > 0)
         {
-            return new BlockedRun(BlockReason.QueueRate) { UntilMs = queue.ThrottledUntilMs + entry.SteppedMs };
+            return new BlockedRun(BlockReason.QueueRate) { RateLimitedUntilMs = queue.ThrottledUntilMs + entry.ClockCorrectionMs };
         }
 
-        return TryFindKey(queue, number, out var key) ? BlockerOf(limits.PerKey, in key) : default;
+        return TryFindKey(queue, keyHash, out var key) ? GetBlockReason(limits.PerKey, in key) : default;
     }
 
-    private static BlockedRun BlockerOf(in OrderedKeyRow order) => order.IsBlocked
-        ? new BlockedRun(BlockReason.KeyBlocked) { Head = order.Head }
-        : new BlockedRun(BlockReason.KeyOrder) { Head = order.First };
+    private static BlockedRun GetBlockReason(in OrderedKeyRow order) => order.IsBlocked
+        ? new BlockedRun(BlockReason.KeyBlocked) { BlockingRunSeq = order.HeadSeq }
+        : new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = order.LeasableSeq };
 
-    private BlockedRun BlockerOf(RunLimit limit, in KeyRow key) =>
-        key.Ready == 0 && PeekOrder(key.Number) is { Behind: > 0 } order ? BlockerOf(in order)
-        : !limit.HasCapacityFor(key.Leased) ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { Leased = key.Leased }
-        : !key.Limiter.Allows(limit.Rate, entry.SteadyMs)
-            ? new BlockedRun(BlockReason.KeyRate) { UntilMs = key.Limiter.NextAllowedMs(limit.Rate) + entry.SteppedMs }
+    private BlockedRun GetBlockReason(RunLimit limit, in FairnessKeyRow key) =>
+        key.ReadyCount == 0 && PeekOrderedKey(key.KeyHash) is { WaitingCount: > 0 } order ? GetBlockReason(in order)
+        : !limit.HasCapacityFor(key.LeasedCount) ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { LeasedCount = key.LeasedCount }
+        : !key.Limiter.CanAcquire(limit.Rate, entry.SteadyMs)
+            ? new BlockedRun(BlockReason.KeyRate) { RateLimitedUntilMs = key.Limiter.GetNextAllowedMs(limit.Rate) + entry.ClockCorrectionMs }
         : default;
 
     // Finds the row of a fairness key. Unlike KeyOf, it never creates the row or modifies a run.
-    private bool TryFindKey(QueueState queue, long number, out KeyRow key)
+    private bool TryFindKey(QueueState queue, long keyHash, out FairnessKeyRow key)
     {
         key = default;
-        while (number != 0 && _keySlots.TryGet(number, out var slot))
+        while (keyHash != 0 && _keySlotByHash.TryGetSlot(keyHash, out var slot))
         {
-            key = _keys.Peek(slot);
-            if (key.Queue == queue.Number)
+            key = _keyRows.GetReadOnly(slot);
+            if (key.QueueId == queue.Number)
             {
                 return true;
             }
 
-            number = (number + 2) & long.MaxValue;
+            keyHash = (keyHash + 2) & long.MaxValue;
         }
 
         return false;
@@ -91,15 +91,15 @@ public enum BlockReason
 }
 
 /// <summary>Details of why a ready run cannot be leased.</summary>
-/// <param name="Kind">The first reason that applies.</param>
-public readonly record struct BlockedRun(BlockReason Kind)
+/// <param name="Reason">The first reason that applies.</param>
+public readonly record struct BlockedRun(BlockReason Reason)
 {
     /// <summary>How many leases count towards the limit.</summary>
-    public long Leased { get; init; }
+    public long LeasedCount { get; init; }
 
     /// <summary>The time when the rate limit allows the next lease.</summary>
-    public long UntilMs { get; init; }
+    public long RateLimitedUntilMs { get; init; }
 
     /// <summary>In an ordered queue, the run that is first in line for the key.</summary>
-    public long Head { get; init; }
+    public long BlockingRunSeq { get; init; }
 }

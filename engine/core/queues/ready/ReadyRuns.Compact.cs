@@ -8,50 +8,50 @@ namespace Sched.Engine;
 internal sealed partial class ReadyRuns
 {
     // The minimum number of stale tickets that makes a subqueue worth compacting.
-    private const int StaleTicketsMin = 256;
+    private const int MinStaleTicketsToCompact = 256;
 
     /// <summary>
-    /// Like <see cref="Leave"/>, but for a job that is removed without being leased. May trigger compaction.
+    /// Like <see cref="UncountReadyRun"/>, but for a job that is removed without being leased. May trigger compaction.
     /// </summary>
-    public void Withdraw(QueueState queue, int key)
+    public void RemoveRunAndCompact(QueueState queue, int key)
     {
-        for (var subqueue = key == NoKey ? -1 : _keys[key].FirstSubqueue;
+        for (var subqueue = key == NoKey ? -1 : _keyRows[key].FirstSubqueueSlot;
             subqueue >= 0;
-            subqueue = _subqueues[subqueue].NextOfKey)
+            subqueue = _subqueues[subqueue].NextSlotOfKey)
         {
-            CompactIfWasteful(subqueue, _keys[key].Ready);
+            CompactIfWasteful(subqueue, _keyRows[key].ReadyCount);
         }
 
-        foreach (ref readonly var band in queue.ReadOnlyRow.Bands[..])
+        foreach (ref readonly var band in queue.ReadOnlyRow.BandsByPriority[..])
         {
             if (band.IsCreated)
             {
-                CompactIfWasteful(band.Returned, queue.ReadOnlyRow.Ready);
-                CompactIfWasteful(band.Plain, queue.ReadOnlyRow.Ready);
+                CompactIfWasteful(band.ReturnedSubqueue, queue.ReadOnlyRow.ReadyCount);
+                CompactIfWasteful(band.UnkeyedSubqueue, queue.ReadOnlyRow.ReadyCount);
             }
         }
 
-        Leave(queue, key);
+        UncountReadyRun(queue, key);
     }
 
     private void CompactIfWasteful(int subqueue, long readyMax)
     {
-        if (_subqueues.Peek(subqueue).Tickets.Count > (2 * readyMax) + StaleTicketsMin)
+        if (_subqueues.GetReadOnly(subqueue).Tickets.Count > (2 * readyMax) + MinStaleTicketsToCompact)
         {
-            Compact(subqueue);
+            RemoveStaleTickets(subqueue);
         }
     }
 
     // Removes a subqueue's stale and duplicate tickets. This does not count against the log entry's work budget,
     // because it can be called while the timing wheel is firing tickets and tracking that budget itself.
-    private void Compact(int subqueue)
+    private void RemoveStaleTickets(int subqueue)
     {
         using var duplicates = new DuplicateTickets();
         ref var tickets = ref _subqueues[subqueue].Tickets;
         for (var left = tickets.Count; left > 0; left--)
         {
             var ticket = tickets.RemoveFirst(pool);
-            if (runs.IsReadyFor(in ticket) && (!runs.TryGetSlot(ticket.Seq, out _) || duplicates.TryAdd(in ticket)))
+            if (runs.IsReadyTicketValid(in ticket) && (!runs.TryGetSlot(ticket.Seq, out _) || duplicates.TryAdd(in ticket)))
             {
                 tickets.Append(pool, in ticket);
             }

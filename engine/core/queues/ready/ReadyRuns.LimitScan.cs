@@ -7,25 +7,25 @@ internal sealed partial class ReadyRuns
     // current scan ends.
     private const uint RescanMarker = 0;
 
-    private readonly SortedSet<uint> _changedQueues = [];
+    private readonly SortedSet<uint> _queuesWithNewLimits = [];
 
     // The key slot at which the scan resumes.
-    private int _nextKey;
+    private int _limitScanKeySlot;
 
     // Requests a scan of the queue's keys. A scan in progress is followed by another rather than restarted, because
     // frequent limit changes could otherwise keep it from ever reaching the last keys.
     private void RequestLimitScan(QueueState queue)
     {
-        if (_changedQueues.Count == 0)
+        if (_queuesWithNewLimits.Count == 0)
         {
-            _nextKey = 0;
+            _limitScanKeySlot = 0;
         }
-        else if (_nextKey > 0)
+        else if (_limitScanKeySlot > 0)
         {
-            _changedQueues.Add(RescanMarker);
+            _queuesWithNewLimits.Add(RescanMarker);
         }
 
-        _changedQueues.Add(queue.Number);
+        _queuesWithNewLimits.Add(queue.Number);
     }
 
     /// <summary>
@@ -34,31 +34,31 @@ internal sealed partial class ReadyRuns
     /// </summary>
     private bool ApplyChangedLimits()
     {
-        while (_changedQueues.Count > 0 && _keys.Next(_nextKey) is >= 0 and var key)
+        while (_queuesWithNewLimits.Count > 0 && _keyRows.FindNextUsedSlot(_limitScanKeySlot) is >= 0 and var key)
         {
-            if (!entry.TrySpend(1))
+            if (!entry.TrySpendWorkUnits(1))
             {
                 return false;
             }
 
-            _nextKey = key + 1;
-            if (_changedQueues.Contains(_keys.Peek(key).Queue))
+            _limitScanKeySlot = key + 1;
+            if (_queuesWithNewLimits.Contains(_keyRows.GetReadOnly(key).QueueId))
             {
-                var queue = queues[_keys.Peek(key).Queue];
-                var wasGrantable = queue.Grantable > 0;
-                _keys[key].Limiter.Change(queue.Limits.PerKey.Rate, entry.SteadyMs);
-                RecheckKey(queue, key);
+                var queue = queues[_keyRows.GetReadOnly(key).QueueId];
+                var wasGrantable = queue.LeasableCount > 0;
+                _keyRows[key].Limiter.ChangeRate(queue.Limits.PerKey.Rate, entry.SteadyMs);
+                RecheckKeyThrottle(queue, key);
                 NotifyIfGrantable(queue, wasGrantable);
             }
         }
 
-        if (_changedQueues.Remove(RescanMarker))
+        if (_queuesWithNewLimits.Remove(RescanMarker))
         {
-            _nextKey = 0;
+            _limitScanKeySlot = 0;
             return ApplyChangedLimits();
         }
 
-        _changedQueues.Clear();
+        _queuesWithNewLimits.Clear();
         return true;
     }
 
@@ -68,7 +68,7 @@ internal sealed partial class ReadyRuns
     /// </summary>
     public sealed class QueueLimitScan(ReadyRuns ready) : ITimedPart
     {
-        public bool IsUnfinished => ready._changedQueues.Count > 0;
+        public bool HasLeftoverWork => ready._queuesWithNewLimits.Count > 0;
 
         public long NextDueMs => long.MaxValue;
 

@@ -6,83 +6,83 @@ namespace Sched.Engine;
 internal sealed partial class ReadyRuns
 {
     // How many round-robin turns to look ahead. Runs further back in a subqueue will not be leased soon.
-    private const int TurnsAhead = 4;
+    private const int LookaheadTurns = 4;
 
     // The maximum number of entries to scan in a subqueue when skipping stale ones.
-    private const int TicketsPerScan = 64;
+    private const int MaxTicketsPerScan = 64;
 
     /// <summary>
     /// Lists a queue's first ready runs, roughly in lease order, as many as fit in <paramref name="seqs"/> and
     /// <paramref name="bytes"/>.
     /// </summary>
     /// <returns>The number of runs listed.</returns>
-    public int FirstRuns(QueueState queue, Span<long> seqs, long bytes)
+    public int PeekNextRuns(QueueState queue, Span<long> seqs, long bytes)
     {
         var window = new RunWindow(seqs, bytes);
-        for (var subqueue = queue.ReadOnlyRow.FirstSkipped;
+        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueue;
             subqueue > 0;
-            subqueue = _subqueues.Peek(subqueue).NextOfKey)
+            subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
-            _subqueues.Peek(subqueue).Tickets.AddFirst(runs.Live, ref window);
+            _subqueues.GetReadOnly(subqueue).Tickets.AddFirst(runs.LiveSeqs, ref window);
         }
 
-        for (var priority = 0; priority < Limits.Priorities && !window.IsFull; priority++)
+        for (var priority = 0; priority < Limits.PriorityCount && !window.IsFull; priority++)
         {
-            ref readonly var band = ref queue.ReadOnlyRow.Bands[priority];
+            ref readonly var band = ref queue.ReadOnlyRow.BandsByPriority[priority];
             if (band.IsCreated)
             {
-                _subqueues.Peek(band.Returned).Tickets.AddFirst(runs.Live, ref window);
-                AddFirst(in band, TurnsAhead * queue.RunsPerTurn, ref window);
+                _subqueues.GetReadOnly(band.ReturnedSubqueue).Tickets.AddFirst(runs.LiveSeqs, ref window);
+                AddNextRunsToWindow(in band, LookaheadTurns * queue.RunsPerFairnessTurn, ref window);
             }
         }
 
-        return RemoveMoved(queue, seqs[..window.Count]);
+        return FilterOutMovedRuns(queue, seqs[..window.Count]);
     }
 
-    /// <summary>See <see cref="QueueQueries.OldestReadyMs"/>. Checks only the head of each subqueue.</summary>
-    public long OldestReadyMs(QueueState queue)
+    /// <summary>See <see cref="QueueQueries.GetOldestReadyDueMs"/>. Checks only the head of each subqueue.</summary>
+    public long GetOldestReadyMs(QueueState queue)
     {
         var oldestMs = long.MaxValue;
-        for (var priority = 0; priority < Limits.Priorities && queue.ReadOnlyRow.Ready > 0; priority++)
+        for (var priority = 0; priority < Limits.PriorityCount && queue.ReadOnlyRow.ReadyCount > 0; priority++)
         {
-            ref readonly var band = ref queue.ReadOnlyRow.Bands[priority];
+            ref readonly var band = ref queue.ReadOnlyRow.BandsByPriority[priority];
             if (!band.IsCreated)
             {
                 continue;
             }
 
-            oldestMs = Math.Min(oldestMs, FirstReadyMs(band.Returned));
-            var subqueue = band.Current;
-            for (var i = 0; i < SubqueuesPerScan && subqueue >= 0; i++)
+            oldestMs = Math.Min(oldestMs, GetFirstReadyMs(band.ReturnedSubqueue));
+            var subqueue = band.CurrentSubqueue;
+            for (var i = 0; i < MaxSubqueuesPerScan && subqueue >= 0; i++)
             {
-                oldestMs = Math.Min(oldestMs, FirstReadyMs(subqueue));
-                subqueue = _subqueues.Peek(subqueue).Next == band.Current ? -1 : _subqueues.Peek(subqueue).Next;
+                oldestMs = Math.Min(oldestMs, GetFirstReadyMs(subqueue));
+                subqueue = _subqueues.GetReadOnly(subqueue).NextInRing == band.CurrentSubqueue ? -1 : _subqueues.GetReadOnly(subqueue).NextInRing;
             }
         }
 
-        for (var subqueue = queue.ReadOnlyRow.FirstSkipped;
+        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueue;
             subqueue > 0;
-            subqueue = _subqueues.Peek(subqueue).NextOfKey)
+            subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
-            oldestMs = Math.Min(oldestMs, FirstReadyMs(subqueue));
+            oldestMs = Math.Min(oldestMs, GetFirstReadyMs(subqueue));
         }
 
         return oldestMs == long.MaxValue ? 0 : oldestMs;
     }
 
     /// <summary>Adds the tickets of the wanted queues to a scan, including those that are throttled.</summary>
-    public void AddTo(TicketScan scan, Func<uint, bool> isWanted)
+    public void AddTicketsToScan(TicketScan scan, Func<uint, bool> isWanted)
     {
-        AddTo(scan, _subqueues, isWanted);
-        AddTo(scan, _orders, isWanted);
+        AddTicketsToScan(scan, _subqueues, isWanted);
+        AddTicketsToScan(scan, _orderedKeys, isWanted);
     }
 
-    private static void AddTo<TRow>(TicketScan scan, PagedTable<TRow> lists, Func<uint, bool> isWanted)
-        where TRow : unmanaged, IListRow
+    private static void AddTicketsToScan<TRow>(TicketScan scan, PagedTable<TRow> lists, Func<uint, bool> isWanted)
+        where TRow : unmanaged, ITicketListRow
     {
-        foreach (var slot in lists.Between(0, lists.SlotCount).TakeWhile(_ => !scan.IsOverLimit))
+        foreach (var slot in lists.EnumerateUsedSlots(0, lists.SlotCount).TakeWhile(_ => !scan.IsOverLimit))
         {
-            var tickets = lists.Peek(slot).Tickets;
+            var tickets = lists.GetReadOnly(slot).Tickets;
             var first = tickets.GetEnumerator();
             if (first.MoveNext() && isWanted(first.Current.Queue))
             {
@@ -95,12 +95,12 @@ internal sealed partial class ReadyRuns
         }
     }
 
-    private long FirstReadyMs(int subqueue)
+    private long GetFirstReadyMs(int subqueue)
     {
         var scanned = 0;
-        foreach (var ticket in _subqueues.Peek(subqueue).Tickets)
+        foreach (var ticket in _subqueues.GetReadOnly(subqueue).Tickets)
         {
-            if (runs.IsReadyFor(in ticket) || ++scanned == TicketsPerScan)
+            if (runs.IsReadyTicketValid(in ticket) || ++scanned == MaxTicketsPerScan)
             {
                 return ticket.Due;
             }
@@ -111,13 +111,13 @@ internal sealed partial class ReadyRuns
 
     // Filters out runs whose ready-list entry is stale because they are no longer ready in this queue. Returns the
     // number of runs that remain.
-    private int RemoveMoved(QueueState queue, Span<long> seqs)
+    private int FilterOutMovedRuns(QueueState queue, Span<long> seqs)
     {
         var count = 0;
         foreach (var seq in seqs)
         {
             if (!runs.TryGetSlot(seq, out var slot)
-                || (runs[slot].State == RunState.Ready && runs[slot].Queue == queue.Number))
+                || (runs[slot].State == RunState.Ready && runs[slot].QueueId == queue.Number))
             {
                 seqs[count++] = seq;
             }
@@ -126,15 +126,15 @@ internal sealed partial class ReadyRuns
         return count;
     }
 
-    private void AddFirst(in PriorityBand band, int runsMax, ref RunWindow window)
+    private void AddNextRunsToWindow(in PriorityBand band, int maxRuns, ref RunWindow window)
     {
-        var subqueue = band.Current;
+        var subqueue = band.CurrentSubqueue;
         while (subqueue >= 0 && !window.IsFull)
         {
-            ref readonly var row = ref _subqueues.Peek(subqueue);
-            var isAlone = row.Next == subqueue;
-            row.Tickets.AddFirst(runs.Live, ref window, isAlone ? int.MaxValue : runsMax);
-            subqueue = row.Next == band.Current ? -1 : row.Next;
+            ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
+            var isAlone = row.NextInRing == subqueue;
+            row.Tickets.AddFirst(runs.LiveSeqs, ref window, isAlone ? int.MaxValue : maxRuns);
+            subqueue = row.NextInRing == band.CurrentSubqueue ? -1 : row.NextInRing;
         }
     }
 }

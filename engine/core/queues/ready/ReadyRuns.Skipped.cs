@@ -9,33 +9,33 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class ReadyRuns
 {
-    private const long AvoidSessionMs = 10_000;
+    private const long AvoidFailedSessionMs = 10_000;
 
     // The maximum number of runs that one session may skip. At this limit, the session waits until other sessions have
     // leased some of the skipped runs.
-    private const int SkippedMax = 1_024;
+    private const int MaxSkippedPerSession = 1_024;
 
     /// <summary>Finds the next run in a queue to lease to the session.</summary>
-    public bool TryFindNext(QueueState queue, SessionState session, out NextRun next)
+    public bool TryFindNextRun(QueueState queue, SessionState session, out NextRun next)
     {
-        OfferSkipped(queue, session);
-        while (TryFindNext(queue, out next))
+        PromoteSkippedRun(queue, session);
+        while (TryFindNextRun(queue, out next))
         {
             var ticket = next.Ticket;
-            if (!MustSkip(queue, session, in ticket, entry.ClockMs))
+            if (!MustSessionSkipRun(queue, session, in ticket, entry.ClockMs))
             {
                 return true;
             }
 
-            var subqueue = SkippedSubqueueOf(queue, session.Number);
-            if (_subqueues[subqueue].Tickets.Count >= SkippedMax && CountReady(subqueue) >= SkippedMax)
+            var subqueue = GetOrAddSkippedSubqueue(queue, session.Number);
+            if (_subqueues[subqueue].Tickets.Count >= MaxSkippedPerSession && CompactAndCountTickets(subqueue) >= MaxSkippedPerSession)
             {
                 return false;
             }
 
-            _subqueues[next.Subqueue].Tickets.RemoveFirst(pool);
+            _subqueues[next.SubqueueSlot].Tickets.RemoveFirst(pool);
             _subqueues[subqueue].Tickets.Append(pool, in ticket);
-            entry.Spend(1);
+            entry.SpendWorkUnits(1);
         }
 
         return false;
@@ -46,18 +46,18 @@ internal sealed partial class ReadyRuns
     /// <param name="session">The requesting session.</param>
     /// <param name="additional">The number of additional runs that will be ready by the time of the grant.</param>
     /// <param name="clockMs">The time of the grant.</param>
-    public bool HasRunsFor(QueueState queue, SessionState session, long additional, long clockMs)
+    public bool HasRunsForSession(QueueState queue, SessionState session, long additional, long clockMs)
     {
-        var left = queue.Ready - queue.Throttled + additional;
-        for (var subqueue = queue.FirstSkipped; subqueue > 0; subqueue = _subqueues.Peek(subqueue).NextOfKey)
+        var eligibleCount = queue.ReadyCount - queue.ThrottledCount + additional;
+        for (var subqueue = queue.FirstSkippedSubqueue; subqueue > 0; subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
-            ref readonly var row = ref _subqueues.Peek(subqueue);
+            ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
             var skipped = 0;
             foreach (var ticket in row.Tickets)
             {
                 if (IsInSubqueue(in ticket))
                 {
-                    if (skipped == 0 && !MustSkip(queue, session, in ticket, clockMs))
+                    if (skipped == 0 && !MustSessionSkipRun(queue, session, in ticket, clockMs))
                     {
                         return true;
                     }
@@ -66,86 +66,86 @@ internal sealed partial class ReadyRuns
                 }
             }
 
-            left -= row.Session == session.Number && skipped >= SkippedMax ? left : skipped;
+            eligibleCount -= row.SkippingSessionId == session.Number && skipped >= MaxSkippedPerSession ? eligibleCount : skipped;
         }
 
-        return left > 0;
+        return eligibleCount > 0;
     }
 
-    private bool MustSkip(QueueState queue, SessionState session, in Ticket ticket, long clockMs) =>
-        IsRetryForAnother(queue, session.Number, in ticket, clockMs)
+    private bool MustSessionSkipRun(QueueState queue, SessionState session, in Ticket ticket, long clockMs) =>
+        IsRetryForOtherSession(queue, session.Number, in ticket, clockMs)
         || (session.WorkerQuarantine.HasFailures
-            && queues.PolicyOf(ticket.Seq, ticket.Queue, ticket.IsPlain).AttemptsMax == 1
-            && session.WorkerQuarantine.ForbidsAtMostOnce(queue, session.Leased, clockMs - entry.SteppedMs));
+            && queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain).EffectiveMaxAttempts == 1
+            && session.WorkerQuarantine.ForbidsAtMostOnceRuns(queue, session.LeasedCount, clockMs - entry.ClockCorrectionMs));
 
     // Whether this is a retry that should go to another session, because the last attempt failed on this one and the
     // retry only just became due. The ticket kind is checked first to avoid a row lookup for first attempts.
-    private bool IsRetryForAnother(QueueState queue, uint session, in Ticket ticket, long clockMs) =>
+    private bool IsRetryForOtherSession(QueueState queue, uint session, in Ticket ticket, long clockMs) =>
         ticket.Kind == TicketKind.Retry
-        && queue.Sessions > 1
-        && clockMs - ticket.Due is >= 0 and < AvoidSessionMs
+        && queue.SessionCount > 1
+        && clockMs - ticket.Due is >= 0 and < AvoidFailedSessionMs
         && runs.TryGetSlot(ticket.Seq, out var slot)
         && runs[slot].Session == session
-        && runs[slot].Failure > 0;
+        && runs[slot].FailureId > 0;
 
     /// <summary>
     /// Moves one previously skipped run to the front of its priority level, if this session may lease it. Also unlinks
     /// empty subqueues, because this list is walked for every lease.
     /// </summary>
-    private void OfferSkipped(QueueState queue, SessionState session)
+    private void PromoteSkippedRun(QueueState queue, SessionState session)
     {
-        ref var link = ref queue.FirstSkipped;
+        ref var link = ref queue.FirstSkippedSubqueue;
         for (var isOffered = false; link > 0 && !isOffered;)
         {
             var subqueue = link;
-            if (TryPeek(subqueue, out var head) && !MustSkip(queue, session, in head, entry.ClockMs))
+            if (TryPeekValidTicket(subqueue, out var head) && !MustSessionSkipRun(queue, session, in head, entry.ClockMs))
             {
                 _subqueues[subqueue].Tickets.RemoveFirst(pool);
-                _subqueues[queue[head.Priority].Returned].Tickets.Append(pool, in head);
+                _subqueues[queue[head.Priority].ReturnedSubqueue].Tickets.Append(pool, in head);
                 isOffered = true;
             }
 
             if (_subqueues[subqueue].Tickets.Count > 0)
             {
-                link = ref _subqueues[subqueue].NextOfKey;
+                link = ref _subqueues[subqueue].NextSlotOfKey;
             }
             else
             {
-                link = _subqueues[subqueue].NextOfKey;
+                link = _subqueues[subqueue].NextSlotOfKey;
                 _subqueues.Remove(subqueue);
             }
         }
     }
 
     /// <summary>Drops a subqueue's stale tickets and counts the rest.</summary>
-    private int CountReady(int subqueue)
+    private int CompactAndCountTickets(int subqueue)
     {
-        entry.Spend((int)Math.Min(_subqueues[subqueue].Tickets.Count, entry.UnitsLeft));
-        Compact(subqueue);
+        entry.SpendWorkUnits((int)Math.Min(_subqueues[subqueue].Tickets.Count, entry.WorkUnitsLeft));
+        RemoveStaleTickets(subqueue);
         return (int)_subqueues[subqueue].Tickets.Count;
     }
 
-    private int SkippedSubqueueOf(QueueState queue, uint session)
+    private int GetOrAddSkippedSubqueue(QueueState queue, uint session)
     {
-        for (var subqueue = queue.FirstSkipped; subqueue > 0; subqueue = _subqueues[subqueue].NextOfKey)
+        for (var subqueue = queue.FirstSkippedSubqueue; subqueue > 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
         {
-            if (_subqueues[subqueue].Session == session)
+            if (_subqueues[subqueue].SkippingSessionId == session)
             {
                 return subqueue;
             }
         }
 
-        var added = SubqueueRow.AddTo(_subqueues, NoKey, priority: 0);
-        (_subqueues[added].Session, _subqueues[added].NextOfKey) = (session, queue.FirstSkipped);
-        return queue.FirstSkipped = added;
+        var added = SubqueueRow.CreateInTable(_subqueues, NoKey, priority: 0);
+        (_subqueues[added].SkippingSessionId, _subqueues[added].NextSlotOfKey) = (session, queue.FirstSkippedSubqueue);
+        return queue.FirstSkippedSubqueue = added;
     }
 
-    private void DropSkipped(QueueState queue)
+    private void DropSkippedSubqueues(QueueState queue)
     {
-        while (queue.FirstSkipped > 0)
+        while (queue.FirstSkippedSubqueue > 0)
         {
-            var subqueue = queue.FirstSkipped;
-            queue.FirstSkipped = _subqueues[subqueue].NextOfKey;
+            var subqueue = queue.FirstSkippedSubqueue;
+            queue.FirstSkippedSubqueue = _subqueues[subqueue].NextSlotOfKey;
             _subqueues[subqueue].Tickets.Clear(pool);
             _subqueues.Remove(subqueue);
         }

@@ -6,38 +6,38 @@ internal sealed partial class ReadyRuns : ISnapshotPart
     /// <summary>Queues must be read first: the timers of throttled queues are derived from their rows.</summary>
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.Serialize(_keys, RestoreKey);
-        _nextKey = fields.Serialize(_nextKey);
+        fields.Serialize(_keyRows, RestoreKeyIndexes);
+        _limitScanKeySlot = fields.Serialize(_limitScanKeySlot);
         fields.SerializeLargeList(
-            _changedQueues,
+            _queuesWithNewLimits,
             0U,
             static (ref fields, queue) => fields.Serialize(queue),
-            queue => _changedQueues.Add(queue));
+            queue => _queuesWithNewLimits.Add(queue));
         fields.Serialize(_subqueues, pool);
-        fields.Serialize(_orders, pool, IndexOrder);
+        fields.Serialize(_orderedKeys, pool, IndexOrderedKey);
         if (fields.IsReading)
         {
-            RestoreWakes();
+            RestoreThrottleTimers();
         }
     }
 
-    private void RestoreKey(int slot)
+    private void RestoreKeyIndexes(int slot)
     {
-        ref readonly var key = ref _keys.Peek(slot);
-        _keySlots.Add(key.Number, slot);
-        if (key.WakeAtMs > 0)
+        ref readonly var key = ref _keyRows.GetReadOnly(slot);
+        _keySlotByHash.Add(key.KeyHash, slot);
+        if (key.RateRecheckAtMs > 0)
         {
-            _wakes.Add((key.WakeAtMs, key.Queue, key.Number));
+            _throttleTimers.Add((key.RateRecheckAtMs, key.QueueId, key.KeyHash));
         }
     }
 
-    private void RestoreWakes()
+    private void RestoreThrottleTimers()
     {
-        for (var number = 1u; number <= queues.Count; number++)
+        for (var queueId = 1u; queueId <= queues.Count; queueId++)
         {
-            if (queues[number].ThrottledUntilMs > 0)
+            if (queues[queueId].ThrottledUntilMs > 0)
             {
-                _wakes.Add((queues[number].ThrottledUntilMs, number, 0));
+                _throttleTimers.Add((queues[queueId].ThrottledUntilMs, queueId, 0));
             }
         }
     }

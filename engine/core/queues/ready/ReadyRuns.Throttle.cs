@@ -9,27 +9,27 @@ internal sealed partial class ReadyRuns : ITimedPart
 {
     // Timers for rate-limited queues and keys: the steady clock time at which each may lease again. Key 0 stands for
     // the queue itself.
-    private readonly SortedSet<(long AtMs, uint Queue, long Key)> _wakes = [];
+    private readonly SortedSet<(long AtMs, uint Queue, long Key)> _throttleTimers = [];
 
     // Always false, because timers that were not processed remain due and are reported through NextDueMs.
-    public bool IsUnfinished => false;
+    public bool HasLeftoverWork => false;
 
     /// <summary>
     /// The next time that a queue or key stops being throttled; <see cref="long.MaxValue"/> for none.
     /// </summary>
-    public long NextDueMs => _wakes.Count > 0 ? _wakes.Min.AtMs + entry.SteppedMs : long.MaxValue;
+    public long NextDueMs => _throttleTimers.Count > 0 ? _throttleTimers.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
 
     /// <summary>Counts a new lease towards the limits.</summary>
-    public void Charge(QueueState queue, int key)
+    public void ChargeLeaseToLimits(QueueState queue, int key)
     {
-        queue.Count(RunState.Leased, 1);
-        queue.Limiter.Charge(queue.Limits.All.Rate, entry.SteadyMs);
-        ThrottleByRate(queue);
+        queue.AdjustRunCount(RunState.Leased, 1);
+        queue.LeaseRateLimiter.ConsumePermits(queue.Limits.WholeQueue.Rate, entry.SteadyMs);
+        ThrottleQueueIfOverRate(queue);
         if (key != NoKey)
         {
-            ref var row = ref _keys[key];
-            row.Leased++;
-            row.Limiter.Charge(queue.Limits.PerKey.Rate, entry.SteadyMs);
+            ref var row = ref _keyRows[key];
+            row.LeasedCount++;
+            row.Limiter.ConsumePermits(queue.Limits.PerKey.Rate, entry.SteadyMs);
         }
     }
 
@@ -38,36 +38,36 @@ internal sealed partial class ReadyRuns : ITimedPart
     /// </summary>
     public void ReleaseConcurrency(QueueState queue, int key, int leases = 1)
     {
-        var wasGrantable = queue.Grantable > 0;
-        queue.Count(RunState.Leased, -leases);
+        var wasGrantable = queue.LeasableCount > 0;
+        queue.AdjustRunCount(RunState.Leased, -leases);
         if (key != NoKey)
         {
-            _keys[key].Leased--;
-            Invariant.Holds(_keys[key].Leased >= 0);
-            RecheckKey(queue, key);
+            _keyRows[key].LeasedCount--;
+            Invariant.Holds(_keyRows[key].LeasedCount >= 0);
+            RecheckKeyThrottle(queue, key);
         }
 
         NotifyIfGrantable(queue, wasGrantable);
     }
 
-    public void SetLimits(QueueState queue, in QueueLimits limits)
+    public void SetQueueLimits(QueueState queue, in QueueLimits limits)
     {
         if (queue.Limits == limits)
         {
             return;
         }
 
-        if (queue.Limits.PerKey != limits.PerKey && _keys.Count > 0)
+        if (queue.Limits.PerKey != limits.PerKey && _keyRows.Count > 0)
         {
             RequestLimitScan(queue);
         }
 
-        var wasGrantable = queue.Grantable > 0;
-        _wakes.Remove((queue.ThrottledUntilMs, queue.Number, 0));
+        var wasGrantable = queue.LeasableCount > 0;
+        _throttleTimers.Remove((queue.ThrottledUntilMs, queue.Number, 0));
         queue.ThrottledUntilMs = 0;
         queue.Limits = limits;
-        queue.Limiter.Change(limits.All.Rate, entry.SteadyMs);
-        ThrottleByRate(queue);
+        queue.LeaseRateLimiter.ChangeRate(limits.WholeQueue.Rate, entry.SteadyMs);
+        ThrottleQueueIfOverRate(queue);
         NotifyIfGrantable(queue, wasGrantable);
     }
 
@@ -77,158 +77,158 @@ internal sealed partial class ReadyRuns : ITimedPart
     /// </summary>
     public bool DoDueWork()
     {
-        while (NextDueMs <= runs.Wheel.Time)
+        while (NextDueMs <= runs.TimingWheel.Time)
         {
-            if (!entry.TrySpend(1))
+            if (!entry.TrySpendWorkUnits(1))
             {
                 return false;
             }
 
-            var wake = _wakes.Min;
-            _wakes.Remove(wake);
-            var queue = queues[wake.Queue];
-            var wasGrantable = queue.Grantable > 0;
-            Wake(queue, wake.Key);
+            var timer = _throttleTimers.Min;
+            _throttleTimers.Remove(timer);
+            var queue = queues[timer.Queue];
+            var wasGrantable = queue.LeasableCount > 0;
+            OnThrottleTimer(queue, timer.Key);
             NotifyIfGrantable(queue, wasGrantable);
         }
 
         return true;
     }
 
-    private void ThrottleByRate(QueueState queue)
+    private void ThrottleQueueIfOverRate(QueueState queue)
     {
-        if (queue.ThrottledUntilMs == 0 && !queue.Limiter.Allows(queue.Limits.All.Rate, entry.SteadyMs))
+        if (queue.ThrottledUntilMs == 0 && !queue.LeaseRateLimiter.CanAcquire(queue.Limits.WholeQueue.Rate, entry.SteadyMs))
         {
-            queue.ThrottledUntilMs = queue.Limiter.NextAllowedMs(queue.Limits.All.Rate);
-            _wakes.Add((queue.ThrottledUntilMs, queue.Number, 0));
+            queue.ThrottledUntilMs = queue.LeaseRateLimiter.GetNextAllowedMs(queue.Limits.WholeQueue.Rate);
+            _throttleTimers.Add((queue.ThrottledUntilMs, queue.Number, 0));
         }
     }
 
     /// <summary>Whether a run of this key may be leased now. Throttles the key if it has reached its limit.</summary>
-    private bool MayGrant(QueueState queue, int key)
+    private bool TryPassKeyLimits(QueueState queue, int key)
     {
         if (key == NoKey)
         {
             return true;
         }
 
-        if (!_keys[key].IsThrottled && !IsWithinLimits(queue, in _keys[key]))
+        if (!_keyRows[key].IsThrottled && !IsKeyWithinLimits(queue, in _keyRows[key]))
         {
-            Throttle(queue, key);
+            ThrottleKey(queue, key);
         }
 
-        return !_keys[key].IsThrottled;
+        return !_keyRows[key].IsThrottled;
     }
 
-    private bool IsWithinLimits(QueueState queue, in KeyRow key) =>
-        queue.Limits.PerKey.HasCapacityFor(key.Leased) && key.Limiter.Allows(queue.Limits.PerKey.Rate, entry.SteadyMs);
+    private bool IsKeyWithinLimits(QueueState queue, in FairnessKeyRow key) =>
+        queue.Limits.PerKey.HasCapacityFor(key.LeasedCount) && key.Limiter.CanAcquire(queue.Limits.PerKey.Rate, entry.SteadyMs);
 
-    private void Throttle(QueueState queue, int key)
+    private void ThrottleKey(QueueState queue, int key)
     {
-        ref var row = ref _keys[key];
+        ref var row = ref _keyRows[key];
         Invariant.Holds(!row.IsThrottled);
         row.IsThrottled = true;
-        queue.Throttled += row.Ready;
-        for (var subqueue = row.FirstSubqueue; subqueue >= 0; subqueue = _subqueues[subqueue].NextOfKey)
+        queue.ThrottledCount += row.ReadyCount;
+        for (var subqueue = row.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
         {
-            queue.BandOf(_subqueues[subqueue].Priority, _subqueues).Leave(_subqueues, subqueue);
+            queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues).RemoveFromRoundRobin(_subqueues, subqueue);
         }
 
-        WakeByRate(queue, ref row);
+        ScheduleRateRecheck(queue, ref row);
     }
 
     /// <summary>Rechecks a key after a change that may unthrottle it or make it idle.</summary>
-    private void RecheckKey(QueueState queue, int key)
+    private void RecheckKeyThrottle(QueueState queue, int key)
     {
-        ref var row = ref _keys[key];
-        if (row.IsThrottled && IsWithinLimits(queue, in row))
+        ref var row = ref _keyRows[key];
+        if (row.IsThrottled && IsKeyWithinLimits(queue, in row))
         {
             row.IsThrottled = false;
-            queue.Throttled -= row.Ready;
-            for (var subqueue = row.FirstSubqueue; subqueue >= 0; subqueue = _subqueues[subqueue].NextOfKey)
+            queue.ThrottledCount -= row.ReadyCount;
+            for (var subqueue = row.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
             {
                 if (_subqueues[subqueue].Tickets.Count > 0)
                 {
-                    queue.BandOf(_subqueues[subqueue].Priority, _subqueues).Join(_subqueues, subqueue);
+                    queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues).AddToRoundRobin(_subqueues, subqueue);
                 }
             }
         }
         else if (row.IsThrottled)
         {
-            WakeByRate(queue, ref row);
+            ScheduleRateRecheck(queue, ref row);
         }
 
-        RemoveIfIdle(queue, key);
+        RemoveKeyIfIdle(queue, key);
     }
 
     // Only rate limits need a timer: a key at its concurrency limit is checked when a lease ends.
-    private void WakeByRate(QueueState queue, ref KeyRow key)
+    private void ScheduleRateRecheck(QueueState queue, ref FairnessKeyRow key)
     {
-        if (queue.Limits.PerKey.HasCapacityFor(key.Leased))
+        if (queue.Limits.PerKey.HasCapacityFor(key.LeasedCount))
         {
-            WakeAt(ref key, key.Limiter.NextAllowedMs(queue.Limits.PerKey.Rate));
+            SetKeyTimer(ref key, key.Limiter.GetNextAllowedMs(queue.Limits.PerKey.Rate));
         }
     }
 
-    private void WakeAt(ref KeyRow key, long atMs)
+    private void SetKeyTimer(ref FairnessKeyRow key, long atMs)
     {
-        if (key.WakeAtMs == 0 || key.WakeAtMs > atMs)
+        if (key.RateRecheckAtMs == 0 || key.RateRecheckAtMs > atMs)
         {
-            _wakes.Remove((key.WakeAtMs, key.Queue, key.Number));
-            key.WakeAtMs = atMs;
-            _wakes.Add((atMs, key.Queue, key.Number));
+            _throttleTimers.Remove((key.RateRecheckAtMs, key.QueueId, key.KeyHash));
+            key.RateRecheckAtMs = atMs;
+            _throttleTimers.Add((atMs, key.QueueId, key.KeyHash));
         }
     }
 
-    private void Wake(QueueState queue, long keyNumber)
+    private void OnThrottleTimer(QueueState queue, long keyHash)
     {
-        if (keyNumber == 0)
+        if (keyHash == 0)
         {
             queue.ThrottledUntilMs = 0;
-            ThrottleByRate(queue);
+            ThrottleQueueIfOverRate(queue);
             return;
         }
 
-        var isKnown = _keySlots.TryGet(keyNumber, out var key);
+        var isKnown = _keySlotByHash.TryGetSlot(keyHash, out var key);
         Invariant.Holds(isKnown);
-        _keys[key].WakeAtMs = 0;
-        RecheckKey(queue, key);
+        _keyRows[key].RateRecheckAtMs = 0;
+        RecheckKeyThrottle(queue, key);
     }
 
     /// <summary>
     /// Removes a key that has no runs. A rate-limited key is kept until its burst capacity has refilled, because
     /// otherwise a client could reset the limit by briefly going idle.
     /// </summary>
-    private void RemoveIfIdle(QueueState queue, int key)
+    private void RemoveKeyIfIdle(QueueState queue, int key)
     {
-        ref var row = ref _keys[key];
-        if (row.Ready > 0)
+        ref var row = ref _keyRows[key];
+        if (row.ReadyCount > 0)
         {
             return;
         }
 
-        while (row.FirstSubqueue >= 0)
+        while (row.FirstSubqueueSlot >= 0)
         {
-            var subqueue = row.FirstSubqueue;
-            row.FirstSubqueue = _subqueues[subqueue].NextOfKey;
-            queue.BandOf(_subqueues[subqueue].Priority, _subqueues).Leave(_subqueues, subqueue);
+            var subqueue = row.FirstSubqueueSlot;
+            row.FirstSubqueueSlot = _subqueues[subqueue].NextSlotOfKey;
+            queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues).RemoveFromRoundRobin(_subqueues, subqueue);
             _subqueues[subqueue].Tickets.Clear(pool);
             _subqueues.Remove(subqueue);
         }
 
-        if (row.Leased > 0 || PeekOrder(row.Number).First != 0)
+        if (row.LeasedCount > 0 || PeekOrderedKey(row.KeyHash).LeasableSeq != 0)
         {
             return;
         }
 
-        if (queue.Limits.PerKey.Rate.IsSet && row.Limiter.FullMs > entry.SteadyMs)
+        if (queue.Limits.PerKey.Rate.IsSet && row.Limiter.RefilledAtMs > entry.SteadyMs)
         {
-            WakeAt(ref row, row.Limiter.FullMs);
+            SetKeyTimer(ref row, row.Limiter.RefilledAtMs);
             return;
         }
 
-        _wakes.Remove((row.WakeAtMs, row.Queue, row.Number));
-        _keySlots.Remove(row.Number);
-        _keys.Remove(key);
+        _throttleTimers.Remove((row.RateRecheckAtMs, row.QueueId, row.KeyHash));
+        _keySlotByHash.Remove(row.KeyHash);
+        _keyRows.Remove(key);
     }
 }

@@ -7,51 +7,51 @@ namespace Sched.Engine;
 /// fairness key, those without a key, those that were released, or those that a session skipped. Subqueues are linked
 /// by slot; -1 means none.
 /// </summary>
-internal struct SubqueueRow : IListRow
+internal struct SubqueueRow : ITicketListRow
 {
     public ChunkList Tickets;
 
     /// <summary>The slot of the runs' fairness key; -1 for runs without a key.</summary>
-    public int Key;
+    public int KeySlot;
 
     public int Priority;
 
     /// <summary>In a subqueue of skipped runs, the session that skipped them; otherwise 0.</summary>
-    public uint Session;
+    public uint SkippingSessionId;
 
     /// <summary>
     /// The next subqueue with the same key. Skipped-run subqueues reuse this field to form a per-queue list.
     /// </summary>
-    public int NextOfKey;
+    public int NextSlotOfKey;
 
     /// <summary>Links in the round-robin ring; -1 if the subqueue has no runs to lease.</summary>
-    public int Previous;
+    public int PreviousInRing;
 
-    public int Next;
+    public int NextInRing;
 
-    public readonly bool IsInRing => Next >= 0;
+    public readonly bool IsInRing => NextInRing >= 0;
 
-    readonly ChunkList IListRow.Tickets => Tickets;
+    readonly ChunkList ITicketListRow.Tickets => Tickets;
 
-    public static int AddTo(PagedTable<SubqueueRow> subqueues, int key, int priority)
+    public static int CreateInTable(PagedTable<SubqueueRow> subqueues, int key, int priority)
     {
         var subqueue = subqueues.Add();
         subqueues[subqueue] =
-            new SubqueueRow { Key = key, Priority = priority, NextOfKey = -1, Previous = -1, Next = -1 };
+            new SubqueueRow { KeySlot = key, Priority = priority, NextSlotOfKey = -1, PreviousInRing = -1, NextInRing = -1 };
         return subqueue;
     }
 
-    void IListRow.ReadTickets(ref SnapshotInput input, long tickets, ChunkPool pool) =>
+    void ITicketListRow.ReadTickets(ref SnapshotInput input, long tickets, ChunkPool pool) =>
         Tickets.ReadFrom(ref input, tickets, pool);
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref Key);
+        fields.Serialize(ref KeySlot);
         fields.Serialize(ref Priority);
-        fields.Serialize(ref Session);
-        fields.Serialize(ref NextOfKey);
-        fields.Serialize(ref Previous);
-        fields.Serialize(ref Next);
+        fields.Serialize(ref SkippingSessionId);
+        fields.Serialize(ref NextSlotOfKey);
+        fields.Serialize(ref PreviousInRing);
+        fields.Serialize(ref NextInRing);
     }
 }

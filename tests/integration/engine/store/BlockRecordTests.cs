@@ -50,14 +50,14 @@ public sealed class BlockRecordTests : IDisposable
 
         await store.CheckpointAsync(1);
         var needs = new EachOf(distance);
-        using var compactor = store.OpenCompactor(needs, 1L << StoreFormat.PageBits);
+        using var compactor = store.OpenCompactor(needs, 1L << StoreFormat.PageSizeBits);
         var (before, parts) = (compactor.LogBytes, 0);
         while (parts++ < 200 && compactor.TryCompact(isSpaceShort: true) is not null)
         {
         }
 
         // After compaction, the log is at most twice the size of the retained jobs.
-        var least = (before / distance) + (32L << StoreFormat.PageBits);
+        var least = (before / distance) + (32L << StoreFormat.PageSizeBits);
         Assert.True(compactor.LogBytes < 2 * least, $"{before} bytes became {compactor.LogBytes}");
         Compare(store, needs.IsNeeded);
     }
@@ -81,18 +81,18 @@ public sealed class BlockRecordTests : IDisposable
     private void PutBlock(JobStore store, int count)
     {
         var lengths = Enumerable.Range(0, count).Select(_ => (ushort)_random.Next(200)).ToArray();
-        var (bodies, hashes) = (new byte[lengths.Sum(static length => length)], new byte[count * JobBlock.HashBytes]);
+        var (bodies, hashes) = (new byte[lengths.Sum(static length => length)], new byte[count * JobBlock.BytesPerHash]);
         _random.NextBytes(bodies);
         _random.NextBytes(hashes);
         var id = (ulong)_random.NextInt64() & ~0x3FFUL;
         var record = new BlockRecord
         {
             FirstSeq = _lastSeq + 1,
-            Namespace = 1,
-            Queue = 2,
+            NamespaceId = 1,
+            QueueId = 2,
             DueMs = 5_000,
             SubmittedMs = 4_000,
-            FirstName = new NameKey((3UL << 62) | (ulong)_lastSeq, id),
+            FirstIdKey = new NameKey((3UL << 62) | (ulong)_lastSeq, id),
             Jobs = new JobBlock
             {
                 IdHigh = 0x0197f1b23c4d75b1,
@@ -107,8 +107,8 @@ public sealed class BlockRecordTests : IDisposable
         store.Put(in record);
         for (var i = 0; i < count; i++)
         {
-            _jobs.Add(++_lastSeq, record.JobAt(i));
-            _names.Add(record.NameAt(i).Key, record.NameAt(i));
+            _jobs.Add(++_lastSeq, record.GetJobRecord(i));
+            _names.Add(record.GetNameRecord(i).LookupKey, record.GetNameRecord(i));
         }
     }
 
@@ -124,12 +124,12 @@ public sealed class BlockRecordTests : IDisposable
             Assert.Equal(some.Select(seq => Show(_jobs.GetValueOrDefault(seq))), found.Select(Show));
         }
 
-        var keys = _names.Values.Where(name => isNeeded(name.Seq)).Select(static name => name.Key);
+        var keys = _names.Values.Where(name => isNeeded(name.JobSeq)).Select(static name => name.LookupKey);
         foreach (var some in keys.Take(9_000).Chunk(777))
         {
             var found = new NameRecord[some.Length];
             store.ReadNames(some, found);
-            Assert.Equal(some.Select(key => _names[key]), found.Select(static name => name with { Id = default }));
+            Assert.Equal(some.Select(key => _names[key]), found.Select(static name => name with { FullJobId = default }));
         }
     }
 
@@ -141,9 +141,9 @@ public sealed class BlockRecordTests : IDisposable
     {
         public bool IsNeeded(long run) => run % distance == 0;
 
-        public bool[] AreNeeded(ReadOnlyMemory<long> runs) => [.. runs.ToArray().Select(IsNeeded)];
+        public bool[] AreRunsNeeded(ReadOnlyMemory<long> runs) => [.. runs.ToArray().Select(IsNeeded)];
 
-        public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
+        public bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
 
         public bool IsRetained(in SessionRecord session) => true;
 

@@ -14,7 +14,7 @@ public sealed class CheckedFileTests
     {
         using var pipe = new AnonymousPipeServerStream();
 
-        CheckedFile.SelfTest();
+        CheckedFile.VerifyErrorReporting();
 
         Assert.Throws<FsyncFailedException>(() => CheckedFile.Fsync(pipe.SafePipeHandle, "pipe"));
     }

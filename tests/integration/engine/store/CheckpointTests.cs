@@ -54,7 +54,7 @@ public sealed class CheckpointTests : IDisposable
             second = await store.CheckpointAsync(4_000);
         }
 
-        Assert.Equal(other.IndexBucketsMin, second.IndexBuckets);
+        Assert.Equal(other.MinIndexBuckets, second.IndexBucketCount);
         using var opened = Stores.Open(_directory.Path, second, other);
         opened.MustMatchModel(4_000);
     }
@@ -78,7 +78,7 @@ public sealed class CheckpointTests : IDisposable
         {
             store.Apply(3_000, 6_000);
             second = await store.CheckpointAsync(6_000);
-            store.KeepOnly([second]);
+            store.DeleteCheckpointsExcept([second]);
         }
 
         Assert.Equal(first.IndexToken, second.IndexToken);
@@ -110,7 +110,7 @@ public sealed class CheckpointTests : IDisposable
             older = await store.CheckpointAsync(3_000);
             store.Apply(3_000, 6_000);
             var newer = await store.CheckpointAsync(6_000, withIndex: true);
-            store.KeepOnly([newer, older]);
+            store.DeleteCheckpointsExcept([newer, older]);
         }
 
         using var opened = Stores.Open(_directory.Path, older);
@@ -125,10 +125,10 @@ public sealed class CheckpointTests : IDisposable
         var first = await store.CheckpointAsync(1_000, withIndex: true);
         var second = await store.CheckpointAsync(1_000, withIndex: true);
 
-        store.KeepOnly([second]);
+        store.DeleteCheckpointsExcept([second]);
 
-        Assert.NotEmpty(JobStore.Verify(_directory.Path, first));
-        Assert.Empty(JobStore.Verify(_directory.Path, second));
+        Assert.NotEmpty(JobStore.VerifyCheckpoint(_directory.Path, first));
+        Assert.Empty(JobStore.VerifyCheckpoint(_directory.Path, second));
     }
 
     [Theory]
@@ -163,11 +163,11 @@ public sealed class CheckpointTests : IDisposable
 
         using (var store = Stores.Open(_directory.Path, first))
         {
-            first = JobStore.AfterOpening(_directory.Path, first, first);
+            first = JobStore.RehashAfterOpening(_directory.Path, first, first);
             store.Apply(100, 200);
             var second = await store.CheckpointAsync(200);
-            Assert.Empty(JobStore.Verify(_directory.Path, first));
-            Assert.Empty(JobStore.Verify(_directory.Path, second));
+            Assert.Empty(JobStore.VerifyCheckpoint(_directory.Path, first));
+            Assert.Empty(JobStore.VerifyCheckpoint(_directory.Path, second));
             store.MustMatchModel(200);
         }
     }
@@ -223,7 +223,7 @@ public sealed class CheckpointTests : IDisposable
             checkpoint = await store.CheckpointAsync(1_000);
         }
 
-        Assert.Empty(JobStore.Verify(_directory.Path, checkpoint));
+        Assert.Empty(JobStore.VerifyCheckpoint(_directory.Path, checkpoint));
         foreach (var file in checkpoint.Files)
         {
             var path = Path.Combine(_directory.Path, file.Path);
@@ -249,7 +249,7 @@ public sealed class CheckpointTests : IDisposable
             checkpoint = await store.CheckpointAsync(100);
         }
 
-        Assert.Throws<StoreFailedException>(() => Stores.Open(_directory.Path, checkpoint with { Index = 101 }));
+        Assert.Throws<StoreFailedException>(() => Stores.Open(_directory.Path, checkpoint with { AppliedIndex = 101 }));
     }
 
     private static byte[] Flipped(byte[] bytes, long length)
@@ -260,7 +260,7 @@ public sealed class CheckpointTests : IDisposable
     }
 
     private void AssertNamed(StoreCheckpoint checkpoint, string name) => Assert.Contains(
-        name, Assert.Single(JobStore.Verify(_directory.Path, checkpoint)), StringComparison.Ordinal);
+        name, Assert.Single(JobStore.VerifyCheckpoint(_directory.Path, checkpoint)), StringComparison.Ordinal);
 
     private void AssertRejected(StoreCheckpoint checkpoint, string name, Action damage)
     {

@@ -9,7 +9,7 @@ namespace Sched.Tests.Integration.Store;
 /// <summary>Compaction removes exactly the records that are no longer needed.</summary>
 public sealed class CompactionTests : IDisposable
 {
-    private const long PartBytes = 1L << StoreFormat.PageBits;
+    private const long PartBytes = 1L << StoreFormat.PageSizeBits;
     private const long Entries = 60_000;
     private const int Block = 64;
     private const int LargeJobs = 40_000;
@@ -52,7 +52,7 @@ public sealed class CompactionTests : IDisposable
 
         Assert.True(Shorten(compactor) > 0);
 
-        Assert.Empty(JobStore.Verify(_directory.Path, before));
+        Assert.Empty(JobStore.VerifyCheckpoint(_directory.Path, before));
         var after = await store.CheckpointAsync(_applied);
         Assert.True(after.BeginAddress > before.BeginAddress);
     }
@@ -125,7 +125,7 @@ public sealed class CompactionTests : IDisposable
     public async Task A_period_that_is_written_again_replaces_the_expired_one()
     {
         var expired = new PeriodRecord(new PeriodKey(PeriodOwner.Queue, 1, PeriodLength.Hour, 7), 1, default);
-        var (again, gone) = (expired with { ExpiresMs = 2 }, expired with { Key = expired.Key with { Number = 8 } });
+        var (again, gone) = (expired with { ExpiresMs = 2 }, expired with { Key = expired.Key with { PeriodIndex = 8 } });
         using var store = Stores.Open(_directory.Path);
         store.Put(expired);
         store.Put(again);
@@ -198,9 +198,9 @@ public sealed class CompactionTests : IDisposable
 
     private sealed class OnlySeen : IRecordLiveness
     {
-        public bool[] AreNeeded(ReadOnlyMemory<long> runs) => new bool[runs.Length];
+        public bool[] AreRunsNeeded(ReadOnlyMemory<long> runs) => new bool[runs.Length];
 
-        public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
+        public bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
             [.. ends.ToArray().Select(static end => end.Seq > 0)];
 
         public bool IsRetained(in SessionRecord session) => true;

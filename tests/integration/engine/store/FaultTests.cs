@@ -77,7 +77,7 @@ public sealed class FaultTests : IDisposable
     [InlineData(Fault.Silent)]
     public async Task A_failed_block_read_fails_all_waiting_readers(Fault fault)
     {
-        using var store = Open(await FilledAsync(), Options with { CallMax = TimeSpan.FromMilliseconds(500) });
+        using var store = Open(await FilledAsync(), Options with { CallTimeout = TimeSpan.FromMilliseconds(500) });
         ReadJob(store, 1);
         _plan.FailReads(1, fault);
 
@@ -127,10 +127,10 @@ public sealed class FaultTests : IDisposable
     [Fact]
     public async Task A_hung_disk_is_detected_although_the_writer_is_blocked()
     {
-        var store = Open(from: null, Options with { CallMax = TimeSpan.FromMilliseconds(500) });
+        var store = Open(from: null, Options with { CallTimeout = TimeSpan.FromMilliseconds(500) });
         _plan.FailWrites(1, Fault.Silent);
         var job = StoreModel.JobOf(1);
-        var big = job with { Spec = job.Spec with { Body = new byte[Limits.PayloadBytesMax] } };
+        var big = job with { Spec = job.Spec with { Body = new byte[Limits.MaxPayloadBytes] } };
         var writer = Stores.OnOwnThread(() => WriteUntilItThrows(store, big));
 
         MessageAssert.Has(await _failed.Task.WaitAsync(Timeout, Token), $"{TimeSpan.FromMilliseconds(500)}");
@@ -160,7 +160,7 @@ public sealed class FaultTests : IDisposable
     {
         // Flipping the lowest bit turns job 34's key into job 35's key.
         const long Seq = 34;
-        var name = new NameRecord { Key = StoreModel.NameKeyOf(-1), Seq = Seq };
+        var name = new NameRecord { LookupKey = StoreModel.NameKeyOf(-1), JobSeq = Seq };
         var outcome = new OutcomeRecord { Seq = 2 * Entries, State = RunState.Dead };
         var checkpoint = await FilledAsync(store =>
         {
@@ -169,21 +169,21 @@ public sealed class FaultTests : IDisposable
             store.Put(outcome with { State = RunState.Succeeded });
         });
         FlipKey(RecordKey.OfJob(Seq), before: StoreModel.JobOf(Seq).Spec.Body.Span);
-        FlipKey(RecordKey.OfName(name.Key), before: StoreModel.JobOf(1).Spec.Body.Span);
+        FlipKey(RecordKey.OfName(name.LookupKey), before: StoreModel.JobOf(1).Spec.Body.Span);
         FlipKey(RecordKey.OfOutcome(outcome.Seq), before: StoreModel.JobOf(1).Spec.Body.Span);
         using var store = Open(checkpoint);
         using var reader = store.OpenReader();
 
         Assert.Throws<CorruptRecordException>(() => ReadJob(store, Seq));
         Assert.Throws<CorruptRecordException>(() => reader.ReadJobs([Seq], new JobRecord[1]));
-        Assert.Throws<CorruptRecordException>(() => reader.ReadNames([name.Key], new NameRecord[1]));
+        Assert.Throws<CorruptRecordException>(() => reader.ReadNames([name.LookupKey], new NameRecord[1]));
 
         // The read must not fall back to the older outcome.
         Assert.Throws<CorruptRecordException>(() => reader.ReadOutcomes([outcome.Seq], new OutcomeRecord[1]));
         Assert.True(StoreModel.IsSame(StoreModel.JobOf(Seq + 1), ReadJob(store, Seq + 1)));
 
         using var compactor = store.OpenCompactor(
-            new ModelRecordLiveness(static () => Entries), 1L << StoreFormat.PageBits);
+            new ModelRecordLiveness(static () => Entries), 1L << StoreFormat.PageSizeBits);
         Assert.Throws<CorruptRecordException>(() => compactor.TryCompact(isSpaceShort: true));
         Assert.Equal(1, ReadJob(store, 1).Seq);
         Assert.False(_failed.Task.IsCompleted);

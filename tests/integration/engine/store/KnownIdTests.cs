@@ -24,7 +24,7 @@ public sealed class KnownIdTests : IDisposable
     {
         (_shortens, _keeps) = (new Replica($"{_directory.Path}/a"), new Replica($"{_directory.Path}/b"));
         Do(new Genesis(0, new HashKey(1, 2), Guid.Empty, 1));
-        Do(new OpenSession(new SessionId(1, 1), "default", ["q"], Limits.SessionTtlMsMax, "w"));
+        Do(new OpenSession(new SessionId(1, 1), "default", ["q"], Limits.MaxSessionTtlMs, "w"));
     }
 
     public void Dispose()
@@ -63,7 +63,7 @@ public sealed class KnownIdTests : IDisposable
     }
 
     private ResultCode SubmitAgain(ulong id) => Do(new SubmitJobs(
-        "default", ["q"], [new NewJob { Id = JobIds.TextOf(IdHigh, id), ContentHash = 1 }])).Items[0].Code;
+        "default", ["q"], [new NewJob { Id = JobIds.FormatUuid(IdHigh, id), ContentHash = 1 }])).Items[0].Code;
 
     private Result Do(Command command)
     {
@@ -114,7 +114,7 @@ public sealed class KnownIdTests : IDisposable
             var block = Block(_others, 256, bytes: 850);
             Do(new SubmitBlock("default", "other", block));
             Do(new DeleteJobs(
-                "default", [.. Enumerable.Range(0, block.Count).Select(job => new JobRef(block.IdAt(job)))]));
+                "default", [.. Enumerable.Range(0, block.Count).Select(job => new JobRef(block.GetJobId(job)))]));
         }
     }
 
@@ -157,7 +157,7 @@ public sealed class KnownIdTests : IDisposable
 
         public ulong Digest => _host.Read(static engine => engine.Digest);
 
-        public LeaseBlock[] Granted => [.. _last!.Effects.Granted];
+        public LeaseBlock[] Granted => [.. _last!.Effects.GrantedLeases];
 
         public Result Apply(Command command)
         {
@@ -175,7 +175,7 @@ public sealed class KnownIdTests : IDisposable
         public async Task<int> ShortenAsync()
         {
             await CheckpointAsync();
-            using var compactor = _store.OpenCompactor(new EngineRecordLiveness(_host), 1L << StoreFormat.PageBits);
+            using var compactor = _store.OpenCompactor(new EngineRecordLiveness(_host), 1L << StoreFormat.PageSizeBits);
             var parts = 0;
             for (; compactor.TryCompact(isSpaceShort: true) is not null; parts++)
             {

@@ -13,13 +13,13 @@ public sealed class ReadAheadTests
     private readonly byte[] _file = new byte[(4 * BlockBytes) - 1_024];
     private readonly List<FileRead> _passed = [];
     private readonly Queue<FileRead> _held = new();
-    private readonly ReadAhead _ahead;
+    private readonly ReadAheadCache _ahead;
     private bool _isHolding;
 
     public ReadAheadTests()
     {
         new Random(7).NextBytes(_file);
-        _ahead = new ReadAhead(Pass);
+        _ahead = new ReadAheadCache(Pass);
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class ReadAheadTests
             AssertReads(from);
         }
 
-        Assert.Equal([Sector, BlockBytes], _passed.Select(static read => read.Count));
+        Assert.Equal([Sector, BlockBytes], _passed.Select(static read => read.ByteCount));
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ReadAheadTests
         }
 
         AssertReads(BlockBytes - Sector, 2 * Sector);
-        Assert.Equal([Sector, Sector, Sector, Sector, 2 * Sector], _passed.Select(static read => read.Count));
+        Assert.Equal([Sector, Sector, Sector, Sector, 2 * Sector], _passed.Select(static read => read.ByteCount));
     }
 
     [Fact]
@@ -134,8 +134,8 @@ public sealed class ReadAheadTests
 
     private static void Serve(FileRead read, byte[] file)
     {
-        var count = Math.Min(read.Count, file.Length - (int)read.From);
-        Marshal.Copy(file, (int)read.From, read.To, (int)count);
-        read.Done(0, (uint)count, read.Context);
+        var count = Math.Min(read.ByteCount, file.Length - (int)read.FileOffset);
+        Marshal.Copy(file, (int)read.FileOffset, read.Destination, (int)count);
+        read.OnCompleted(0, (uint)count, read.Context);
     }
 }

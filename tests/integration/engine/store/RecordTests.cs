@@ -16,7 +16,7 @@ public sealed class RecordTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    [InlineData(Limits.PayloadBytesMax)]
+    [InlineData(Limits.MaxPayloadBytes)]
     [InlineData(PageFillingBytes)]
     public async Task A_body_can_be_read_from_memory_and_from_disk(int bytes)
     {
@@ -49,7 +49,7 @@ public sealed class RecordTests : IDisposable
     public void Records_of_different_kinds_can_have_the_same_number()
     {
         using var store = Stores.Open(_directory.Path);
-        store.Put(new JobRecord { Seq = 5, Queue = 1 });
+        store.Put(new JobRecord { Seq = 5, QueueId = 1 });
 
         var outcomes = new OutcomeRecord[1];
         var names = new NameRecord[1];
@@ -57,7 +57,7 @@ public sealed class RecordTests : IDisposable
         store.ReadNames([new NameKey(1UL << 63, 5)], names);
 
         Assert.Equal(0, outcomes[0].Seq);
-        Assert.Equal(0, names[0].Seq);
+        Assert.Equal(0, names[0].JobSeq);
     }
 
     [Fact]
@@ -66,9 +66,9 @@ public sealed class RecordTests : IDisposable
         var key = new NameKey(1UL << 63, 9);
         var id = Encoding.UTF8.GetBytes("order 9");
         using var store = Stores.Open(_directory.Path);
-        store.Put(new NameRecord { Key = key, Seq = 1, Id = id });
+        store.Put(new NameRecord { LookupKey = key, JobSeq = 1, FullJobId = id });
         store.Put(new OutcomeRecord { Seq = 1, State = RunState.Dead });
-        store.Put(new NameRecord { Key = key, Seq = 2, Id = id });
+        store.Put(new NameRecord { LookupKey = key, JobSeq = 2, FullJobId = id });
         store.Put(new OutcomeRecord { Seq = 1, State = RunState.Succeeded });
 
         var outcomes = new OutcomeRecord[2];
@@ -78,7 +78,7 @@ public sealed class RecordTests : IDisposable
 
         Assert.Equal(RunState.Succeeded, outcomes[0].State);
         Assert.Equal(0, outcomes[1].Seq);
-        Assert.Equal(2, names[0].Seq);
+        Assert.Equal(2, names[0].JobSeq);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class RecordTests : IDisposable
     }
 
     // The body size that fills a page: the maximum value size minus the job record's overhead.
-    private const int PageFillingBytes = StoreFormat.ValueBytesMax - 15;
+    private const int PageFillingBytes = StoreFormat.MaxValueBytes - 15;
 
     private static JobRecord WithBody(int bytes)
     {
@@ -115,7 +115,7 @@ public sealed class RecordTests : IDisposable
     {
         for (var seq = 2; seq < 200; seq++)
         {
-            store.Put(new JobRecord { Seq = seq, Spec = new JobSpec { Body = new byte[Limits.PayloadBytesMax] } });
+            store.Put(new JobRecord { Seq = seq, Spec = new JobSpec { Body = new byte[Limits.MaxPayloadBytes] } });
         }
     }
 }

@@ -19,13 +19,13 @@ public sealed class StoreCheckpointTests
 
     private static readonly StoreCheckpoint Sample = new()
     {
-        Index = 7,
+        AppliedIndex = 7,
         LogToken = new Guid("00010203-0405-0607-0809-0a0b0c0d0e0f"),
         IndexToken = new Guid("10111213-1415-1617-1819-1a1b1c1d1e1f"),
         BeginAddress = 64,
         FinalAddress = 0x500000,
-        IndexBuckets = 65_536,
-        IndexEntries = 9,
+        IndexBucketCount = 65_536,
+        IndexEntryCount = 9,
         Files = [new HashedFile("hlog.0", 0x500000, 0), new HashedFile("a/info.0", 400, 0x0123456789abcdef)],
     };
 

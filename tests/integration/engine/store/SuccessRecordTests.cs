@@ -40,21 +40,21 @@ public sealed class SuccessRecordTests : IDisposable
                 var successes = new SuccessRecord
                 {
                     FirstToken = new FencingToken(token),
-                    Queue = 3,
-                    Session = 9,
-                    LeasedMs = next,
-                    FinishedMs = next + 5,
-                    ExpiresMs = next + 1_000,
-                    KeptHours = 24,
-                    FirstInCluster = next + 1,
-                    FirstInQueue = next + 1,
-                    Runs = runs.AsMemory(next, count).ToArray(),
-                    Positions = Enumerable.Range(0, count).Select(static i => (byte)i).ToArray(),
+                    QueueNumber = 3,
+                    SessionNumber = 9,
+                    LeasedAtMs = next,
+                    FinishedAtMs = next + 5,
+                    ExpiresAtMs = next + 1_000,
+                    RetentionHours = 24,
+                    FirstOutcomeInCluster = next + 1,
+                    FirstOutcomeInQueue = next + 1,
+                    RunSeqs = runs.AsMemory(next, count).ToArray(),
+                    BlockPositions = Enumerable.Range(0, count).Select(static i => (byte)i).ToArray(),
                 };
                 store.Put(successes);
                 for (var i = 0; i < count; i++)
                 {
-                    expected.Add(successes.Runs.Span[i], successes.OutcomeAt(i));
+                    expected.Add(successes.RunSeqs.Span[i], successes.GetOutcomeAt(i));
                 }
 
                 (next, token) = (next + count, token + 256);
@@ -79,13 +79,13 @@ public sealed class SuccessRecordTests : IDisposable
             store.Put(new SuccessRecord
             {
                 FirstToken = new FencingToken((i * count) + 1),
-                Runs = Enumerable.Range((i * count) + 1, count).Select(static run => (long)run).ToArray(),
-                Positions = Enumerable.Range(0, count).Select(static position => (byte)position).ToArray(),
+                RunSeqs = Enumerable.Range((i * count) + 1, count).Select(static run => (long)run).ToArray(),
+                BlockPositions = Enumerable.Range(0, count).Select(static position => (byte)position).ToArray(),
             });
         }
 
         await store.CheckpointAsync(1);
-        using var compactor = store.OpenCompactor(new EveryThousandth(), 1L << StoreFormat.PageBits);
+        using var compactor = store.OpenCompactor(new EveryThousandth(), 1L << StoreFormat.PageSizeBits);
         var before = compactor.LogBytes;
 
         while (compactor.TryCompact(isSpaceShort: true) is not null)
@@ -106,7 +106,7 @@ public sealed class SuccessRecordTests : IDisposable
             store.ReadOutcomes(some, found);
             for (var i = 0; i < some.Length; i++)
             {
-                Assert.Equal(expected.GetValueOrDefault(some[i]), found[i] with { Detail = default });
+                Assert.Equal(expected.GetValueOrDefault(some[i]), found[i] with { ResultOrError = default });
             }
         }
     }
@@ -115,9 +115,9 @@ public sealed class SuccessRecordTests : IDisposable
     {
         public const long Distance = 1_000;
 
-        public bool[] AreNeeded(ReadOnlyMemory<long> runs) => new bool[runs.Length];
+        public bool[] AreRunsNeeded(ReadOnlyMemory<long> runs) => new bool[runs.Length];
 
-        public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
+        public bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
             [.. ends.ToArray().Select(static end => end.Seq > 0 && end.Seq % Distance == 0)];
 
         public bool IsRetained(in SessionRecord session) => true;

@@ -18,8 +18,8 @@ internal sealed record ClusterSettings
     /// <summary>Automatic checkpoints are off by default.</summary>
     public CheckpointPolicy Checkpoints { get; init; } = new()
     {
-        IntervalMin = TimeSpan.FromHours(1),
-        IdleEntries = long.MaxValue,
+        MinInterval = TimeSpan.FromHours(1),
+        IdleEntryThreshold = long.MaxValue,
     };
 
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;

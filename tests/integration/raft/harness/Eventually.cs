@@ -31,13 +31,13 @@ internal static class Eventually
 
     public static Task Holds(Func<bool> condition, string what) => HoldsAsync(() => Task.FromResult(condition()), what);
 
-    public static async Task HoldsAsync(Func<Task<bool>> condition, string what)
+    public static async Task HoldsAsync(Func<Task<bool>> condition, string what, TimeSpan? timeout = null)
     {
         var start = TimeProvider.System.GetTimestamp();
         using var pulse = new PeriodicTimer(Look);
         while (!await condition())
         {
-            if (TimeProvider.System.GetElapsedTime(start) > Limit)
+            if (TimeProvider.System.GetElapsedTime(start) > (timeout ?? Limit))
             {
                 throw new TimeoutException($"It never came true: {what}.");
             }

@@ -21,12 +21,12 @@ internal sealed class FakeConnection : IDisposable
     public static async Task<FakeConnection> OpenAsync(ClusterMember node, PeerTls? tls = null)
     {
         var connection = new FakeConnection();
-        await connection._client.ConnectAsync(node.Raft, TestContext.Current.CancellationToken);
+        await connection._client.ConnectAsync(node.RaftEndPoint, TestContext.Current.CancellationToken);
         connection._stream = connection._client.GetStream();
         if (tls is not null)
         {
             // This client accepts any certificate.
-            var options = tls.ForClient();
+            var options = tls.CreateClientOptions();
             options.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
             var secure = new SslStream(connection._stream);
             await secure.AuthenticateAsClientAsync(options, TestContext.Current.CancellationToken);
@@ -35,7 +35,7 @@ internal sealed class FakeConnection : IDisposable
 
         connection._frames = new FramedStream(connection._stream, TimeSpan.FromSeconds(10))
         {
-            BytesMax = PeerConnection.MessageBytesMax,
+            MaxMessageBytes = PeerConnection.MaxMessageBytes,
         };
         return connection;
     }
@@ -45,7 +45,7 @@ internal sealed class FakeConnection : IDisposable
     {
         var writer = new FrameWriter();
         writer.Write(message);
-        return writer.Finish().ToArray();
+        return writer.CompleteFrame().ToArray();
     }
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> bytes) =>

@@ -82,7 +82,7 @@ internal sealed class FakeLeader(ClusterMember self, ClusterMember follower)
     {
         var connection = await FakeConnection.OpenAsync(follower);
         var greeting = await connection.AskAsync(new PeerHello(Guid.Empty, self.NodeId, self.Name).ToBytes());
-        Assert.Equal(follower.NodeId, PeerHello.Read(greeting).NodeId);
+        Assert.Equal(follower.NodeId, PeerHello.Parse(greeting).NodeId);
         return connection;
     }
 

@@ -8,10 +8,10 @@ internal sealed class SlowDisk : IDisposable
     private readonly ManualResetEventSlim _isWorking = new(initialState: true);
     private readonly ManualResetEventSlim _never = new();
 
-    public SlowDisk() => Hooks.MakeDirectory = path => new Directory(new LogDirectory(path), this);
+    public SlowDisk() => Hooks.CreateLogDirectory = path => new Directory(new LogDirectory(path), this);
 
     /// <summary>Pass these hooks in the node's options.</summary>
-    public LogHooks Hooks { get; init; } = new();
+    public LogTestHooks Hooks { get; init; } = new();
 
     /// <summary>Duration of each flush.</summary>
     public TimeSpan Pause { get; set; }
@@ -42,13 +42,13 @@ internal sealed class SlowDisk : IDisposable
 
     private sealed class Directory(LogDirectory directory, SlowDisk disk) : ILogDirectory
     {
-        public IReadOnlyList<string> Names => directory.Names;
+        public IReadOnlyList<string> FileNames => directory.FileNames;
 
-        public ILogFile Open(string name) => new LogFile(directory.Open(name), disk);
+        public ILogFile OpenFile(string name) => new LogFile(directory.OpenFile(name), disk);
 
-        public ILogFile Create(string name, int bytes) => new LogFile(directory.Create(name, bytes), disk);
+        public ILogFile CreateFile(string name, int bytes) => new LogFile(directory.CreateFile(name, bytes), disk);
 
-        public void Delete(string name) => directory.Delete(name);
+        public void DeleteFile(string name) => directory.DeleteFile(name);
 
         public void Dispose() => directory.Dispose();
     }

@@ -25,11 +25,11 @@ internal sealed class TestNode(
 
     public RaftNode Node { get; private set; } = null!;
 
-    public LogHooks Hooks { get; } = new()
+    public LogTestHooks Hooks { get; } = new()
     {
         RequestTimeout = settings.RequestTimeout,
-        LogChunkBytes = settings.LogChunkBytes,
-        BarrierTimeout = TimeSpan.FromSeconds(10),
+        LogFileBytes = settings.LogChunkBytes,
+        ReadBarrierTimeout = TimeSpan.FromSeconds(10),
     };
 
     /// <summary>The exit codes that the node requested.</summary>
@@ -104,11 +104,11 @@ internal sealed class TestNode(
         Node.RestartRequired += () => RestartRequired.TrySetResult();
         if (IsJoining)
         {
-            Node.Join();
+            Node.PrepareToJoin();
         }
         else if (IsBootstrap)
         {
-            Node.Form(members);
+            Node.FormCluster(members);
         }
 
         await Node.StartAsync(TestContext.Current.CancellationToken);

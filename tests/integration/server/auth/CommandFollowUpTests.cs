@@ -46,7 +46,7 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
         await operate.MustAsync("POST /v1/bulk-operations", "{'id': 'c', 'filter': {'type': 't'}, 'cancel': {}}");
 
         await _node.Node.WhenAsync(
-            static engine => engine.BulkOperations.List("default") is [{ State: Engine.BulkState.Done }]);
+            static engine => engine.BulkOperations.ListInNamespace("default") is [{ State: Engine.BulkState.Done }]);
         Assert.Equal(expected, (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
     }
 
@@ -82,7 +82,7 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
         var lease = (string?)(await operate.MustAsync("POST /v1/queues/own:poll"))["jobs"]![0]!["lease"];
         await operate.MustAsync($"POST /v1/leases/{lease}", "{'success': null}");
 
-        await _node.Node.WhenAsync(static engine => engine.History.ListFollowUps(1).Count == 0);
+        await _node.Node.WhenAsync(static engine => engine.History.ListPendingFollowUps(1).Count == 0);
         Assert.Equal(expected, (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
     }
 

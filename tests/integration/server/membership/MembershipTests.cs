@@ -94,7 +94,7 @@ public sealed class MembershipTests
         var nodeId = (string)mark["NodeId"]!;
         var shared = Convert.FromHexString((await File.ReadAllTextAsync(secret, stop)).Trim());
         var keys = PeerKeys.FromSecrets([shared], nodeId);
-        var tls = new PeerTls(keys, TimeProvider.System).ForClient();
+        var tls = new PeerTls(keys, TimeProvider.System).CreateClientOptions();
         using var channel = ScheddNode.Open($"https://{member.Peer}", new SocketsHttpHandler { SslOptions = tls });
 
         await new PeerService.PeerServiceClient(channel).NotifyRemovedAsync(

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Sched.Tests.Integration.Raft;
 using Sched.V1;
 using Xunit;
 

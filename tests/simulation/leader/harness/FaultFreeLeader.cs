@@ -18,7 +18,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
 {
     private static readonly TimeSpan LongestRun = TimeSpan.FromSeconds(50);
 
-    private readonly SerialScheduler _scheduler = new(isPumpedByPool: false);
+    private readonly SerialScheduler _scheduler = new(usesThreadPool: false);
     private readonly EngineHost _host;
     private TimeSpan _end = LongestRun;
     private int _submitted;
@@ -131,7 +131,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     {
         for (; count > 0; count--)
         {
-            Assert.True(_scheduler.RunOne() || Time.RunNext());
+            Assert.True(_scheduler.TryRunNextTask() || Time.RunNext());
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
 
         var applied = await Runtime.ProposeAsync("test", new SubmitJobs(space, [queue], specs));
         Assert.All(applied.Result.Items, item => Assert.Equal(ResultCode.Done, item.Code));
-        return [.. applied.Result.Items.Select(item => item.Seq)];
+        return [.. applied.Result.Items.Select(item => item.RunSeq)];
     }
 
     /// <summary>Creates schedules in the default namespace. The test's calendar decides when they fire.</summary>
@@ -194,7 +194,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     public IReadOnlyList<ScheduleView> Schedules()
     {
         var views = new List<ScheduleView>();
-        Read(engine => engine.Namespaces.TryGet(JobEngine.DefaultNamespace, out var space)
+        Read(engine => engine.Namespaces.TryGetNumber(JobEngine.DefaultNamespace, out var space)
             ? engine.Schedules.List(space, ScheduleFilter.All, 0, int.MaxValue, views)
             : throw new InvalidOperationException("There is no namespace."));
         return views;
@@ -205,11 +205,11 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
         string space, string queue, int slots, int prefetch, TimeSpan handlerTime, TimeSpan? ttl = null,
         Func<long, AckType>? ackOf = null)
     {
-        var ttlMs = (long?)ttl?.TotalMilliseconds ?? Limits.SessionTtlMsMax;
+        var ttlMs = (long?)ttl?.TotalMilliseconds ?? Limits.MaxSessionTtlMs;
         var worker = new FixedDurationWorker(Time, slots, handlerTime, ackOf);
         var hello = new WorkerHello(space, [queue], "calm", "1", ttlMs, "", [], []);
-        worker.Begin(await Runtime.OpenWorkerAsync("test", hello, worker));
-        worker.Session.Credit(slots, prefetch, 16 << 20);
+        worker.Begin(await Runtime.OpenWorkerSessionAsync("test", hello, worker));
+        worker.Session.SetCredit(slots, prefetch, 16 << 20);
         return worker;
     }
 
@@ -239,7 +239,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
         while (!holds())
         {
             Assert.True(Time.Elapsed < _end, "Sessions expire from here on: nobody keeps them alive.");
-            Assert.True(_scheduler.RunOne() || Time.RunNext(), "Nothing will ever happen again.");
+            Assert.True(_scheduler.TryRunNextTask() || Time.RunNext(), "Nothing will ever happen again.");
         }
     }
 

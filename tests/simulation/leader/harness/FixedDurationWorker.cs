@@ -25,7 +25,7 @@ internal sealed class FixedDurationWorker(
 
     public void Begin(SessionConnection session) => Session = session;
 
-    public void Deliver(DeliveredBlock block)
+    public void SendLeases(DeliveredBlock block)
     {
         foreach (var run in block.Runs)
         {
@@ -35,11 +35,11 @@ internal sealed class FixedDurationWorker(
         StartNext();
     }
 
-    public void Notify(IReadOnlyList<LeaseNotice> notices) => Assert.Fail("No job was cancelled.");
+    public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => Assert.Fail("No job was cancelled.");
 
-    public void Drain() => Assert.Fail("No worker is drained.");
+    public void SendDrain() => Assert.Fail("No worker is drained.");
 
-    public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+    public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
     public void OnClosed(string reason) =>
         Assert.Contains(reason, new[] { DisconnectReason.NotLeader, DisconnectReason.SessionExpired });

@@ -23,12 +23,12 @@ internal sealed class GrantMonitor
     public void Note(AppliedEntry applied)
     {
         // Handle newly ready jobs first, because within an entry the submits and time advances come before the grants.
-        if (_queue is { } queue && applied.Effects.Activated.Contains(queue))
+        if (_queue is { } queue && applied.Effects.NewlyLeasableQueues.Contains(queue))
         {
             _others = 0;
         }
 
-        foreach (var block in applied.Effects.Granted)
+        foreach (var block in applied.Effects.GrantedLeases)
         {
             Note(block);
         }

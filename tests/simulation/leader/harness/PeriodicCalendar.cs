@@ -11,25 +11,25 @@ internal sealed class PeriodicCalendar(long periodMs, long shiftMs = 0) : ICalen
     private const long DayMs = 86_400_000;
     private long _phaseMs;
 
-    public InstallTimeZoneData? DefaultZones => null;
+    public InstallTimeZoneData? DefaultTimeZoneData => null;
 
-    public void Use(in ZoneFile zones) => _phaseMs = zones.Number * shiftMs;
+    public void SetTimeZoneData(in ZoneFile zones) => _phaseMs = zones.InstallCount * shiftMs;
 
     public bool IsOverBudget => false;
 
-    public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
+    public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
 
-    public int DayOf(long ms) => (int)(ms / DayMs);
+    public int GetLocalDay(long ms) => (int)(ms / DayMs);
 
-    public long EndOfDay(int day) => (day + 1L) * DayMs;
+    public long GetEndOfDayMs(int day) => (day + 1L) * DayMs;
 
-    public bool TryNext(long afterMs, out long fireTimeMs)
+    public bool TryGetNext(long afterMs, out long fireTimeMs)
     {
         fireTimeMs = ((afterMs - _phaseMs) / periodMs * periodMs) + periodMs + _phaseMs;
         return true;
     }
 
-    public bool TryPrevious(long beforeMs, out long fireTimeMs)
+    public bool TryGetPrevious(long beforeMs, out long fireTimeMs)
     {
         fireTimeMs = ((beforeMs - _phaseMs - 1) / periodMs * periodMs) + _phaseMs;
         return true;

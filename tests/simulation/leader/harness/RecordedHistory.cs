@@ -44,7 +44,7 @@ internal sealed class RecordedHistory
             Assert.Equal(RunState.Succeeded, outcome.State);
             if (_successes.TryGetValue(outcome.Seq, out var token))
             {
-                Assert.Equal(token, outcome.Token);
+                Assert.Equal(token, outcome.FencingToken);
             }
         }
 
@@ -55,11 +55,11 @@ internal sealed class RecordedHistory
 
     private static RunState StateOfFollowUp(InMemoryJobStore store, HashKey hashKey, in OutcomeRecord parent)
     {
-        var id = JobIds.FollowUpIdOf(
-            hashKey, new FollowUp(parent.Seq, parent.NumberInCluster, FollowUpKind.OnSuccess));
+        var id = JobIds.CreateFollowUpId(
+            hashKey, new FollowUp(parent.Seq, parent.ClusterOutcomeSeq, FollowUpKind.OnSuccess));
         var (name, outcome) = (new NameRecord[1], new OutcomeRecord[1]);
-        store.ReadNames([JobIds.KeyOf(hashKey, namespaceNumber: 1, id)], name);
-        store.ReadOutcomes([name[0].Seq], outcome);
+        store.ReadNames([JobIds.ComputeIdKey(hashKey, namespaceNumber: 1, id)], name);
+        store.ReadOutcomes([name[0].JobSeq], outcome);
         return outcome[0].State;
     }
 }

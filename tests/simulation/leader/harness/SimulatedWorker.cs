@@ -15,7 +15,7 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
 {
     private const int Slots = 4;
     private const int Prefetch = 4;
-    private const long TtlMs = Limits.SessionTtlMsMin;
+    private const long TtlMs = Limits.MinSessionTtlMs;
 
     private readonly SortedDictionary<long, Held> _held = [];
     private SessionConnection? _session;
@@ -39,14 +39,14 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
         }
     }
 
-    public void Deliver(DeliveredBlock block) => world.Guard(() => Take(block));
+    public void SendLeases(DeliveredBlock block) => world.Guard(() => Take(block));
 
-    public void Notify(IReadOnlyList<LeaseNotice> notices) =>
+    public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) =>
         world.Transcript.Add($"worker {number}: {notices.Count} notices");
 
-    public void Drain() => Assert.Fail("No worker is drained.");
+    public void SendDrain() => Assert.Fail("No worker is drained.");
 
-    public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+    public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
     public void OnClosed(string reason)
     {
@@ -90,7 +90,7 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
             var started = _held.Values.Where(static held => held.HasStarted).Select(static held => held.Token.Value);
             var hello = new WorkerHello(
                 "default", World.Queues, "simulated", "1", TtlMs, _sessionId, [.. _held.Keys], [.. started]);
-            var session = await world.Runtime.OpenWorkerAsync("worker", hello, this);
+            var session = await world.Runtime.OpenWorkerSessionAsync("worker", hello, this);
             Assert.Equal(life, _life);
             Welcome(session);
         }
@@ -102,15 +102,15 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
 
     private void Welcome(SessionConnection session)
     {
-        world.Transcript.Add($"worker {number}: session {session.Id}, resumed {session.Resumed}");
-        foreach (var lost in session.LostTokens)
+        world.Transcript.Add($"worker {number}: session {session.SessionIdText}, resumed {session.IsResumed}");
+        foreach (var lost in session.LostLeaseTokens)
         {
             _held.Remove(lost);
         }
 
         _session = session;
-        _sessionId = session.Id;
-        session.Credit(Slots, Prefetch, 1 << 20);
+        _sessionId = session.SessionIdText;
+        session.SetCredit(Slots, Prefetch, 1 << 20);
     }
 
     private async Task TryLiveAsync()
@@ -119,21 +119,21 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
         {
             case 0:
                 world.Transcript.Add($"worker {number}: connection lost");
-                _session!.Disconnected();
+                _session!.OnDisconnected();
                 _session = null;
                 return;
             case 1:
                 world.Transcript.Add($"worker {number}: died");
-                _session!.Disconnected();
+                _session!.OnDisconnected();
                 _session = null;
                 Forget();
                 return;
             case 2:
                 world.Transcript.Add($"worker {number}: goodbye");
-                await Attempt(() => _session!.GoodbyeAsync());
+                await Attempt(() => _session!.CloseSessionAsync());
                 return;
             default:
-                world.Watch(Attempt(() => _session!.KeepAlive()));
+                world.Watch(Attempt(() => _session!.KeepAliveAsync()));
                 await AckAgainAsync();
                 return;
         }
@@ -150,7 +150,7 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
     private async Task HandleAsync(Held held, int life)
     {
         held.HasStarted = true;
-        _session?.Started([held.Token.Value]);
+        _session?.ReportStarted([held.Token.Value]);
         world.History.Start(held.Token);
         await world.PauseAsync(0, 60);
         if (life == _life)
@@ -186,7 +186,7 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
 
     private void Learn(Held[] held, AckOutcome outcome)
     {
-        var rejected = outcome.Rejected.Select(static one => one.Token).ToHashSet();
+        var rejected = outcome.RejectedTokens.Select(static one => one.Token).ToHashSet();
         foreach (var one in held)
         {
             var isAccepted = !rejected.Contains(one.Token);

@@ -46,12 +46,12 @@ internal sealed class Submitter(World world, int number)
         {
             Id = Encoding.UTF8.GetBytes(id),
             ContentHash = (ulong)delayMs,
-            Queue = world.Random.Next(World.Queues.Length),
+            QueueIndex = world.Random.Next(World.Queues.Length),
             DueMs = isDelay ? delayMs : dueUnixMs - world.EpochUnixMs,
             DueIsDelay = isDelay,
             Spec = new JobSpec
             {
-                Priority = (byte)world.Random.Next(Limits.Priorities),
+                Priority = (byte)world.Random.Next(Limits.PriorityCount),
                 OnSuccess = world.Random.Next(4) == 0 ? World.FollowUp : default,
                 Body = World.BodyOf(dueUnixMs.ToString(CultureInfo.InvariantCulture)),
             },
@@ -65,8 +65,8 @@ internal sealed class Submitter(World world, int number)
             var applied = await world.Runtime.ProposeAsync("submitter", command);
             foreach (var result in applied.Result.Items)
             {
-                world.Transcript.Add($"submitter {number}: {result.Code} {result.Seq}");
-                world.History.Acknowledge(result.Seq);
+                world.Transcript.Add($"submitter {number}: {result.Code} {result.RunSeq}");
+                world.History.Acknowledge(result.RunSeq);
             }
 
             return true;

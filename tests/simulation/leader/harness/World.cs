@@ -22,7 +22,7 @@ internal sealed class World : IDisposable
     private static readonly TimeSpan FaultsFor = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan LongestRun = TimeSpan.FromMinutes(3);
 
-    private readonly SerialScheduler _scheduler = new(isPumpedByPool: false);
+    private readonly SerialScheduler _scheduler = new(usesThreadPool: false);
     private readonly InMemoryJobStore _store = new();
     private readonly EngineHost _host;
     private readonly FakeLog _log;
@@ -134,7 +134,7 @@ internal sealed class World : IDisposable
     {
         var (body, template) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
         new JobBody("next", "", [], [], "0"u8.ToArray()).Write(body);
-        var job = new JobSpec { Priority = Limits.PriorityDefault, Body = body.WrittenMemory };
+        var job = new JobSpec { Priority = Limits.DefaultPriority, Body = body.WrittenMemory };
         new FollowUpTemplate("", DueMs: 0, DueIsDelay: true, job).Write(template);
         return template.WrittenMemory;
     }
@@ -155,7 +155,7 @@ internal sealed class World : IDisposable
         }
 
         await Task.WhenAll(submitters);
-        while (_host.Read(static engine => engine.Runs.LiveCount > 0 || engine.History.ListFollowUps(1).Count > 0))
+        while (_host.Read(static engine => engine.Runs.LiveCount > 0 || engine.History.ListPendingFollowUps(1).Count > 0))
         {
             await PauseAsync(20, 30);
         }
@@ -166,7 +166,7 @@ internal sealed class World : IDisposable
     {
         foreach (var queue in Queues)
         {
-            var put = new PutQueue("default", queue, new RunPolicy(Limits.MaxAttemptsMax, 50, 500));
+            var put = new PutQueue("default", queue, new RunPolicy(Limits.MaxAllowedAttempts, 50, 500));
             while (!await TryProposeAsync(put))
             {
                 await PauseAsync(5, 50);
@@ -203,7 +203,7 @@ internal sealed class World : IDisposable
         {
             ThrowOnFailure();
             Assert.True(Time.Elapsed < LongestRun, "The run does not come to its end.");
-            if (!_scheduler.RunOne())
+            if (!_scheduler.TryRunNextTask())
             {
                 Assert.True(Time.RunNext(), "Nothing will ever happen again.");
             }

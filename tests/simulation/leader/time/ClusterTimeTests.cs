@@ -87,8 +87,8 @@ public sealed class ClusterTimeTests : IDisposable
     [Fact]
     public void A_new_leader_does_not_continue_from_a_stale_time_that_is_ahead_of_the_clocks()
     {
-        var stale = _leader.Runtime.Time!;
-        _leader.Runtime.ReceiveTime(
+        var stale = _leader.Runtime.CurrentClusterTime!;
+        _leader.Runtime.ReceiveClusterTime(
             stale with { Term = stale.Term + 1, OffsetTicks = stale.OffsetTicks + TimeSpan.TicksPerSecond });
         _leader.ChangeTerm();
 
@@ -146,7 +146,7 @@ public sealed class ClusterTimeTests : IDisposable
     {
         _leader.Run(async () =>
         {
-            var accepted = _leader.Runtime.AcceptTimeAsync(
+            var accepted = _leader.Runtime.AcceptAgreedTimeAsync(
                 "test", new ClockReading(_leader.Time.WallOffsetTicks() + TimeSpan.FromDays(8).Ticks));
 
             // Compare the clocks again before the previous correction is committed.
@@ -189,7 +189,7 @@ public sealed class ClusterTimeTests : IDisposable
 
             var nowMs = leader.Read(static engine => engine.EpochUnixMs) + leader.Runtime.NowMs;
             Assert.InRange(nowMs - leader.Time.GetUtcNow().ToUnixTimeMilliseconds(), -1_000, 1_000);
-            Assert.Equal(1, leader.Read(static engine => engine.Clock.Rewinds));
+            Assert.Equal(1, leader.Read(static engine => engine.Clock.RewindCount));
             var started = Assert.Single(worker.Started).Value - submitted;
             Assert.InRange(started, TimeSpan.FromSeconds(29.9), TimeSpan.FromSeconds(31));
         }
@@ -214,7 +214,7 @@ public sealed class ClusterTimeTests : IDisposable
             leader.Rest(TimeSpan.FromHours(3));
         }
 
-        Assert.Equal(2, leader.Read(static engine => engine.Clock.Rewinds));
+        Assert.Equal(2, leader.Read(static engine => engine.Clock.RewindCount));
         var rightFromMs = leader.Read(static engine => engine.Clock.NowMs) - (3 * HourMs);
         leader.Rest(TimeSpan.FromDays(31));
 
@@ -240,10 +240,10 @@ public sealed class ClusterTimeTests : IDisposable
     // Records the run of each occurrence, and asserts that no occurrence has two runs.
     private static bool Note(IReadOnlyList<OccurrenceEntry> history, Dictionary<long, long> runs)
     {
-        foreach (var line in history.Where(static line => line.Run > 0))
+        foreach (var line in history.Where(static line => line.RunSeq > 0))
         {
-            runs.TryAdd(line.FirstMs, line.Run);
-            Assert.Equal(runs[line.FirstMs], line.Run);
+            runs.TryAdd(line.FirstFireTimeMs, line.RunSeq);
+            Assert.Equal(runs[line.FirstFireTimeMs], line.RunSeq);
         }
 
         return true;

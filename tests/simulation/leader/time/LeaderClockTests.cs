@@ -14,8 +14,8 @@ public sealed class LeaderClockTests
     public LeaderClockTests()
     {
         _clock = new LeaderClock(_time);
-        _clock.Begin(new ClusterTime(1, _time.WallOffsetTicks(), Rewinds: 1), agreed: null);
-        _clock.Bind(Start.ToUnixTimeMilliseconds(), clockMs: 0, rewinds: 1);
+        _clock.StartTerm(new ClusterTime(1, _time.WallOffsetTicks(), RewindCount: 1), agreed: null);
+        _clock.SetEpochAndSync(Start.ToUnixTimeMilliseconds(), clockMs: 0, rewinds: 1);
     }
 
     [Fact]
@@ -43,10 +43,10 @@ public sealed class LeaderClockTests
     {
         Steer(60_000);
         Pass(10);
-        Assert.Equal((10, 60_010), (_clock.NowMs(), _clock.AgreedMs()));
+        Assert.Equal((10, 60_010), (_clock.NowMs(), _clock.GetAgreedTimeMs()));
 
-        _clock.SyncToLog(_clock.AgreedMs(), rewinds: 1);
-        Assert.Equal((60_010, TimeSpan.Zero), (_clock.NowMs(), _clock.Error));
+        _clock.SyncToLog(_clock.GetAgreedTimeMs(), rewinds: 1);
+        Assert.Equal((60_010, TimeSpan.Zero), (_clock.NowMs(), _clock.LagBehindAgreedTime));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class LeaderClockTests
         Assert.Equal(3_000, _clock.NowMs());
 
         Pass(4_000);
-        Assert.Equal((5_000, TimeSpan.Zero), (_clock.NowMs(), _clock.Error));
+        Assert.Equal((5_000, TimeSpan.Zero), (_clock.NowMs(), _clock.LagBehindAgreedTime));
         Pass(1_000);
         Assert.Equal(6_000, _clock.NowMs());
     }
@@ -70,7 +70,7 @@ public sealed class LeaderClockTests
     {
         Steer(-leadMs, uncertaintyMs);
         Pass(2 * (leadMs - uncertaintyMs));
-        Assert.Equal(TimeSpan.FromMilliseconds(-uncertaintyMs), _clock.Error);
+        Assert.Equal(TimeSpan.FromMilliseconds(-uncertaintyMs), _clock.LagBehindAgreedTime);
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class LeaderClockTests
     public void The_time_is_reached_after_the_returned_wait(int aheadMs, int dueMs)
     {
         Steer(aheadMs);
-        var wait = _clock.Until(dueMs);
+        var wait = _clock.GetTimeUntil(dueMs);
         Pass((int)wait.TotalMilliseconds);
         Assert.InRange(_clock.NowMs(), dueMs - 1, dueMs + 1_000);
         Assert.True(wait > TimeSpan.FromMilliseconds(dueMs));
@@ -114,7 +114,7 @@ public sealed class LeaderClockTests
     [Fact]
     public void Time_is_never_before_the_last_log_entry()
     {
-        _clock.Bind(Start.ToUnixTimeMilliseconds(), clockMs: 500, rewinds: 1);
+        _clock.SetEpochAndSync(Start.ToUnixTimeMilliseconds(), clockMs: 500, rewinds: 1);
         Assert.Equal(500, _clock.NowMs());
         Pass(2);
         Assert.Equal(502, _clock.NowMs());
@@ -126,14 +126,14 @@ public sealed class LeaderClockTests
         Pass(3_000);
         _clock.SyncToLog(clockMs: 1_000, rewinds: 2);
         Pass(5);
-        Assert.Equal((1_005, 2), (_clock.NowMs(), _clock.Rewinds));
+        Assert.Equal((1_005, 2), (_clock.NowMs(), _clock.RewindCount));
 
         // An entry from before the rewind is applied late. It must not move the clock forward again.
         _clock.SyncToLog(clockMs: 4_000, rewinds: 1);
-        Assert.Equal((1_005, 2), (_clock.NowMs(), _clock.Rewinds));
+        Assert.Equal((1_005, 2), (_clock.NowMs(), _clock.RewindCount));
     }
 
-    private void Steer(int aheadMs, int uncertaintyMs = 0) => _clock.Steer(new ClockReading(
+    private void Steer(int aheadMs, int uncertaintyMs = 0) => _clock.SteerToward(new ClockReading(
         _time.WallOffsetTicks() + (aheadMs * TimeSpan.TicksPerMillisecond),
         uncertaintyMs * TimeSpan.TicksPerMillisecond));
 

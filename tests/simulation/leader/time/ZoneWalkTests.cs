@@ -58,6 +58,6 @@ public sealed class ZoneWalkTests : IDisposable
     {
         var schedules = _leader.Schedules();
         Assert.Equal(Schedules, schedules.Count);
-        return [.. schedules.Select(static schedule => schedule.Armed[0].FireTimeMs)];
+        return [.. schedules.Select(static schedule => schedule.UpcomingOccurrences[0].FireTimeMs)];
     }
 }

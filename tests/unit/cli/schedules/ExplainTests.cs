@@ -155,7 +155,7 @@ public sealed class ExplainTests
         var file = Path.ChangeExtension(Path.GetTempFileName(), ".nzd");
         try
         {
-            await File.WriteAllBytesAsync(file, ZoneData.EmbeddedBytes(), TestContext.Current.CancellationToken);
+            await File.WriteAllBytesAsync(file, ZoneData.ReadEmbeddedBytes(), TestContext.Current.CancellationToken);
             Assert.Equal(0, await ExplainAsync(
                 "--cron", "@daily", "--timezone", "Asia/Gaza", "--from", "2026-03-01", "--to", "2027-03-04", "-o",
                 "json",

@@ -252,7 +252,7 @@ public sealed class GeneratorTests
     {
         Assert.Equal(ZoneData.Embedded.ZoneNames, Read("zones.txt"));
         Assert.Equal(
-            ZoneData.Embedded.WindowsZones.Select(static zone => $"{zone.Key}={zone.Value}")
+            ZoneData.Embedded.WindowsToIanaNames.Select(static zone => $"{zone.Key}={zone.Value}")
                 .Order(StringComparer.Ordinal),
             Read("windows-zones.txt"));
 

@@ -38,11 +38,11 @@ public sealed class ScheduleTimesTests
     {
         var request = new ScheduleRequest { Name = "s", Times = times, Job = new JobRequest { Type = "t" } };
         var sent = global::Sched.Sdk.Internal.Messages.ToPut(request).Schedule.Times;
-        var calendar = ScheduleTimesReader.Read(sent, "default/s", ZoneData.Embedded);
+        var calendar = ScheduleTimesCompiler.Compile(sent, "default/s", ZoneData.Embedded);
         var beforeMs = Parse("2026-03-01T00:00:00Z") - 1;
 
-        Assert.True(calendar.TryNext(beforeMs, out var firstMs));
-        Assert.True(calendar.TryNext(firstMs, out var secondMs));
+        Assert.True(calendar.TryGetNext(beforeMs, out var firstMs));
+        Assert.True(calendar.TryGetNext(firstMs, out var secondMs));
         Assert.Equal((Parse(first), Parse(second)), (firstMs, secondMs));
     }
 

@@ -15,7 +15,7 @@ internal sealed class Comparison(string zoneName)
 
     private static readonly GapPolicy[] Gaps = [GapPolicy.NextValid, GapPolicy.Skip, GapPolicy.Shift];
 
-    private readonly Zone _table = ZoneData.Embedded.Find(zoneName);
+    private readonly Zone _table = ZoneData.Embedded.GetZone(zoneName);
     private readonly DateTimeZone _zone = DateTimeZoneProviders.Tzdb[zoneName];
 
     /// <summary>Number of occurrences compared.</summary>
@@ -53,7 +53,7 @@ internal sealed class Comparison(string zoneName)
     public static List<long> Ahead(ZonedTimes times, long from, long to)
     {
         var found = new List<long>();
-        for (var next = times.After((from * 1_000) - 1); next < to * 1_000; next = times.After(next))
+        for (var next = times.NextAfter((from * 1_000) - 1); next < to * 1_000; next = times.NextAfter(next))
         {
             found.Add(next / 1_000);
         }
@@ -81,12 +81,12 @@ internal sealed class Comparison(string zoneName)
             var last = (index < 0 ? ~index : index) - 1;
             if (next < expected.Count)
             {
-                Assert.True(times.After(probe * 1_000) == expected[next] * 1_000, $"{what}, after {probe}");
+                Assert.True(times.NextAfter(probe * 1_000) == expected[next] * 1_000, $"{what}, after {probe}");
             }
 
             if (last >= 0)
             {
-                Assert.True(times.Before(probe * 1_000) == expected[last] * 1_000, $"{what}, before {probe}");
+                Assert.True(times.PreviousBefore(probe * 1_000) == expected[last] * 1_000, $"{what}, before {probe}");
             }
         }
     }
@@ -94,7 +94,7 @@ internal sealed class Comparison(string zoneName)
     private static List<long> Back(ZonedTimes times, long from, long to)
     {
         var found = new List<long>();
-        for (var last = times.Before(to * 1_000); last >= from * 1_000; last = times.Before(last))
+        for (var last = times.PreviousBefore(to * 1_000); last >= from * 1_000; last = times.PreviousBefore(last))
         {
             found.Add(last / 1_000);
         }

@@ -28,15 +28,15 @@ public sealed class CountTests
         var counted = 0;
         for (var round = 0; round < 200; round++)
         {
-            Assert.True(times.TryNext(random.NextInt64(0, 4_000_000_000_000), out var first));
+            Assert.True(times.TryGetNext(random.NextInt64(0, 4_000_000_000_000), out var first));
             var last = first;
             var count = 1;
-            for (var more = random.Next(OccurrencesMax); more > 0 && times.TryNext(last, out var next); more--)
+            for (var more = random.Next(OccurrencesMax); more > 0 && times.TryGetNext(last, out var next); more--)
             {
                 (last, count) = (next, count + 1);
             }
 
-            if (times.CountWithin(first, last) is { } known)
+            if (times.CountOccurrences(first, last) is { } known)
             {
                 Assert.Equal(count, known);
                 counted++;
@@ -53,7 +53,7 @@ public sealed class CountTests
         var excluding = definition with { Exclusions = [DateRange.Parse("2026-01-01")] };
         var several = definition with { Specs = [new EverySpec("1s"), new EverySpec("1m")] };
 
-        Assert.Null(new CompiledSchedule(excluding, ZoneData.Embedded).CountWithin(0, 1_000));
-        Assert.Null(new CompiledSchedule(several, ZoneData.Embedded).CountWithin(0, 1_000));
+        Assert.Null(new CompiledSchedule(excluding, ZoneData.Embedded).CountOccurrences(0, 1_000));
+        Assert.Null(new CompiledSchedule(several, ZoneData.Embedded).CountOccurrences(0, 1_000));
     }
 }

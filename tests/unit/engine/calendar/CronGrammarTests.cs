@@ -99,7 +99,7 @@ public sealed class CronGrammarTests
 
         Assert.Equal((CalendarError.Invalid, field, position), (error.Error, error.Field, error.Position));
         Golden.Check(error.Message, data);
-        Assert.DoesNotContain('\n', error.Line);
+        Assert.DoesNotContain('\n', error.OneLineMessage);
     }
 
     /// <summary>The errors for ranges that wrap and steps without a range suggest a correct replacement.</summary>

@@ -28,7 +28,7 @@ public sealed class CronosTests
                 var cronos = CronExpression.Parse(text, CronFormat.IncludeSeconds);
                 var times = new ZonedTimes(
                     CronPattern.Parse(text, default),
-                    ZoneData.Embedded.Find(name),
+                    ZoneData.Embedded.GetZone(name),
                     GapPolicy.NextValid,
                     OverlapPolicy.Auto);
                 var at = random.NextInt64(1_704_067_200, 1_893_456_000) * 1_000;
@@ -36,7 +36,7 @@ public sealed class CronosTests
                 {
                     var expected = cronos.GetNextOccurrence(
                         DateTimeOffset.FromUnixTimeMilliseconds(at).UtcDateTime, zone)!.Value;
-                    at = times.After(at);
+                    at = times.NextAfter(at);
                     Assert.True(
                         new DateTimeOffset(expected, TimeSpan.Zero).ToUnixTimeMilliseconds() == at,
                         $"'{text}' in {name}: Cronos says {expected:s}, the calendar {ScheduleBuilder.Show(at)}");

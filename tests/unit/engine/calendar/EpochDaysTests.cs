@@ -12,10 +12,10 @@ public sealed class EpochDaysTests
         for (var day = -365; day < 84_006 + 31; day++)
         {
             var expected = DateTime.UnixEpoch.AddDays(day);
-            EpochDays.FromDays(day, out var year, out var month, out var dayOfMonth);
+            EpochDays.ToDate(day, out var year, out var month, out var dayOfMonth);
             Assert.Equal((expected.Year, expected.Month, expected.Day), (year, month, dayOfMonth));
-            Assert.Equal(day, EpochDays.ToDays(year, month, dayOfMonth));
-            Assert.Equal((int)expected.DayOfWeek, EpochDays.Weekday(day));
+            Assert.Equal(day, EpochDays.FromDate(year, month, dayOfMonth));
+            Assert.Equal((int)expected.DayOfWeek, EpochDays.GetDayOfWeek(day));
             Assert.Equal(DateTime.DaysInMonth(year, month), EpochDays.DaysInMonth(year, month));
         }
     }
@@ -27,5 +27,5 @@ public sealed class EpochDaysTests
     [InlineData(86_400, 1)]
     [InlineData(-86_401, -2)]
     public void Seconds_before_1970_belong_to_the_day_they_are_in(long seconds, int day) =>
-        Assert.Equal(day, EpochDays.DayOf(seconds));
+        Assert.Equal(day, EpochDays.FromSeconds(seconds));
 }

@@ -34,10 +34,10 @@ public sealed class FuzzTests
         var text = string.Join(' ', bytes.Select(value => pieces[value % pieces.Length]));
         var times = new ZonedTimes(
             CronPattern.Parse(text, default),
-            ZoneData.Embedded.Find("Africa/Cairo"),
+            ZoneData.Embedded.GetZone("Africa/Cairo"),
             GapPolicy.Shift,
             OverlapPolicy.Both);
-        times.Before(times.After(1_700_000_000_000));
+        times.PreviousBefore(times.NextAfter(1_700_000_000_000));
     });
 
     [Property(MaxTest = 400)]
@@ -58,7 +58,7 @@ public sealed class FuzzTests
     public void Every_accepted_recurrence_rule_can_be_searched(byte[] bytes) => Rejects(() =>
     {
         var times = RRuleTimes.Parse(string.Join(';', bytes.Select(value => RuleParts[value % RuleParts.Length])));
-        times.AtOrBefore(times.AtOrAfter(1_700_000_000));
+        times.FindAtOrBefore(times.FindAtOrAfter(1_700_000_000));
     });
 
     [Property(MaxTest = 200)]
@@ -71,7 +71,7 @@ public sealed class FuzzTests
     }
 
     private static bool Ask(TimeSpec spec) =>
-        new CompiledSchedule(ScheduleBuilder.Of(spec), ZoneData.Embedded).TryNext(1_700_000_000_000, out _);
+        new CompiledSchedule(ScheduleBuilder.Of(spec), ZoneData.Embedded).TryGetNext(1_700_000_000_000, out _);
 
     private static string Spell(byte[] bytes, string characters) =>
         string.Concat(bytes.Select(value => characters[value % characters.Length]));

@@ -116,7 +116,7 @@ public sealed class KnownCronBugTests
     [InlineData(GapPolicy.NextValid, "2026-03-08T07:00 2026-03-09T06:00 2026-03-09T06:30")]
     public void A_gap_follows_its_policy(GapPolicy gap, string fires)
     {
-        var definition = ScheduleBuilder.Cron("0,30 2 * * *", "America/New_York") with { Gap = gap };
+        var definition = ScheduleBuilder.Cron("0,30 2 * * *", "America/New_York") with { DstGap = gap };
         Assert.Equal(
             fires, string.Join(' ', ScheduleBuilder.Between(definition, "2026-03-08T00:00", "2026-03-10T00:00")));
     }

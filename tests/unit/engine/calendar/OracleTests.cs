@@ -168,7 +168,7 @@ public sealed class OracleTests(ITestOutputHelper output)
         var expected = Oracle.Occurrences(
             sample, DateTimeZoneProviders.Tzdb["America/New_York"], oracleGap, oracleOverlap, from, to);
         var times = new ZonedTimes(
-            CronPattern.Parse(text, default), ZoneData.Embedded.Find("America/New_York"), gap, overlap);
+            CronPattern.Parse(text, default), ZoneData.Embedded.GetZone("America/New_York"), gap, overlap);
         return expected.SequenceEqual(Comparison.Ahead(times, from, to));
     }
 

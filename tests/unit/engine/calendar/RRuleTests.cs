@@ -34,7 +34,7 @@ public sealed class RRuleTests
         Assert.Equal(["2026-03-08T07:30", "2026-03-09T06:30"], ScheduleBuilder.From(definition, "2026-03-08", 2));
         Assert.Equal(
             ["2026-03-08T07:00", "2026-03-09T06:30"],
-            ScheduleBuilder.From(definition with { Gap = GapPolicy.NextValid }, "2026-03-08", 2));
+            ScheduleBuilder.From(definition with { DstGap = GapPolicy.NextValid }, "2026-03-08", 2));
         var overlapping = ScheduleBuilder.Of(new RRuleSpec("FREQ=DAILY;BYHOUR=1;BYMINUTE=30"), "America/New_York");
         Assert.Equal(["2026-11-01T05:30"], ScheduleBuilder.Between(overlapping, "2026-11-01", "2026-11-02"));
     }
@@ -51,7 +51,7 @@ public sealed class RRuleTests
         var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
         var (first, end) = (ScheduleBuilder.Local(occurrences, from), ScheduleBuilder.Local(occurrences, to));
         var back = new List<string>();
-        for (var at = end; occurrences.TryPrevious(at, out at) && at >= first;)
+        for (var at = end; occurrences.TryGetPrevious(at, out at) && at >= first;)
         {
             back.Insert(0, ScheduleBuilder.Show(at));
         }
@@ -115,9 +115,9 @@ public sealed class RRuleTests
         {
             var occurrences = new CompiledSchedule(
                 ScheduleBuilder.Of(new RRuleSpec(rule), "America/New_York"), ZoneData.Embedded);
-            occurrences.TryNext(1_800_000_000_000, out _);
-            occurrences.TryPrevious(1_800_000_000_000, out _);
-            occurrences.TryNext(7_000_000_000_000, out _);
+            occurrences.TryGetNext(1_800_000_000_000, out _);
+            occurrences.TryGetPrevious(1_800_000_000_000, out _);
+            occurrences.TryGetNext(7_000_000_000_000, out _);
         }
         catch (CalendarException error)
         {

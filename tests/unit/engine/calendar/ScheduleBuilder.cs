@@ -20,7 +20,7 @@ internal static class ScheduleBuilder
         var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
         return
         [
-            .. occurrences.Explain(Local(occurrences, from), Local(occurrences, to), all: false)
+            .. occurrences.Explain(Local(occurrences, from), Local(occurrences, to), includeSkipped: false)
                 .Select(static row => Show(row.FireTimeMs!.Value)),
         ];
     }
@@ -29,7 +29,7 @@ internal static class ScheduleBuilder
     {
         var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
         var at = Local(occurrences, local) - 1;
-        while (occurrences.TryNext(at, out at))
+        while (occurrences.TryGetNext(at, out at))
         {
             yield return Show(at);
         }
@@ -43,10 +43,10 @@ internal static class ScheduleBuilder
     }
 
     public static long Occurrence(string text) =>
-        ClockText.TryParseInstantMs(text, out var occurrence) ? occurrence : throw new FormatException(text);
+        DateTimeParser.TryParseInstantMs(text, out var occurrence) ? occurrence : throw new FormatException(text);
 
     public static long Local(CompiledSchedule occurrences, string text) =>
-        ClockText.TryParseLocalMs(text, out var local)
-            ? occurrences.InstantOfLocalMs(local)
+        DateTimeParser.TryParseLocalMs(text, out var local)
+            ? occurrences.LocalToUnixMs(local)
             : throw new FormatException(text);
 }

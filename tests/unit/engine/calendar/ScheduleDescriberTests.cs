@@ -33,7 +33,7 @@ public sealed class ScheduleDescriberTests
     [InlineData("0 0 12 1 1 * 2027")]
     [InlineData("3,17,29,41,53 1,4,9 * * *")]
     public void A_cron_pattern_is_described(string pattern) =>
-        Golden.Check(ScheduleDescriber.Of(ScheduleBuilder.Of(new CronSpec(pattern), "Europe/Berlin")));
+        Golden.Check(ScheduleDescriber.Describe(ScheduleBuilder.Of(new CronSpec(pattern), "Europe/Berlin")));
 
     [Fact]
     public void Other_rules_are_described()
@@ -57,7 +57,7 @@ public sealed class ScheduleDescriberTests
             EndMs = 1_893_456_000_000,
         };
 
-        Golden.Check(ScheduleDescriber.Of(definition));
+        Golden.Check(ScheduleDescriber.Describe(definition));
     }
 
     /// <summary>
@@ -108,5 +108,5 @@ public sealed class ScheduleDescriberTests
         Assert.True(meant.Clock.SetEquals(times), $"{pattern.Text} does not fire '{words}'.");
     }
 
-    private static string Of(TimeSpec spec) => ScheduleDescriber.Of(ScheduleBuilder.Of(spec));
+    private static string Of(TimeSpec spec) => ScheduleDescriber.Describe(ScheduleBuilder.Of(spec));
 }

@@ -57,13 +57,13 @@ public sealed class SpecTests
         var occurrences = new CompiledSchedule(
             ScheduleBuilder.Of(new DaysSpec(11, ["00:00", "23:59:59"]), "Pacific/Apia"), ZoneData.Embedded);
         var ahead = new List<long>();
-        for (var at = 0L; occurrences.TryNext(at, out at);)
+        for (var at = 0L; occurrences.TryGetNext(at, out at);)
         {
             ahead.Add(at);
         }
 
         var back = new List<long>();
-        for (var at = long.MaxValue; occurrences.TryPrevious(at, out at);)
+        for (var at = long.MaxValue; occurrences.TryGetPrevious(at, out at);)
         {
             back.Insert(0, at);
         }
@@ -129,12 +129,12 @@ public sealed class SpecTests
             ["2025-12-31T15:00", "2026-01-01T14:00", "2026-01-05T15:00"],
             ScheduleBuilder.From(definition, "2026-01-01", 3));
         var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
-        Assert.True(occurrences.TryPrevious(ScheduleBuilder.Occurrence("2026-01-05T15:00Z"), out var before));
+        Assert.True(occurrences.TryGetPrevious(ScheduleBuilder.Occurrence("2026-01-05T15:00Z"), out var before));
         Assert.Equal("2026-01-01T14:00", ScheduleBuilder.Show(before));
         Assert.Equal(
             8,
             occurrences.Explain(ScheduleBuilder.Occurrence("2026-01-01T00:00Z"),
-                ScheduleBuilder.Occurrence("2026-01-07T00:00Z"), all: true)
+                ScheduleBuilder.Occurrence("2026-01-07T00:00Z"), includeSkipped: true)
                 .Count(row => row is { Reason: Reason.Excluded, Fires: false }));
     }
 
@@ -146,8 +146,8 @@ public sealed class SpecTests
             Exclusions = [DateRange.Parse("1970-01-01/2199-12-31"), DateRange.Parse("1960-01-01/1969-12-31")],
         };
         var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
-        Assert.False(occurrences.TryNext(0, out _));
-        Assert.False(occurrences.TryPrevious(long.MaxValue, out _));
+        Assert.False(occurrences.TryGetNext(0, out _));
+        Assert.False(occurrences.TryGetPrevious(long.MaxValue, out _));
     }
 
     [Fact]
@@ -164,15 +164,15 @@ public sealed class SpecTests
             };
             var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
             var (from, to) = ((first - 3) * 86_400_000L, (first + 9) * 86_400_000L);
-            long[] explained = [.. occurrences.Explain(from, to, all: false).Select(row => row.FireTimeMs!.Value)];
+            long[] explained = [.. occurrences.Explain(from, to, includeSkipped: false).Select(row => row.FireTimeMs!.Value)];
             var ahead = new List<long>();
-            for (var at = from - 1; occurrences.TryNext(at, out at) && at < to;)
+            for (var at = from - 1; occurrences.TryGetNext(at, out at) && at < to;)
             {
                 ahead.Add(at);
             }
 
             var back = new List<long>();
-            for (var at = to; occurrences.TryPrevious(at, out at) && at >= from;)
+            for (var at = to; occurrences.TryGetPrevious(at, out at) && at >= from;)
             {
                 back.Insert(0, at);
             }
@@ -194,9 +194,9 @@ public sealed class SpecTests
         Assert.Equal(
             ["2026-01-01T10:00", "2026-01-01T11:00"], ScheduleBuilder.Between(definition, "2025-01-01", "2027-01-01"));
         var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
-        Assert.True(occurrences.TryPrevious(long.MaxValue, out var last));
+        Assert.True(occurrences.TryGetPrevious(long.MaxValue, out var last));
         Assert.Equal("2026-01-01T11:00", ScheduleBuilder.Show(last));
-        Assert.False(occurrences.TryPrevious(ScheduleBuilder.Occurrence("2026-01-01T10:00Z"), out _));
+        Assert.False(occurrences.TryGetPrevious(ScheduleBuilder.Occurrence("2026-01-01T10:00Z"), out _));
         Assert.Throws<CalendarException>(
             () => new CompiledSchedule(definition with { EndMs = definition.StartMs }, ZoneData.Embedded));
     }
@@ -207,7 +207,7 @@ public sealed class SpecTests
         string Rows(ScheduleDefinition definition, string from, string to) => string.Join(
             ' ',
             new CompiledSchedule(definition, ZoneData.Embedded)
-                .Explain(ScheduleBuilder.Occurrence(from), ScheduleBuilder.Occurrence(to), all: true)
+                .Explain(ScheduleBuilder.Occurrence(from), ScheduleBuilder.Occurrence(to), includeSkipped: true)
                 .Select(row => $"{(row.FireTimeMs is { } at ? ScheduleBuilder.Show(at)[11..] : "-")}"
                     + $"={ScheduleBuilder.Show(row.LocalMs)[11..]}{row.OffsetSeconds / 3600}"
                     + $":{row.Reason}{(row.Fires ? "" : "!")}"));
@@ -217,9 +217,9 @@ public sealed class SpecTests
         Assert.Equal("07:00=03:00-4:GapNextValid", Rows(fixedTimes, from, to));
         Assert.Equal(
             "07:00=03:00-4:GapShifted 07:30=03:30-4:GapShifted",
-            Rows(fixedTimes with { Gap = GapPolicy.Shift }, from, to));
+            Rows(fixedTimes with { DstGap = GapPolicy.Shift }, from, to));
         Assert.Equal(
-            "-=02:00-5:GapSkipped! -=02:30-5:GapSkipped!", Rows(fixedTimes with { Gap = GapPolicy.Skip }, from, to));
+            "-=02:00-5:GapSkipped! -=02:30-5:GapSkipped!", Rows(fixedTimes with { DstGap = GapPolicy.Skip }, from, to));
         Assert.Equal(
             "06:40=01:40-5:Match -=02:00-5:GapSkipped! -=02:40-5:GapSkipped! 07:00=03:00-4:Match",
             Rows(ScheduleBuilder.Cron("*/40 * * * *", "America/New_York"), "2026-03-08T06:30Z", "2026-03-08T07:30Z"));
@@ -237,17 +237,17 @@ public sealed class SpecTests
     [Fact]
     public void Searching_allocates_no_memory()
     {
-        var zone = ZoneData.Embedded.Find("America/New_York");
+        var zone = ZoneData.Embedded.GetZone("America/New_York");
         string[] patterns = ["* * * * *", "30 2 * * *", "0 0 29 2 *", "0 0 LW * FRI#2", "*/5 * * * * * 2026"];
         foreach (var text in patterns)
         {
             var pattern = CronPattern.Parse(text, default);
             var times = new ZonedTimes(pattern, zone, GapPolicy.NextValid, OverlapPolicy.Auto);
-            var sum = times.After(0) ^ times.Before(1_800_000_000_000);
+            var sum = times.NextAfter(0) ^ times.PreviousBefore(1_800_000_000_000);
             var before = GC.GetAllocatedBytesForCurrentThread();
             for (var at = 1_770_000_000_000; at < 1_790_000_000_000; at += 9_999_999_999)
             {
-                sum ^= times.After(at) ^ times.Before(at);
+                sum ^= times.NextAfter(at) ^ times.PreviousBefore(at);
             }
 
             Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());

@@ -11,13 +11,13 @@ public sealed class ZoneDataTests
     [Fact]
     public void The_embedded_bytes_read_back_give_the_same_tables()
     {
-        var read = ZoneData.Load(ZoneData.EmbeddedBytes());
+        var read = ZoneData.Load(ZoneData.ReadEmbeddedBytes());
 
         Assert.Equal(ZoneData.Embedded.Version, read.Version);
         Assert.Equal(ZoneData.Embedded.ZoneNames, read.ZoneNames);
         foreach (var zone in Zones.Distinct.Where((_, index) => index % 10 == 0))
         {
-            Assert.True(ZoneData.Embedded.Find(zone).HasSameTable(read.Find(zone)), zone);
+            Assert.True(ZoneData.Embedded.GetZone(zone).HasSameSegments(read.GetZone(zone)), zone);
         }
     }
 
@@ -27,7 +27,7 @@ public sealed class ZoneDataTests
         var random = new Random(1);
         foreach (var name in ZoneData.Embedded.ZoneNames)
         {
-            var table = ZoneData.Embedded.Find(name);
+            var table = ZoneData.Embedded.GetZone(name);
             var zone = DateTimeZoneProviders.Tzdb[name];
             for (var i = 0; i < 20; i++)
             {
@@ -45,7 +45,7 @@ public sealed class ZoneDataTests
 
     [Fact]
     public void Old_zone_names_share_the_table_of_the_current_name() =>
-        Assert.Same(ZoneData.Embedded.Find("Asia/Calcutta"), ZoneData.Embedded.Find("Asia/Kolkata"));
+        Assert.Same(ZoneData.Embedded.GetZone("Asia/Calcutta"), ZoneData.Embedded.GetZone("Asia/Kolkata"));
 
     [Theory]
     [InlineData("europe/berlin", "Europe/Berlin")]
@@ -55,7 +55,7 @@ public sealed class ZoneDataTests
     [InlineData("", "")]
     public void The_error_for_an_unknown_zone_suggests_a_name(string name, string data)
     {
-        var error = Assert.Throws<CalendarException>(() => ZoneData.Embedded.Find(name));
+        var error = Assert.Throws<CalendarException>(() => ZoneData.Embedded.GetZone(name));
         Assert.Equal(CalendarError.UnknownZone, error.Error);
         Golden.Check(error.Message, data);
     }
@@ -67,15 +67,15 @@ public sealed class ZoneDataTests
         var rejected = 0;
         for (var i = 0; i < 40; i++)
         {
-            var bytes = ZoneData.EmbeddedBytes();
+            var bytes = ZoneData.ReadEmbeddedBytes();
             bytes[random.Next(bytes.Length)] ^= (byte)(1 << random.Next(8));
             if (TryLoad(bytes) is not { } zones)
             {
                 continue;
             }
 
-            var isSound = zones.ZoneNames.All(name => Record.Exception(() => zones.Find(name)) is null);
-            Assert.Equal(isSound, Record.Exception(ZoneData.Load(bytes).CheckAll) is null);
+            var isSound = zones.ZoneNames.All(name => Record.Exception(() => zones.GetZone(name)) is null);
+            Assert.Equal(isSound, Record.Exception(ZoneData.Load(bytes).ValidateAllZones) is null);
             rejected += isSound ? 0 : 1;
         }
 
@@ -102,12 +102,12 @@ public sealed class ZoneDataTests
         Assert.Throws<CalendarException>(() => ZoneData.Load([]));
         for (var i = 0; i < 20; i++)
         {
-            var bytes = ZoneData.EmbeddedBytes();
+            var bytes = ZoneData.ReadEmbeddedBytes();
             bytes = i % 4 == 0 ? bytes[..random.Next(bytes.Length)] : bytes;
             bytes[random.Next(bytes.Length)] ^= (byte)(1 << random.Next(8));
             try
             {
-                ZoneData.Load(bytes).Find("Europe/Berlin");
+                ZoneData.Load(bytes).GetZone("Europe/Berlin");
             }
             catch (CalendarException error)
             {

@@ -72,23 +72,23 @@ public sealed class AuditTests
             cluster.Apply(change);
         }
 
-        var rows = cluster.Engine.Cluster.ListAudit("default", long.MaxValue, 100);
+        var rows = cluster.Engine.Cluster.ListAuditEvents("default", long.MaxValue, 100);
         Assert.Equal(1 + changes.Length, rows.Count);
-        Assert.Contains(new AuditSetting("retry_delays", "1s 1m"), rows.SelectMany(static row => row.After));
-        Assert.Contains(new AuditSetting("key_rate", "1/1s burst 2"), rows.SelectMany(static row => row.Before));
+        Assert.Contains(new AuditSetting("retry_delays", "1s 1m"), rows.SelectMany(static row => row.NewSettings));
+        Assert.Contains(new AuditSetting("key_rate", "1/1s burst 2"), rows.SelectMany(static row => row.OldSettings));
     }
 
     [Fact]
     public void A_busy_caller_evicts_only_its_own_rows()
     {
-        var list = new AuditList(rowsMax: 8);
+        var list = new AuditList(maxRows: 8);
         for (var i = 0; i < 10; i++)
         {
             var caller = i == 0 ? "anna (::1)" : $"bot ({i})";
-            list.Add(new AuditRow(AuditAction.AddMember, "", []) { Caller = caller, Number = i });
+            list.Add(new AuditRow(AuditAction.AddMember, "", []) { Caller = caller, EventNumber = i });
         }
 
-        Assert.Equal([0, 3, 4, 5, 6, 7, 8, 9], list.Rows.Select(static row => row.Number));
+        Assert.Equal([0, 3, 4, 5, 6, 7, 8, 9], list.Rows.Select(static row => row.EventNumber));
     }
 
     private static string Name(Command command) => command.GetType().Name;

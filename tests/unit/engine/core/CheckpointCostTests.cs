@@ -10,7 +10,7 @@ namespace Sched.Tests.Engine;
 public sealed class CheckpointCostTests : IDisposable
 {
     // The largest number of leases in a session.
-    private const int Jobs = Limits.LeasesPerSession;
+    private const int Jobs = Limits.MaxLeasesPerSession;
 
     private readonly JobEngine _engine = new(new InMemoryJobStore());
     private readonly Effects _effects = new();
@@ -34,7 +34,7 @@ public sealed class CheckpointCostTests : IDisposable
         Finish();
 
         // Allow for the latest outcomes, which do not fill a whole page yet.
-        Assert.InRange(Length() - before, 0, OutcomePage.Size * 16);
+        Assert.InRange(Length() - before, 0, OutcomePage.OutcomesPerPage * 16);
     }
 
     [Fact]
@@ -54,13 +54,13 @@ public sealed class CheckpointCostTests : IDisposable
     {
         Submit(3);
         Finish(AckType.Retry);
-        var (failing, failed) = (new List<(long, uint, long)>(), new List<FailedCursor>());
+        var (failing, failed) = (new List<(long, uint, long)>(), new List<FailedRunCursor>());
         var snapshot = _engine.TakeSnapshot();
 
         _engine.Runs.ListRepeatedlyFailing(1, 10, failing);
         _engine.Runs.ListFailed(default, isOldestFirst: true, 10, 10, static (_, _) => true, failed);
 
-        Assert.Equal((3, 3, 0), (failing.Count, failed.Count, snapshot.CopiedBytes));
+        Assert.Equal((3, 3, 0), (failing.Count, failed.Count, snapshot.CopyOnWriteBytes));
         _engine.ReleaseSnapshot();
     }
 
@@ -76,14 +76,14 @@ public sealed class CheckpointCostTests : IDisposable
     private long Length()
     {
         var cut = _engine.TakeSnapshot();
-        var length = EngineSnapshot.Sections.Sum(cut.LengthOf);
+        var length = EngineSnapshot.Sections.Sum(cut.GetSectionLength);
         _engine.ReleaseSnapshot();
         return length;
     }
 
     private void Submit(int count)
     {
-        foreach (var keys in Enumerable.Range(1, count).Chunk(Limits.JobsPerSubmitMax))
+        foreach (var keys in Enumerable.Range(1, count).Chunk(Limits.MaxJobsPerSubmit))
         {
             var jobs =
                 keys.Select(static key => new NewJob { Spec = new JobSpec { Key = BitConverter.GetBytes(key) } });
@@ -95,13 +95,13 @@ public sealed class CheckpointCostTests : IDisposable
     private void Finish(AckType ack = AckType.Success)
     {
         var leased = new List<AckItem>();
-        while (Apply(new GrantLeases(1, Jobs, Jobs, 1 << 30)).Number > 0)
+        while (Apply(new GrantLeases(1, Jobs, Jobs, 1 << 30)).ReturnValue > 0)
         {
-            leased.AddRange(_effects.Granted.SelectMany(block => block.Runs.Select((run, i) =>
+            leased.AddRange(_effects.GrantedLeases.SelectMany(block => block.Runs.Select((run, i) =>
                 new AckItem(run.Seq, block.FirstToken.Plus(i), ack, default))));
         }
 
-        foreach (var items in leased.Chunk(Limits.JobsPerSubmitMax))
+        foreach (var items in leased.Chunk(Limits.MaxJobsPerSubmit))
         {
             Apply(new AckRuns(1, default, 0, default, items));
         }
@@ -110,7 +110,7 @@ public sealed class CheckpointCostTests : IDisposable
     private Result Apply(Command command)
     {
         var results = new Result[1];
-        _engine.Apply(new EntryHeader(_engine.LastIndex + 1, 1, 1, 1), [command], results, _effects);
+        _engine.Apply(new EntryHeader(_engine.LastAppliedIndex + 1, 1, 1, 1), [command], results, _effects);
         return results[0];
     }
 }

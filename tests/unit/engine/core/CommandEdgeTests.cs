@@ -19,8 +19,8 @@ public sealed class CommandEdgeTests
     private const long Backfill = 7;
 
     private static readonly FencingToken Token = new(2);
-    private static readonly JobRef[] Leased = [new(JobIds.TextFromSeq(2))];
-    private static readonly JobRef[] Waiting = [new(JobIds.TextFromSeq(5))];
+    private static readonly JobRef[] Leased = [new(JobIds.FormatFromSeq(2))];
+    private static readonly JobRef[] Waiting = [new(JobIds.FormatFromSeq(5))];
     private static readonly RunPolicy Policy = new(2, 10, 20) { MaxAgeMs = 1_000, RunTimeoutMs = 5_000 };
     private static readonly NewJob Run =
         new() { Id = "s"u8.ToArray(), Spec = new JobSpec { Policy = Policy, Key = "eu"u8.ToArray() } };
@@ -65,9 +65,9 @@ public sealed class CommandEdgeTests
             Versions = [5],
         },
         ["follow-up"] = new SubmitJobs(
-            "default", ["q"], [new NewJob { Follows = new FollowUp(2, 1, FollowUpKind.OnDead) }]),
+            "default", ["q"], [new NewJob { SourceFollowUp = new FollowUp(2, 1, FollowUpKind.OnDead) }]),
         ["run by hand"] = new SubmitJobs(
-            "default", ["q"], [new NewJob { DueIsDelay = true, Schedule = "s"u8.ToArray() }]),
+            "default", ["q"], [new NewJob { DueIsDelay = true, TriggeredScheduleName = "s"u8.ToArray() }]),
         ["requeue"] = new RequeueJobs("default", Leased, AllowDuplicateRun: true),
         ["delay"] = new RescheduleJobs("default", Leased, 5, DueIsDelay: true, AllowDuplicateRun: true),
         ["due"] = new RescheduleJobs("default", Waiting, 5, DueIsDelay: false, AllowDuplicateRun: true),
@@ -164,11 +164,11 @@ public sealed class CommandEdgeTests
         }
 
         Apply(NowMs, command);
-        var all = Enumerable.Range(1, 16).Select(seq => new JobRef(JobIds.TextFromSeq(seq))).ToArray();
+        var all = Enumerable.Range(1, 16).Select(seq => new JobRef(JobIds.FormatFromSeq(seq))).ToArray();
         foreach (var clockMs in new[] { NowMs + DayMs, long.MaxValue })
         {
             Apply(clockMs, new AdvanceTime(clockMs), new AdvanceTime(clockMs), new GrantLeases(1, 99, 99, 1 << 30));
-            foreach (var block in effects.Granted.ToArray())
+            foreach (var block in effects.GrantedLeases.ToArray())
             {
                 var acks = block.Runs.Select((run, i) => new AckItem(
                     run.Seq, block.FirstToken.Plus(i), i % 2 == 0 ? AckType.Retry : AckType.Fail, default));
@@ -184,7 +184,7 @@ public sealed class CommandEdgeTests
         SnapshotBytes.Of(engine).Restore(store).Dispose();
 
         void Apply(long clockMs, params Command[] commands) => engine.Apply(
-            new EntryHeader(engine.LastIndex + 1, 1, clockMs, 1), commands, new Result[commands.Length], effects);
+            new EntryHeader(engine.LastAppliedIndex + 1, 1, clockMs, 1), commands, new Result[commands.Length], effects);
     }
 
     // Every record must be serializable, because a real store writes records while the entry is applied.

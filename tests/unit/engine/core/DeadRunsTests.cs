@@ -59,7 +59,7 @@ public sealed class DeadRunsTests : IDisposable
     {
         Kill(10);
 
-        Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(3))], Force: false));
+        Apply(new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(3))], Force: false));
 
         Assert.Equal(9, CountKept());
         _engine.CheckViews();
@@ -78,7 +78,7 @@ public sealed class DeadRunsTests : IDisposable
             Apply(new AdvanceTime(_clockMs));
         }
 
-        Assert.Equal(40_000, _engine.Engine.Queues.GrantableCount(1));
+        Assert.Equal(40_000, _engine.Engine.Queues.CountLeasableRuns(1));
         Cancel(from: 60_001, to: 99_000);
         Serve();
         for (var i = 0; i < 10; i++)
@@ -87,7 +87,7 @@ public sealed class DeadRunsTests : IDisposable
         }
 
         Assert.Equal(0, _engine.Engine.Runs.LiveCount);
-        Assert.Equal(0, _engine.Engine.Memory.TicketBytes);
+        Assert.Equal(0, _engine.Engine.Memory.TicketBytesInUse);
         Assert.InRange(_engine.Engine.Memory.TicketBytesReserved, 0, HugeBlock.Bytes);
     }
 
@@ -99,10 +99,10 @@ public sealed class DeadRunsTests : IDisposable
     {
         var jobs = Enumerable.Repeat(new NewJob(), count);
         Apply(new SubmitJobs("default", ["mail"], [.. jobs]));
-        while (_engine.Engine.Queues.GrantableCount(1) > 0)
+        while (_engine.Engine.Queues.CountLeasableRuns(1) > 0)
         {
             Apply(new GrantLeases(1, 256, 256, 1 << 30));
-            foreach (var block in _engine.Effects.Granted.ToArray())
+            foreach (var block in _engine.Effects.GrantedLeases.ToArray())
             {
                 var acks = block.Runs.Select((run, i) => new AckItem(
                     run.Seq, new FencingToken(block.FirstToken.Value + i), AckType.Fail, default));
@@ -116,7 +116,7 @@ public sealed class DeadRunsTests : IDisposable
         string[] names = [.. Enumerable.Range(0, queues).Select(number => number == 0 ? "mail" : $"q{number}")];
         for (var done = 0; done < count; done += 1_000)
         {
-            var jobs = Enumerable.Range(0, 1_000).Select(i => new NewJob { DueMs = at * 60_000, Queue = i % queues });
+            var jobs = Enumerable.Range(0, 1_000).Select(i => new NewJob { DueMs = at * 60_000, QueueIndex = i % queues });
             Apply(new SubmitJobs("default", names, [.. jobs]));
         }
     }
@@ -125,17 +125,17 @@ public sealed class DeadRunsTests : IDisposable
     {
         foreach (var seqs in Enumerable.Range((int)from, (int)(to - from + 1)).Chunk(1_000))
         {
-            var jobs = seqs.Select(seq => new JobRef(JobIds.TextFromSeq(seq)));
+            var jobs = seqs.Select(seq => new JobRef(JobIds.FormatFromSeq(seq)));
             Apply(new CancelJobs("default", [.. jobs], Force: false));
         }
     }
 
     private void Serve()
     {
-        while (_engine.Engine.Queues.GrantableCount(1) > 0)
+        while (_engine.Engine.Queues.CountLeasableRuns(1) > 0)
         {
             Apply(new GrantLeases(1, 256, 256, 1 << 30));
-            foreach (var block in _engine.Effects.Granted.ToArray())
+            foreach (var block in _engine.Effects.GrantedLeases.ToArray())
             {
                 var bits = Enumerable.Repeat((byte)255, 32).ToArray();
                 Apply(new AckRuns(1, block.FirstToken, block.Runs.Length, bits, []));

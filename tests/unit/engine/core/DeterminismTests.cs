@@ -113,7 +113,7 @@ public sealed class DeterminismTests
         yield return new Entry(new EntryHeader(++index, 1, 0, 1), [ModelCheckedEngine.Genesis, open]);
         for (var i = 0; i < 40; i++)
         {
-            yield return new Entry(new EntryHeader(++index, 1, i, 1), [Submit(3_600_000, Limits.JobsPerSubmitMax)]);
+            yield return new Entry(new EntryHeader(++index, 1, i, 1), [Submit(3_600_000, Limits.MaxJobsPerSubmit)]);
         }
 
         for (var i = 0; i < 12; i++)

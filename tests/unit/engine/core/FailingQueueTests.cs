@@ -17,8 +17,8 @@ public sealed class FailingQueueTests : IDisposable
     {
         _engine.Apply(0, ModelCheckedEngine.Genesis);
         _engine.Apply(0, new PutQueue("default", "mail", new RunPolicy(2, 1, 1)));
-        var open = new OpenSession(new SessionId(1, 1), "default", ["mail"], Limits.SessionTtlMsMax, "worker");
-        _session = (uint)_engine.Apply(0, open)[0].Number;
+        var open = new OpenSession(new SessionId(1, 1), "default", ["mail"], Limits.MaxSessionTtlMs, "worker");
+        _session = (uint)_engine.Apply(0, open)[0].ReturnValue;
         _engine.Apply(0, new SubmitJobs("default", ["mail"], new NewJob[5]));
 
         Run(4, AckType.Retry);
@@ -36,7 +36,7 @@ public sealed class FailingQueueTests : IDisposable
     private QueueView? Find()
     {
         var found = new List<QueueView>();
-        Assert.Equal(0u, _engine.Engine.Queues.ListAlerting(0, 10, found));
+        Assert.Equal(0u, _engine.Engine.Queues.ListAlertCandidates(0, 10, found));
         return found.Count == 0 ? null : Assert.Single(found);
     }
 
@@ -46,7 +46,7 @@ public sealed class FailingQueueTests : IDisposable
         {
             _clockMs += 10;
             _engine.Apply(_clockMs, new AdvanceTime(_clockMs), new GrantLeases(_session, 1, 1, 1_000));
-            var block = _engine.Effects.Granted[0];
+            var block = _engine.Effects.GrantedLeases[0];
             var item = new AckItem(block.Runs[0].Seq, block.FirstToken, ackType, default);
             _engine.Apply(_clockMs, new AckRuns(_session, default, 0, default, [item]));
         }

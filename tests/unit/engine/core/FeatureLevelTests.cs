@@ -61,9 +61,9 @@ public sealed class FeatureLevelTests
         var first = RecordedLog.Read(Newest).First()[0].Bytes;
 
         var error = Assert.Throws<UnsupportedFeatureLevelException>(
-            () => RecordedLog.Apply(host, 1, RecordedLog.WithLevel(first, FeatureLevels.Newest + 1)));
+            () => RecordedLog.Apply(host, 1, RecordedLog.WithLevel(first, FeatureLevels.MaxSupported + 1)));
 
-        MessageAssert.Mentions(error.Message, $"{FeatureLevels.Newest + 1}");
+        MessageAssert.Mentions(error.Message, $"{FeatureLevels.MaxSupported + 1}");
         RecordedLog.Apply(host, 1, first);
         Assert.Equal(1, host.AppliedIndex);
     }
@@ -77,7 +77,7 @@ public sealed class FeatureLevelTests
         using var host = new EngineHost(new InMemoryJobStore());
         using var input = File.OpenRead(path);
 
-        Assert.Throws<UnsupportedFeatureLevelException>(() => host.ReadSnapshot(input));
+        Assert.Throws<UnsupportedFeatureLevelException>(() => host.RestoreSnapshot(input));
 
         File.Delete(path);
     }

@@ -47,7 +47,7 @@ public sealed class GoldenVectorTests
     [InlineData((1L << 48) - 1, "53636865-6400-8000-8000-ffffffffffff")]
     public void A_server_generated_id_encodes_the_seq(long seq, string expected)
     {
-        var text = JobIds.TextFromSeq(seq);
+        var text = JobIds.FormatFromSeq(seq);
 
         Assert.Equal(expected, Encoding.UTF8.GetString(text));
         Assert.Equal(expected, JobIds.FromSeq(seq).ToString());
@@ -82,7 +82,7 @@ public sealed class GoldenVectorTests
         var text = Encoding.UTF8.GetBytes(id);
         foreach (var space in new uint[] { 0, 1, 77, uint.MaxValue })
         {
-            Assert.Equal(ModelIds.KeyOf(ReferenceKey, space, id), JobIds.KeyOf(ReferenceKey, space, text));
+            Assert.Equal(ModelIds.KeyOf(ReferenceKey, space, id), JobIds.ComputeIdKey(ReferenceKey, space, text));
         }
 
         Assert.Equal(ModelIds.KeptText(id).Length == 0, JobIds.IsUuid(text));
@@ -92,10 +92,10 @@ public sealed class GoldenVectorTests
     public void The_hash_of_an_id_never_changes()
     {
         Assert.Equal(
-            "ace7912a0204d52d815f9f2f9c9bd9a3", Show(JobIds.KeyOf(ReferenceKey, 1, "mail-17"u8)));
+            "ace7912a0204d52d815f9f2f9c9bd9a3", Show(JobIds.ComputeIdKey(ReferenceKey, 1, "mail-17"u8)));
         Assert.Equal(
             "9d7429d145a9efcfddfbe88c5c3dddbd",
-            Show(JobIds.KeyOf(ReferenceKey, 1, "0197f1b2-3c4d-7e5f-8a6b-7c8d9e0f1a2b"u8)));
+            Show(JobIds.ComputeIdKey(ReferenceKey, 1, "0197f1b2-3c4d-7e5f-8a6b-7c8d9e0f1a2b"u8)));
     }
 
     [Fact]
@@ -108,8 +108,8 @@ public sealed class GoldenVectorTests
             Spec = plain.Spec with { Policy = new RunPolicy(3, 100, 900), Key = "customer"u8.ToArray() },
         };
 
-        Assert.Equal("4124753b0ef22aa1", Show(ContentHash.Of(plain, "mail")));
-        Assert.Equal("d8d0142cc0c4e6b1", Show(ContentHash.Of(rich, "mail")));
+        Assert.Equal("4124753b0ef22aa1", Show(ContentHash.Compute(plain, "mail")));
+        Assert.Equal("d8d0142cc0c4e6b1", Show(ContentHash.Compute(rich, "mail")));
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class GoldenVectorTests
             var job = RandomSpec(random);
             var queue = random.Next(2) == 0 ? "mail" : "größe";
 
-            Assert.Equal(ModelContentHash.Of(job, queue), ContentHash.Of(job, queue));
+            Assert.Equal(ModelContentHash.Of(job, queue), ContentHash.Compute(job, queue));
         }
     }
 
@@ -146,10 +146,10 @@ public sealed class GoldenVectorTests
             job with { Spec = job.Spec with { Key = "a"u8.ToArray(), Body = "k"u8.ToArray() } },
         ];
 
-        var hashes = others.Select(other => ContentHash.Of(other, "q")).Append(ContentHash.Of(job, "r")).ToList();
+        var hashes = others.Select(other => ContentHash.Compute(other, "q")).Append(ContentHash.Compute(job, "r")).ToList();
 
         Assert.Equal(hashes.Count, hashes.Distinct().Count());
-        Assert.Equal(hashes[0], ContentHash.Of(job with { Id = "other"u8.ToArray() }, "q"));
+        Assert.Equal(hashes[0], ContentHash.Compute(job with { Id = "other"u8.ToArray() }, "q"));
         Assert.All(hashes, hash => Assert.Equal(1UL, hash & 15));
     }
 
@@ -163,7 +163,7 @@ public sealed class GoldenVectorTests
     public void Backoffs_cover_their_whole_range_and_never_leave_it(
         int attempt, long backoffMs, long maxMs, long boundMs)
     {
-        var policy = new RunPolicy(Limits.MaxAttemptsMax, backoffMs, maxMs);
+        var policy = new RunPolicy(Limits.MaxAllowedAttempts, backoffMs, maxMs);
 
         var waits = Enumerable.Range(1, 3_000)
             .Select(seq => ModelBackoff.Ms(ReferenceKey, seq, attempt, policy))

@@ -50,7 +50,7 @@ public sealed class GrantTests
 
         var granted = Enumerable.Range(0, 4).Select(_ => Grant(engine, window: 650).Values.Sum()).ToList();
 
-        Assert.Equal([Limits.RunsPerGrant, Limits.RunsPerGrant, 650 - (2 * Limits.RunsPerGrant), 0], granted);
+        Assert.Equal([Limits.MaxRunsPerGrant, Limits.MaxRunsPerGrant, 650 - (2 * Limits.MaxRunsPerGrant), 0], granted);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class GrantTests
     {
         using var engine = new ModelCheckedEngine();
         engine.Apply(0, ModelCheckedEngine.Genesis);
-        string[] queues = [.. Enumerable.Range(0, Limits.QueuesPerSession + 1).Select(i => $"queue-{i}")];
+        string[] queues = [.. Enumerable.Range(0, Limits.MaxQueuesPerSession + 1).Select(i => $"queue-{i}")];
 
         Assert.Equal(ResultCode.TooManyQueues, engine.Apply(0, Open(queues))[0].Code);
         Assert.Equal(ResultCode.Done, engine.Apply(0, Open(queues[1..]))[0].Code);
@@ -84,7 +84,7 @@ public sealed class GrantTests
     private static Dictionary<uint, int> Grant(ModelCheckedEngine engine, int window)
     {
         engine.Apply(1_000, new GrantLeases(1, window, window, 1L << 20));
-        return engine.Effects.Granted
+        return engine.Effects.GrantedLeases
             .GroupBy(block => block.Queue)
             .ToDictionary(queue => queue.Key, queue => queue.Sum(block => block.Runs.Length));
     }

@@ -24,9 +24,9 @@ public sealed partial class LimitTests
 
     private static readonly Dictionary<string, Func<long, bool>> RequestRows = new()
     {
-        [nameof(Limits.Priorities)] = n => Takes(new NewJob { Priority = (int)n - 1 }),
-        [nameof(Limits.PayloadBytesMax)] = n => Takes(new NewJob { Payload = Bytes(n) }),
-        [nameof(Limits.FollowUpPlainBytesMax)] = n =>
+        [nameof(Limits.PriorityCount)] = n => Takes(new NewJob { Priority = (int)n - 1 }),
+        [nameof(Limits.MaxPayloadBytes)] = n => Takes(new NewJob { Payload = Bytes(n) }),
+        [nameof(Limits.MaxFollowUpMetadataBytes)] = n =>
         {
             NewJob next = new() { Type = "t" };
             for (var i = 0; i < 4; i++)
@@ -35,42 +35,42 @@ public sealed partial class LimitTests
             }
 
             next.Labels["l"] = new string('l', 1_000);
-            var requests = new JobRequests(0, AnyCaller.Anna, "default");
-            requests.Read(new NewJob { Type = "t", OnSuccess = next }, "job", out var spec);
+            var requests = new JobRequestConverter(0, AnyCaller.Anna, "default");
+            requests.ValidateAndConvert(new NewJob { Type = "t", OnSuccess = next }, "job", out var spec);
             next.Labels["l"] = new string('l', 1_000 + (int)n - spec.Spec.OnSuccess.Length);
             return Takes(new NewJob { OnSuccess = next });
         },
-        [nameof(Limits.MaxAttemptsMax)] = n => Takes(new RetryPolicy { MaxAttempts = (int)n }),
-        [nameof(Limits.DelaysMax)] = n => Takes(
+        [nameof(Limits.MaxAllowedAttempts)] = n => Takes(new RetryPolicy { MaxAttempts = (int)n }),
+        [nameof(Limits.MaxRetryDelayCount)] = n => Takes(
             new RetryPolicy { Delays = { Enumerable.Repeat(Times.ToDuration(1_000), (int)n) } }),
         [Backoff] = n => Takes(new RetryPolicy { Backoff = Times.ToDuration(n), BackoffMax = Times.ToDuration(n) }),
-        [nameof(Limits.RunTimeoutMsMin)] = n => PolicyValidator.RunTimeout("run_timeout", Times.ToDuration(n)) is null,
-        [nameof(Limits.RunTimeoutMsMax)] = n => PolicyValidator.RunTimeout("run_timeout", Times.ToDuration(n)) is null,
-        [nameof(Limits.RateMax)] = n => Takes(new Rate { Count = (int)n }),
-        [nameof(Limits.RatePeriodMsMax)] = n => Takes(new Rate { Count = 1, Period = Times.ToDuration(n) }),
-        [nameof(Limits.MissedMax)] = n => Takes(new SchedulePolicy { MaxMissed = (int)n }),
-        [nameof(Limits.MisfireThresholdMsMin)] = n =>
+        [nameof(Limits.MinRunTimeoutMs)] = n => PolicyValidator.ValidateRunTimeout("run_timeout", Times.ToDuration(n)) is null,
+        [nameof(Limits.MaxRunTimeoutMs)] = n => PolicyValidator.ValidateRunTimeout("run_timeout", Times.ToDuration(n)) is null,
+        [nameof(Limits.MaxJobsPerRatePeriod)] = n => Takes(new Rate { Count = (int)n }),
+        [nameof(Limits.MaxRatePeriodMs)] = n => Takes(new Rate { Count = 1, Period = Times.ToDuration(n) }),
+        [nameof(Limits.MaxCatchUpOccurrences)] = n => Takes(new SchedulePolicy { MaxMissed = (int)n }),
+        [nameof(Limits.MinMisfireThresholdMs)] = n =>
             Takes(new SchedulePolicy { MisfireThreshold = Times.ToDuration(n) }),
-        [nameof(Limits.MisfireThresholdMsMax)] = n =>
+        [nameof(Limits.MaxMisfireThresholdMs)] = n =>
             Takes(new SchedulePolicy { MisfireThreshold = Times.ToDuration(n) }),
-        [nameof(Limits.IdCharsMax)] = n => FieldValidator.Id("id", new string('x', (int)n)) is null,
-        [nameof(Limits.NameCharsMax)] = n => FieldValidator.Name("name", new string('x', (int)n)) is null,
-        [nameof(Limits.NoteCharsMax)] = n => FieldValidator.Note("note", new string('x', (int)n)) is null,
-        [nameof(Limits.JobsPerSubmitMax)] = n => Passes(() => RequestDefaults.CheckBlock("jobs", (int)n)),
-        [nameof(Limits.SubmitBytesMax)] = n => Passes(() => RequestDefaults.CheckBytes((int)n)),
-        [nameof(Limits.SessionTtlMsMin)] = n => Takes(new Hello { Queues = { "q" }, TtlMs = (int)n }),
-        [nameof(Limits.SessionTtlMsMax)] = n => Takes(new Hello { Queues = { "q" }, TtlMs = (int)n }),
-        [nameof(Limits.PollTtlMsMin)] = n => WorkerEndpoint.ErrorOf(
+        [nameof(Limits.MaxJobIdChars)] = n => FieldValidator.ValidateId("id", new string('x', (int)n)) is null,
+        [nameof(Limits.MaxNameChars)] = n => FieldValidator.ValidateName("name", new string('x', (int)n)) is null,
+        [nameof(Limits.MaxPauseNoteChars)] = n => FieldValidator.ValidateNote("note", new string('x', (int)n)) is null,
+        [nameof(Limits.MaxJobsPerSubmit)] = n => Passes(() => RequestDefaults.ValidateItemCount("jobs", (int)n)),
+        [nameof(Limits.MaxSubmitBytes)] = n => Passes(() => RequestDefaults.ValidateSubmitSize((int)n)),
+        [nameof(Limits.MinSessionTtlMs)] = n => Takes(new Hello { Queues = { "q" }, TtlMs = (int)n }),
+        [nameof(Limits.MaxSessionTtlMs)] = n => Takes(new Hello { Queues = { "q" }, TtlMs = (int)n }),
+        [nameof(Limits.MinPollSessionTtlMs)] = n => WorkerEndpoint.Validate(
             new PollJobsRequest { Queue = "q", SessionTtl = Times.ToDuration(n) }) is null,
-        [nameof(Limits.PollTtlMsMax)] = n => WorkerEndpoint.ErrorOf(
+        [nameof(Limits.MaxPollSessionTtlMs)] = n => WorkerEndpoint.Validate(
             new PollJobsRequest { Queue = "q", SessionTtl = Times.ToDuration(n) }) is null,
-        [nameof(Limits.SnoozeMsMin)] = n => Takes(new AckItem { Kind = AckKind.AckSnooze, DelayMs = n }),
+        [nameof(Limits.MinSnoozeMs)] = n => Takes(new AckItem { Kind = AckKind.AckSnooze, DelayMs = n }),
 
         // Longer results and errors are truncated, not rejected.
-        [nameof(Limits.ResultBytesMax)] = n => Sched.Server.Jobs.StoredResult.Read(WorkerMapper.ItemsOf(
+        [nameof(Limits.MaxResultBytes)] = n => Sched.Server.Jobs.StoredResult.Decode(WorkerMapper.ToAckItems(
             new AckBlock { Items = { new AckItem { Kind = AckKind.AckSuccess, Result = Bytes(n) } } },
             static _ => 1)[0].Detail).Result.Length == n,
-        [nameof(Limits.ErrorBytesMax)] = n => WorkerMapper.ItemsOf(
+        [nameof(Limits.MaxErrorBytes)] = n => WorkerMapper.ToAckItems(
             new AckBlock { Items = { new AckItem { Kind = AckKind.AckFail, Error = new string('x', (int)n) } } },
             static _ => 1)[0].Detail.Length == n,
     };
@@ -80,17 +80,17 @@ public sealed partial class LimitTests
     private static bool Takes(NewJob job)
     {
         job.Type = "t";
-        return new JobRequests(0, AnyCaller.Anna, "default").Read(job, "job", out _) is null;
+        return new JobRequestConverter(0, AnyCaller.Anna, "default").ValidateAndConvert(job, "job", out _) is null;
     }
 
-    private static bool Takes(RetryPolicy retry) => PolicyValidator.Retry("retry", retry) is null;
+    private static bool Takes(RetryPolicy retry) => PolicyValidator.ValidateRetry("retry", retry) is null;
 
     private static bool Takes(Rate rate) =>
-        PolicyValidator.QueueLimits("limits", new QueueLimits { Rate = rate }) is null;
+        PolicyValidator.ValidateQueueLimits("limits", new QueueLimits { Rate = rate }) is null;
 
-    private static bool Takes(Hello hello) => WorkerMapper.ErrorOf(hello) is null;
+    private static bool Takes(Hello hello) => WorkerMapper.Validate(hello) is null;
 
-    private static bool Takes(AckItem item) => WorkerMapper.ErrorOf(new AckBlock { Items = { item } }) is null;
+    private static bool Takes(AckItem item) => WorkerMapper.Validate(new AckBlock { Items = { item } }) is null;
 
     private static bool Takes(SchedulePolicy rules)
     {
@@ -101,8 +101,8 @@ public sealed partial class LimitTests
             Policy = rules,
             Job = new NewJob { Type = "t" },
         };
-        var requests = new ScheduleRequests(0, "default", ZoneData.Embedded, AnyCaller.Anna);
-        return requests.Read(new PutSchedule { Schedule = schedule }, "put", out _) is null;
+        var requests = new ScheduleRequestConverter(0, "default", ZoneData.Embedded, AnyCaller.Anna);
+        return requests.ValidateAndConvert(new PutSchedule { Schedule = schedule }, "put", out _) is null;
     }
 
     private static bool Passes(Action check)

@@ -17,7 +17,7 @@ public sealed partial class LimitTests
 
     private static readonly Dictionary<string, Func<long, bool>> EngineRows = new()
     {
-        [nameof(Limits.UnitsPerEntry)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxWorkUnitsPerEntry)] = n => InGroup(cluster =>
         {
             for (var left = n; left > 0; left -= 1_000)
             {
@@ -27,78 +27,78 @@ public sealed partial class LimitTests
             cluster.ClockMs = 5;
             return cluster.Apply(new AdvanceTime(5)).Code == ResultCode.Done;
         }),
-        [nameof(Limits.RunsPerGrant)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxRunsPerGrant)] = n => InGroup(cluster =>
         {
             cluster.Submit((int)n);
             return cluster.Grant() == n;
         }),
-        [nameof(Limits.BytesPerGrant)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxBytesPerGrant)] = n => InGroup(cluster =>
         {
             cluster.Submit(1, new NewJob { Spec = new JobSpec { Body = new byte[n / 2] } });
             cluster.Submit(1, new NewJob { Spec = new JobSpec { Body = new byte[n - (n / 2)] } });
             return cluster.Grant() == 2;
         }),
-        [nameof(Limits.LeasesPerSession)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxLeasesPerSession)] = n => InGroup(cluster =>
         {
             cluster.Submit((int)n);
             while (cluster.Grant() > 0) { }
-            return cluster.Engine.Sessions.Find(1)!.Leased == n;
+            return cluster.Engine.Sessions.Find(1)!.LeasedCount == n;
         }),
-        [nameof(Limits.QueuesPerSession)] = n => InGroup(cluster => Opens(
+        [nameof(Limits.MaxQueuesPerSession)] = n => InGroup(cluster => Opens(
             cluster, [.. Enumerable.Range(1, (int)n).Select(static i => $"q{i}")])),
-        [nameof(Limits.SessionsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxSessions)] = n => InGroup(cluster =>
         {
             return Enumerable.Range(2, (int)n - 1).All(_ => Opens(cluster, "q"));
         }),
-        [nameof(Limits.QueuesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxQueues)] = n => InGroup(cluster =>
         {
             cluster.FillQueues((int)n - 1);
             return cluster.Apply(new PutQueue("default", "new", RunPolicy.Default)).Code == ResultCode.Done;
         }),
-        [nameof(Limits.NamespacesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxNamespaces)] = n => InGroup(cluster =>
         {
             var spaces = Enumerable.Range(2, (int)n - 1).Select(static i => new PutNamespace($"{i}", false));
             return cluster.Apply([.. spaces]).Code == ResultCode.Done;
         }),
-        [nameof(Limits.PayloadBytesPerNamespaceMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxPayloadBytesPerNamespace)] = n => InGroup(cluster =>
         {
             var limits = new NamespaceLimits(PayloadBytes: n);
             return cluster.Apply(new PutNamespace("new", null) { Limits = limits }).Code == ResultCode.Done;
         }),
-        [nameof(Limits.ScheduleIntervalMsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxScheduleIntervalFloorMs)] = n => InGroup(cluster =>
             cluster.Apply(new PutNamespace("new", null) { ScheduleIntervalMs = n }).Code == ResultCode.Done),
-        [nameof(Limits.DaysPerSkip)] = n => InGroup(cluster => cluster.SkipDays((int)n) == ResultCode.Done),
-        [nameof(Limits.SchedulesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxSkippedDaysPerPlanStep)] = n => InGroup(cluster => cluster.SkipDays((int)n) == ResultCode.Done),
+        [nameof(Limits.MaxSchedules)] = n => InGroup(cluster =>
         {
             cluster.FillSchedules((int)n - 1);
             var put = new PutSchedules("default", ["q"], [new ScheduleSpec { Name = "last"u8.ToArray() }]);
             return cluster.Apply(put).Items[0].Code == ResultCode.Done;
         }),
-        [nameof(Limits.ChangesKeptMs)] = n => InGroup(cluster =>
+        [nameof(Limits.ScheduleChangeRetentionMs)] = n => InGroup(cluster =>
         {
             cluster.PutSchedule("s");
             cluster.ClockMs += n - 1;
             cluster.Apply(new AdvanceTime(cluster.ClockMs));
             return cluster.ListScheduleChanges().Count == 1;
         }),
-        [nameof(Limits.VersionKeptMs)] = n => InGroup(cluster =>
+        [nameof(Limits.KeyVersionRetentionMs)] = n => InGroup(cluster =>
         {
             var cancel = new CancelByKey("default", "k"u8.ToArray()) { Version = 1 };
             cluster.Apply(cancel);
             cluster.ClockMs += n - 1;
             return cluster.Apply(cancel).Code == ResultCode.Superseded;
         }),
-        [nameof(Limits.VersionBytes)] = n => InGroup(cluster => ResultCode.PayloadQuota == cluster.Apply(
+        [nameof(Limits.QuotaBytesPerVersion)] = n => InGroup(cluster => ResultCode.PayloadQuota == cluster.Apply(
             new PutNamespace("default", null) { Limits = new NamespaceLimits(PayloadBytes: n - 1) },
             new CancelByKey("default", "k"u8.ToArray()) { Version = 1 }).Code),
-        [nameof(Limits.VersionsPerJob)] = n => InGroup(cluster =>
+        [nameof(Limits.VersionQuotaPerJob)] = n => InGroup(cluster =>
         {
             cluster.Apply(new PutNamespace("default", null) { Limits = new NamespaceLimits(Jobs: 1) });
             return Enumerable.Range(0, (int)n).All(i => ResultCode.Done == cluster.Apply(
                 new CancelByKey("default", System.Text.Encoding.UTF8.GetBytes($"k{i}")) { Version = 1 }).Code);
         }),
-        [nameof(Limits.VersionsPerNamespaceDefault)] = n => n <= NamespaceLimits.Default.Versions,
-        [nameof(Limits.ChangesPerSchedule)] = n => InGroup(cluster =>
+        [nameof(Limits.DefaultVersionQuota)] = n => n <= NamespaceLimits.Default.MaxVersions,
+        [nameof(Limits.MaxChangesPerSchedule)] = n => InGroup(cluster =>
         {
             for (var i = 1; i <= n; i++)
             {
@@ -107,82 +107,82 @@ public sealed partial class LimitTests
 
             return cluster.ListScheduleChanges().Count == n;
         }),
-        [nameof(Limits.ChangesPerCluster)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxScheduleChangesPerCluster)] = n => InGroup(cluster =>
         {
             cluster.PutSchedule("s");
             cluster.FillChanges((int)n - 1);
             cluster.PutSchedule("t");
             return cluster.ListScheduleChanges().Count == 2;
         }),
-        [nameof(Limits.JobsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxLiveJobs)] = n => InGroup(cluster =>
         {
             cluster.LiveJobs = n - 1;
             return cluster.Submit(1).Items[0].Code == ResultCode.Done;
         }),
-        [nameof(Limits.FollowUpBytesMax)] = n => InGroup(cluster => cluster.Submit(1, new NewJob
+        [nameof(Limits.MaxFollowUpBytes)] = n => InGroup(cluster => cluster.Submit(1, new NewJob
         {
             Spec = new JobSpec { OnSuccess = new byte[n - 1], OnDead = new byte[1] },
         }).Items[0].Code == ResultCode.Done),
-        [nameof(Limits.BatchesPerNamespace)] = n =>
+        [nameof(Limits.MaxLiveBatchesPerNamespace)] = n =>
             InGroup(cluster => Enumerable.Range(1, (int)n).All(i => cluster.Apply(
             new OpenBatch("default", new NewJob { Id = BitConverter.GetBytes(i) })).Code == ResultCode.Done)),
-        [nameof(Limits.BatchesKeptPerNamespace)] = n => InGroup(cluster => cluster.FinishBatches((int)n)),
-        [nameof(Limits.JobsPerBatch)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxRetainedBatchesPerNamespace)] = n => InGroup(cluster => cluster.FinishBatches((int)n)),
+        [nameof(Limits.MaxJobsPerBatch)] = n => InGroup(cluster =>
         {
             cluster.OpenBatch("b", members: n - 1);
-            return cluster.Submit(1, new NewJob { Batch = "b"u8.ToArray() }).Items[0].Code == ResultCode.Done;
+            return cluster.Submit(1, new NewJob { BatchName = "b"u8.ToArray() }).Items[0].Code == ResultCode.Done;
         }),
-        [nameof(Limits.PoliciesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxPoliciesPerNamespace)] = n => InGroup(cluster =>
         {
             cluster.Policies = (int)n - 1;
             return cluster.Submit(1,
                 new NewJob { Spec = new JobSpec { Policy = new RunPolicy(1, 1, 1) } }).Items[0].Code == ResultCode.Done;
         }),
-        [nameof(Limits.DueMsMax)] = n => InGroup(
+        [nameof(Limits.MaxDueMs)] = n => InGroup(
             cluster => cluster.Submit(1, new NewJob { DueMs = n }).Items[0].Code == ResultCode.Done),
-        [nameof(Limits.RunsPerSchedule)] = n => InGroup(
-            cluster => cluster.Occur(ScheduleOverlap.AllowAll, (int)n, OccurrenceKind.OnTime).Runs.Count == n),
-        [nameof(Limits.WaitingPerSchedule)] = n => InGroup(
-            cluster => cluster.Occur(ScheduleOverlap.BufferAll, (int)n + 1, OccurrenceKind.OnTime).Waiting == n),
-        [nameof(Limits.MissedWaitingPerSchedule)] = n => InGroup(
-            cluster => cluster.Occur(ScheduleOverlap.Skip, (int)n + 1, OccurrenceKind.CatchUp).Waiting == n),
-        [nameof(Limits.FiredRangesPerSchedule)] = n => InGroup(cluster => cluster.CountPassed((int)n) == n),
-        [nameof(Limits.FreeReturnsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxLiveRunsPerSchedule)] = n => InGroup(
+            cluster => cluster.Occur(ScheduleOverlap.AllowAll, (int)n, OccurrenceKind.OnTime).LiveRunSeqs.Count == n),
+        [nameof(Limits.MaxWaitingOccurrences)] = n => InGroup(
+            cluster => cluster.Occur(ScheduleOverlap.BufferAll, (int)n + 1, OccurrenceKind.OnTime).WaitingOccurrenceCount == n),
+        [nameof(Limits.MaxWaitingMissedOccurrences)] = n => InGroup(
+            cluster => cluster.Occur(ScheduleOverlap.Skip, (int)n + 1, OccurrenceKind.CatchUp).WaitingOccurrenceCount == n),
+        [nameof(Limits.MaxFiredRangesPerSchedule)] = n => InGroup(cluster => cluster.CountPassed((int)n) == n),
+        [nameof(Limits.MaxUncountedReleases)] = n => InGroup(cluster =>
         {
             cluster.Submit(1);
             for (var i = 0; i < n; i++)
             {
                 cluster.Grant();
-                cluster.Apply(new ReleaseRuns(1, [new RunRef(1, cluster.Effects.Granted[0].FirstToken)]));
+                cluster.Apply(new ReleaseRuns(1, [new RunRef(1, cluster.Effects.GrantedLeases[0].FirstToken)]));
             }
 
             return cluster.Engine.Runs.Find(1)!.Value.State == RunState.Ready;
         }),
-        [nameof(Limits.Quantum)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxRunsPerFairnessTurn)] = n => InGroup(cluster =>
         {
             cluster.MeanRunUs = 1;
             cluster.Submit(20, new NewJob { Spec = new JobSpec { Key = "a"u8.ToArray() } });
             cluster.Submit(20, new NewJob { Spec = new JobSpec { Key = "b"u8.ToArray() } });
             cluster.Grant((int)n);
-            return cluster.Effects.Granted[0].Runs.All(static run => run.Seq <= 20);
+            return cluster.Effects.GrantedLeases[0].Runs.All(static run => run.Seq <= 20);
         }),
-        [nameof(Limits.TurnMs)] = n => InGroup(cluster =>
+        [nameof(Limits.FairnessTimeSliceMs)] = n => InGroup(cluster =>
         {
             cluster.MeanRunUs = n * 500;
             cluster.Submit(2, new NewJob { Spec = new JobSpec { Key = "a"u8.ToArray() } });
             cluster.Submit(2, new NewJob { Spec = new JobSpec { Key = "b"u8.ToArray() } });
             cluster.Grant(2);
-            return cluster.Effects.Granted[0].Runs[1].Seq == 2;
+            return cluster.Effects.GrantedLeases[0].Runs[1].Seq == 2;
         }),
-        [nameof(Limits.AgingMsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxPriorityAgingMs)] = n => InGroup(cluster =>
         {
             return cluster.Apply(new PutQueue("default", "q", RunPolicy.Unset) { AgingMs = n }).Code == ResultCode.Done;
         }),
         [nameof(Limits.LeaseDeadlineFactor)] = n => InGroup(
             cluster => HoldsLeaseAt(cluster, (n * RunTimeoutMs) - 1, isNewTerm: false)),
-        [nameof(Limits.DeadlineGraceMsMax)] = n => InGroup(
+        [nameof(Limits.MaxLeaseGraceMs)] = n => InGroup(
             cluster => HoldsLeaseAt(cluster, (2 * RunTimeoutMs) + n - 1, isNewTerm: true)),
-        [nameof(Limits.EndedSessionsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxClosedSessions)] = n => InGroup(cluster =>
         {
             foreach (var ended in Enumerable.Range(1, (int)n).Chunk(1_000))
             {
@@ -192,18 +192,18 @@ public sealed partial class LimitTests
                 })]);
             }
 
-            return cluster.Engine.Sessions.TryFind(new SessionId(1, 1), out _);
+            return cluster.Engine.Sessions.TryFindNumber(new SessionId(1, 1), out _);
         }),
-        [nameof(Limits.CalendarsMax)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
+        [nameof(Limits.MaxCalendars)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
             cluster.Apply(new PutNamespace($"{i % 20}", false), new PutCalendar($"{i % 20}", $"{i}", default)).Code
                 == ResultCode.Done)),
-        [nameof(Limits.CalendarsPerNamespace)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
+        [nameof(Limits.MaxCalendarsPerNamespace)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
             cluster.Apply(new PutCalendar("default", $"{i}", default)).Code == ResultCode.Done)),
-        [nameof(Limits.CalendarBytesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxCalendarBytes)] = n => InGroup(cluster =>
             cluster.Apply(new PutCalendar("default", "c", new byte[n])).Code == ResultCode.Done),
-        [nameof(Limits.SetsPerNamespace)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
+        [nameof(Limits.MaxScheduleSetsPerNamespace)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
             cluster.Apply(new ClaimScheduleSet("default", $"{i}", "old")).Code == ResultCode.Done)),
-        [nameof(Limits.BuildsPerSet)] = n => InGroup(cluster => StaysOlder(cluster, "set", () =>
+        [nameof(Limits.MaxBuildsPerScheduleSet)] = n => InGroup(cluster => StaysOlder(cluster, "set", () =>
         {
             cluster.ClockMs++;
             for (var i = 2; i < n; i++)
@@ -211,7 +211,7 @@ public sealed partial class LimitTests
                 cluster.Apply(new ClaimScheduleSet("default", "set", $"{i}"));
             }
         })),
-        [nameof(Limits.ProcessesPerBuild)] = n => InGroup(cluster => StaysOlder(cluster, "set", () =>
+        [nameof(Limits.MaxProcessesPerAppBuild)] = n => InGroup(cluster => StaysOlder(cluster, "set", () =>
         {
             // Start and stop n - 1 more processes of the new build. Process 0 keeps running, so the new build must
             // still own the schedule set unless the limit made the engine forget process 0.
@@ -220,43 +220,43 @@ public sealed partial class LimitTests
             Array.ForEach(others, claim => cluster.Apply(claim));
             Array.ForEach(others, claim => cluster.Apply(claim with { IsStopping = true }));
         })),
-        [nameof(Limits.StateValuesPerSet)] = n => InGroup(cluster => cluster.Apply(
+        [nameof(Limits.MaxStateValuesPerScheduleSet)] = n => InGroup(cluster => cluster.Apply(
             new ClaimScheduleSet("default", "set", "new") { State = new long[n] }).Code == ResultCode.Done),
-        [nameof(Limits.BuildTimeoutMs)] = n => InGroup(
+        [nameof(Limits.AppBuildClaimTimeoutMs)] = n => InGroup(
             cluster => StaysOlder(cluster, "set", () => cluster.ClockMs += n)),
-        [nameof(Limits.TokensMax)] = n => InGroup(cluster => cluster.Apply(
+        [nameof(Limits.MaxApiTokens)] = n => InGroup(cluster => cluster.Apply(
             [.. Enumerable.Range(1, (int)n).Select(static i => Token($"{i}", (ulong)i))]).Code == ResultCode.Done),
-        [nameof(Limits.TokensPerName)] = n => InGroup(cluster => cluster.Apply(
+        [nameof(Limits.MaxApiTokensPerName)] = n => InGroup(cluster => cluster.Apply(
             [.. Enumerable.Range(1, (int)n).Select(static i => Token("ci", (ulong)i))]).Code == ResultCode.Done),
-        [nameof(Limits.LoginsPerName)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxLoginsPerUser)] = n => InGroup(cluster =>
         {
             cluster.Apply([.. Enumerable.Range(1, (int)n).Select(
                 static i => Token("anna", (ulong)i) with { OpenedBy = 0 })]);
-            return cluster.Engine.Cluster.Tokens is [{ Number: 1 }, ..];
+            return cluster.Engine.Cluster.ApiTokens is [{ Number: 1 }, ..];
         }),
-        [nameof(Limits.SettingsMax)] = n => InGroup(cluster => cluster.Apply(
+        [nameof(Limits.MaxClusterSettings)] = n => InGroup(cluster => cluster.Apply(
             [.. Enumerable.Range(1, (int)n).Select(static i => new PutSetting($"{i}", new byte[1]))])
             .Code == ResultCode.Done),
-        [nameof(Limits.SettingBytesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxSettingBytes)] = n => InGroup(cluster =>
             cluster.Apply(new PutSetting("a", new byte[n])).Code == ResultCode.Done),
-        [nameof(Limits.GrantBytesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxRoleBindingBytes)] = n => InGroup(cluster =>
             cluster.Apply(Token("ci", 1) with { Grants = new byte[n] }).Code == ResultCode.Done),
-        [nameof(Limits.LateMsMin)] = n => InGroup(cluster => cluster.IsLateAfter(n, everyMs: 1_000)),
-        [nameof(Limits.LateMsMax)] = n => InGroup(cluster => !cluster.IsLateAfter(n - 1, everyMs: DayMs)),
-        [nameof(Limits.AlertsMax)] = n => InGroup(cluster => cluster.Apply(new ChangeAlerts(
-            [.. Enumerable.Range(1, (int)n).Select(static i => Alert($"{i}"))], [])).Number == n),
-        [nameof(Limits.NotificationsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MinLateScheduleGraceMs)] = n => InGroup(cluster => cluster.IsLateAfter(n, everyMs: 1_000)),
+        [nameof(Limits.MaxLateScheduleGraceMs)] = n => InGroup(cluster => !cluster.IsLateAfter(n - 1, everyMs: DayMs)),
+        [nameof(Limits.MaxFiringAlerts)] = n => InGroup(cluster => cluster.Apply(new ChangeAlerts(
+            [.. Enumerable.Range(1, (int)n).Select(static i => Alert($"{i}"))], [])).ReturnValue == n),
+        [nameof(Limits.MaxPendingNotifications)] = n => InGroup(cluster =>
         {
             var notices = Enumerable.Repeat(new NewNotification("a", default), (int)n);
             cluster.Apply(new ChangeAlerts([], []) { Notifications = [.. notices] });
-            return cluster.Engine.Cluster.Notifications is [{ Number: 1 }, ..];
+            return cluster.Engine.Cluster.PendingNotifications is [{ Number: 1 }, ..];
         }),
-        [nameof(Limits.NotificationBytesMax)] = n => InGroup(cluster => cluster.Apply(
+        [nameof(Limits.MaxNotificationBytes)] = n => InGroup(cluster => cluster.Apply(
             new ChangeAlerts([], []) { Notifications = [new NewNotification("a", new byte[n])] })
                 .Code == ResultCode.Done),
-        [nameof(Limits.CauseCharsMax)] = n => InGroup(cluster => cluster.Apply(new ChangeAlerts(
+        [nameof(Limits.MaxAlertCauseChars)] = n => InGroup(cluster => cluster.Apply(new ChangeAlerts(
             [Alert("q") with { Cause = new string('a', (int)n) }], [])).Code == ResultCode.Done),
-        [nameof(Limits.ZonePartsKeptMs)] = n => InGroup(cluster =>
+        [nameof(Limits.TimeZoneUploadTimeoutMs)] = n => InGroup(cluster =>
         {
             var first = new InstallTimeZoneData("2026a", new byte[2]) { Part = new ZonePart(4, 0, 1) };
             cluster.Apply(first);
@@ -264,35 +264,35 @@ public sealed partial class LimitTests
             cluster.Apply(new AdvanceTime(cluster.ClockMs));
             return cluster.Apply(first with { Part = new ZonePart(4, 2, 1) }).Code == ResultCode.Done;
         }),
-        [nameof(Limits.EndedSessionsKeptMs)] = n => InGroup(cluster =>
+        [nameof(Limits.ClosedSessionRetentionMs)] = n => InGroup(cluster =>
         {
             Opens(cluster, "q");
             cluster.Apply(new ExpireSession(1, []));
             cluster.ClockMs = n - 1;
             cluster.Apply(new ExpireSession(2, []));
-            return cluster.Engine.Sessions.TryFind(new SessionId(1, 1), out _);
+            return cluster.Engine.Sessions.TryFindNumber(new SessionId(1, 1), out _);
         }),
-        [nameof(Limits.SuccessKeptHours)] = n => InGroup(
+        [nameof(Limits.DefaultSuccessRetentionHours)] = n => InGroup(
             cluster => IsSeen(cluster, AckType.Success, (n * RetentionPolicy.HourMs) - 1)),
-        [nameof(Limits.FailureKeptHours)] = n => InGroup(
+        [nameof(Limits.DefaultFailureRetentionHours)] = n => InGroup(
             cluster => IsSeen(cluster, AckType.Fail, (n * RetentionPolicy.HourMs) - 1)),
-        [nameof(Limits.KeptHoursMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxRetentionHours)] = n => InGroup(cluster =>
         {
             var put = new PutQueue("default", "q", RunPolicy.Unset) { History = new RetentionPolicy(0, (int)n) };
             return cluster.Apply(put).Code == ResultCode.Done
                 && IsSeen(cluster, AckType.Fail, (n * RetentionPolicy.HourMs) - 1);
         }),
-        [nameof(Limits.HistoryKeptMsMin)] = n => InGroup(
-            cluster => !IsSeen(cluster, AckType.Fail, n, inQueue: Limits.OutcomesKeptPerQueue + 1)),
-        [nameof(Limits.OutcomesKeptPerQueue)] = n => InGroup(
+        [nameof(Limits.MinRetentionMs)] = n => InGroup(
+            cluster => !IsSeen(cluster, AckType.Fail, n, inQueue: Limits.MaxOutcomesPerQueue + 1)),
+        [nameof(Limits.MaxOutcomesPerQueue)] = n => InGroup(
             cluster => IsSeen(cluster, AckType.Fail, DayMs, inQueue: n)),
-        [nameof(Limits.OutcomesKeptPerCluster)] = n => InGroup(
+        [nameof(Limits.MaxOutcomesPerCluster)] = n => InGroup(
             cluster => IsSeen(cluster, AckType.Fail, DayMs, inGroup: n)),
-        [nameof(Limits.BulkOperationsRunning)] = n => InGroup(
+        [nameof(Limits.MaxRunningBulkOperations)] = n => InGroup(
             cluster => Enumerable.Range(1, (int)n).All(i => cluster.Apply(Bulk($"{i}")).Code == ResultCode.Done)),
-        [nameof(Limits.BatchCancellationsRunning)] = n => InGroup(cluster => Enumerable.Range(1, (int)n).All(
+        [nameof(Limits.MaxRunningBatchCancellations)] = n => InGroup(cluster => Enumerable.Range(1, (int)n).All(
             i => cluster.Apply(Bulk($"{i}") with { Scope = new BulkScope("", 0, false, i) }).Code == ResultCode.Done)),
-        [nameof(Limits.BulkOperationsKept)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxRetainedBulkOperations)] = n => InGroup(cluster =>
         {
             var code = ResultCode.Done;
             for (var i = 1; i <= n && code == ResultCode.Done; i++)
@@ -303,91 +303,91 @@ public sealed partial class LimitTests
 
             return code == ResultCode.Done;
         }),
-        [nameof(Limits.BulkOperationsKeptMs)] = n => InGroup(cluster =>
+        [nameof(Limits.BulkOperationRetentionMs)] = n => InGroup(cluster =>
         {
             cluster.Apply(Bulk("first"), new StopBulkOperation("default", "first"));
             cluster.ClockMs = n - 1;
             cluster.Apply(Bulk("last"));
-            return cluster.Engine.BulkOperations.Retained[0].Command.Id == "first";
+            return cluster.Engine.BulkOperations.RetainedOperations[0].StartCommand.Id == "first";
         }),
-        [nameof(Limits.AuditRowsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxAuditEvents)] = n => InGroup(cluster =>
         {
             var notes = Enumerable.Range(1, (int)n)
                 .Select(static i => new RecordAuditEvent(AuditAction.AddMember, $"{i}"));
             cluster.Apply([.. notes]);
-            return AuditOf(cluster)[^1].Number == 1;
+            return AuditOf(cluster)[^1].EventNumber == 1;
         }),
-        [nameof(Limits.AuditLoginsMax)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxLoginAuditEvents)] = n => InGroup(cluster =>
         {
             for (var i = 1; i <= n; i++)
             {
                 cluster.Apply(LogIn($"{i}"));
             }
 
-            return AuditOf(cluster)[^1].Number == 1;
+            return AuditOf(cluster)[^1].EventNumber == 1;
         }),
-        [nameof(Limits.AuditLoginMergeMs)] = n => InGroup(cluster =>
+        [nameof(Limits.AuditLoginMergeWindowMs)] = n => InGroup(cluster =>
         {
             cluster.Apply(LogIn("anna"));
             cluster.ClockMs = n - 1;
             cluster.Apply(LogIn("anna"));
             return AuditOf(cluster).Count == 1;
         }),
-        [nameof(Limits.AuditKeptMs)] = n => InGroup(cluster =>
+        [nameof(Limits.AuditRetentionMs)] = n => InGroup(cluster =>
         {
             cluster.Apply(new RecordAuditEvent(AuditAction.AddMember, "n"));
             cluster.ClockMs = n - 1;
             cluster.Apply(new AdvanceTime(0));
             return AuditOf(cluster).Count == 1;
         }),
-        [nameof(Limits.AuditMergeMs)] = n => InGroup(cluster =>
+        [nameof(Limits.AuditMergeWindowMs)] = n => InGroup(cluster =>
         {
             cluster.Submit(2);
-            cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(1))], Force: false));
+            cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(1))], Force: false));
             cluster.ClockMs = n - 1;
-            cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(2))], Force: false));
+            cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(2))], Force: false));
             return AuditOf(cluster).Count == 1;
         }),
-        [nameof(Limits.RunsPerBulkStep)] = n => InGroup(cluster =>
+        [nameof(Limits.MaxRunsPerBulkStep)] = n => InGroup(cluster =>
         {
             cluster.Apply(Bulk("1"));
             return cluster.Apply(new BulkStep(1, 1, new long[n], default)).Code == ResultCode.Done;
         }),
-        [nameof(Limits.FilterBytesMax)] = n => InGroup(
+        [nameof(Limits.MaxJobFilterBytes)] = n => InGroup(
             cluster => cluster.Apply(Bulk("1") with { Filter = new byte[n] }).Code == ResultCode.Done),
     };
 
     private static IReadOnlyList<AuditRow> AuditOf(NearLimitEngine cluster) =>
-        cluster.Engine.Cluster.ListAudit("", long.MaxValue, int.MaxValue);
+        cluster.Engine.Cluster.ListAuditEvents("", long.MaxValue, int.MaxValue);
 
     private static CreateToken LogIn(string name) =>
         new(name, SHA256.HashData(Guid.NewGuid().ToByteArray()), default) { OpenedBy = 0 };
 
     private static StartBulkOperation Bulk(string id) =>
-        new("default", id, new BulkAction(BulkKind.Cancel), new BulkScope("", 0, IsFailed: false), default);
+        new("default", id, new BulkAction(BulkKind.Cancel), new BulkScope("", 0, IsFailedOnly: false), default);
 
     /// <summary>Maps each default to the limit that it must not exceed.</summary>
     private static readonly Dictionary<string, string> Defaults = new()
     {
-        [nameof(Limits.PriorityDefault)] = nameof(Limits.Priorities),
-        [nameof(Limits.MaxAttemptsDefault)] = nameof(Limits.MaxAttemptsMax),
-        [nameof(Limits.BackoffMsDefault)] = Backoff,
-        [nameof(Limits.BackoffMsMaxDefault)] = Backoff,
-        [nameof(Limits.QueuesPerNamespaceDefault)] = nameof(Limits.QueuesMax),
-        [nameof(Limits.SchedulesPerNamespaceDefault)] = nameof(Limits.SchedulesMax),
-        [nameof(Limits.MissedMaxDefault)] = nameof(Limits.MissedMax),
-        [nameof(Limits.ScheduleIntervalMsDefault)] = nameof(Limits.ScheduleIntervalMsMax),
-        [nameof(Limits.MisfireThresholdMsDefault)] = nameof(Limits.MisfireThresholdMsMax),
-        [nameof(Limits.SessionTtlMsDefault)] = nameof(Limits.SessionTtlMsMax),
-        [nameof(Limits.PollTtlMsDefault)] = nameof(Limits.PollTtlMsMax),
+        [nameof(Limits.DefaultPriority)] = nameof(Limits.PriorityCount),
+        [nameof(Limits.DefaultMaxAttempts)] = nameof(Limits.MaxAllowedAttempts),
+        [nameof(Limits.DefaultInitialBackoffMs)] = Backoff,
+        [nameof(Limits.DefaultMaxBackoffMs)] = Backoff,
+        [nameof(Limits.DefaultQueueQuota)] = nameof(Limits.MaxQueues),
+        [nameof(Limits.DefaultScheduleQuota)] = nameof(Limits.MaxSchedules),
+        [nameof(Limits.DefaultCatchUpOccurrences)] = nameof(Limits.MaxCatchUpOccurrences),
+        [nameof(Limits.DefaultMinScheduleIntervalMs)] = nameof(Limits.MaxScheduleIntervalFloorMs),
+        [nameof(Limits.DefaultMisfireThresholdMs)] = nameof(Limits.MaxMisfireThresholdMs),
+        [nameof(Limits.DefaultSessionTtlMs)] = nameof(Limits.MaxSessionTtlMs),
+        [nameof(Limits.DefaultPollSessionTtlMs)] = nameof(Limits.MaxPollSessionTtlMs),
     };
 
     /// <summary>These constants are costs in work units, not limits.</summary>
-    private static readonly string[] Prices = [nameof(Limits.UnitsPerOutcome), nameof(Limits.UnitsPerOccurrence)];
+    private static readonly string[] Prices = [nameof(Limits.WorkUnitsPerOutcome), nameof(Limits.WorkUnitsPerOccurrence)];
 
     public static IEnumerable<TheoryDataRow<string>> Names =>
         typeof(Limits).GetFields().Where(static limit => limit.IsLiteral).Select(static limit =>
-            limit.Name is nameof(Limits.TokensMax) or nameof(Limits.BatchesKeptPerNamespace)
+            limit.Name is nameof(Limits.MaxApiTokens) or nameof(Limits.MaxRetainedBatchesPerNamespace)
                 ? new TheoryDataRow<string>(limit.Name).WithTrait("Category", "Slow")
                 : new TheoryDataRow<string>(limit.Name));
 
@@ -397,7 +397,7 @@ public sealed partial class LimitTests
         var limit = Convert.ToInt64(typeof(Limits).GetField(name)!.GetRawConstantValue(), CultureInfo.InvariantCulture);
         if (Prices.Contains(name))
         {
-            Assert.InRange(limit, 1, Limits.UnitsPerEntry);
+            Assert.InRange(limit, 1, Limits.MaxWorkUnitsPerEntry);
             return;
         }
 
@@ -419,7 +419,7 @@ public sealed partial class LimitTests
         Assert.True(Opens(cluster, "q"));
         Assert.True(Opens(cluster, "q"));
 
-        Assert.Equal([1, 2, uint.MaxValue], cluster.Engine.Sessions.Open);
+        Assert.Equal([1, 2, uint.MaxValue], cluster.Engine.Sessions.OpenSessionNumbers);
     }
 
     [Fact]
@@ -428,14 +428,14 @@ public sealed partial class LimitTests
         using var cluster = new NearLimitEngine();
         Opens(cluster, "a", "b");
         var job = new NewJob { DueMs = 5, Spec = new JobSpec { Key = "eu"u8.ToArray() } };
-        cluster.Apply(new SubmitJobs("default", ["a", "b"], [job, job with { Queue = 1 }]));
+        cluster.Apply(new SubmitJobs("default", ["a", "b"], [job, job with { QueueIndex = 1 }]));
         cluster.MakeKeysCollide();
         cluster.ClockMs = 5;
 
         cluster.Apply(new AdvanceTime(5));
-        Assert.Equal(2, cluster.Apply(new GrantLeases(2, 9, 9, 99)).Number);
+        Assert.Equal(2, cluster.Apply(new GrantLeases(2, 9, 9, 99)).ReturnValue);
         cluster.Apply(new ExpireSession(2, []));
-        JobRef[] jobs = [new(JobIds.TextFromSeq(1)), new(JobIds.TextFromSeq(2))];
+        JobRef[] jobs = [new(JobIds.FormatFromSeq(1)), new(JobIds.FormatFromSeq(2))];
         Assert.All(cluster.Apply(new CancelJobs("default", jobs, Force: false)).Items, static result =>
             Assert.Equal(RunState.Cancelled, result.State));
     }
@@ -463,7 +463,7 @@ public sealed partial class LimitTests
                 new ChangeSchedules("default", [name], ScheduleChange.Delete));
         }
 
-        Assert.Equal([0, 2, 2], names.Select(name => cluster.Engine.Schedules.ChangesOf(1, name).Length));
+        Assert.Equal([0, 2, 2], names.Select(name => cluster.Engine.Schedules.ListChangeSeqs(1, name).Length));
     }
 
     [Fact]
@@ -478,7 +478,7 @@ public sealed partial class LimitTests
             cluster.Apply(new ClaimScheduleSet("default", $"{i}", "b") { Owner = i + 2 });
         }
 
-        Assert.Equal(1, cluster.Engine.Schedules.OwnerOfSet("other", "shop"));
+        Assert.Equal(1, cluster.Engine.Schedules.GetSetOwnerId("other", "shop"));
         Assert.Equal(ResultCode.Done, cluster.Apply(new ClaimScheduleSet("other", "mail", "b")).Code);
     }
 
@@ -488,9 +488,9 @@ public sealed partial class LimitTests
         using var cluster = new NearLimitEngine();
         cluster.Submit(1);
         End(cluster, 1, AckType.Fail);
-        cluster.LiveJobs = Limits.JobsMax;
+        cluster.LiveJobs = Limits.MaxLiveJobs;
 
-        var requeue = new RequeueJobs("default", [new JobRef(JobIds.TextFromSeq(1))], AllowDuplicateRun: false);
+        var requeue = new RequeueJobs("default", [new JobRef(JobIds.FormatFromSeq(1))], AllowDuplicateRun: false);
         Assert.Equal(ResultCode.TooManyJobs, cluster.Apply(requeue).Items[0].Code);
         var schedule = cluster.Occur(ScheduleOverlap.AllowAll, 1, OccurrenceKind.OnTime);
         Assert.Equal(ScheduleOutcome.SkippedOverlap, Assert.Single(schedule.RecentRuns).Outcome);
@@ -499,15 +499,15 @@ public sealed partial class LimitTests
     [Fact]
     public void An_occurrence_row_reports_when_its_counter_saturates()
     {
-        var line = OccurrenceRow.OfSkipped(
+        var line = OccurrenceRow.ForSkipped(
             ScheduleOutcome.SkippedMisfire, new SkippedOccurrences(1, 2, ushort.MaxValue, IsAtLeast: false));
-        Assert.Equal((ushort.MaxValue, false), (line.Count, line.IsAtLeast));
+        Assert.Equal((ushort.MaxValue, false), (line.OccurrenceCount, line.IsCountLowerBound));
 
-        line = line.With(new SkippedOccurrences(3, 4, 1, IsAtLeast: false));
-        Assert.Equal((ushort.MaxValue, true), (line.Count, line.IsAtLeast));
+        line = line.MergeSkipped(new SkippedOccurrences(3, 4, 1, IsAtLeast: false));
+        Assert.Equal((ushort.MaxValue, true), (line.OccurrenceCount, line.IsCountLowerBound));
 
-        line = line.With(new SkippedOccurrences(5, 6, int.MaxValue, IsAtLeast: false));
-        Assert.Equal((ScheduleOutcome.SkippedMisfire, ushort.MaxValue, 6), (line.Outcome, line.Count, line.LastMs));
+        line = line.MergeSkipped(new SkippedOccurrences(5, 6, int.MaxValue, IsAtLeast: false));
+        Assert.Equal((ScheduleOutcome.SkippedMisfire, ushort.MaxValue, 6), (line.Outcome, line.OccurrenceCount, line.LastFireTimeMs));
     }
 
     [Fact]
@@ -520,9 +520,9 @@ public sealed partial class LimitTests
             table.Add(key, -key);
         }
 
-        Assert.All(Enumerable.Range(1, 100), key => Assert.True(table.TryGet(key, out var slot) && slot == -key));
+        Assert.All(Enumerable.Range(1, 100), key => Assert.True(table.TryGetSlot(key, out var slot) && slot == -key));
         Assert.True(table.TryRemove(50));
-        Assert.False(table.TryGet(50, out _));
+        Assert.False(table.TryGetSlot(50, out _));
     }
 
     [Fact]
@@ -546,21 +546,21 @@ public sealed partial class LimitTests
     }
 
     private static bool Opens(NearLimitEngine cluster, params string[] queues) =>
-        cluster.Apply(Open(new SessionId(2, (ulong)cluster.Engine.LastIndex), queues)).Code == ResultCode.Done;
+        cluster.Apply(Open(new SessionId(2, (ulong)cluster.Engine.LastAppliedIndex), queues)).Code == ResultCode.Done;
 
     /// <summary>Whether the old build is still denied ownership of the schedule set after the given action.</summary>
     private static bool StaysOlder(NearLimitEngine cluster, string set, Action happens)
     {
         cluster.Apply(new ClaimScheduleSet("default", set, "old"), new ClaimScheduleSet("default", set, "new"));
         happens();
-        return cluster.Apply(new ClaimScheduleSet("default", set, "old")).Number == 0;
+        return cluster.Apply(new ClaimScheduleSet("default", set, "old")).ReturnValue == 0;
     }
 
     private static void End(NearLimitEngine cluster, long seq, AckType ackType)
     {
         cluster.Grant();
         cluster.Apply(new AckRuns(
-            1, default, 0, default, [new AckItem(seq, cluster.Effects.Granted[0].FirstToken, ackType, default)]));
+            1, default, 0, default, [new AckItem(seq, cluster.Effects.GrantedLeases[0].FirstToken, ackType, default)]));
     }
 
     /// <summary>Whether the first job's record still exists after other jobs finish and time passes.</summary>
@@ -572,7 +572,7 @@ public sealed partial class LimitTests
         cluster.Submit(1);
         End(cluster, 2, ackType);
         cluster.ClockMs = atMs;
-        var requeue = new RequeueJobs("default", [new JobRef(JobIds.TextFromSeq(1))], AllowDuplicateRun: false);
+        var requeue = new RequeueJobs("default", [new JobRef(JobIds.FormatFromSeq(1))], AllowDuplicateRun: false);
         return cluster.Apply(requeue).Items[0].Code != ResultCode.JobNotFound;
     }
 

@@ -28,7 +28,7 @@ public sealed class ManyRunsTests : IDisposable
         Apply(new OpenSession(new SessionId(1, 1), "default", ["q"], 15_000, "worker"));
         var rules = new SchedulePolicy { Overlap = ScheduleOverlap.AllowAll };
         var spec = new ScheduleSpec { Name = "s"u8.ToArray(), Rules = rules, BackfillAfterMs = 0 };
-        _schedule = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].Seq;
+        _schedule = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].RunSeq;
     }
 
     public void Dispose() => _engine.Dispose();
@@ -39,14 +39,14 @@ public sealed class ManyRunsTests : IDisposable
         var runs = new List<long>();
         while (runs.Count < Runs)
         {
-            runs.AddRange(StartAndKill(Math.Min(Limits.RunsPerSchedule, Runs - runs.Count)));
+            runs.AddRange(StartAndKill(Math.Min(Limits.MaxLiveRunsPerSchedule, Runs - runs.Count)));
         }
 
         Change(runs, jobs => new RequeueJobs("default", jobs, AllowDuplicateRun: false));
-        Assert.Equal(runs, _engine.Schedules.Find(_schedule)!.Runs);
+        Assert.Equal(runs, _engine.Schedules.Find(_schedule)!.LiveRunSeqs);
 
         Change(runs, jobs => new CancelJobs("default", jobs, Force: false));
-        Assert.Empty(_engine.Schedules.Find(_schedule)!.Runs);
+        Assert.Empty(_engine.Schedules.Find(_schedule)!.LiveRunSeqs);
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class ManyRunsTests : IDisposable
     [InlineData(ScheduleChange.DeleteAndCancel)]
     public void A_schedule_is_deleted_a_few_runs_at_a_time(ScheduleChange change)
     {
-        const int RunsPerEntryMax = 1 + (Limits.UnitsPerEntry / Limits.UnitsPerOutcome);
+        const int RunsPerEntryMax = 1 + (Limits.MaxWorkUnitsPerEntry / Limits.WorkUnitsPerOutcome);
         var runs = StartAndKill(1_000);
         while (runs.Count < 5_000)
         {
@@ -81,15 +81,15 @@ public sealed class ManyRunsTests : IDisposable
     {
         var runs = StartAndKill(3);
         Change(runs, jobs => new RequeueJobs("default", jobs, AllowDuplicateRun: false));
-        SchedulesOf(_engine)[0].Running = short.MinValue;
+        SchedulesOf(_engine)[0].LiveRunCount = short.MinValue;
 
         var snapshot = SnapshotBytes.Of(_engine);
         _engine.Dispose();
         _engine = snapshot.Restore(_store);
 
-        Assert.Equal(runs, _engine.Schedules.Find(_schedule)!.Runs);
+        Assert.Equal(runs, _engine.Schedules.Find(_schedule)!.LiveRunSeqs);
         Change(runs, jobs => new CancelJobs("default", jobs, Force: false));
-        Assert.Empty(_engine.Schedules.Find(_schedule)!.Runs);
+        Assert.Empty(_engine.Schedules.Find(_schedule)!.LiveRunSeqs);
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_schedules")]
@@ -98,7 +98,7 @@ public sealed class ManyRunsTests : IDisposable
     private Result Apply(Command command)
     {
         var results = new Result[1];
-        _engine.Apply(new EntryHeader(_engine.LastIndex + 1, 1, 1, 1), [command], results, _effects);
+        _engine.Apply(new EntryHeader(_engine.LastAppliedIndex + 1, 1, 1, 1), [command], results, _effects);
         return results[0];
     }
 
@@ -116,12 +116,12 @@ public sealed class ManyRunsTests : IDisposable
         };
         Apply(new PlanOccurrences([step]));
         _afterMs += count;
-        var runs = _engine.Schedules.Find(_schedule)!.Runs.ToList();
+        var runs = _engine.Schedules.Find(_schedule)!.LiveRunSeqs.ToList();
         Assert.Equal(count, runs.Count);
-        while (_engine.Queues.GrantableCount(1) > 0)
+        while (_engine.Queues.CountLeasableRuns(1) > 0)
         {
-            Apply(new GrantLeases(1, Limits.RunsPerGrant, Limits.RunsPerGrant, 1 << 30));
-            foreach (var block in _effects.Granted.ToArray())
+            Apply(new GrantLeases(1, Limits.MaxRunsPerGrant, Limits.MaxRunsPerGrant, 1 << 30));
+            foreach (var block in _effects.GrantedLeases.ToArray())
             {
                 var acks = block.Runs.Select((run, i) => new AckItem(
                     run.Seq, block.FirstToken.Plus(i), AckType.Fail, default));
@@ -134,9 +134,9 @@ public sealed class ManyRunsTests : IDisposable
 
     private void Change(List<long> runs, Func<JobRef[], Command> change)
     {
-        foreach (var seqs in runs.Chunk(Limits.JobsPerSubmitMax))
+        foreach (var seqs in runs.Chunk(Limits.MaxJobsPerSubmit))
         {
-            Apply(change([.. seqs.Select(seq => new JobRef(JobIds.TextFromSeq(seq)))]));
+            Apply(change([.. seqs.Select(seq => new JobRef(JobIds.FormatFromSeq(seq)))]));
         }
     }
 }

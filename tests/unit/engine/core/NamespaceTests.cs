@@ -36,8 +36,8 @@ public sealed class NamespaceTests : IDisposable
         var answer = Assert.Single(_engine.Apply(0, new MoveJobs("default", [new JobRef("none"u8.ToArray())], "typo")));
 
         Assert.Equal(ResultCode.JobNotFound, Assert.Single(answer.Items).Code);
-        Assert.True(_engine.Engine.Namespaces.TryGet("default", out var number));
-        Assert.False(_engine.Engine.Queues.TryGet(number, "typo", out _));
+        Assert.True(_engine.Engine.Namespaces.TryGetNumber("default", out var number));
+        Assert.False(_engine.Engine.Queues.TryGetNumber(number, "typo", out _));
     }
 
     [Fact]
@@ -62,13 +62,13 @@ public sealed class NamespaceTests : IDisposable
         // retained.
         Assert.Equal(14, _engine.Engine.Queues.Count);
         Put(new PutNamespace("last", null));
-        Assert.True(_engine.Engine.Namespaces.TryGet("last", out var number));
+        Assert.True(_engine.Engine.Namespaces.TryGetNumber("last", out var number));
         Assert.InRange(number, 2U, 15U);
     }
 
     private (bool CreatesQueues, long ScheduleIntervalMs) Shown =>
-        _engine.Engine.Namespaces.TryGet("shop", out var number)
-            ? (_engine.Engine.Queues.Admits(number, "new"), _engine.Engine.Namespaces.ScheduleIntervalMs("shop"))
+        _engine.Engine.Namespaces.TryGetNumber("shop", out var number)
+            ? (_engine.Engine.Queues.CanSubmitTo(number, "new"), _engine.Engine.Namespaces.GetMinScheduleIntervalMs("shop"))
             : throw new InvalidOperationException("There is no namespace.");
 
     private void Put(PutNamespace put) => Assert.Equal(ResultCode.Done, _engine.Apply(0, put)[0].Code);

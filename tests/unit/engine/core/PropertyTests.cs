@@ -23,20 +23,20 @@ public sealed class PropertyTests
     private static void CheckThatEachRunIsCountedOnce(ModelCheckedEngine engine)
     {
         var counted = Queues(engine.Engine).Sum(queue =>
-            queue.Scheduled + queue.Ready + queue.Leased + queue.Succeeded + queue.Dead + queue.Cancelled
-            + queue.Expired + queue.Unknown);
+            queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount + queue.SucceededCount + queue.DeadCount + queue.CancelledCount
+            + queue.ExpiredCount + queue.UnknownCount);
         counted += engine.State.Runs.Values.Count(
             run => run.KeepsPayload && !engine.Engine.History.HasDeadPayload(run.Seq));
 
         var scheduled = engine.State.Runs.Values.Count(
-            static run => run.Schedule is not null && run.Spec.Schedule.IsEmpty);
+            static run => run.Schedule is not null && run.Spec.TriggeredScheduleName.IsEmpty);
         Assert.Equal(engine.Submitted + scheduled, counted);
     }
 
     // A run has one current token, and each lease has a greater token than all earlier leases.
     private void CheckFencingTokens(ModelCheckedEngine engine)
     {
-        foreach (var block in engine.Effects.Granted)
+        foreach (var block in engine.Effects.GrantedLeases)
         {
             Assert.True(block.FirstToken > _lastToken);
             _lastToken = block.FirstToken.Plus(block.Runs.Length - 1);
@@ -45,7 +45,7 @@ public sealed class PropertyTests
         var held = Leases(engine.Engine);
         Assert.Equal(held.Count, held.DistinctBy(lease => lease.Run.Seq).Count());
         Assert.Equal(held.Count, held.DistinctBy(lease => lease.Token).Count());
-        Assert.All(held, lease => Assert.Equal(lease.Token, engine.Engine.Runs.Find(lease.Run.Seq)!.Value.Token));
+        Assert.All(held, lease => Assert.Equal(lease.Token, engine.Engine.Runs.Find(lease.Run.Seq)!.Value.LeaseToken));
         Assert.All(held, lease => Assert.Equal(RunState.Leased, engine.StateOf(lease.Run.Seq)));
     }
 
@@ -57,7 +57,7 @@ public sealed class PropertyTests
             _attempts.Clear();
         }
 
-        foreach (var run in engine.Effects.Granted.SelectMany(block => block.Runs))
+        foreach (var run in engine.Effects.GrantedLeases.SelectMany(block => block.Runs))
         {
             if (_attempts.TryGetValue(run.Seq, out var attempt))
             {
@@ -70,13 +70,13 @@ public sealed class PropertyTests
 
     private static IEnumerable<QueueView> Queues(JobEngine engine) =>
         Namespaces
-            .SelectMany(name => engine.Namespaces.TryGet(name, out var space) ? engine.Queues.InNamespace(space) : [])
-            .Select(engine.Queues.Get);
+            .SelectMany(name => engine.Namespaces.TryGetNumber(name, out var space) ? engine.Queues.ListNumbersInNamespace(space) : [])
+            .Select(engine.Queues.GetView);
 
     private static List<LeaseView> Leases(JobEngine engine)
     {
         var held = new List<LeaseView>();
-        foreach (var session in engine.Sessions.Open)
+        foreach (var session in engine.Sessions.OpenSessionNumbers)
         {
             engine.Sessions.ListLeases(session, held);
         }

@@ -43,7 +43,7 @@ public sealed class QuarantineTests
                 engine.Apply(clockMs, Acks(engine, session, random));
             }
 
-            quarantines += engine.Engine.Sessions.Quarantines.Count;
+            quarantines += engine.Engine.Sessions.QuarantinedSessions.Count;
             if (round % 50 == 0)
             {
                 engine.Restart();
@@ -63,7 +63,7 @@ public sealed class QuarantineTests
             jobs[i] = new NewJob
             {
                 Spec = new JobSpec { Priority = 3, Policy = policy == RunPolicy.Unset ? null : policy },
-                Queue = random.Next(2),
+                QueueIndex = random.Next(2),
             };
         }
 

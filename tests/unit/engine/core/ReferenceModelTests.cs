@@ -16,14 +16,14 @@ public sealed class ReferenceModelTests
     private static readonly Dictionary<string, Action<Result[], Effects, InMemoryJobStore>> Lies = new()
     {
         ["a duplicate is taken for new"] = (results, _, _) =>
-            results[Submit].Items[0] = results[Submit].Items[0] with { Code = ResultCode.Done, Seq = 9 },
+            results[Submit].Items[0] = results[Submit].Items[0] with { Code = ResultCode.Done, RunSeq = 9 },
         ["another content is taken for the same"] = (results, _, _) =>
             results[Submit].Items[1] = results[Submit].Items[1] with { Code = ResultCode.Duplicate },
         ["the wheel stops early"] = (results, _, _) =>
-            results[Advance] = results[Advance] with { Code = ResultCode.Partial, Number = 4_999 },
-        ["the wheel passes the clock"] = (results, _, _) => results[Advance] = results[Advance] with { Number = 5_001 },
-        ["a cancel is not told"] = (_, effects, _) => effects.Notices.Clear(),
-        ["a cancel is told twice"] = (_, effects, _) => effects.Notices.Add(effects.Notices[0]),
+            results[Advance] = results[Advance] with { Code = ResultCode.Partial, ReturnValue = 4_999 },
+        ["the wheel passes the clock"] = (results, _, _) => results[Advance] = results[Advance] with { ReturnValue = 5_001 },
+        ["a cancel is not told"] = (_, effects, _) => effects.LeaseNotices.Clear(),
+        ["a cancel is told twice"] = (_, effects, _) => effects.LeaseNotices.Add(effects.LeaseNotices[0]),
         ["a cancelling run is shown as cancelled"] = (results, _, _) =>
             results[Cancel].Items[0] = results[Cancel].Items[0] with { State = RunState.Cancelled },
         ["a foreign token is accepted"] = (results, _, _) =>
@@ -40,14 +40,14 @@ public sealed class ReferenceModelTests
             block with { Runs = [block.Runs[0], block.Runs[1] with { Seq = 1 }] }),
         ["a run is withheld"] = (results, effects, _) =>
         {
-            results[Grant] = results[Grant] with { Number = 1 };
-            effects.Granted[0] = effects.Granted[0] with { Runs = [effects.Granted[0].Runs[0]] };
+            results[Grant] = results[Grant] with { ReturnValue = 1 };
+            effects.GrantedLeases[0] = effects.GrantedLeases[0] with { Runs = [effects.GrantedLeases[0].Runs[0]] };
         },
-        ["a block is not counted"] = (results, _, _) => results[Grant] = results[Grant] with { Number = 0 },
-        ["a session is closed for no reason"] = (_, effects, _) => effects.Closed.Add(1),
+        ["a block is not counted"] = (results, _, _) => results[Grant] = results[Grant] with { ReturnValue = 0 },
+        ["a session is closed for no reason"] = (_, effects, _) => effects.ClosedSessions.Add(1),
         ["an outcome has a number that was given before"] = AlterOutcome(
-            outcome => outcome with { NumberInCluster = 0 }),
-        ["an outcome forgets its token"] = AlterOutcome(outcome => outcome with { Token = FencingToken.None }),
+            outcome => outcome with { ClusterOutcomeSeq = 0 }),
+        ["an outcome forgets its token"] = AlterOutcome(outcome => outcome with { FencingToken = FencingToken.None }),
         ["an outcome expires too early"] = AlterOutcome(outcome => outcome with { ExpiresMs = outcome.ExpiresMs - 1 }),
     };
 
@@ -69,7 +69,7 @@ public sealed class ReferenceModelTests
 
         var results = engine.Apply(LastEntry(engine));
 
-        Assert.Equal(2, results[Grant].Number);
+        Assert.Equal(2, results[Grant].ReturnValue);
     }
 
     // Run 1 is leased. Runs 2 and 3 are due at 5,000 ms, and run 3 has the higher priority.
@@ -105,11 +105,11 @@ public sealed class ReferenceModelTests
             DueMs = dueMs,
             Spec = new JobSpec { Priority = priority },
         };
-        return job with { ContentHash = ContentHash.Of(job, "mail") };
+        return job with { ContentHash = ContentHash.Compute(job, "mail") };
     }
 
     private static Action<Result[], Effects, InMemoryJobStore> Alter(Func<LeaseBlock, LeaseBlock> change) =>
-        (_, effects, _) => effects.Granted[0] = change(effects.Granted[0]);
+        (_, effects, _) => effects.GrantedLeases[0] = change(effects.GrantedLeases[0]);
 
     private static Action<Result[], Effects, InMemoryJobStore> AlterOutcome(
         Func<OutcomeRecord, OutcomeRecord> change) =>

@@ -65,7 +65,7 @@ public sealed class RewindTests : IDisposable
     private Result Apply(long clockMs, Command command)
     {
         var results = new Result[1];
-        var header = new EntryHeader(_engine.LastIndex + 1, 1, clockMs, 1) { Rewinds = (byte)_engine.Clock.Rewinds };
+        var header = new EntryHeader(_engine.LastAppliedIndex + 1, 1, clockMs, 1) { ClockRewindCount = (byte)_engine.Clock.RewindCount };
         _engine.Apply(in header, [command], results, _effects);
         return results[0];
     }
@@ -81,8 +81,8 @@ public sealed class RewindTests : IDisposable
         return entries;
     }
 
-    private long Count(RunState state) => _engine.Queues.InNamespace(1).Select(_engine.Queues.Get)
-        .Sum(queue => state == RunState.Scheduled ? queue.Scheduled : queue.Ready);
+    private long Count(RunState state) => _engine.Queues.ListNumbersInNamespace(1).Select(_engine.Queues.GetView)
+        .Sum(queue => state == RunState.Scheduled ? queue.ScheduledCount : queue.ReadyCount);
 
     // Leases all ready jobs. Each must be leased exactly once.
     private long Grant()
@@ -90,10 +90,10 @@ public sealed class RewindTests : IDisposable
         var leased = 0L;
         for (var isDone = false; !isDone;)
         {
-            var id = new SessionId(1, (ulong)_engine.LastIndex);
-            var open = new OpenSession(id, "default", ["mail", "other"], Limits.SessionTtlMsDefault, "");
-            var session = (uint)Apply(_engine.Clock.NowMs, open).Number;
-            var granted = Apply(_engine.Clock.NowMs, new GrantLeases(session, 4_000, 4_000, long.MaxValue)).Number;
+            var id = new SessionId(1, (ulong)_engine.LastAppliedIndex);
+            var open = new OpenSession(id, "default", ["mail", "other"], Limits.DefaultSessionTtlMs, "");
+            var session = (uint)Apply(_engine.Clock.NowMs, open).ReturnValue;
+            var granted = Apply(_engine.Clock.NowMs, new GrantLeases(session, 4_000, 4_000, long.MaxValue)).ReturnValue;
             leased += granted;
             isDone = granted == 0;
         }

@@ -15,17 +15,17 @@ public sealed class RunDigestTests
         Assert.Equal(
             DigestAfter(static (runs, first, second) =>
             {
-                runs.Change(first).Attempts = 3;
-                runs.Change(second).Attempts = 4;
+                runs.EditRow(first).AttemptCount = 3;
+                runs.EditRow(second).AttemptCount = 4;
             }),
             DigestAfter(static (runs, first, second) =>
             {
-                runs.Change(second).Attempts = 1;
-                runs.Change(first).Attempts = 2;
-                runs.Change(second).Attempts = 4;
-                runs.CompleteDigest();
-                runs.Change(first).Attempts = 9;
-                runs.Change(first).Attempts = 3;
+                runs.EditRow(second).AttemptCount = 1;
+                runs.EditRow(first).AttemptCount = 2;
+                runs.EditRow(second).AttemptCount = 4;
+                runs.FlushStateHash();
+                runs.EditRow(first).AttemptCount = 9;
+                runs.EditRow(first).AttemptCount = 3;
             }));
     }
 
@@ -34,15 +34,15 @@ public sealed class RunDigestTests
     {
         using var runs = NewTable(out var entry);
         var (first, second) = (Add(runs, 1), Add(runs, 2));
-        runs.Change(first).Attempts = 3;
-        runs.Change(second).Attempts = 4;
+        runs.EditRow(first).AttemptCount = 3;
+        runs.EditRow(second).AttemptCount = 4;
         foreach (var (seq, slot) in new[] { (1, first), (2, second) })
         {
             runs.MarkFinished(seq);
             runs.RemoveRow(slot);
         }
 
-        runs.CompleteDigest();
+        runs.FlushStateHash();
 
         Assert.Equal(0UL, entry.StateHash);
     }
@@ -51,7 +51,7 @@ public sealed class RunDigestTests
     {
         using var runs = NewTable(out var entry);
         changes(runs, Add(runs, 1), Add(runs, 2));
-        runs.CompleteDigest();
+        runs.FlushStateHash();
         Assert.NotEqual(0UL, entry.StateHash);
         return entry.StateHash;
     }

@@ -13,20 +13,20 @@ public sealed class SessionIdTests
     public void A_reused_id_survives_the_cleanup_of_its_first_session()
     {
         using var cluster = new NearLimitEngine();
-        var first = (uint)Open(cluster).Number;
+        var first = (uint)Open(cluster).ReturnValue;
         cluster.Apply(new ExpireSession(first, []));
-        cluster.ClockMs += Limits.EndedSessionsKeptMs;
-        var second = (uint)Open(cluster).Number;
+        cluster.ClockMs += Limits.ClosedSessionRetentionMs;
+        var second = (uint)Open(cluster).ReturnValue;
 
         // Expiring any session triggers the cleanup of old IDs.
         var other = cluster.Apply(new OpenSession(new SessionId(8, 8), "default", ["q"], 15_000, "worker"));
-        cluster.Apply(new ExpireSession((uint)other.Number, []));
+        cluster.Apply(new ExpireSession((uint)other.ReturnValue, []));
 
-        Assert.True(cluster.Engine.Sessions.TryFind(Id, out var found));
+        Assert.True(cluster.Engine.Sessions.TryFindNumber(Id, out var found));
         Assert.Equal(second, found);
         cluster.Apply(new ExpireSession(second, []));
         using var restored = SnapshotBytes.Of(cluster.Engine).Restore(new InMemoryJobStore());
-        Assert.True(restored.Sessions.TryFind(Id, out found));
+        Assert.True(restored.Sessions.TryFindNumber(Id, out found));
         Assert.Equal(second, found);
     }
 

@@ -41,7 +41,7 @@ public sealed class SnapshotCheckTests
     {
         using var engine = new JobEngine(new InMemoryJobStore());
         var output = new ArrayBufferWriter<byte>();
-        engine.TakeSnapshot().Write(EngineSection.Cluster, output);
+        engine.TakeSnapshot().WriteSection(EngineSection.Cluster, output);
         engine.ReleaseSnapshot();
         return output.WrittenSpan.ToArray();
     }
@@ -49,6 +49,6 @@ public sealed class SnapshotCheckTests
     private static void Read(EngineSection section, byte[] content, bool verifyOnly)
     {
         using var engine = new JobEngine(new InMemoryJobStore());
-        engine.ReadSection(section, Blocks.Of(content), verifyOnly);
+        engine.ReadSnapshotSection(section, Blocks.Of(content), verifyOnly);
     }
 }

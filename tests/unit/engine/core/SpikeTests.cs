@@ -11,7 +11,7 @@ namespace Sched.Tests.Engine;
 public sealed class SpikeTests
 {
     private const long DueMs = 3_600_000;
-    private const int SubmitMax = Limits.JobsPerSubmitMax;
+    private const int SubmitMax = Limits.MaxJobsPerSubmit;
 
     [Theory]
     [InlineData(1)]
@@ -51,7 +51,7 @@ public sealed class SpikeTests
             Fill(engine, session);
         }
 
-        Assert.Equal(6, engine.State.Sessions.Count(session => session.Value.Leased.Count == Limits.LeasesPerSession));
+        Assert.Equal(6, engine.State.Sessions.Count(session => session.Value.Leased.Count == Limits.MaxLeasesPerSession));
         Assert.InRange(ExpireAll(engine), 2, 10);
         engine.CheckViews();
     }
@@ -77,7 +77,7 @@ public sealed class SpikeTests
         // Of an entry's 4,096 work units, releasing a lease costs 1 and finishing a job costs 16. Expiring the session
         // and finishing all its jobs therefore takes five entries.
         Assert.Equal((ResultCode.Partial, 5), (first.Code, entries));
-        Assert.Equal(Limits.LeasesPerSession, engine.State.Queues.Single().Count(RunState.Unknown));
+        Assert.Equal(Limits.MaxLeasesPerSession, engine.State.Queues.Single().Count(RunState.Unknown));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class SpikeTests
         engine.Apply(90_001, new CancelJobs("default", dead, Force: false));
 
         var grants = Enumerable.Repeat(new GrantLeases(1, 2, 2, 1_000), 2);
-        var granted = grants.Select(grant => engine.Apply(90_002, grant)[0].Number).ToArray();
+        var granted = grants.Select(grant => engine.Apply(90_002, grant)[0].ReturnValue).ToArray();
 
         Assert.Equal([0, 2], granted);
     }
@@ -113,14 +113,14 @@ public sealed class SpikeTests
         for (var i = 0; i < queues; i += SubmitMax)
         {
             string[] names = [.. Enumerable.Range(i, SubmitMax).Select(number => $"q{number:D6}")];
-            var jobs = Enumerable.Range(0, SubmitMax).Select(queue => new NewJob { DueMs = DueMs, Queue = queue });
+            var jobs = Enumerable.Range(0, SubmitMax).Select(queue => new NewJob { DueMs = DueMs, QueueIndex = queue });
             engine.Apply(0, new SubmitJobs("default", names, [.. jobs]));
         }
 
         var entries = 0;
-        for (; engine.Engine.Due.NextMs < DueMs; entries++)
+        for (; engine.Engine.DueRuns.NextDueMs < DueMs; entries++)
         {
-            engine.Apply(engine.Engine.Due.NextMs, new AdvanceTime(DueMs));
+            engine.Apply(engine.Engine.DueRuns.NextDueMs, new AdvanceTime(DueMs));
         }
 
         // Presorting the wheel by queue takes three log entries. Making the jobs ready takes three more, because each
@@ -159,12 +159,12 @@ public sealed class SpikeTests
         var urgent = new SubmitJobs("default", ["mail"], [new NewJob { DueMs = 0 }]);
         var grants = engine.State.Sessions.Keys.Select(session => new GrantLeases(session, 4_096, 4_096, 1L << 30));
         var results = engine.Apply(clockMs, [new AdvanceTime(clockMs), urgent, .. grants]);
-        return results.Skip(2).Sum(result => result.Number);
+        return results.Skip(2).Sum(result => result.ReturnValue);
     }
 
     private static void Fill(ModelCheckedEngine engine, uint session)
     {
-        while (engine.Apply(DueMs, new GrantLeases(session, 4_096, 4_096, 1L << 30))[0].Number > 0)
+        while (engine.Apply(DueMs, new GrantLeases(session, 4_096, 4_096, 1L << 30))[0].ReturnValue > 0)
         {
             // Repeat, because each grant leases only one block.
         }

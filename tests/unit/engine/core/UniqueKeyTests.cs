@@ -98,7 +98,7 @@ public sealed class UniqueKeyTests
                 return false;
             }
 
-            var run = Assert.Single(Assert.Single(_cluster.Effects.Granted).Runs);
+            var run = Assert.Single(Assert.Single(_cluster.Effects.GrantedLeases).Runs);
             Assert.False(IsOutdated(run.Seq), "The old version is written although there is a new one.");
             Assert.True(!isAlone || CountOf(RunState.Leased) == 1, "Both versions are written at once.");
             return true;
@@ -111,7 +111,7 @@ public sealed class UniqueKeyTests
                 return false;
             }
 
-            var item = new AckItem(seq, _cluster.Engine.Runs.Find(seq)!.Value.Token, ackType, default);
+            var item = new AckItem(seq, _cluster.Engine.Runs.Find(seq)!.Value.LeaseToken, ackType, default);
             _cluster.Apply(new AckRuns(1, default, 0, default, [item]));
             var isWaiting = StateOf(seq) is RunState.Scheduled or RunState.Ready;
             Assert.Equal(ackType == AckType.Retry && !IsOutdated(seq), isWaiting);

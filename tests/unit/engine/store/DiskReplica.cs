@@ -8,14 +8,14 @@ namespace Sched.Tests.Store;
 /// <summary>An engine on the real store in a temporary directory, with checkpoints, compaction and restarts.</summary>
 internal sealed class DiskReplica : IAsyncDisposable
 {
-    private const int PageBytes = 1 << StoreFormat.PageBits;
+    private const int PageBytes = 1 << StoreFormat.PageSizeBits;
 
     // The number of expired filler records that fill one log page. Padding is needed because compaction removes only
     // whole pages, and a test's own records fill less than one.
     private const int FillersPerPage = 8;
 
     private static readonly PeriodRecord Filler = new(
-        new PeriodKey(PeriodOwner.Schedule, Owner: 1_000_000, PeriodLength.Month, Number: 1),
+        new PeriodKey(PeriodOwner.Schedule, OwnerId: 1_000_000, PeriodLength.Month, PeriodIndex: 1),
         ExpiresMs: 0,
         new byte[PageBytes / FillersPerPage]);
 
@@ -56,7 +56,7 @@ internal sealed class DiskReplica : IAsyncDisposable
         _host.WriteSnapshot(snapshot);
         _store.BeginCheckpoint(_index, withIndex);
         var checkpoint = await _store.CompleteCheckpointAsync(CancellationToken.None);
-        _store.KeepOnly([checkpoint]);
+        _store.DeleteCheckpointsExcept([checkpoint]);
         _checkpoint = (checkpoint, snapshot.ToArray());
         _sinceCheckpoint.Clear();
     }
@@ -116,11 +116,11 @@ internal sealed class DiskReplica : IAsyncDisposable
     private (JobStore, EngineHost, JobReader) Open()
     {
         // No failure callback is needed: after a failure, every store call throws and fails the test.
-        var store = JobStore.Open(JobStoreOptions.Small, _directory, _checkpoint?.Store, failed: static _ => { });
+        var store = JobStore.Open(JobStoreOptions.Small, _directory, _checkpoint?.Store, onFault: static _ => { });
         var host = new EngineHost(store);
         if (_checkpoint is { } checkpoint)
         {
-            host.ReadSnapshot(new MemoryStream(checkpoint.Engine));
+            host.RestoreSnapshot(new MemoryStream(checkpoint.Engine));
         }
 
         return (store, host, store.OpenReader());

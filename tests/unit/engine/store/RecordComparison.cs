@@ -24,7 +24,7 @@ internal sealed class RecordComparison(MemoryReplica reference, JobReader actual
         foreach (var seq in reference.Store.JobSeqs)
         {
             var outcome = One<long, OutcomeRecord>(reference.Store.ReadOutcomes, seq);
-            var (isNeeded, isVisible) = (Engine.History.NeedsJob(seq), Engine.History.Retains(in outcome));
+            var (isNeeded, isVisible) = (Engine.History.MustKeepJobRecord(seq), Engine.History.MustKeepFinishedJob(in outcome));
             if (isNeeded || isVisible)
             {
                 CompareJob(seq, hasPayload: isNeeded);
@@ -34,7 +34,7 @@ internal sealed class RecordComparison(MemoryReplica reference, JobReader actual
             if (isVisible)
             {
                 AssertEqual(outcome, One<long, OutcomeRecord>(actual.ReadOutcomes, seq), $"outcome of job {seq}");
-                CompareAttempts(outcome.LastAttempt);
+                CompareAttempts(outcome.LastAttemptToken);
             }
         }
 
@@ -51,8 +51,8 @@ internal sealed class RecordComparison(MemoryReplica reference, JobReader actual
         var job = One<long, JobRecord>(reference.Store.ReadJobs, seq);
         AssertEqual(Required(job), Required(One<long, JobRecord>(actual.ReadJobs, seq)), $"record of job {seq}");
 
-        var key = JobIds.KeyOf(ModelCheckedEngine.Genesis.HashKey, job.Namespace, job.Id.Span);
-        if (One<NameKey, NameRecord>(reference.Store.ReadNames, key) is var name && name.Seq == seq)
+        var key = JobIds.ComputeIdKey(ModelCheckedEngine.Genesis.HashKey, job.NamespaceId, job.Id.Span);
+        if (One<NameKey, NameRecord>(reference.Store.ReadNames, key) is var name && name.JobSeq == seq)
         {
             AssertEqual(name, One<NameKey, NameRecord>(actual.ReadNames, key), $"name of job {seq}");
         }
@@ -72,7 +72,7 @@ internal sealed class RecordComparison(MemoryReplica reference, JobReader actual
         {
             var attempt = One<FencingToken, AttemptRecord>(reference.Store.ReadAttempts, token);
             AssertEqual(attempt, One<FencingToken, AttemptRecord>(actual.ReadAttempts, token), $"attempt {token}");
-            token = attempt.Previous;
+            token = attempt.PreviousToken;
         }
     }
 

@@ -16,19 +16,19 @@ public sealed class NotificationRateLimiterTests
     {
         var lesser = Enumerable.Range(1, 100).Select(static number => New(number, V1.AlertSeverity.Warning)).ToList();
         var sent = 0;
-        while (_limit.Next(lesser) is { Length: > 0 } some)
+        while (_limit.SelectNextBatch(lesser) is { Length: > 0 } some)
         {
-            _limit.Count(some);
+            _limit.RecordSend(some);
             lesser.RemoveAll(some.Contains);
             sent++;
         }
 
         // The last notification summarizes the rest.
-        Assert.Equal((NotificationRateLimiter.PerHour, 0), (sent, lesser.Count));
-        Assert.Empty(_limit.Next([New(101, V1.AlertSeverity.Warning)]));
+        Assert.Equal((NotificationRateLimiter.MaxMessagesPerHour, 0), (sent, lesser.Count));
+        Assert.Empty(_limit.SelectNextBatch([New(101, V1.AlertSeverity.Warning)]));
 
         var grave = New(102, V1.AlertSeverity.Critical);
-        Assert.Equal([grave], _limit.Next([New(101, V1.AlertSeverity.Warning), grave]));
+        Assert.Equal([grave], _limit.SelectNextBatch([New(101, V1.AlertSeverity.Warning), grave]));
     }
 
     private static Notification New(int number, V1.AlertSeverity severity) => new(

@@ -9,6 +9,6 @@ public sealed class NotificationSenderTests
     [Fact]
     public void An_error_message_cannot_trigger_a_Slack_mention() => Assert.Equal(
         "Jobs fail.\nexpected List&lt;Order&gt; &amp;&amp; got &lt;!channel&gt;",
-        NotificationSender.SlackTextOf(
+        NotificationSender.FormatSlackText(
             new NotificationMessage("Jobs fail.", "expected List<Order> && got <!channel>", "{}")));
 }

@@ -16,7 +16,7 @@ public sealed class AbortedStreamsTests
     public async Task Only_waits_of_at_least_a_second_are_exempt(bool isWait, int ageMs, bool isClosed)
     {
         var (time, connection, reset) = (new ManualTime(), new FakeConnection(), new TaskCompletionSource());
-        var aborted = new AbortedStreams(time);
+        var aborted = new AbortedStreamLimiter(time);
         using var scope = new WaitScope(CancellationToken.None);
         var requests = Task.WhenAll(Enumerable.Range(0, 600).Select(_ =>
         {
@@ -24,7 +24,7 @@ public sealed class AbortedStreamsTests
             context.Features.Set(aborted);
             context.Features.Set<IConnectionLifetimeFeature>(connection);
             context.Features.Set(isWait ? scope : null);
-            return AbortedStreams.WatchAsync(context, _ => reset.Task);
+            return AbortedStreamLimiter.TrackRequestAsync(context, _ => reset.Task);
         }));
 
         time.NowMs = ageMs;

@@ -25,7 +25,7 @@ public sealed class ConnectionRotatorTests
         Array.ForEach(pauseSeconds, pause =>
         {
             time.Advance(TimeSpan.FromSeconds(pause));
-            rotator.Observe(context, code);
+            rotator.RecordRequestResult(context, code);
         });
 
         Assert.Equal(isClosed, connection.IsClosing);

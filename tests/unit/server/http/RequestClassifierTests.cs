@@ -45,7 +45,7 @@ public sealed class RequestClassifierTests
     [InlineData("/metrics", "Metrics", "Metrics", "Metrics")]
     public void A_kind_that_the_listener_does_not_serve_is_unknown(string path, string plain, string admin, string peer)
     {
-        Check(new PlainListener.ConnectionTag(), ListenerKind.Plain, plain);
+        Check(new PlainListener.ConnectionTag(), ListenerKind.PlainHttp, plain);
         Check(new AdminSocket.ConnectionTag(), ListenerKind.AdminSocket, admin);
         Check(new PeerConnectionTag(certificate: null), ListenerKind.Peer, peer);
 
@@ -60,5 +60,5 @@ public sealed class RequestClassifierTests
 
     [Fact]
     public void Reading_the_class_of_an_unclassified_request_throws() =>
-        Assert.Throws<InvalidOperationException>(static () => RequestClass.Of(new DefaultHttpContext()));
+        Assert.Throws<InvalidOperationException>(static () => RequestClass.FromContext(new DefaultHttpContext()));
 }

@@ -6,7 +6,7 @@ namespace Sched.Tests.Server;
 
 public sealed class BatchRatesTests
 {
-    private readonly BatchRates _rates = new();
+    private readonly BatchRateTracker _rates = new();
 
     [Fact]
     public void The_window_begins_at_the_opening_and_shrinks_while_the_batch_is_read()
@@ -39,7 +39,7 @@ public sealed class BatchRatesTests
 
     // Reads a batch of 1,000 jobs that was opened at second 0.
     private (long Finished, long WindowSeconds, long? EndSecond)? Read(int second, long finished) =>
-        _rates.Of(new BatchView(1, 1, "b") { Members = 1_000, Ended = [finished] }, second * 1_000L, 0) is { } rate
+        _rates.MeasureRate(new BatchView(1, 1, "b") { JobCount = 1_000, FinishedCountsByState = [finished] }, second * 1_000L, 0) is { } rate
             ? (rate.Finished, rate.Window.Seconds, rate.EstimatedFinishAt?.Seconds)
             : null;
 }

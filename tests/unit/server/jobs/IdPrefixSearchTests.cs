@@ -16,7 +16,7 @@ public sealed class IdPrefixSearchTests
         var now = new DateTimeOffset(2026, 12, 22, 18, 30, 0, TimeSpan.Zero);
         var id = Guid.CreateVersion7(now).ToString();
 
-        Assert.True(IdPrefixSearch.TryRead(id[..length], out var fromMs, out var toMs));
+        Assert.True(IdPrefixSearch.TryParseTimeRange(id[..length], out var fromMs, out var toMs));
 
         Assert.InRange(now.ToUnixTimeMilliseconds(), fromMs, toMs);
         Assert.InRange(toMs - fromMs, 0, 65_535);
@@ -26,5 +26,5 @@ public sealed class IdPrefixSearchTests
     [InlineData("")]
     [InlineData("0198b1c")]
     [InlineData("order-1234")]
-    public void Other_prefixes_have_no_time(string text) => Assert.False(IdPrefixSearch.TryRead(text, out _, out _));
+    public void Other_prefixes_have_no_time(string text) => Assert.False(IdPrefixSearch.TryParseTimeRange(text, out _, out _));
 }

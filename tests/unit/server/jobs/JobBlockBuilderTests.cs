@@ -24,7 +24,7 @@ public sealed class JobBlockBuilderTests
         var (requests, block) = (Requests(hasOwner), new V1.JobBlock { Common = jobs[0].Clone() });
         var singles = Array.ConvertAll(jobs, job =>
         {
-            Assert.Null(requests.Read(job, "job", out var single));
+            Assert.Null(requests.ValidateAndConvert(job, "job", out var single));
             return single;
         });
         block.Common.Payload = ByteString.Empty;
@@ -32,14 +32,14 @@ public sealed class JobBlockBuilderTests
         block.DueOffsetsMs.AddRange(jobs.Select((_, i) => LaterMs(i, isDelay)));
         block.Payloads = ByteString.CopyFrom([.. jobs.SelectMany(static job => job.Payload)]);
 
-        var joined = JobBlockBuilder.TryJoin(singles);
+        var joined = JobBlockBuilder.TryBuild(singles);
         var (others, field) = (Requests(hasOwner), "job");
-        Assert.Null(others.Read(block.Common, field, out var common));
-        var columns = BlockRequest.Read(block, in common, others);
+        Assert.Null(others.ValidateAndConvert(block.Common, field, out var common));
+        var columns = BlockRequestConverter.TryConvertToEngineBlock(block, in common, others);
 
         Assert.Equal(singles.Select(Show), JobsOf(joined!).Select(Show));
         Assert.Equal(singles.Select(Show), JobsOf(columns!).Select(Show));
-        Assert.True(columns!.Holds());
+        Assert.True(columns!.IsWellFormed());
     }
 
     [Fact]
@@ -63,9 +63,9 @@ public sealed class JobBlockBuilderTests
             var (jobs, requests) = (Jobs(isDelay: true), Requests(hasOwner: false));
             change(jobs[70]);
 
-            Assert.Null(JobBlockBuilder.TryJoin(Array.ConvertAll(jobs, job =>
+            Assert.Null(JobBlockBuilder.TryBuild(Array.ConvertAll(jobs, job =>
             {
-                Assert.Null(requests.Read(job, "job", out var single));
+                Assert.Null(requests.ValidateAndConvert(job, "job", out var single));
                 return single;
             })));
         }
@@ -78,11 +78,11 @@ public sealed class JobBlockBuilderTests
         block.Common.Due = Timestamp.FromDateTime(DateTime.UnixEpoch);
         block.DueOffsetsMs.AddRange(Enumerable.Range(0, 100).Select(static i => i * 100));
         var requests = Requests(hasOwner: false);
-        Assert.Null(requests.Read(block.Common, "job", out var common));
+        Assert.Null(requests.ValidateAndConvert(block.Common, "job", out var common));
 
         // Due times before the cluster epoch are clamped, which would change the offsets between the jobs, so the
         // request cannot be stored as a block.
-        Assert.Null(BlockRequest.Read(block, in common, requests));
+        Assert.Null(BlockRequestConverter.TryConvertToEngineBlock(block, in common, requests));
     }
 
     [Theory]
@@ -96,13 +96,13 @@ public sealed class JobBlockBuilderTests
         for (var i = 0; i < count; i++)
         {
             jobs[i].Id = Encoding.UTF8.GetString(
-                JobIds.TextOf(0x0197f1b2_3c4d_75b1, 0x8a6b_7c8d_9e00_0000 + (uint)(position + i)));
+                JobIds.FormatUuid(0x0197f1b2_3c4d_75b1, 0x8a6b_7c8d_9e00_0000 + (uint)(position + i)));
             jobs[i].Payload = i < count / 2 ? jobs[i].Payload : ByteString.CopyFrom(new byte[lastBytes]);
         }
 
-        Assert.Null(JobBlockBuilder.TryJoin(Array.ConvertAll(jobs, job =>
+        Assert.Null(JobBlockBuilder.TryBuild(Array.ConvertAll(jobs, job =>
         {
-            Assert.Null(requests.Read(job, "job", out var single));
+            Assert.Null(requests.ValidateAndConvert(job, "job", out var single));
             return single;
         })));
     }
@@ -112,10 +112,10 @@ public sealed class JobBlockBuilderTests
     {
         var (jobs, requests) = (Jobs(isDelay: true), Requests(hasOwner: false));
 
-        Assert.Null(JobBlockBuilder.TryJoin(Array.ConvertAll(jobs, job =>
+        Assert.Null(JobBlockBuilder.TryBuild(Array.ConvertAll(jobs, job =>
         {
             job.OnSuccess = new V1.JobSpec { Type = "next", Payload = ByteString.CopyFrom(new byte[4_000]) };
-            Assert.Null(requests.Read(job, "job", out var single));
+            Assert.Null(requests.ValidateAndConvert(job, "job", out var single));
             return single;
         })));
     }
@@ -125,7 +125,7 @@ public sealed class JobBlockBuilderTests
         {
             var job = new V1.JobSpec
             {
-                Id = Encoding.UTF8.GetString(JobIds.TextOf(0x0197f1b2_3c4d_75b1, 0x8a6b_7c8d_9e00_0000 + (uint)i)),
+                Id = Encoding.UTF8.GetString(JobIds.FormatUuid(0x0197f1b2_3c4d_75b1, 0x8a6b_7c8d_9e00_0000 + (uint)i)),
                 Type = "mail",
                 Payload = ByteString.CopyFrom(new byte[i % 300]),
                 Headers = { ["trace"] = "7" },
@@ -141,8 +141,8 @@ public sealed class JobBlockBuilderTests
 
     private static int LaterMs(int i, bool isDelay) => isDelay ? 0 : i * 7;
 
-    private static JobRequests Requests(bool hasOwner) =>
-        new(Epoch, AnyCaller.Anna, "default") { Owner = hasOwner ? 77 : 0 };
+    private static JobRequestConverter Requests(bool hasOwner) =>
+        new(Epoch, AnyCaller.Anna, "default") { OwnerId = hasOwner ? 77 : 0 };
 
     private static NewJob[] JobsOf(JobBlock jobs) => new SubmitBlock("", "", jobs).Split().Jobs;
 

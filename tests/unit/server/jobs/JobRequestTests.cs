@@ -69,7 +69,7 @@ public sealed class JobRequestTests
 
         Assert.Equal(StatusCode.InvalidArgument, error!.Code);
         Assert.Equal(ErrorReason.InvalidField, error.Reason);
-        Assert.Contains(field, error.Fields.Select(static each => each.Path));
+        Assert.Contains(field, error.FieldViolations.Select(static each => each.Path));
     }
 
     [Fact]
@@ -126,15 +126,15 @@ public sealed class JobRequestTests
     [Fact]
     public void Defaults_are_filled_in_and_the_body_round_trips()
     {
-        var requests = new JobRequests(Epoch, AnyCaller.Anna, "default");
+        var requests = new JobRequestConverter(Epoch, AnyCaller.Anna, "default");
         var job = Plain();
         job.Payload = ByteString.CopyFromUtf8("hello");
         job.Labels["b"] = "2";
         job.Labels["a"] = "1";
 
-        Assert.Null(requests.Read(job, "job", out var spec));
+        Assert.Null(requests.ValidateAndConvert(job, "job", out var spec));
 
-        Assert.Equal(["default"], requests.Queues);
+        Assert.Equal(["default"], requests.QueueNames);
         Assert.Equal(3, spec.Spec.Priority);
         Assert.Null(spec.Spec.Policy);
         var body = JobBody.Read(spec.Spec.Body);
@@ -164,26 +164,26 @@ public sealed class JobRequestTests
     [Fact]
     public void Jobs_of_one_request_share_their_queues()
     {
-        var requests = new JobRequests(Epoch, AnyCaller.Anna, "default");
+        var requests = new JobRequestConverter(Epoch, AnyCaller.Anna, "default");
         foreach (var (queue, position) in new[] { ("x", 0), ("y", 1), ("x", 0) })
         {
             var job = Plain();
             job.Queue = queue;
-            Assert.Null(requests.Read(job, "job", out var spec));
-            Assert.Equal(position, spec.Queue);
+            Assert.Null(requests.ValidateAndConvert(job, "job", out var spec));
+            Assert.Equal(position, spec.QueueIndex);
         }
 
-        Assert.Equal(["x", "y"], requests.Queues);
+        Assert.Equal(["x", "y"], requests.QueueNames);
     }
 
     [Fact]
     public void A_block_has_at_least_one_and_at_most_a_thousand_items()
     {
-        RequestDefaults.CheckBlock("jobs", 1_000);
+        RequestDefaults.ValidateItemCount("jobs", 1_000);
 
-        Assert.Equal(StatusCode.InvalidArgument, CodeOf(() => RequestDefaults.CheckBlock("jobs", 0)));
-        Assert.Equal(StatusCode.InvalidArgument, CodeOf(() => RequestDefaults.CheckBlock("jobs", 1_001)));
-        Assert.Equal(StatusCode.InvalidArgument, CodeOf(() => RequestDefaults.CheckBytes((4 << 20) + 1)));
+        Assert.Equal(StatusCode.InvalidArgument, CodeOf(() => RequestDefaults.ValidateItemCount("jobs", 0)));
+        Assert.Equal(StatusCode.InvalidArgument, CodeOf(() => RequestDefaults.ValidateItemCount("jobs", 1_001)));
+        Assert.Equal(StatusCode.InvalidArgument, CodeOf(() => RequestDefaults.ValidateSubmitSize((4 << 20) + 1)));
     }
 
     private static StatusCode CodeOf(Action action) => Assert.Throws<RpcException>(action).StatusCode;
@@ -194,14 +194,14 @@ public sealed class JobRequestTests
     {
         var job = Plain();
         change(job);
-        return new JobRequests(Epoch, AnyCaller.Anna, "default").Read(job, "job", out _);
+        return new JobRequestConverter(Epoch, AnyCaller.Anna, "default").ValidateAndConvert(job, "job", out _);
     }
 
     private static Sched.Engine.NewJob Read(Action<WireSpec> change)
     {
         var job = Plain();
         change(job);
-        Assert.Null(new JobRequests(Epoch, AnyCaller.Anna, "default").Read(job, "job", out var spec));
+        Assert.Null(new JobRequestConverter(Epoch, AnyCaller.Anna, "default").ValidateAndConvert(job, "job", out var spec));
         return spec;
     }
 

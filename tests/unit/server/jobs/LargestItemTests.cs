@@ -23,17 +23,17 @@ public sealed class LargestItemTests
     private const int EntryBytesLeft = EntryWriter.BytesMax / 2;
 
     // The longest name, with three bytes per character in UTF-8.
-    private static readonly string Name = new('\u20AC', Limits.NameCharsMax);
+    private static readonly string Name = new('\u20AC', Limits.MaxNameChars);
 
     [Fact]
     public void The_largest_job_fits_an_entry()
     {
-        var requests = new JobRequests(0, AnyCaller.Anna, "default");
+        var requests = new JobRequestConverter(0, AnyCaller.Anna, "default");
         var job = Largest();
         (job.Id, job.Unique) = (Name, new UniqueKey { Key = Name });
-        Assert.Null(requests.Read(job, "job", out var spec));
+        Assert.Null(requests.ValidateAndConvert(job, "job", out var spec));
 
-        AssertFits(new SubmitJobs(Name, requests.Queues, [spec]));
+        AssertFits(new SubmitJobs(Name, requests.QueueNames, [spec]));
     }
 
     [Fact]
@@ -47,14 +47,14 @@ public sealed class LargestItemTests
 
         var schedule = new V1.ScheduleSpec
         {
-            Name = Name[..ScheduleRequests.NameCharsMax],
+            Name = Name[..ScheduleRequestConverter.MaxNameChars],
             Job = Largest(),
             Times = times,
             Labels = { ["l"] = new string('l', 4_095) },
         };
-        var requests = new ScheduleRequests(0, Name, ZoneData.Embedded, AnyCaller.Anna);
-        Assert.Null(requests.Read(new PutSchedule { Schedule = schedule }, "schedules[0]", out var spec));
-        AssertFits(new PutSchedules(Name, requests.Queues, [spec]));
+        var requests = new ScheduleRequestConverter(0, Name, ZoneData.Embedded, AnyCaller.Anna);
+        Assert.Null(requests.ValidateAndConvert(new PutSchedule { Schedule = schedule }, "schedules[0]", out var spec));
+        AssertFits(new PutSchedules(Name, requests.QueueNames, [spec]));
 
         // The largest number of runs that the leader plans in one step.
         var occurrences = Enumerable.Repeat(new PlannedOccurrence(-1, long.MaxValue, OccurrenceKind.Late), 64)
@@ -68,7 +68,7 @@ public sealed class LargestItemTests
         Queue = Name,
         Key = Name,
         ContentType = Name,
-        Payload = ByteString.CopyFrom(new byte[Limits.PayloadBytesMax]),
+        Payload = ByteString.CopyFrom(new byte[Limits.MaxPayloadBytes]),
         Headers = { ["h"] = new string('h', 4_095) },
         Labels = { ["l"] = new string('l', 4_095) },
         OnSuccess = Next(),

@@ -21,7 +21,7 @@ public sealed class OutcomeSampleTests
         Offer(100_000, queue: 1, RunState.Succeeded, pace: 0);
         Assert.Equal(
             [(10, 10), (20, 20), (30, 30), (200_000, SizeMax - 60)],
-            _sample.List().CountBy(static each => each.Stratum.Population)
+            _sample.ListSampledOutcomes().CountBy(static each => each.Stratum.OfferedCount)
                 .Select(static each => (each.Key, each.Value)).Order());
     }
 
@@ -31,7 +31,7 @@ public sealed class OutcomeSampleTests
     public void Every_prefix_is_spread_over_time_and_over_alternating_types(int size)
     {
         Offer(100_000, queue: 1, RunState.Succeeded, pace: 0);
-        long[] numbers = [.. _sample.List().Take(size).Select(static each => each.Number)];
+        long[] numbers = [.. _sample.ListSampledOutcomes().Take(size).Select(static each => each.OutcomeNumber)];
         Assert.InRange(numbers.Count(static number => number % 2 == 0), size * 0.4, size * 0.6);
         Assert.InRange(numbers.Count(static number => number > 50_000), size * 0.4, size * 0.6);
     }
@@ -44,17 +44,17 @@ public sealed class OutcomeSampleTests
             Offer(2, queue, RunState.Succeeded, pace: 0);
         }
 
-        Assert.Equal(SizeMax, _sample.List().Count());
+        Assert.Equal(SizeMax, _sample.ListSampledOutcomes().Count());
         Assert.Equal(
-            10_000, _sample.List().Select(static each => each.Stratum).Distinct().Sum(static each => each.Population));
+            10_000, _sample.ListSampledOutcomes().Select(static each => each.Stratum).Distinct().Sum(static each => each.OfferedCount));
     }
 
     [Fact]
     public void Counts_and_percentiles_are_weighted()
     {
-        var stats = JobTypeSummary.Of(
+        var stats = JobTypeSummary.Summarize(
         [
-            new("t", 9_000, 0), new("t", 8_000, 0), new("t", 2_000, 1, Weight: 8), new("t", 1_000, 0, Weight: 90),
+            new("t", 9_000, 0), new("t", 8_000, 0), new("t", 2_000, 1, SamplingWeight: 8), new("t", 1_000, 0, SamplingWeight: 90),
             new("t", null, 3),
         ]);
         Assert.Equal((100, 1, 11, true), (stats.Succeeded, stats.Dead, stats.FailedAttempts, stats.IsEstimate));
@@ -65,7 +65,7 @@ public sealed class OutcomeSampleTests
     {
         for (var i = 0; i < count; i++)
         {
-            _sample.Offer(_sample.Population + 1, new OutcomeRef(1, state, queue, 0), pace);
+            _sample.OfferOutcome(_sample.OfferedCount + 1, new OutcomeRef(1, state, queue, 0), pace);
         }
     }
 }

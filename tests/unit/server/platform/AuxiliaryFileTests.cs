@@ -13,16 +13,16 @@ public sealed class AuxiliaryFileTests : IDisposable
 
     internal sealed record Note(string Text, int Number);
 
-    private string Place => Path.Combine(_directory, AuxiliaryFile.Outage);
+    private string Place => Path.Combine(_directory, AuxiliaryFile.OutageFileName);
 
-    private AuxiliaryFile Subject => new(_directory, AuxiliaryFile.Outage, NullLogger.Instance);
+    private AuxiliaryFile Subject => new(_directory, AuxiliaryFile.OutageFileName, NullLogger.Instance);
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public void Every_truncation_and_every_flipped_bit_makes_the_file_count_as_missing()
     {
-        Assert.True(Subject.Write(Saved));
+        Assert.True(Subject.TryWrite(Saved));
         Assert.Equal(Saved, Subject.Read<Note>());
         var whole = File.ReadAllBytes(Place);
         for (var at = 0; at < whole.Length; at++)
@@ -58,17 +58,17 @@ public sealed class AuxiliaryFileTests : IDisposable
     [Fact]
     public void A_file_with_the_fields_of_another_version_counts_as_missing()
     {
-        Subject.Write(new { Number = 1 });
+        Subject.TryWrite(new { Number = 1 });
         Assert.Null(Subject.Read<Note>());
     }
 
     [Fact]
     public void A_failed_write_keeps_the_old_content()
     {
-        Subject.Write(Saved);
+        Subject.TryWrite(Saved);
         Directory.CreateDirectory(Place + ".tmp");
 
-        Assert.False(Subject.Write(Saved with { Number = 8 }));
+        Assert.False(Subject.TryWrite(Saved with { Number = 8 }));
         Assert.Equal(Saved, Subject.Read<Note>());
     }
 }

@@ -29,7 +29,7 @@ public sealed class MemoryPressureTests
         {
             _live = percent;
             _time.Advance(TimeSpan.FromSeconds(10));
-            _pressure.Update();
+            _pressure.MeasureAndUpdateLevel();
             return $"{_pressure.Level}";
         });
         Assert.Equal("Normal Low Low Full Full Low Low Normal Normal Full Normal", string.Join(' ', levels));
@@ -39,14 +39,14 @@ public sealed class MemoryPressureTests
     public void Garbage_does_not_raise_the_level_and_collections_are_spaced_out_unless_urgent()
     {
         (_live, _garbage) = (50, 40);
-        Assert.Equal((50, MemoryLevel.Normal), (_pressure.Update().Bytes, _pressure.Level));
+        Assert.Equal((50, MemoryLevel.Normal), (_pressure.MeasureAndUpdateLevel().UsedBytes, _pressure.Level));
 
         _garbage = 39;
-        Assert.Equal((89, MemoryLevel.Normal), (_pressure.Update().Bytes, _pressure.Level));
+        Assert.Equal((89, MemoryLevel.Normal), (_pressure.MeasureAndUpdateLevel().UsedBytes, _pressure.Level));
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal(50, _pressure.Update().Bytes);
+        Assert.Equal(50, _pressure.MeasureAndUpdateLevel().UsedBytes);
 
         _garbage = 40;
-        Assert.Equal(50, _pressure.Update().Bytes);
+        Assert.Equal(50, _pressure.MeasureAndUpdateLevel().UsedBytes);
     }
 }

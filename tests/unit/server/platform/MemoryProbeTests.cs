@@ -32,7 +32,7 @@ public sealed class MemoryProbeTests : IDisposable
         Write("sys/fs/cgroup/a/memory.max", "900000");
         Write("sys/fs/cgroup/a/memory.stat", "anon 102400");
         Write("proc/meminfo", "MemTotal:    1000 kB", "MemAvailable: 10 kB");
-        Assert.Equal(90, Read().Percent);
+        Assert.Equal(90, Read().UsedPercent);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class MemoryProbeTests : IDisposable
         Assert.Equal(new MemoryUsage(105, 500), Read());
     }
 
-    private MemoryUsage Read() => new MemoryProbe(_root).Read();
+    private MemoryUsage Read() => new MemoryProbe(_root).ReadUsage();
 
     private void Boot(string cgroups, params string[] mounts)
     {

@@ -38,6 +38,6 @@ public sealed class AlertSeriesTests
     private static Alert New(string kind, string name) => new(new AlertKey("shop", kind, name), 0, Count: 7);
 
     private static IEnumerable<string> SeriesOf(params Alert[] alerts) =>
-        from series in AlertSeries.Of(alerts)
-        select $"{string.Join(' ', series.Labels.Select(static label => $"{label.Key}={label.Value}"))} {series.Count}";
+        from series in AlertSeries.FromAlerts(alerts)
+        select $"{string.Join(' ', series.Labels.Select(static label => $"{label.Key}={label.Value}"))} {series.FiringCount}";
 }

@@ -8,7 +8,7 @@ public sealed class StatsRingTests
 {
     private const uint Owner = 1;
 
-    private readonly StatsRing _ring = new(slotsMax: 5, entriesMax: 6);
+    private readonly StatsRing _ring = new(maxSlots: 5, maxEntries: 6);
 
     [Fact]
     public void Totals_from_before_the_first_slot_are_not_a_spike()
@@ -59,24 +59,24 @@ public sealed class StatsRingTests
         {
             for (var owner = 1U; owner <= 50; owner++)
             {
-                _ring.Observe(owner, 1, new RingCounts(0, owner <= busy ? slot : 1, 0, 0, 0));
+                _ring.RecordCounters(owner, 1, new RingCounts(0, owner <= busy ? slot : 1, 0, 0, 0));
             }
 
-            _ring.Advance(slot);
+            _ring.AdvanceToSlot(slot);
         }
 
         Assert.Equal(slots, Read(119).Length);
     }
 
     private void Observe(int total, long sinceMs = 1) =>
-        _ring.Observe(Owner, sinceMs, new RingCounts(0, total, 0, 0, 0));
+        _ring.RecordCounters(Owner, sinceMs, new RingCounts(0, total, 0, 0, 0));
 
     private void Sample(long slot, int total)
     {
         Observe(total);
-        _ring.Advance(slot);
+        _ring.AdvanceToSlot(slot);
     }
 
     private (long Slot, int Succeeded, bool IsComplete)[] Read(long slot) =>
-        [.. _ring.Read(Owner, slot).Select(static each => (each.Slot, each.Counts.Succeeded, each.IsComplete))];
+        [.. _ring.ReadSlots(Owner, slot).Select(static each => (each.Slot, each.Counts.Succeeded, each.IsComplete))];
 }

@@ -25,7 +25,7 @@ public sealed class ApiErrorTests
     [MemberData(nameof(Rejections))]
     public void Every_rejection_of_the_engine_has_a_reason(ResultCode code)
     {
-        var error = new NamespaceErrors("it", static () => NamespaceLimits.Default).Of(code, "it", "it");
+        var error = new NamespaceErrors("it", static () => NamespaceLimits.Default).FromResultCode(code, "it", "it");
 
         Assert.NotNull(error);
         Assert.NotEqual(ErrorReason.Unspecified, error.Reason);
@@ -36,7 +36,7 @@ public sealed class ApiErrorTests
     [InlineData(ResultCode.Done)]
     [InlineData(ResultCode.Duplicate)]
     [InlineData(ResultCode.ReturnedExisting)]
-    public void Success_is_not_a_rejection(ResultCode code) => Assert.Null(ApiErrors.Of(code, "it"));
+    public void Success_is_not_a_rejection(ResultCode code) => Assert.Null(ApiErrors.FromResultCode(code, "it"));
 
     [Theory]
     [InlineData(ResultCode.JobIdReused, StatusCode.AlreadyExists, "JOB_ID_REUSED")]
@@ -47,7 +47,7 @@ public sealed class ApiErrorTests
     [InlineData(ResultCode.TooManyPolicies, StatusCode.ResourceExhausted, "LIMIT_REACHED")]
     public void A_rejection_travels_as_a_status_with_an_error_info(ResultCode code, StatusCode status, string reason)
     {
-        var error = ApiErrors.Of(code, "it")!.ToException();
+        var error = ApiErrors.FromResultCode(code, "it")!.ToException();
 
         Assert.Equal(status, error.StatusCode);
         var info = InfoOf(error);
@@ -67,10 +67,10 @@ public sealed class ApiErrorTests
         var limits = new NamespaceLimits(Jobs: 7, PayloadBytes: 8, SubmitsPerSecond: 9)
             .WithDefaults(NamespaceLimits.Default);
 
-        var info = new NamespaceErrors("shop", () => limits).Of(code, "it", "it")!;
+        var info = new NamespaceErrors("shop", () => limits).FromResultCode(code, "it", "it")!;
 
         Assert.Equal((StatusCode.ResourceExhausted, ErrorReason.QuotaExceeded), (info.Code, info.Reason));
-        Assert.Equal(("limit", limit), info.Facts[0]);
+        Assert.Equal(("limit", limit), info.Details[0]);
         MessageAssert.Mentions(info.Message, $"'shop'|{text}");
         Assert.Contains($"schedctl namespace put shop --max-{limit} ", info.Message, StringComparison.Ordinal);
     }
@@ -78,7 +78,7 @@ public sealed class ApiErrorTests
     [Fact]
     public void A_long_name_does_not_make_a_long_error()
     {
-        var error = ApiErrors.Of(ResultCode.BulkOperationNotFound, new string('x', 100_000))!.ToException();
+        var error = ApiErrors.FromResultCode(ResultCode.BulkOperationNotFound, new string('x', 100_000))!.ToException();
 
         Assert.InRange(error.Status.Detail.Length, 1_000, 3_000);
         Assert.InRange(error.Trailers.GetValueBytes(ErrorTrailer.Name)!.Length, 1_000, 4_000);
@@ -92,14 +92,14 @@ public sealed class ApiErrorTests
         var both = one | null | other;
 
         Assert.Equal("a: no.\nb: neither.", both!.Message);
-        Assert.Equal(ApiErrors.Stopping(), ApiErrors.Stopping() | one);
-        Assert.Equal(2, ErrorTrailer.Read((one | ApiErrors.Stopping() | other)!.ToException())!.Fields.Count);
+        Assert.Equal(ApiErrors.NodeStopping(), ApiErrors.NodeStopping() | one);
+        Assert.Equal(2, ErrorTrailer.Read((one | ApiErrors.NodeStopping() | other)!.ToException())!.Fields.Count);
     }
 
     [Fact]
     public void An_item_error_has_the_same_metadata_as_a_failed_call()
     {
-        var item = ApiErrors.LogFull("n2").ToItem();
+        var item = ApiErrors.LogFull("n2").ToItemError();
 
         Assert.Equal((int)StatusCode.ResourceExhausted, item.Code);
         Assert.Equal("LOG_FULL", item.Reason);
@@ -118,10 +118,10 @@ public sealed class ApiErrorTests
     [Fact]
     public void Errors_of_the_leader_are_marked_as_safe_to_retry()
     {
-        Assert.Equal(ErrorReason.NoLeader, ErrorTranslator.ErrorOf(new NotLeaderException())!.Reason);
-        Assert.Equal(ErrorReason.CommitUnknown, ErrorTranslator.ErrorOf(new CommitUnknownException())!.Reason);
-        Assert.Equal(ErrorReason.Overloaded, ErrorTranslator.ErrorOf(new OverloadedException())!.Reason);
-        Assert.Null(ErrorTranslator.ErrorOf(new InvalidOperationException()));
+        Assert.Equal(ErrorReason.NoLeader, ErrorTranslator.ToApiError(new NotLeaderException())!.Reason);
+        Assert.Equal(ErrorReason.CommitUnknown, ErrorTranslator.ToApiError(new CommitUnknownException())!.Reason);
+        Assert.Equal(ErrorReason.Overloaded, ErrorTranslator.ToApiError(new OverloadedException())!.Reason);
+        Assert.Null(ErrorTranslator.ToApiError(new InvalidOperationException()));
     }
 
     private static ErrorInfo InfoOf(RpcException error)

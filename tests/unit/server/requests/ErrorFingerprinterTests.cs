@@ -40,12 +40,12 @@ public sealed class ErrorFingerprinterTests
     {
         const string Stored = "Traceback (most recent call last):\n  File \"a.py\", line 4\nValueError: bill 17";
         Assert.Equal(
-            ErrorFingerprinter.FingerprintOf("bill", $"ValueError: bill 18\n{Stored}"),
-            ErrorFingerprinter.FingerprintOf("bill", Stored));
+            ErrorFingerprinter.ComputeFingerprint("bill", $"ValueError: bill 18\n{Stored}"),
+            ErrorFingerprinter.ComputeFingerprint("bill", Stored));
         Assert.NotEqual(
-            ErrorFingerprinter.FingerprintOf("bill", Stored.Replace("Value", "Type", StringComparison.Ordinal)),
-            ErrorFingerprinter.FingerprintOf("bill", Stored));
+            ErrorFingerprinter.ComputeFingerprint("bill", Stored.Replace("Value", "Type", StringComparison.Ordinal)),
+            ErrorFingerprinter.ComputeFingerprint("bill", Stored));
     }
 
-    private static string Of(string error) => ErrorFingerprinter.FingerprintOf("t", error);
+    private static string Of(string error) => ErrorFingerprinter.ComputeFingerprint("t", error);
 }

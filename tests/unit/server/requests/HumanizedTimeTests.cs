@@ -18,15 +18,15 @@ public sealed class HumanizedTimeTests
     [InlineData("2026-12-27 04:00")]
     [InlineData("2026-12-30 06:00")]
     [InlineData("2027-01-01 06:00")]
-    public void A_future_time_is_formatted(string time) => Golden.Check(new HumanizedTime(Morning).At(Local(time)));
+    public void A_future_time_is_formatted(string time) => Golden.Check(new HumanizedTime(Morning).FormatFuture(Local(time)));
 
     [Fact]
     public void After_midnight_the_next_night_is_tomorrow()
     {
         var now = new HumanizedTime(Local("2026-12-22 02:31"));
 
-        Golden.Check(now.At(Local("2026-12-22 04:00")));
-        Golden.Check(now.At(Local("2026-12-23 02:30")));
+        Golden.Check(now.FormatFuture(Local("2026-12-22 04:00")));
+        Golden.Check(now.FormatFuture(Local("2026-12-23 02:30")));
     }
 
     [Theory]
@@ -36,7 +36,7 @@ public sealed class HumanizedTimeTests
     [InlineData("2026-12-02 09:20")]
     [InlineData("2025-12-02 09:20")]
     public void A_past_time_is_formatted(string time) =>
-        Golden.Check(new HumanizedTime(Morning).Since(Local(time)));
+        Golden.Check(new HumanizedTime(Morning).FormatSince(Local(time)));
 
     private static DateTimeOffset Local(string time) =>
         new(DateTime.Parse(time, System.Globalization.CultureInfo.InvariantCulture), Morning.Offset);

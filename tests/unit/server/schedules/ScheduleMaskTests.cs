@@ -18,7 +18,7 @@ public sealed class ScheduleMaskTests
         var from = new ScheduleSpec { Labels = { ["a"] = "b" }, Job = new JobSpec { Headers = { ["c"] = "d" } } };
         var into = new ScheduleSpec { Job = new JobSpec { Labels = { ["e"] = "f" } } };
 
-        ScheduleMask.Merge(FieldMask.FromString(path), from, into);
+        ScheduleMask.MergeMaskedFields(FieldMask.FromString(path), from, into);
 
         Assert.Equal(path == "labels", into.Labels.ContainsKey("a"));
         Assert.Equal(path is "job" or "job.headers", into.Job.Headers.ContainsKey("c"));
@@ -30,7 +30,7 @@ public sealed class ScheduleMaskTests
     {
         var into = new ScheduleSpec { Job = new() { Priority = 5, Retry = new() { MaxAttempts = 2 } } };
 
-        ScheduleMask.Merge(FieldMask.FromString("job.priority,job.retry.max_attempts"), new() { Job = new() }, into);
+        ScheduleMask.MergeMaskedFields(FieldMask.FromString("job.priority,job.retry.max_attempts"), new() { Job = new() }, into);
 
         Assert.Equal((false, 0), (into.Job.HasPriority, into.Job.Retry.MaxAttempts));
     }
@@ -41,7 +41,7 @@ public sealed class ScheduleMaskTests
         var from = new ScheduleSpec { Job = new() { OnDead = new() { Headers = { ["new"] = "1" } } } };
         var into = new ScheduleSpec { Job = new() { OnDead = new() { Type = "t", Headers = { ["old"] = "1" } } } };
 
-        ScheduleMask.Merge(FieldMask.FromString("job.on_dead.headers"), from, into);
+        ScheduleMask.MergeMaskedFields(FieldMask.FromString("job.on_dead.headers"), from, into);
 
         Assert.Equal(new JobSpec { Type = "t", Headers = { ["new"] = "1" } }, into.Job.OnDead);
     }
@@ -49,9 +49,9 @@ public sealed class ScheduleMaskTests
     [Fact]
     public void An_empty_mask_is_rejected()
     {
-        var error = ScheduleMask.ErrorOf(new PutSchedule { Schedule = new() { Name = "s" }, UpdateMask = new() }, "p");
+        var error = ScheduleMask.ValidateUpdateMask(new PutSchedule { Schedule = new() { Name = "s" }, UpdateMask = new() }, "p");
 
-        Assert.Equal("p.update_mask", Assert.Single(error!.Fields).Path);
+        Assert.Equal("p.update_mask", Assert.Single(error!.FieldViolations).Path);
     }
 
     private static IEnumerable<string> PathsOf(MessageDescriptor message, string prefix) =>

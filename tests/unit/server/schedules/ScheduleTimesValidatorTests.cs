@@ -19,7 +19,7 @@ public sealed class ScheduleTimesValidatorTests
     // Ical.Net needs a quarter of a second to find that this rule never fires.
     private static readonly string Costly = $"FREQ=YEARLY;BYYEARDAY={Numbers};BYDAY=MO;BYSETPOS=200";
 
-    private readonly ScheduleTimesValidator _check = new("default", ZoneData.Embedded, intervalMsMin: 1_000, _ => null);
+    private readonly ScheduleTimesValidator _check = new("default", ZoneData.Embedded, minIntervalMs: 1_000, _ => null);
 
     [Fact]
     public void Expensive_rules_exhaust_the_step_budget_of_a_request()
@@ -28,7 +28,7 @@ public sealed class ScheduleTimesValidatorTests
         var first = Array.FindIndex(faults, static error => error!.Reason == ErrorReason.InvalidField);
 
         Assert.InRange(first, 1, 20);
-        MessageAssert.Mentions(faults[first]!.Message, $"{ScheduleTimesValidator.StepsMax}");
+        MessageAssert.Mentions(faults[first]!.Message, $"{ScheduleTimesValidator.MaxCalendarSteps}");
         Assert.All(faults[..first], static error => Assert.Equal(ErrorReason.NeverFires, error!.Reason));
         Assert.All(faults[(first + 1)..], error => MessageAssert.Mentions(error!.Message, $"times[{first}]"));
     }
@@ -63,7 +63,7 @@ public sealed class ScheduleTimesValidatorTests
     public void Schedules_fire_no_more_often_than_their_namespace_allows(
         long intervalMsMin, bool isTaken, ScheduleTimes times)
     {
-        var error = new ScheduleTimesValidator("default", ZoneData.Embedded, intervalMsMin, _ => null).ErrorOf(
+        var error = new ScheduleTimesValidator("default", ZoneData.Embedded, intervalMsMin, _ => null).Validate(
             "times", new ScheduleSpec { Name = "s", Times = times });
 
         Assert.Equal(isTaken, error is null);
@@ -79,15 +79,15 @@ public sealed class ScheduleTimesValidatorTests
     {
         var times = new ScheduleTimes { Cron = { "61 * * * *", "@daily", "x y" }, Every = { "5" } };
 
-        var error = _check.ErrorOf("times", new ScheduleSpec { Name = "s", Times = times });
+        var error = _check.Validate("times", new ScheduleSpec { Name = "s", Times = times });
 
         Assert.Equal(
-            ["times.cron[0]", "times.cron[2]", "times.every[0]"], error!.Fields.Select(static field => field.Path));
+            ["times.cron[0]", "times.cron[2]", "times.every[0]"], error!.FieldViolations.Select(static field => field.Path));
     }
 
     private static Timestamp At(int milliseconds) =>
         Timestamp.FromDateTimeOffset(new DateTimeOffset(2030, 1, 1, 0, 0, 0, milliseconds, TimeSpan.Zero));
 
-    private ApiError? ErrorOf(int i, string rule) => _check.ErrorOf(
+    private ApiError? ErrorOf(int i, string rule) => _check.Validate(
         $"times[{i}]", new ScheduleSpec { Name = $"s{i}", Times = new ScheduleTimes { Rrule = { rule } } });
 }

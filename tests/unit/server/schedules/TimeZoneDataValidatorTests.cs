@@ -33,7 +33,7 @@ public sealed class TimeZoneDataValidatorTests
 
     private static async Task<string> RejectionAsync(ZoneData data, params string[] used)
     {
-        var error = await TimeZoneDataValidator.ErrorOfAsync(
+        var error = await TimeZoneDataValidator.ValidateAsync(
             data, ZoneData.Embedded, zones => Task.FromResult<string[]>([.. used.Where(zones.Contains)]));
         return error?.Message ?? "";
     }
@@ -41,7 +41,7 @@ public sealed class TimeZoneDataValidatorTests
     // The embedded database with one string replaced by another of the same length.
     private static ZoneData Changed(string text, string other)
     {
-        var latin = Encoding.Latin1.GetString(ZoneData.EmbeddedBytes());
+        var latin = Encoding.Latin1.GetString(ZoneData.ReadEmbeddedBytes());
         return ZoneData.Load(Encoding.Latin1.GetBytes(latin.Replace(text, other, StringComparison.Ordinal)));
     }
 }

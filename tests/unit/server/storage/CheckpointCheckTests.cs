@@ -23,10 +23,10 @@ public sealed class CheckpointCheckTests : IDisposable
     public CheckpointCheckTests()
     {
         _directory = DataDirectory.Open(_path, "test", "n1");
-        _directory.Form(ClusterId);
+        _directory.RecordClusterId(ClusterId);
         _part = new EngineCheckpointPart(_directory, _host);
         _checkpoints = new CheckpointStore(_path, [_part], NullLogger.Instance);
-        _checkpoints.Open();
+        _checkpoints.LoadLatest();
         Apply(new Genesis(0, default, ClusterId, 1));
     }
 
@@ -54,7 +54,7 @@ public sealed class CheckpointCheckTests : IDisposable
         // "(Parameter 'key')".
         Golden.Check(fault.Message.Split(") ")[^1]);
         Assert.Equal(["10"], Directory.GetDirectories(Path.Combine(_path, "checkpoints")).Select(Path.GetFileName));
-        Assert.Equal(10, _checkpoints.Open().Index);
+        Assert.Equal(10, _checkpoints.LoadLatest().Index);
         Assert.Equal(digest, _host.Read(static engine => engine.Digest));
     }
 
@@ -66,22 +66,22 @@ public sealed class CheckpointCheckTests : IDisposable
         await Assert.ThrowsAsync<IOException>(() => WriteAsync(10, checkpoints));
 
         var fault = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => _part.CompleteAsync(_path, TestContext.Current.CancellationToken));
+            () => _part.WriteStateAsync(_path, TestContext.Current.CancellationToken));
         Golden.Check(fault.Message);
     }
 
     private async Task WriteAsync(long index, CheckpointStore? checkpoints = null)
     {
-        _part.BeginAt(index);
+        _part.CaptureState(index);
         var pending = new PendingCheckpoint(new CheckpointId(index, 1), 0, [], []);
         await (checkpoints ?? _checkpoints).WriteAsync(
             pending, static () => false, TestContext.Current.CancellationToken);
     }
 
-    private void Apply(params Command[] commands) => _host.Locked(engine =>
+    private void Apply(params Command[] commands) => _host.RunLocked(engine =>
     {
         var results = new Result[commands.Length];
-        engine.Apply(new EntryHeader(engine.LastIndex + 1, 1, 0, 1), commands, results, new Effects());
+        engine.Apply(new EntryHeader(engine.LastAppliedIndex + 1, 1, 0, 1), commands, results, new Effects());
         Assert.All(results, static result => Assert.Equal(ResultCode.Done, result.Code));
     });
 
@@ -90,24 +90,24 @@ public sealed class CheckpointCheckTests : IDisposable
     {
         public string Name => "broken";
 
-        public void BeginAt(long index)
+        public void CaptureState(long index)
         {
         }
 
-        public Task<PartManifest> CompleteAsync(string checkpointDirectory, CancellationToken token) =>
+        public Task<PartManifest> WriteStateAsync(string checkpointDirectory, CancellationToken token) =>
             Task.FromException<PartManifest>(new IOException("The disk is full."));
 
-        public void Open(PartManifest? manifest, string? checkpointDirectory) => throw new NotSupportedException();
+        public void LoadState(PartManifest? manifest, string? checkpointDirectory) => throw new NotSupportedException();
 
-        public PartManifest AfterOpening(PartManifest manifest, PartManifest opened) =>
+        public PartManifest UpdateManifestAfterLoad(PartManifest manifest, PartManifest opened) =>
             throw new NotSupportedException();
 
-        public void Verify(PartManifest manifest, string checkpointDirectory) => throw new NotSupportedException();
+        public void VerifyFiles(PartManifest manifest, string checkpointDirectory) => throw new NotSupportedException();
 
-        public IReadOnlyList<HashedFile> FilesOf(PartManifest manifest) => [];
+        public IReadOnlyList<HashedFile> GetFiles(PartManifest manifest) => [];
 
-        public void Close() => throw new NotSupportedException();
+        public void CloseState() => throw new NotSupportedException();
 
-        public void Release(IReadOnlyList<PartManifest> kept) => throw new NotSupportedException();
+        public void DeleteUnreferencedFiles(IReadOnlyList<PartManifest> kept) => throw new NotSupportedException();
     }
 }

@@ -61,7 +61,7 @@ public sealed class DataDirectoryTests : IDisposable
     private string Use(Action<DataDirectory> change)
     {
         using var directory = Open(resetsRemoved: false);
-        directory.Form(Guid.NewGuid());
+        directory.RecordClusterId(Guid.NewGuid());
         File.WriteAllText(State, "");
         change(directory);
         return directory.NodeId;

@@ -8,9 +8,9 @@ namespace Sched.Tests.Server;
 public sealed class DiskSpaceTests
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly DiskSpace _space;
+    private readonly LowDiskSpaceDetector _space;
 
-    public DiskSpaceTests() => _space = new DiskSpace(reserve: 100, _time);
+    public DiskSpaceTests() => _space = new LowDiskSpaceDetector(reserveBytes: 100, _time);
 
     [Fact]
     public void Free_space_counts_after_three_seconds()

@@ -15,8 +15,8 @@ public sealed class DiskStateTests
     [Fact]
     public void A_disk_is_reported_as_hung_until_it_responds()
     {
-        _disk.Ask();
-        Look(DiskState.LooksMax);
+        _disk.BeginProbe();
+        Look(DiskState.PendingChecksUntilHung);
         Assert.False(_disk.IsHung);
         Look(1);
         Assert.True(_disk.IsHung);
@@ -32,8 +32,8 @@ public sealed class DiskStateTests
     {
         for (var request = 0; request < 10; request++)
         {
-            _disk.Ask();
-            Look(DiskState.LooksMax);
+            _disk.BeginProbe();
+            Look(DiskState.PendingChecksUntilHung);
             _disk.CompleteProbe(hasWritten: true);
             Assert.False(_disk.IsHung);
         }
@@ -42,7 +42,7 @@ public sealed class DiskStateTests
     [Fact]
     public void The_time_for_which_the_process_was_stopped_does_not_count()
     {
-        _disk.Ask();
+        _disk.BeginProbe();
         Look(2);
         _time.Advance(TimeSpan.FromHours(1));
         Look(2);
@@ -52,19 +52,19 @@ public sealed class DiskStateTests
     [Fact]
     public void Only_a_successful_write_shows_that_the_disk_works()
     {
-        _disk.Ask();
+        _disk.BeginProbe();
         _disk.CompleteProbe(hasWritten: true);
         _time.Advance(TimeSpan.FromMilliseconds(600));
-        _disk.Ask();
+        _disk.BeginProbe();
         _disk.CompleteProbe(hasWritten: false);
-        Assert.Equal(TimeSpan.FromMilliseconds(600), _disk.SilentFor);
+        Assert.Equal(TimeSpan.FromMilliseconds(600), _disk.TimeSinceLastWrite);
     }
 
     private void Look(int times)
     {
         for (var i = 0; i < times; i++)
         {
-            _disk.Look();
+            _disk.CheckForHang();
         }
     }
 }

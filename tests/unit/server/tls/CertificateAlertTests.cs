@@ -9,7 +9,7 @@ namespace Sched.Tests.Server;
 /// <summary>The alert for a certificate that expires soon.</summary>
 public sealed class CertificateAlertTests
 {
-    private static readonly CertificateAlert Alert = new(
+    private static readonly CertificateExpiryAlert Alert = new(
         "API_CERT_EXPIRING",
         "The certificate of the API port",
         "clients reject it",
@@ -28,7 +28,7 @@ public sealed class CertificateAlertTests
     [InlineData(-5, "2027-05-01")]
     public void The_alert_fires_in_the_last_thirty_days(int hours, string? data)
     {
-        var text = Alert.Warn(Now.AddHours(hours), Now, "/etc/sched/api.pem");
+        var text = Alert.FormatExpiryWarning(Now.AddHours(hours), Now, "/etc/sched/api.pem");
 
         Assert.Equal(data is null, text is null);
         Golden.Check(text ?? "", data ?? "");

@@ -15,7 +15,7 @@ public sealed class KeyringTests : IDisposable
 
     private readonly string _directory = Directory.CreateTempSubdirectory("sched-keyring-").FullName;
 
-    private string Place => Path.Combine(_directory, AuxiliaryFile.Keyring);
+    private string Place => Path.Combine(_directory, AuxiliaryFile.KeyringFileName);
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -34,11 +34,11 @@ public sealed class KeyringTests : IDisposable
         foreach (var step in steps.Split(' '))
         {
             keyring = step[0] == '!' ? Start(step[1..]) : keyring;
-            keyring.Update(KeysOf(step.TrimStart('!')));
+            keyring.SetCurrentKeys(KeysOf(step.TrimStart('!')));
         }
 
         Assert.Equal(Text, keyring.Encryptor.Decrypt(data));
-        Assert.False(keyring.Encryptor.IsCurrent(data));
+        Assert.False(keyring.Encryptor.UsesCurrentKey(data));
         Assert.Null(new SecretEncryptor(KeysOf("a")).Decrypt(keyring.Encryptor.Encrypt(Text)));
     }
 
@@ -46,7 +46,7 @@ public sealed class KeyringTests : IDisposable
     public void The_file_is_useless_without_a_current_secret()
     {
         var keyring = Start("ab");
-        keyring.Update(KeysOf("b"));
+        keyring.SetCurrentKeys(KeysOf("b"));
 
         Assert.Null(Start("a").Encryptor.Decrypt(keyring.Encryptor.Encrypt(Text)));
     }
@@ -57,9 +57,9 @@ public sealed class KeyringTests : IDisposable
         var keyring = Start("a");
         var data = keyring.Encryptor.Encrypt(Text);
         Directory.CreateDirectory(Place + ".tmp");
-        keyring.Update(KeysOf("b"));
+        keyring.SetCurrentKeys(KeysOf("b"));
         Directory.Delete(Place + ".tmp");
-        keyring.Save();
+        keyring.SaveIfDirty();
 
         Assert.Equal(Text, Start("b").Encryptor.Decrypt(data));
     }
@@ -67,17 +67,17 @@ public sealed class KeyringTests : IDisposable
     [Fact]
     public void The_fingerprint_is_the_start_of_the_hash_of_the_secret_file() => Assert.Equal(
         Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes($"{new string('a', 64)}\n")))[..8],
-        SecretEncryptor.FingerprintOf(new SecretEncryptor([KeyOf(0xaa)]).Encrypt(Text)));
+        SecretEncryptor.GetKeyFingerprint(new SecretEncryptor([KeyOf(0xaa)]).Encrypt(Text)));
 
     private Keyring Start(string secrets)
     {
-        var keyring = new Keyring(new AuxiliaryFile(_directory, AuxiliaryFile.Keyring, NullLogger.Instance));
-        keyring.Update(KeysOf(secrets));
+        var keyring = new Keyring(new AuxiliaryFile(_directory, AuxiliaryFile.KeyringFileName, NullLogger.Instance));
+        keyring.SetCurrentKeys(KeysOf(secrets));
         return keyring;
     }
 
     private static SettingsKey[] KeysOf(string secrets) => [.. secrets.Select(static letter => KeyOf((byte)letter))];
 
     private static SettingsKey KeyOf(byte each) =>
-        ClusterSecret.MakeSettingsKey([.. Enumerable.Repeat(each, SecretAuthority.SecretBytes)]);
+        ClusterSecret.DeriveSettingsKey([.. Enumerable.Repeat(each, SecretAuthority.SecretBytes)]);
 }

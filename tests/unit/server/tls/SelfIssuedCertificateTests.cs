@@ -19,13 +19,13 @@ public sealed class SelfIssuedCertificateTests : IDisposable
     {
         var secrets = Path.Combine(_directory, "secret");
         var own = NewIssuer();
-        own.Make();
+        own.Issue();
         Assert.Single(ReadAuthorities());
 
         Write(secrets, $"{new string('1', 64)}\n{new string('2', 64)}");
-        using (var present = CertificateFiles.SelfIssuedIn(_directory).Load())
+        using (var present = CertificateFiles.ForSelfIssued(_directory).Load())
         {
-            own.Renew(present);
+            own.RenewIfNeeded(present);
         }
 
         Assert.Equal(2, ReadAuthorities().Count);
@@ -35,14 +35,14 @@ public sealed class SelfIssuedCertificateTests : IDisposable
     public void A_renewal_for_a_new_secret_is_repeated_after_a_failed_write()
     {
         var own = NewIssuer();
-        own.Make();
-        using var present = CertificateFiles.SelfIssuedIn(_directory).Load();
+        own.Issue();
+        using var present = CertificateFiles.ForSelfIssued(_directory).Load();
         Write(Path.Combine(_directory, "secret"), $"{new string('1', 64)}\n{new string('2', 64)}");
-        var obstacle = Directory.CreateDirectory(SelfIssuedCertificate.AuthorityIn(_directory) + ".tmp");
-        Assert.Throws<UnauthorizedAccessException>(() => own.Renew(present));
+        var obstacle = Directory.CreateDirectory(SelfIssuedCertificate.GetCaCertificatePath(_directory) + ".tmp");
+        Assert.Throws<UnauthorizedAccessException>(() => own.RenewIfNeeded(present));
 
         obstacle.Delete();
-        own.Renew(present);
+        own.RenewIfNeeded(present);
 
         Assert.Equal(2, ReadAuthorities().Count);
     }
@@ -50,9 +50,9 @@ public sealed class SelfIssuedCertificateTests : IDisposable
     [Fact]
     public void The_certificate_has_the_additional_names()
     {
-        NewIssuer("sched.shop.svc", "*.example.org", "192.0.2.9").Make();
+        NewIssuer("sched.shop.svc", "*.example.org", "192.0.2.9").Issue();
 
-        using var certificate = CertificateFiles.SelfIssuedIn(_directory).Load();
+        using var certificate = CertificateFiles.ForSelfIssued(_directory).Load();
         Assert.All(
             ["10.0.0.1", "localhost", "sched.shop.svc", "jobs.example.org", "192.0.2.9"],
             name => Assert.True(certificate.MatchesHostname(name)));
@@ -67,16 +67,16 @@ public sealed class SelfIssuedCertificateTests : IDisposable
         var settings = new NodeSettings
         {
             Name = "n1",
-            NeedsTokens = true,
-            Cluster = "c",
+            RequiresApiTokens = true,
+            ClusterName = "c",
             DataDirectory = _directory,
-            Api = at,
-            ApiAddress = $"{at}",
-            Raft = at,
-            Peer = at,
+            ApiEndPoint = at,
+            AdvertisedAddress = $"{at}",
+            RaftEndPoint = at,
+            PeerEndPoint = at,
             Members = [new MemberAddress("n1", at, at)],
-            NodeKeys = new NodeKeyFiles { Secret = secrets },
-            CertificateNames = names,
+            NodeKeys = new NodeKeyFiles { SecretPath = secrets },
+            ExtraCertificateNames = names,
         };
         return new SelfIssuedCertificate(_directory, settings, new FakeTimeProvider());
     }
@@ -93,7 +93,7 @@ public sealed class SelfIssuedCertificateTests : IDisposable
     private X509Certificate2Collection ReadAuthorities()
     {
         var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPemFile(SelfIssuedCertificate.AuthorityIn(_directory));
+        authorities.ImportFromPemFile(SelfIssuedCertificate.GetCaCertificatePath(_directory));
         return authorities;
     }
 }

@@ -171,10 +171,10 @@ public sealed class LeaseMessageTests
     // Creates leases for the jobs in each block, skipping the first five.
     private static ColumnarLeases Columnar(params BlockRecord[] blocks)
     {
-        var slices = Array.ConvertAll(blocks, static block => block.Slice(5, block.Count - 5));
-        var leases = Enumerable.Range(0, slices.Sum(static slice => slice.Count)).Select(static i => new LeaseView(
+        var slices = Array.ConvertAll(blocks, static block => block.Slice(5, block.JobCount - 5));
+        var leases = Enumerable.Range(0, slices.Sum(static slice => slice.JobCount)).Select(static i => new LeaseView(
             1, new LeasedRun(i + 1, 1, 60_000, 61_000, 0, IsCancelling: false), Token.Plus(i), 900_000, 1_861_000));
-        return new ColumnarLeases([.. leases], slices, NowMs: 61_000);
+        return new ColumnarLeases([.. leases], slices, ReadAtMs: 61_000);
     }
 
     private static LeaseBlock Encode(ColumnarLeases leases, bool isColumnar)
@@ -184,7 +184,7 @@ public sealed class LeaseMessageTests
             Columnar = isColumnar ? leases : null,
         };
         using var output = new ProtobufOutput();
-        LeaseMessage.Write(output, block, Epoch, ZoneData.Embedded, mayUseColumns: true);
+        LeaseMessageWriter.Write(output, block, Epoch, ZoneData.Embedded, mayUseColumns: true);
         return ServerMessage.Parser.ParseFrom(output.Written).Leases;
     }
 
@@ -204,7 +204,7 @@ public sealed class LeaseMessageTests
         ];
         using var output = new ProtobufOutput();
         var block = new DeliveredBlock(1, "payments", "bank", firstToken, runs);
-        LeaseMessage.Write(output, block, Epoch, ZoneData.Embedded);
+        LeaseMessageWriter.Write(output, block, Epoch, ZoneData.Embedded);
         return ServerMessage.Parser.ParseFrom(output.Written).Leases;
     }
 

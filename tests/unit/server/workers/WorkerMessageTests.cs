@@ -15,14 +15,14 @@ public sealed class WorkerMessageTests
         const string Traceback = "Traceback (most recent call last):\n  File \"a.py\", line 4\nValueError: bill 17";
         var ack = new AckBlock { Items = { new V1.AckItem { Kind = AckKind.AckRetry, Error = Traceback } } };
 
-        var item = Assert.Single(WorkerMapper.ItemsOf(ack, static _ => null));
+        var item = Assert.Single(WorkerMapper.ToAckItems(ack, static _ => null));
 
         Assert.Equal($"ValueError: bill 17\n{Traceback}", Encoding.UTF8.GetString(item.Detail.Span));
     }
 
     [Theory]
-    [InlineData(Limits.ResultBytesMax, false)]
-    [InlineData(Limits.ResultBytesMax + 1, true)]
+    [InlineData(Limits.MaxResultBytes, false)]
+    [InlineData(Limits.MaxResultBytes + 1, true)]
     [InlineData(1 << 20, true)]
     public void An_oversized_result_is_truncated_and_the_success_counts(int bytes, bool isCut)
     {
@@ -40,11 +40,11 @@ public sealed class WorkerMessageTests
             },
         };
 
-        Assert.Null(WorkerMapper.ErrorOf(ack));
-        var item = Assert.Single(WorkerMapper.ItemsOf(ack, static _ => null));
+        Assert.Null(WorkerMapper.Validate(ack));
+        var item = Assert.Single(WorkerMapper.ToAckItems(ack, static _ => null));
 
         Assert.Equal(AckType.Success, item.AckType);
-        var (result, isTruncated) = Sched.Server.Jobs.StoredResult.Read(item.Detail);
-        Assert.Equal((Limits.ResultBytesMax, isCut), (result.Length, isTruncated));
+        var (result, isTruncated) = Sched.Server.Jobs.StoredResult.Decode(item.Detail);
+        Assert.Equal((Limits.MaxResultBytes, isCut), (result.Length, isTruncated));
     }
 }

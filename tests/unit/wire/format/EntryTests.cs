@@ -126,6 +126,6 @@ public sealed class EntryTests
 
     private sealed record Unheard : Command
     {
-        internal override Result Apply(JobEngine engine) => Result.Of(ResultCode.Done);
+        internal override Result Apply(JobEngine engine) => Result.FromCode(ResultCode.Done);
     }
 }

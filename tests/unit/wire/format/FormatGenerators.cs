@@ -95,7 +95,7 @@ public static class FormatGenerators
     private static readonly Gen<Command> AckRuns =
         from session in UInt
         from first in Token
-        from count in Gen.Choose(0, Limits.RunsPerGrant)
+        from count in Gen.Choose(0, Limits.MaxRunsPerGrant)
         from bitmap in Gen.ArrayOf(Gen.Choose(0, 255).Select(value => (byte)value), (count + 7) / 8)
         from items in Gen.ArrayOf(Item)
         from runUs in Long
@@ -216,8 +216,8 @@ public static class FormatGenerators
             SkippedDays = days,
             Calendar = numbers.Item2 % 2 == 0 ? null : new CalendarPlan(numbers.Item3)
             {
-                SkippedAs = isLast ? ScheduleOutcome.None : ScheduleOutcome.SkippedPaused,
-                Merged = skipped is { } merged ? [merged, default] : [],
+                SkippedOutcome = isLast ? ScheduleOutcome.None : ScheduleOutcome.SkippedPaused,
+                MergedOccurrences = skipped is { } merged ? [merged, default] : [],
             },
         };
 
@@ -225,7 +225,7 @@ public static class FormatGenerators
         from first in JobOf(1)
         from count in Gen.Choose(1, 40)
         from id in ULong.Two()
-        from hashes in Gen.Choose(0, 255).Select(static value => (byte)value).ArrayOf(count * JobBlock.HashBytes)
+        from hashes in Gen.Choose(0, 255).Select(static value => (byte)value).ArrayOf(count * JobBlock.BytesPerHash)
         from lengths in Gen.Choose(0, 300).Select(static length => (ushort)length).ArrayOf(count)
         from hasLater in Bool
         select new JobBlock
@@ -236,7 +236,7 @@ public static class FormatGenerators
             DueIsDelay = first.DueIsDelay,
             Spec = first.Spec with { Policy = null },
             Hashes = hashes,
-            DueOffsets = hasLater ? hashes.AsMemory(0, count * JobBlock.DueOffsetBytes) : default(ReadOnlyMemory<byte>),
+            DueOffsets = hasLater ? hashes.AsMemory(0, count * JobBlock.BytesPerDueOffset) : default(ReadOnlyMemory<byte>),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
             Bodies = new byte[lengths.Sum(static length => length)],
         };
@@ -325,7 +325,7 @@ public static class FormatGenerators
         from name in Text from number in Long select (Command)new RevokeTokens(name, number),
         from key in AlertKey from since in Long from count in Long from cause in Text from until in Long
             select (Command)new ChangeAlerts(
-                [new Alert(key, since, count) { Cause = cause, UntilMs = until }], [key, key])
+                [new Alert(key, since, count) { Cause = cause, RetriesEndAtMs = until }], [key, key])
             {
                 Notifications = [new NewNotification(cause, new byte[] { 1 })],
             },
@@ -394,7 +394,7 @@ public static class FormatGenerators
         from queue in Gen.Choose(0, queues - 1)
         from due in Long
         from isDelay in Bool
-        from priority in Gen.Choose(0, Limits.Priorities - 1)
+        from priority in Gen.Choose(0, Limits.PriorityCount - 1)
         from policy in Policy
         from hasPolicy in Bool
         from key in Bytes
@@ -408,11 +408,11 @@ public static class FormatGenerators
         {
             Id = id,
             ContentHash = hash,
-            Queue = queue,
+            QueueIndex = queue,
             DueMs = due,
             DueIsDelay = isDelay,
-            Follows = followed,
-            Schedule = schedule,
+            SourceFollowUp = followed,
+            TriggeredScheduleName = schedule,
             Spec = new JobSpec
             {
                 Priority = (byte)priority,
@@ -436,9 +436,9 @@ public static class FormatGenerators
         {
             Restrictions = new()
             {
-                CheckedSeq = (flags & 1) == 0 ? null : seq,
-                WithoutCommands = (flags & 2) != 0,
-                Token = (flags & 4) == 0 ? 0 : seq,
+                MaxAuthorizedSeq = (flags & 1) == 0 ? null : seq,
+                LacksCommandRole = (flags & 2) != 0,
+                ApiTokenId = (flags & 4) == 0 ? 0 : seq,
             },
         });
 

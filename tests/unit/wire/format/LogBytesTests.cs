@@ -20,7 +20,7 @@ public sealed class LogBytesTests
             DueMs = 3 * 365 * 24 * 3_600_000L,
             Spec = new JobSpec
             {
-                Priority = Limits.PriorityDefault,
+                Priority = Limits.DefaultPriority,
                 Body = new byte[BodyBytes],
             },
         }).ToArray();

@@ -34,7 +34,7 @@ public static class RecordGenerators
     private static readonly Gen<ReadOnlyMemory<byte>> IdText = Gen.OneOf(
         Gen.Elements(
             "a", "order 7", "0192F0C1-3A7B-7D1E-8F01-23456789ABCD", "0192f0c13a7b7d1e8f0123456789abcd",
-            "{0192f0c1-3a7b-7d1e-8f01-23456789abcd}", "größe", new string('日', Limits.IdCharsMax)).Select(Utf8),
+            "{0192f0c1-3a7b-7d1e-8f01-23456789abcd}", "größe", new string('日', Limits.MaxJobIdChars)).Select(Utf8),
         Bytes.Where(bytes => !bytes.IsEmpty));
 
     private static readonly Gen<ReadOnlyMemory<byte>> Id =
@@ -83,7 +83,7 @@ public static class RecordGenerators
         from author in FormatGenerators.Author
         from before in Seq
         from wasPaused in Gen.Elements(true, false)
-        select (RecordedChange?)new RecordedChange(kind, author, before, wasPaused) { Note = author.Name });
+        select (RecordedChange?)new RecordedChange(kind, author, before, wasPaused) { PauseNote = author.Name });
 
     public static Arbitrary<JobRecord> Jobs() => Arb.From(
         from seq in Seq
@@ -107,13 +107,13 @@ public static class RecordGenerators
         {
             Seq = seq,
             Id = id,
-            Namespace = space,
-            Queue = queue,
+            NamespaceId = space,
+            QueueId = queue,
             DueMs = due,
             SubmittedMs = submitted,
             Occurrence = occurrence,
-            Template = template,
-            Change = change,
+            ScheduleTemplate = template,
+            RecordedChange = change,
             ContentHash = hash,
             Spec = new JobSpec
             {
@@ -138,16 +138,16 @@ public static class RecordGenerators
         select new SuccessRecord
         {
             FirstToken = new FencingToken(token),
-            Queue = numbers.Item1,
-            Session = numbers.Item2,
-            LeasedMs = times.Item1,
-            FinishedMs = times.Item2,
-            ExpiresMs = times.Item3,
-            KeptHours = hours,
-            FirstInQueue = times.Item4,
-            FirstInCluster = last,
-            Runs = runs.ToArray(),
-            Positions = runs.Select(static (_, i) => (byte)i).ToArray(),
+            QueueNumber = numbers.Item1,
+            SessionNumber = numbers.Item2,
+            LeasedAtMs = times.Item1,
+            FinishedAtMs = times.Item2,
+            ExpiresAtMs = times.Item3,
+            RetentionHours = hours,
+            FirstOutcomeInQueue = times.Item4,
+            FirstOutcomeInCluster = last,
+            RunSeqs = runs.ToArray(),
+            BlockPositions = runs.Select(static (_, i) => (byte)i).ToArray(),
         });
 
     public static Arbitrary<AttemptRecord> Attempts() => Arb.From(
@@ -161,13 +161,13 @@ public static class RecordGenerators
         select new AttemptRecord
         {
             Token = new FencingToken(token),
-            Seq = seq,
+            RunSeq = seq,
             LeasedMs = times.Item1,
             EndedMs = times.Item2,
-            End = end,
+            Outcome = end,
             Session = session,
-            Previous = new FencingToken(previous),
-            Detail = detail,
+            PreviousToken = new FencingToken(previous),
+            ErrorMessage = detail,
         });
 
     public static Arbitrary<SessionRecord> Sessions() => Arb.From(
@@ -179,7 +179,7 @@ public static class RecordGenerators
         select new SessionRecord
         {
             Number = number,
-            Namespace = space,
+            NamespaceId = space,
             OpenedMs = times.Item1,
             ClosedMs = times.Item2,
             WorkerName = name,
@@ -212,10 +212,10 @@ public static class RecordGenerators
         from id in Gen.OneOf(Gen.Constant(default(ReadOnlyMemory<byte>)), IdText)
         select new NameRecord
         {
-            Key = new NameKey(high | (1UL << 63), low),
-            Seq = seq,
+            LookupKey = new NameKey(high | (1UL << 63), low),
+            JobSeq = seq,
             ContentHash = content,
-            Id = id,
+            FullJobId = id,
         });
 
     public static Arbitrary<OutcomeRecord> Outcomes() => Arb.From(
@@ -235,28 +235,28 @@ public static class RecordGenerators
         {
             Seq = seq,
             State = state,
-            Queue = queue,
-            Token = new FencingToken(token),
+            QueueId = queue,
+            FencingToken = new FencingToken(token),
             AckType = ack,
-            Attempts = attempts,
+            AttemptCount = attempts,
             LeasedMs = times.Item1,
             FinishedMs = times.Item2,
             ExpiresMs = times.Item3,
-            KeptHours = (ushort)attempts,
-            NumberInQueue = numbers.Item1,
-            NumberInCluster = numbers.Item2,
+            RetentionHours = (ushort)attempts,
+            QueueOutcomeSeq = numbers.Item1,
+            ClusterOutcomeSeq = numbers.Item2,
             Session = session,
-            End = end,
-            LastAttempt = new FencingToken(lastAttempt),
-            Schedule = seq,
+            AttemptOutcome = end,
+            LastAttemptToken = new FencingToken(lastAttempt),
+            ScheduleId = seq,
             IsDeleted = session > 2,
-            ReplacedBy = session > 3 ? seq : 0,
-            RunMs = Math.Max(0, attempts),
+            ReplacedBySeq = session > 3 ? seq : 0,
+            DurationMs = Math.Max(0, attempts),
             MayHaveRunTwice = attempts > 2,
             HasOnSuccess = session > 1,
             HasOnDead = attempts > 1,
-            OnDeadNumber = attempts > 3 ? seq : 0,
-            Detail = detail,
+            OnDeadOutcomeSeq = attempts > 3 ? seq : 0,
+            ResultOrError = detail,
         });
 
     private static ReadOnlyMemory<byte> Utf8(string text) => Encoding.UTF8.GetBytes(text);

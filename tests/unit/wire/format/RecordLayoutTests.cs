@@ -74,7 +74,7 @@ public sealed class RecordLayoutTests
         var value = ValueOf(record);
 
         Assert.InRange(value.Length, 1, NameRecordLayout.LengthMax(record));
-        Assert.True(NameRecordLayout.TryRead(RecordKey.OfName(record.Key), value, out var read));
+        Assert.True(NameRecordLayout.TryRead(RecordKey.OfName(record.LookupKey), value, out var read));
         Assert.True(StructuralComparer.Are(record, read));
     }
 
@@ -136,7 +136,7 @@ public sealed class RecordLayoutTests
         var value = ValueOf(page);
 
         Assert.Equal(OutcomePageLayout.LengthMax(page), value.Length);
-        Assert.True(OutcomePageLayout.TryRead(RecordKey.OfEnds(page.Number), value, out var read));
+        Assert.True(OutcomePageLayout.TryRead(RecordKey.OfEnds(page.PageNumber), value, out var read));
         Assert.True(StructuralComparer.Are(page, read));
     }
 
@@ -167,7 +167,7 @@ public sealed class RecordLayoutTests
         AssertFindsBadBytes(
             ValueOf(session), value => SessionRecordLayout.TryRead(RecordKey.OfSession(session.Number), value, out _));
         AssertFindsBadBytes(ValueOf(job), value => JobRecordLayout.TryRead(RecordKey.OfJob(job.Seq), value, out _));
-        AssertFindsBadBytes(ValueOf(name), value => NameRecordLayout.TryRead(RecordKey.OfName(name.Key), value, out _));
+        AssertFindsBadBytes(ValueOf(name), value => NameRecordLayout.TryRead(RecordKey.OfName(name.LookupKey), value, out _));
         AssertFindsBadBytes(
             ValueOf(outcome), value => OutcomeRecordLayout.TryRead(RecordKey.OfOutcome(outcome.Seq), value, out _));
     }
@@ -175,7 +175,7 @@ public sealed class RecordLayoutTests
     [Property]
     public void A_value_under_another_key_is_rejected(NameRecord record)
     {
-        var key = RecordKey.OfName(record.Key);
+        var key = RecordKey.OfName(record.LookupKey);
         var value = ValueOf(record);
 
         for (var bit = 0; bit < 64; bit++)
@@ -221,8 +221,8 @@ public sealed class RecordLayoutTests
         {
             Seq = 7,
             Id = Encoding.UTF8.GetBytes("order 7"),
-            Namespace = 3,
-            Queue = 4,
+            NamespaceId = 3,
+            QueueId = 4,
             DueMs = 1_000,
             SubmittedMs = 2_000,
             Spec = new JobSpec
@@ -241,8 +241,8 @@ public sealed class RecordLayoutTests
         {
             Seq = 8,
             Id = Encoding.UTF8.GetBytes("0192f0c1-3a7b-7d1e-8f01-23456789abcd"),
-            Namespace = 1,
-            Queue = 1,
+            NamespaceId = 1,
+            QueueId = 1,
             Spec = new JobSpec { Priority = 3 },
         }));
 
@@ -251,15 +251,15 @@ public sealed class RecordLayoutTests
         Name,
         ValueOf(new NameRecord
         {
-            Key = Key,
-            Seq = 0x112233445566,
+            LookupKey = Key,
+            JobSeq = 0x112233445566,
             ContentHash = 0x0123456789abcdef,
-            Id = Encoding.UTF8.GetBytes("order 7"),
+            FullJobId = Encoding.UTF8.GetBytes("order 7"),
         }));
 
     [Fact]
     public void UUID_name_bytes_never_change() => AssertGolden(
-        NameOfUuid, ValueOf(new NameRecord { Key = Key, Seq = 0x010203040506, ContentHash = 0x0123456789abcdef }));
+        NameOfUuid, ValueOf(new NameRecord { LookupKey = Key, JobSeq = 0x010203040506, ContentHash = 0x0123456789abcdef }));
 
     [Fact]
     public void Outcome_bytes_never_change() => AssertGolden(
@@ -268,17 +268,17 @@ public sealed class RecordLayoutTests
         {
             Seq = 7,
             State = RunState.Dead,
-            Queue = 4,
-            Token = new FencingToken((1L << 52) + 9),
+            QueueId = 4,
+            FencingToken = new FencingToken((1L << 52) + 9),
             AckType = AckType.Fail,
-            Attempts = 2,
+            AttemptCount = 2,
             LeasedMs = 10,
             FinishedMs = 11,
             ExpiresMs = 12,
-            KeptHours = 24,
-            NumberInQueue = 13,
-            NumberInCluster = 14,
-            Detail = Encoding.UTF8.GetBytes("boom"),
+            RetentionHours = 24,
+            QueueOutcomeSeq = 13,
+            ClusterOutcomeSeq = 14,
+            ResultOrError = Encoding.UTF8.GetBytes("boom"),
         }));
 
     [Fact]
@@ -287,13 +287,13 @@ public sealed class RecordLayoutTests
         ValueOf(new AttemptRecord
         {
             Token = new FencingToken(9),
-            Seq = 7,
-            End = AttemptOutcome.Failed,
+            RunSeq = 7,
+            Outcome = AttemptOutcome.Failed,
             Session = 3,
             LeasedMs = 10,
             EndedMs = 11,
-            Previous = new FencingToken(5),
-            Detail = Encoding.UTF8.GetBytes("boom"),
+            PreviousToken = new FencingToken(5),
+            ErrorMessage = Encoding.UTF8.GetBytes("boom"),
         }));
 
     [Fact]
@@ -302,7 +302,7 @@ public sealed class RecordLayoutTests
         ValueOf(new SessionRecord
         {
             Number = 3,
-            Namespace = 1,
+            NamespaceId = 1,
             OpenedMs = 10,
             ClosedMs = 11,
             WorkerName = "w1",
@@ -326,16 +326,16 @@ public sealed class RecordLayoutTests
         ValueOf(new SuccessRecord
         {
             FirstToken = new FencingToken((1L << 52) + 9),
-            Queue = 4,
-            Session = 3,
-            LeasedMs = 10,
-            FinishedMs = 11,
-            ExpiresMs = 12,
-            KeptHours = 24,
-            FirstInQueue = 13,
-            FirstInCluster = 14,
-            Runs = new long[] { 1_000, 1_001, 7 },
-            Positions = new byte[] { 0, 1, 5 },
+            QueueNumber = 4,
+            SessionNumber = 3,
+            LeasedAtMs = 10,
+            FinishedAtMs = 11,
+            ExpiresAtMs = 12,
+            RetentionHours = 24,
+            FirstOutcomeInQueue = 13,
+            FirstOutcomeInCluster = 14,
+            RunSeqs = new long[] { 1_000, 1_001, 7 },
+            BlockPositions = new byte[] { 0, 1, 5 },
         }));
 
     [Fact]
@@ -368,11 +368,11 @@ public sealed class RecordLayoutTests
     private static BlockRecord BlockOf(JobBlock jobs) => new()
     {
         FirstSeq = 7,
-        Namespace = 3,
-        Queue = 4,
+        NamespaceId = 3,
+        QueueId = 4,
         DueMs = 1_000,
         SubmittedMs = 900,
-        FirstName = Key,
+        FirstIdKey = Key,
         Jobs = jobs,
     };
 

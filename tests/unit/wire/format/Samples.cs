@@ -41,7 +41,7 @@ internal static class Samples
 
     public static StartBulkOperation StartBulkOperation => new(
         "shop", "night", new BulkAction(BulkKind.Move, "bills", SpreadMs: 300, IsForced: true),
-        new BulkScope("mail", 0x0102, IsFailed: true, Batch: 3), "filter"u8.ToArray())
+        new BulkScope("mail", 0x0102, IsFailedOnly: true, BatchNumber: 3), "filter"u8.ToArray())
     {
         Total = 300,
     };
@@ -67,7 +67,7 @@ internal static class Samples
         {
             Id = "order-1"u8.ToArray(),
             ContentHash = 0xABCD,
-            Queue = 1,
+            QueueIndex = 1,
             DueMs = 300,
             Spec = new JobSpec
             {
@@ -80,7 +80,7 @@ internal static class Samples
             ContentHash = 1,
             DueMs = 5_000,
             DueIsDelay = true,
-            Follows = new FollowUp(7, 8, FollowUpKind.OnDead),
+            SourceFollowUp = new FollowUp(7, 8, FollowUpKind.OnDead),
             Spec = new JobSpec
             {
                 Priority = 7,
@@ -181,8 +181,8 @@ internal static class Samples
             SkippedDays = [19_998, 19_999],
             Calendar = new CalendarPlan(6)
             {
-                SkippedAs = ScheduleOutcome.SkippedPaused,
-                Merged = [new SkippedOccurrences(4_500, 4_600, 2, IsAtLeast: true)],
+                SkippedOutcome = ScheduleOutcome.SkippedPaused,
+                MergedOccurrences = [new SkippedOccurrences(4_500, 4_600, 2, IsAtLeast: true)],
             },
         },
     ])
@@ -196,7 +196,7 @@ internal static class Samples
     public static CreateToken CreateToken => new("ci", new byte[32], new byte[] { 1, 2 }) { OpenedBy = 8 };
 
     public static ChangeAlerts ChangeAlerts => new(
-        [new Alert(AlertKey, 1_000, 300) { Cause = "refused", UntilMs = 2_000 }], [AlertKey])
+        [new Alert(AlertKey, 1_000, 300) { Cause = "refused", RetriesEndAtMs = 2_000 }], [AlertKey])
     {
         Notifications = [new NewNotification("ops", new byte[] { 5 })],
     };

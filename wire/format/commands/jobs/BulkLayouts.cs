@@ -35,10 +35,10 @@ internal static class BulkLayouts
             fields.SerializeVarint(start.Change.SpreadMs),
             fields.Serialize(start.Change.IsForced)),
         Scope = new BulkScope(
-            fields.Serialize(start.Scope.Queue),
-            fields.SerializeFixed(start.Scope.States),
-            fields.Serialize(start.Scope.IsFailed),
-            fields.SerializeVarint(start.Scope.Batch)),
+            fields.Serialize(start.Scope.QueueName),
+            fields.SerializeFixed(start.Scope.StateMask),
+            fields.Serialize(start.Scope.IsFailedOnly),
+            fields.SerializeVarint(start.Scope.BatchNumber)),
         Filter = fields.Serialize(start.Filter),
         Total = fields.SerializeVarint(start.Total),
     };

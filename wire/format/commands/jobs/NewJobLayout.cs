@@ -21,30 +21,30 @@ internal static class NewJobLayout
 
     public static void Write(IBufferWriter<byte> output, in NewJob job, int queues)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)job.Queue, (uint)queues, nameof(job.Queue));
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)job.QueueIndex, (uint)queues, nameof(job.QueueIndex));
 
-        output.WriteByte((byte)((job.DueIsDelay ? DueIsDelay : 0) | (job.Follows is null ? 0 : IsFollowUp)
-            | (job.Schedule.IsEmpty ? 0 : IsOfSchedule) | (job.Batch.IsEmpty ? 0 : IsForBatch)));
+        output.WriteByte((byte)((job.DueIsDelay ? DueIsDelay : 0) | (job.SourceFollowUp is null ? 0 : IsFollowUp)
+            | (job.TriggeredScheduleName.IsEmpty ? 0 : IsOfSchedule) | (job.BatchName.IsEmpty ? 0 : IsForBatch)));
         output.WriteBytes(job.Id.Span);
         output.WriteUInt64(job.ContentHash);
-        output.WriteVarint32(job.Queue);
+        output.WriteVarint32(job.QueueIndex);
         output.WriteVarint64(job.DueMs);
         JobSpecLayout.Write(output, job.Spec);
-        if (job.Follows is { } followUp)
+        if (job.SourceFollowUp is { } followUp)
         {
-            output.WriteVarint64(followUp.Seq);
-            output.WriteVarint64(followUp.Number);
+            output.WriteVarint64(followUp.ParentSeq);
+            output.WriteVarint64(followUp.OutcomeNumber);
             output.WriteByte((byte)followUp.Kind);
         }
 
-        if (!job.Schedule.IsEmpty)
+        if (!job.TriggeredScheduleName.IsEmpty)
         {
-            output.WriteBytes(job.Schedule.Span);
+            output.WriteBytes(job.TriggeredScheduleName.Span);
         }
 
-        if (!job.Batch.IsEmpty)
+        if (!job.BatchName.IsEmpty)
         {
-            output.WriteBytes(job.Batch.Span);
+            output.WriteBytes(job.BatchName.Span);
         }
     }
 
@@ -59,12 +59,12 @@ internal static class NewJobLayout
             DueIsDelay = (flags & DueIsDelay) != 0,
             Id = input.ReadBytes("job id"),
             ContentHash = input.ReadUInt64("content hash"),
-            Queue = ReadQueue(ref input, queues),
+            QueueIndex = ReadQueue(ref input, queues),
             DueMs = input.ReadVarint64("due"),
             Spec = JobSpecLayout.Read(ref input),
-            Follows = (flags & IsFollowUp) != 0 ? ReadFollowUp(ref input) : null,
-            Schedule = (flags & IsOfSchedule) != 0 ? input.ReadBytes("schedule") : default,
-            Batch = (flags & IsForBatch) != 0 ? input.ReadBytes("batch") : default,
+            SourceFollowUp = (flags & IsFollowUp) != 0 ? ReadFollowUp(ref input) : null,
+            TriggeredScheduleName = (flags & IsOfSchedule) != 0 ? input.ReadBytes("schedule") : default,
+            BatchName = (flags & IsForBatch) != 0 ? input.ReadBytes("batch") : default,
         };
     }
 

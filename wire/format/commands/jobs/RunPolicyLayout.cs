@@ -9,7 +9,7 @@ namespace Sched.Wire.Format;
 /// </summary>
 internal static class RunPolicyLayout
 {
-    public const int BytesMax = 5 + (4 * 10) + 1 + 1 + (Limits.DelaysMax * 10);
+    public const int BytesMax = 5 + (4 * 10) + 1 + 1 + (Limits.MaxRetryDelayCount * 10);
 
     public static void Write(IBufferWriter<byte> output, RunPolicy policy)
     {
@@ -19,8 +19,8 @@ internal static class RunPolicyLayout
         output.WriteVarint64(policy.MaxAgeMs);
         output.WriteVarint64(policy.RunTimeoutMs);
         output.WriteByte((byte)policy.Delivery);
-        output.WriteVarint((uint)policy.Delays.Ms.Length);
-        foreach (var ms in policy.Delays.Ms)
+        output.WriteVarint((uint)policy.Delays.DelaysMs.Length);
+        foreach (var ms in policy.Delays.DelaysMs)
         {
             output.WriteVarint64(ms);
         }

@@ -13,10 +13,10 @@ internal static class CalendarPlanLayout
 
     public static void Write(IBufferWriter<byte> output, CalendarPlan plan)
     {
-        output.WriteVarint64(plan.Revision);
-        output.WriteByte((byte)plan.SkippedAs);
-        output.WriteVarint((uint)plan.Merged.Length);
-        foreach (var merged in plan.Merged)
+        output.WriteVarint64(plan.CalendarRevision);
+        output.WriteByte((byte)plan.SkippedOutcome);
+        output.WriteVarint((uint)plan.MergedOccurrences.Length);
+        foreach (var merged in plan.MergedOccurrences)
         {
             output.WriteVarint64(merged.FirstMs);
             output.WriteVarint64(merged.LastMs);
@@ -29,18 +29,18 @@ internal static class CalendarPlanLayout
     {
         var plan = new CalendarPlan(input.ReadVarint64("calendar revision"))
         {
-            SkippedAs = (ScheduleOutcome)input.ReadByte("outcome"),
-            Merged = new SkippedOccurrences[input.ReadCount(MergedBytesMin, "merged")],
+            SkippedOutcome = (ScheduleOutcome)input.ReadByte("outcome"),
+            MergedOccurrences = new SkippedOccurrences[input.ReadCount(MergedBytesMin, "merged")],
         };
-        foreach (ref var merged in plan.Merged.AsSpan())
+        foreach (ref var merged in plan.MergedOccurrences.AsSpan())
         {
             merged = new SkippedOccurrences(
                 input.ReadVarint64("first merged"), input.ReadVarint64("last merged"), input.ReadVarint32("merged"),
                 input.ReadBool("is lower bound"));
         }
 
-        return Enum.IsDefined(plan.SkippedAs)
+        return Enum.IsDefined(plan.SkippedOutcome)
             ? plan
-            : throw input.Corrupt("outcome", $"unknown value {(byte)plan.SkippedAs}");
+            : throw input.Corrupt("outcome", $"unknown value {(byte)plan.SkippedOutcome}");
     }
 }

@@ -17,7 +17,7 @@ public sealed class JobTemplateTests
 
     [Fact]
     public void The_content_type_requires_the_command_role() =>
-        Assert.True(ShellJobDetector.Has("mail", JobTemplate.ContentType));
+        Assert.True(ShellJobDetector.HasCommand("mail", JobTemplate.ContentType));
 
     [Theory]
     [InlineData("'hostNetwork': true", "hostNetwork")]

@@ -52,7 +52,7 @@ public sealed class BatchCoverageTests
         }
 
         ModelRun[] members = [.. state.Batches.SelectMany(static batch => batch.Members)];
-        Note(Combination.FollowUpJoined, members.Any(static run => run.Spec.Follows is not null));
+        Note(Combination.FollowUpJoined, members.Any(static run => run.Spec.SourceFollowUp is not null));
         Note(Combination.FollowUpRejected, state.Batches.Any(static batch => batch.Rejected > 0));
         Note(
             Combination.MemberReplacedByUniqueKey,
@@ -95,7 +95,7 @@ public sealed class BatchCoverageTests
         }
 
         IEnumerable<ModelRun> RunsWith(ResultCode code) =>
-            result.Items.Where(item => item.Code == code).Select(item => state.Runs[item.Seq]);
+            result.Items.Where(item => item.Code == code).Select(item => state.Runs[item.RunSeq]);
 
         // Remove changed jobs from the set, so that later commands in the same entry do not count them as dead.
         bool ChangedDeadMember() => _deadMembers.RemoveWhere(RunsWith(ResultCode.Done).Contains) > 0;

@@ -47,7 +47,7 @@ public sealed class BatchLimitTests
 
         Assert.Equal(
             [FollowUpKind.OnSuccess, FollowUpKind.OnBatchEnd],
-            engine.Engine.History.ListFollowUps(2).Select(owed => owed.Kind));
+            engine.Engine.History.ListPendingFollowUps(2).Select(owed => owed.Kind));
     }
 
     [Fact, Trait("Category", "Slow")]
@@ -65,7 +65,7 @@ public sealed class BatchLimitTests
         Assert.InRange(full / empty, 0, 20);
 
         Assert.False(cluster.FinishBatches(500_000, "more"));
-        cluster.ClockMs += Limits.HistoryKeptMsMin;
+        cluster.ClockMs += Limits.MinRetentionMs;
         Assert.True(cluster.FinishBatches(1, "last"));
         Assert.Null(cluster.Engine.Batches.Find(1, "first-0-0"));
         Assert.NotNull(cluster.Engine.Batches.Find(1, "first-0-1"));

@@ -77,7 +77,7 @@ public sealed class BatchOutcomeTests : IDisposable
         _engine.RunNext("success");
 
         Assert.Equal([OnBatchEnd, OnBatchSuccess], _engine.Callbacks);
-        Assert.Equal(2, _engine.Batch!.Members);
+        Assert.Equal(2, _engine.Batch!.JobCount);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class BatchOutcomeTests : IDisposable
         Assert.Equal(ResultCode.UniqueConflict, _engine.SubmitFollowUp(OnSuccess, "unique=k"));
 
         Assert.Equal([OnBatchEnd], _engine.Callbacks);
-        Assert.Equal((1, true), (_engine.Batch!.Rejected, _engine.Batch.HasFailed));
+        Assert.Equal((1, true), (_engine.Batch!.RejectedFollowUpCount, _engine.Batch.HasFailed));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class BatchOutcomeTests : IDisposable
         _engine.RunNext("success");
 
         Assert.Equal([OnBatchEnd, OnBatchSuccess], _engine.Callbacks);
-        Assert.Equal(1, _engine.Batch!.Members);
+        Assert.Equal(1, _engine.Batch!.JobCount);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class BatchOutcomeTests : IDisposable
         _engine.Apply($"cancel-batch b; ack 1 {lease} success");
 
         Assert.Equal(ResultCode.FollowUpGone, _engine.SubmitFollowUp(OnSuccess));
-        Assert.Equal(0, _engine.Batch!.Live);
+        Assert.Equal(0, _engine.Batch!.LiveJobCount);
         Assert.Empty(_engine.Callbacks);
     }
 
@@ -162,10 +162,10 @@ public sealed class BatchOutcomeTests : IDisposable
 
         Assert.Equal([OnBatchEnd], _engine.Callbacks);
         Assert.Equal("b", Assert.Single(_engine.Engine.Batches.ListOpenOrFailed()).Name);
-        Assert.Equal((0, true), (Schedule.SucceededMs, Schedule.HasLastRunFailed));
+        Assert.Equal((0, true), (Schedule.LastSucceededAtMs, Schedule.HasLastRunFailed));
         _engine.Apply("accept-batch b");
         Assert.Equal([OnBatchEnd, OnBatchSuccess], _engine.Callbacks);
-        Assert.Equal((_engine.Engine.Clock.NowMs, false), (Schedule.SucceededMs, Schedule.HasLastRunFailed));
+        Assert.Equal((_engine.Engine.Clock.NowMs, false), (Schedule.LastSucceededAtMs, Schedule.HasLastRunFailed));
     }
 
     [Fact]
@@ -175,12 +175,12 @@ public sealed class BatchOutcomeTests : IDisposable
         _engine.Apply($"submit q id=part batch=b; ack 1 {run} success");
         _engine.RunNext("fail");
         _engine.Apply("accept-batch b");
-        var acceptedMs = Schedule.SucceededMs;
+        var acceptedMs = Schedule.LastSucceededAtMs;
         _engine.PassHours(1);
 
         _engine.Apply("cancel part");
 
-        Assert.Equal(acceptedMs, Schedule.SucceededMs);
+        Assert.Equal(acceptedMs, Schedule.LastSucceededAtMs);
     }
 
     [Theory]
@@ -196,7 +196,7 @@ public sealed class BatchOutcomeTests : IDisposable
         Assert.Equal(ResultCode.Done, _engine.Apply(again));
 
         _engine.Apply("bulk-step 2 3 last");
-        Assert.Equal(isForced ? 0 : 1, _engine.Batch!.Live);
+        Assert.Equal(isForced ? 0 : 1, _engine.Batch!.LiveJobCount);
         Assert.Equal(isForced ? null : true, _engine.Engine.Runs.Find(3)?.IsCancelling);
     }
 

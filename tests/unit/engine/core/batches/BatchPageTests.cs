@@ -68,7 +68,7 @@ public sealed class BatchPageTests
         foreach (var text in Happenings[happening])
         {
             code = Apply(engine, text.Replace("{0}", isFailed ? "2" : "1", StringComparison.Ordinal));
-            followUps.AddRange(engine.Effects.FollowUps.Select(static owed =>
+            followUps.AddRange(engine.Effects.FollowUpsToSubmit.Select(static owed =>
                 owed.Kind == FollowUpKind.OnBatchEnd ? ", `on_finish`" : ", `on_success`"));
         }
 

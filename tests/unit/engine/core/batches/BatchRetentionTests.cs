@@ -29,7 +29,7 @@ public sealed class BatchRetentionTests : IDisposable
         Assert.Equal(ResultCode.JobNotFound, _engine.Apply("cancel a"));
         Assert.Equal(ResultCode.JobIdReused, _engine.Apply("submit q id=a"));
         Assert.Equal(ResultCode.Duplicate, _engine.Apply(Add));
-        Assert.Equal(1, _engine.Batch!.Members);
+        Assert.Equal(1, _engine.Batch!.JobCount);
     }
 
     [Theory]

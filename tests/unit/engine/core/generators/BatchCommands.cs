@@ -59,7 +59,7 @@ internal sealed class BatchCommands(Random random, ModelState state, JobSpecGene
         var jobs = Enumerable.Range(0, random.Next(1, 3)).Select(_ => Job() with
         {
             Id = Utf8($"{name}/{random.Next(4)}"),
-            Batch = random.Next(20) == 0 ? default : Utf8(name),
+            BatchName = random.Next(20) == 0 ? default : Utf8(name),
         });
         return new SubmitJobs(Namespace, [queue], [.. jobs]);
     }
@@ -67,7 +67,7 @@ internal sealed class BatchCommands(Random random, ModelState state, JobSpecGene
     private SubmitJobs SubmitFollowUp(string queue)
     {
         var ((seq, kind), number) = state.Owed.OrderBy(owed => owed.Key).ElementAt(random.Next(state.Owed.Count));
-        var job = Job() with { Follows = new FollowUp(seq, number, kind) };
+        var job = Job() with { SourceFollowUp = new FollowUp(seq, number, kind) };
 
         // Occasionally use a due time beyond the maximum, so that the submit is rejected.
         return new SubmitJobs(Namespace, [queue], [random.Next(6) == 0 ? job with { DueMs = 1L << 40 } : job]);
@@ -103,7 +103,7 @@ internal sealed class BatchCommands(Random random, ModelState state, JobSpecGene
 
     private NamespaceLimits Quotas() => random.Next(3) == 0
         ? new NamespaceLimits(0, 0, state.Runs.Values.Count(static run => run.IsLive) + 3, 0, random.Next(2) * 5)
-        : new NamespaceLimits(0, 0, Limits.JobsMax, Limits.PayloadBytesPerNamespaceMax, Limits.RateMax);
+        : new NamespaceLimits(0, 0, Limits.MaxLiveJobs, Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
 
     private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 }

@@ -147,8 +147,8 @@ internal sealed class CommandGenerator
         var batch = _random.Next(4) == 0 ? Encoding.UTF8.GetBytes(_batches.Name()) : default(ReadOnlyMemory<byte>);
         var jobs = Enumerable.Range(0, count).Select(_ => _specs.Next(clockMs, queues) with
         {
-            Follows = Follows(),
-            Batch = batch,
+            SourceFollowUp = Follows(),
+            BatchName = batch,
         });
         return new SubmitJobs(Namespace(), queues, [.. jobs]);
     }
@@ -215,7 +215,7 @@ internal sealed class CommandGenerator
     private NamespaceLimits NamespaceLimits() => _random.Next(3) == 0
         ? new NamespaceLimits(
             _random.Next(4), _random.Next(9), _random.Next(200), _random.Next(200_000), _random.Next(100))
-        : new NamespaceLimits(10_000, 100_000, Limits.JobsMax, Limits.PayloadBytesPerNamespaceMax, Limits.RateMax);
+        : new NamespaceLimits(10_000, 100_000, Limits.MaxLiveJobs, Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
 
     private RunLimit Limit() => new(
         _random.Next(2) == 0 ? 0 : _random.Next(1, 6),
@@ -230,7 +230,7 @@ internal sealed class CommandGenerator
     {
         string[] queues = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Queue()).Distinct()];
         var id = new SessionId((ulong)_random.NextInt64(), (ulong)_random.NextInt64());
-        return new OpenSession(id, Namespace(), queues, Limits.SessionTtlMsDefault, "worker")
+        return new OpenSession(id, Namespace(), queues, Limits.DefaultSessionTtlMs, "worker")
         {
             IsInOrder = _random.Next(3) == 0,
         };

@@ -31,15 +31,15 @@ internal static class CommandText
     };
 
     private static string Of(NewJob job, string[] queues) =>
-        $"'{Text(job.Id)}' to {queues[job.Queue]}, {(job.DueIsDelay ? "in" : "due")} {job.DueMs}, "
+        $"'{Text(job.Id)}' to {queues[job.QueueIndex]}, {(job.DueIsDelay ? "in" : "due")} {job.DueMs}, "
         + $"band {job.Spec.Priority}, "
         + $"{job.Spec.Body.Length} bytes, {job.Spec.Policy?.ToString() ?? "plain"}, key '{Text(job.Spec.Key)}'"
         + (job.Spec.StartDeadlineMs > 0 ? $", to start within {job.Spec.StartDeadlineMs}" : "")
         + (job.Spec.Unique is { } unique ? $", unique '{Text(unique.Key)}' {unique.Scope} {unique.OnConflict}" : "")
         + (job.Spec.Unique is { } rule ? $", version {rule.Version} of {rule.Owner}" : "")
         + (job.Spec.OnSuccess.IsEmpty ? "" : ", on success") + (job.Spec.OnDead.IsEmpty ? "" : ", on dead")
-        + (job.Follows is { } followed ? $", {followed}" : "")
-        + (job.Schedule.IsEmpty ? "" : $", of schedule '{Text(job.Schedule)}'");
+        + (job.SourceFollowUp is { } followed ? $", {followed}" : "")
+        + (job.TriggeredScheduleName.IsEmpty ? "" : $", of schedule '{Text(job.TriggeredScheduleName)}'");
 
     private static string Of(ScheduleSpec schedule) =>
         $"'{Text(schedule.Name)}' over {schedule.Revision}, {schedule.Rules}, paused {schedule.IsPaused}, "

@@ -23,7 +23,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
         var spec = new NewJob
         {
             Id = isNamed ? Id() : default(ReadOnlyMemory<byte>),
-            Queue = random.Next(queues.Length),
+            QueueIndex = random.Next(queues.Length),
             DueMs = DueMs(clockMs),
             Spec = new JobSpec
             {
@@ -54,7 +54,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
             spec = spec with { Spec = spec.Spec with { OnSuccess = default, OnDead = default } };
         }
 
-        return spec with { ContentHash = ContentHash.Of(spec, queues[spec.Queue]) };
+        return spec with { ContentHash = ContentHash.Compute(spec, queues[spec.QueueIndex]) };
     }
 
     /// <summary>
@@ -65,11 +65,11 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
     {
         var first = Next(clockMs, [queue]);
         var count = random.Next(9) == 0 ? random.Next(1, 600) : random.Next(1, 40);
-        var (hashes, later) = (new byte[count * JobBlock.HashBytes], new byte[count * JobBlock.DueOffsetBytes]);
+        var (hashes, later) = (new byte[count * JobBlock.BytesPerHash], new byte[count * JobBlock.BytesPerDueOffset]);
         random.NextBytes(hashes);
         for (var i = 0; i < count && random.Next(2) == 0; i++)
         {
-            BitConverter.TryWriteBytes(later.AsSpan(i * JobBlock.DueOffsetBytes), random.Next(90_000));
+            BitConverter.TryWriteBytes(later.AsSpan(i * JobBlock.BytesPerDueOffset), random.Next(90_000));
         }
 
         var (lengths, bodies) = (new ushort[count], new ArrayBufferWriter<byte>());
@@ -113,7 +113,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
         var number = random.Next(ids);
         if (number % 5 == 0)
         {
-            return JobIds.TextOf(SeriesHigh, SeriesLow + (uint)((number * 1_024) + random.Next(100)));
+            return JobIds.FormatUuid(SeriesHigh, SeriesLow + (uint)((number * 1_024) + random.Next(100)));
         }
 
         return Encoding.UTF8.GetBytes(

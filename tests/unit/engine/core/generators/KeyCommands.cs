@@ -16,7 +16,7 @@ internal sealed class KeyCommands(Random random)
     {
         SubmitJobs submit when random.Next(2) == 0 => submit with
         {
-            Jobs = [.. submit.Jobs.Take(3).Select(job => Set(job, submit.Queues[job.Queue], clockMs))],
+            Jobs = [.. submit.Jobs.Take(3).Select(job => Set(job, submit.Queues[job.QueueIndex], clockMs))],
         },
         CancelJobs cancel when random.Next(4) > 0 =>
             new CancelByKey(cancel.Namespace, Key()) { Version = Version(), Owner = Owner() },
@@ -40,7 +40,7 @@ internal sealed class KeyCommands(Random random)
             DueMs = random.Next(2) == 0 ? job.DueMs : job.DueIsDelay ? 0 : clockMs,
             Spec = job.Spec with { Unique = unique with { Owner = Owner() } },
         };
-        return job with { ContentHash = ContentHash.Of(job, queue) };
+        return job with { ContentHash = ContentHash.Compute(job, queue) };
     }
 
     private byte[] Key() => Encoding.UTF8.GetBytes($"order-{random.Next(3)}");

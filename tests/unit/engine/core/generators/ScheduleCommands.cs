@@ -54,7 +54,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
             var job = new NewJob
             {
                 ContentHash = next.ContentHash,
-                Queue = next.Queue,
+                QueueIndex = next.QueueIndex,
                 Spec = next.Spec with { Unique = null },
             };
             var kind = random.Next(8);
@@ -73,7 +73,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
                 IsPaused = random.Next(20) == 0,
                 BackfillAfterMs = random.Next(8) == 0 ? random.Next(-5_000, 5_000) : null,
             };
-            schedules[i] = spec with { Job = job with { ContentHash = ContentHash.Of(in spec, queue) } };
+            schedules[i] = spec with { Job = job with { ContentHash = ContentHash.Compute(in spec, queue) } };
         }
 
         return new PutSchedules(space, [queue], schedules);
@@ -81,7 +81,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
 
     private SubmitJobs ManualRun(string space, string queue)
     {
-        var job = specs.Next(0, [queue]) with { DueMs = 0, DueIsDelay = true, Schedule = Name() };
+        var job = specs.Next(0, [queue]) with { DueMs = 0, DueIsDelay = true, TriggeredScheduleName = Name() };
         return new SubmitJobs(space, [queue], [job]);
     }
 
@@ -159,11 +159,11 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         return schedule.Spec.Rules.Calendar is not { } name ? null : new CalendarPlan(
             state.Namespaces[schedule.Namespace].Calendars[name].Revision - (random.Next(20) / 19))
         {
-            SkippedAs = outcomes[random.Next(outcomes.Length)],
-            Merged = merged,
+            SkippedOutcome = outcomes[random.Next(outcomes.Length)],
+            MergedOccurrences = merged,
         };
     }
 
     // A day lasts one second here, so that a test covers many days.
-    private static int DayOf(long ms) => 1 + (int)Math.Clamp(ms / 1_000, 0, ScheduleDay.DayMax - 2);
+    private static int DayOf(long ms) => 1 + (int)Math.Clamp(ms / 1_000, 0, ScheduleDay.MaxEpochDay - 2);
 }

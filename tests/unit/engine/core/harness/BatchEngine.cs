@@ -33,7 +33,7 @@ internal sealed class BatchEngine : IDisposable
         {
             var result = _engine.Apply(_clockMs, ScenarioLanguage.Parse(text, _engine))[0];
             code = result.Items is [var only] ? only.Code : result.Code;
-            _owed.AddRange(_engine.Effects.FollowUps);
+            _owed.AddRange(_engine.Effects.FollowUpsToSubmit);
             _engine.CheckViews();
         }
 
@@ -47,7 +47,7 @@ internal sealed class BatchEngine : IDisposable
     public string LeaseNext()
     {
         Apply($"grant 1 slots={Engine.Sessions.LeasedCount + 1}");
-        var block = _engine.Effects.Granted.Single();
+        var block = _engine.Effects.GrantedLeases.Single();
         return $"{block.Runs[0].Seq}@{block.FirstToken.Value}";
     }
 
@@ -55,7 +55,7 @@ internal sealed class BatchEngine : IDisposable
     public ResultCode SubmitFollowUp(FollowUpKind kind, string settings = "")
     {
         var owed = _owed.Last(owed => owed.Kind == kind);
-        return Apply($"submit q follows={owed.Seq}/{owed.Number}/{kind} {settings}");
+        return Apply($"submit q follows={owed.ParentSeq}/{owed.OutcomeNumber}/{kind} {settings}");
     }
 
     /// <summary>

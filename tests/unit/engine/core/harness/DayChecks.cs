@@ -10,13 +10,13 @@ internal sealed class DayChecks(JobEngine engine, ModelState state, InMemoryJobS
     {
         foreach (var schedule in state.Schedules.Values)
         {
-            Compare(schedule, engine.Schedules.DaysOf(schedule.Seq), schedule.Days.Open);
+            Compare(schedule, engine.Schedules.GetDailyStats(schedule.Seq), schedule.Days.Open);
             if (!schedule.Days.HasGap)
             {
                 var stored = store.Periods.Values
-                    .Where(record => record.Key.Kind == PeriodOwner.Schedule && record.Key.Owner == schedule.Seq)
-                    .OrderBy(static record => record.Key.Number)
-                    .SelectMany(ScheduleDay.ReadAll);
+                    .Where(record => record.Key.OwnerKind == PeriodOwner.Schedule && record.Key.OwnerId == schedule.Seq)
+                    .OrderBy(static record => record.Key.PeriodIndex)
+                    .SelectMany(ScheduleDay.DecodeRecord);
                 Compare(schedule, stored, schedule.Days.Closed);
             }
         }

@@ -26,7 +26,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
             Serve(sessions);
         }
 
-        while (engine.Engine.Due.NextMs != long.MaxValue)
+        while (engine.Engine.DueRuns.NextDueMs != long.MaxValue)
         {
             Serve(sessions);
         }
@@ -65,9 +65,9 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
         [.. engine.State.Namespaces.Values
             .Where(space => space.Queues.Count > 0)
             .Select(space => new OpenSession(
-                new SessionId(1, 1), space.Name, [.. space.Queues.Keys], Limits.SessionTtlMsDefault, "last"))
+                new SessionId(1, 1), space.Name, [.. space.Queues.Keys], Limits.DefaultSessionTtlMs, "last"))
             .ToList()
-            .Select(open => (uint)Step(ClockMs, open)[0].Number)];
+            .Select(open => (uint)Step(ClockMs, open)[0].ReturnValue)];
 
     private void Serve(List<uint> sessions)
     {
@@ -77,7 +77,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
             Step(ClockMs, new CancelJobs(run.Queue.Namespace, job, false));
         }
 
-        var nextMs = engine.Engine.Due.NextMs;
+        var nextMs = engine.Engine.DueRuns.NextDueMs;
         var clockMs = nextMs == long.MaxValue ? ClockMs : Math.Max(ClockMs, nextMs);
         if (clockMs >= LastOccurrenceMs || nextMs == long.MaxValue)
         {
@@ -86,7 +86,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
 
         var grants = sessions.Select(session => new GrantLeases(session, 500, 500, 1L << 30));
         Step(clockMs, [new AdvanceTime(clockMs), .. grants]);
-        var acks = engine.Effects.Granted.Select(AckAll).ToArray<Command>();
+        var acks = engine.Effects.GrantedLeases.Select(AckAll).ToArray<Command>();
         if (acks.Length > 0)
         {
             Step(clockMs, acks);

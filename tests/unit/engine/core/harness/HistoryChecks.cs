@@ -23,18 +23,18 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
 
     private void CheckFailed()
     {
-        var places = ListFailed(FailedCursor.Before(Limits.DueMsMax), isOldestFirst: false);
-        var listed = places.ConvertAll(static place => place.Seq);
+        var places = ListFailed(FailedRunCursor.CreateBefore(Limits.MaxDueMs), isOldestFirst: false);
+        var listed = places.ConvertAll(static place => place.RunSeq);
         var failed = state.Runs.Values.Where(static run => run.HasFailed).ToList();
         Require(
             listed.Order().SequenceEqual(failed.Select(static run => run.Seq).Order()),
             $"The list of failed runs lacks [{string.Join(", ", failed.Where(run => !listed.Contains(run.Seq)))}], and "
                 + $"of its {listed.Count} runs {failed.Count} have failed.");
-        Require(places.Select(static place => place.Failure).IsDescending(), "The newest failure is not first.");
+        Require(places.Select(static place => place.FailureId).IsDescending(), "The newest failure is not first.");
         places.Reverse();
         Require(
-            ListFailed(FailedCursor.Since(0), isOldestFirst: true).ConvertAll(static place => place.Seq)
-                .SequenceEqual(places.Select(static place => place.Seq)),
+            ListFailed(FailedRunCursor.CreateSince(0), isOldestFirst: true).ConvertAll(static place => place.RunSeq)
+                .SequenceEqual(places.Select(static place => place.RunSeq)),
             "The list that begins with the oldest failure has another order.");
         var counts = state.Runs.Values
             .Where(run => run.HasFailed || (run.KeepsPayload && engine.History.HasDeadPayload(run.Seq)))
@@ -42,17 +42,17 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
         foreach (var queue in state.Queues.Where(static queue => queue.Number is not null))
         {
             var count = counts[queue].Count();
-            var view = engine.Queues.Get(queue.Number!.Value);
-            Require(view.Failed == count, $"{queue} has {count} failed runs, not {view.Failed}.");
+            var view = engine.Queues.GetView(queue.Number!.Value);
+            Require(view.FailedCount == count, $"{queue} has {count} failed runs, not {view.FailedCount}.");
         }
     }
 
-    private List<FailedCursor> ListFailed(FailedCursor first, bool isOldestFirst)
+    private List<FailedRunCursor> ListFailed(FailedRunCursor first, bool isOldestFirst)
     {
-        var places = new List<FailedCursor>();
-        for (FailedCursor? place = first; place is { } from;)
+        var places = new List<FailedRunCursor>();
+        for (FailedRunCursor? place = first; place is { } from;)
         {
-            var page = new List<FailedCursor>();
+            var page = new List<FailedRunCursor>();
             place = engine.Runs.ListFailed(from, isOldestFirst, 2 * PageSize, PageSize, static (_, _) => true, page);
             places.AddRange(page);
         }
@@ -68,7 +68,7 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
         do
         {
             var count = places.Count;
-            last = engine.History.ListDead(queues, last, isOldestFirst, PageSize, places);
+            last = engine.History.ListDeadRuns(queues, last, isOldestFirst, PageSize, places);
             Require(places.Count <= count + PageSize, "A page is too long.");
         }
         while (last != 0);
@@ -91,20 +91,20 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
         {
             var end = EndOf(run.NumberInCluster);
             var isDeleted = end.State == RunState.None
-                || engine.History.NextDeleted(run.NumberInCluster - 1) == run.NumberInCluster;
+                || engine.History.FindNextDeletedOutcome(run.NumberInCluster - 1) == run.NumberInCluster;
             var isSo = isDeleted == run.IsDeleted && (isDeleted || end.State == run.State);
-            Require(end.Seq == run.Seq && isSo, $"{run} is number {run.NumberInCluster}, not {end}.");
-            Require(end.Queue == run.Queue.Number, $"{run} ended in queue {run.Queue.Number}, not {end.Queue}.");
+            Require(end.RunSeq == run.Seq && isSo, $"{run} is number {run.NumberInCluster}, not {end}.");
+            Require(end.QueueNumber == run.Queue.Number, $"{run} ended in queue {run.Queue.Number}, not {end.QueueNumber}.");
         }
     }
 
     private void CheckRunsOf(ModelSchedule schedule)
     {
         var listed = new List<long>();
-        for (var number = engine.Schedules.NewestOutcomeOf(schedule.Seq); number > 0;)
+        for (var number = engine.Schedules.GetNewestOutcomeNumber(schedule.Seq); number > 0;)
         {
-            listed.Add(EndOf(number).Seq);
-            var back = EndOf(number).PreviousDistance;
+            listed.Add(EndOf(number).RunSeq);
+            var back = EndOf(number).PreviousOutcomeDistance;
             number = back == 0 ? 0 : number - back;
         }
 
@@ -122,9 +122,9 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
 
     private OutcomeRef EndOf(long number)
     {
-        var page = OutcomePage.PageOf(number);
-        var ends = page < store.Pages.Count ? store.Pages[(int)page].Outcomes! : engine.History.NewestOutcomes();
-        return ends[number - OutcomePage.FirstOf(page)];
+        var page = OutcomePage.GetPageNumber(number);
+        var ends = page < store.Pages.Count ? store.Pages[(int)page].Outcomes! : engine.History.GetUnpagedOutcomes();
+        return ends[number - OutcomePage.GetFirstOutcomeNumber(page)];
     }
 
     private static void Require(bool condition, string otherwise)

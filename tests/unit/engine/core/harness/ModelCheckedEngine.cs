@@ -58,8 +58,8 @@ internal sealed class ModelCheckedEngine : IDisposable
             .Where(pair => pair.First is SubmitJobs or SubmitBlock)
             .Sum(pair => pair.Second.Items.Count(item => item.Code == ResultCode.Done));
         var facts = new EngineFacts(
-            Engine.Clock.NowMs, Engine.Clock.WheelTimeMs, Engine.Due.NextMs, FindState, Engine.History.HasDeadPayload,
-            Engine.Schedules.Find, Engine.Cluster.ListAudit);
+            Engine.Clock.NowMs, Engine.Clock.WheelTimeMs, Engine.DueRuns.NextDueMs, FindState, Engine.History.HasDeadPayload,
+            Engine.Schedules.Find, Engine.Cluster.ListAuditEvents);
         _check.Check(entry.Header, entry.Commands, results, Effects, facts);
         LookAtCut();
         if (_applied % EntriesPerForget == 0)
@@ -77,7 +77,7 @@ internal sealed class ModelCheckedEngine : IDisposable
     public Entry NextEntry(long clockMs, Command[] commands)
     {
         _term += commands.Any(command => command is NewTerm) ? 1 : 0;
-        var header = new EntryHeader(++_index, _term, clockMs, 1) { Rewinds = (byte)State.Rewinds };
+        var header = new EntryHeader(++_index, _term, clockMs, 1) { ClockRewindCount = (byte)State.Rewinds };
         return new Entry(header, commands);
     }
 

@@ -15,7 +15,7 @@ internal sealed class NearLimitEngine : IDisposable
     {
         _engine = new JobEngine(Store);
         Apply(ModelCheckedEngine.Genesis);
-        Apply(new OpenSession(new SessionId(1, 1), "default", ["q"], Limits.SessionTtlMsMax, "worker"));
+        Apply(new OpenSession(new SessionId(1, 1), "default", ["q"], Limits.MaxSessionTtlMs, "worker"));
     }
 
     public Effects Effects { get; } = new();
@@ -24,7 +24,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     public JobEngine Engine => _engine;
 
-    public long WheelTickets => Runs.Wheel.Count;
+    public long WheelTickets => Runs.TimingWheel.Count;
 
     public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(Part<ReadyRuns>("_ready"), "_subqueues").Count;
 
@@ -32,17 +32,17 @@ internal sealed class NearLimitEngine : IDisposable
 
     public long LiveJobs
     {
-        set => typeof(SeqBits).GetProperty(nameof(SeqBits.Count))!.SetValue(Runs.Live, value);
+        set => typeof(SeqBits).GetProperty(nameof(SeqBits.Count))!.SetValue(Runs.LiveSeqs, value);
     }
 
     public long OutcomesInQueue
     {
-        set => Queues[1].LastOutcome = value;
+        set => Queues[1].LastOutcomeNumber = value;
     }
 
     public long OutcomesInCluster
     {
-        set => Part<RunHistory>("_history").LastOutcome = value;
+        set => Part<RunHistory>("_history").LastOutcomeNumber = value;
     }
 
     public int Policies
@@ -61,7 +61,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     public uint LastSession
     {
-        set => Part<LeaseTable>("_leases").LastSession = value;
+        set => Part<LeaseTable>("_leases").LastSessionNumber = value;
     }
 
     /// <summary>Pads the queue list to the given count with references to the first queue.</summary>
@@ -69,7 +69,7 @@ internal sealed class NearLimitEngine : IDisposable
     {
         var queues = Hidden<List<QueueState>>(Queues, "_queues");
         queues.AddRange(Enumerable.Repeat(queues[0], count - queues.Count));
-        Hidden<PagedTable<QueueRow>>(Queues, "_rows").Restore(count, default);
+        Hidden<PagedTable<QueueRow>>(Queues, "_rows").RestoreRow(count, default);
     }
 
     /// <summary>
@@ -85,13 +85,13 @@ internal sealed class NearLimitEngine : IDisposable
 
     /// <summary>Sets the number of retained schedule changes.</summary>
     public void FillChanges(int count) =>
-        SetCount(Hidden<PagedTable<ChangeRow>>(Part<ChangeLog>("_changes"), "_rows"), count);
+        SetCount(Hidden<PagedTable<ChangeRow>>(Part<ScheduleChangeLog>("_changes"), "_rows"), count);
 
     /// <summary>Opens a batch, and sets its number of jobs.</summary>
     public void OpenBatch(string name, long members)
     {
-        var number = Apply(new OpenBatch("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) })).Number;
-        Part<BatchTable>("_batches").Index.Find(number)!.Members = members;
+        var number = Apply(new OpenBatch("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) })).ReturnValue;
+        Part<BatchTable>("_batches").Index.Find(number)!.JobCount = members;
     }
 
     /// <summary>Opens and closes empty batches. Returns false if one cannot be opened.</summary>
@@ -117,14 +117,14 @@ internal sealed class NearLimitEngine : IDisposable
     /// <summary>Simulates a hash collision between the keys of the first two keyed runs.</summary>
     public void MakeKeysCollide()
     {
-        Runs.OptionRows[1].Options.Key = Runs.OptionRows[0].Options.Key;
+        Runs.OptionRows[1].Options.FairnessKeyHash = Runs.OptionRows[0].Options.FairnessKeyHash;
     }
 
     public Result Apply(params Command[] commands)
     {
         var results = new Result[commands.Length];
         _engine.Apply(
-            new EntryHeader(_engine.LastIndex + 1, 1, ClockMs, 1) { Rewinds = (byte)_engine.Clock.Rewinds }, commands,
+            new EntryHeader(_engine.LastAppliedIndex + 1, 1, ClockMs, 1) { ClockRewindCount = (byte)_engine.Clock.RewindCount }, commands,
             results, Effects);
         return results[^1];
     }
@@ -132,13 +132,13 @@ internal sealed class NearLimitEngine : IDisposable
     public Result Submit(int count, NewJob job = default) =>
         Apply(new SubmitJobs("default", ["q"], [.. Enumerable.Repeat(job, count)]));
 
-    public long Grant(int count = int.MaxValue) => Apply(new GrantLeases(1, count, count, long.MaxValue)).Number;
+    public long Grant(int count = int.MaxValue) => Apply(new GrantLeases(1, count, count, long.MaxValue)).ReturnValue;
 
     /// <summary>Creates a schedule with the given number of overdue occurrences, and returns its state.</summary>
     public ScheduleView Occur(ScheduleOverlap overlap, int count, OccurrenceKind kind)
     {
         var spec = new ScheduleSpec { Name = "s"u8.ToArray(), Rules = new SchedulePolicy { Overlap = overlap } };
-        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].Seq;
+        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].RunSeq;
         var afterMs = ClockMs;
         ClockMs += count;
         var occurrences = Enumerable.Range(1, count).Select(i => new PlannedOccurrence(afterMs + i, afterMs + i, kind));
@@ -150,7 +150,7 @@ internal sealed class NearLimitEngine : IDisposable
     public ResultCode SkipDays(int count)
     {
         var spec = new ScheduleSpec { Name = "s"u8.ToArray() };
-        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].Seq;
+        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].RunSeq;
         var afterMs = ClockMs;
         ClockMs += count;
         var skipped = new SkippedOccurrences(afterMs + 1, ClockMs, count, IsAtLeast: false);
@@ -167,7 +167,7 @@ internal sealed class NearLimitEngine : IDisposable
     public bool IsLateAfter(long ms, long everyMs)
     {
         var spec = new ScheduleSpec { Name = "s"u8.ToArray() };
-        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].Seq;
+        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].RunSeq;
         PlannedOccurrence[] occurrences =
             [.. new[] { ClockMs + 1, ClockMs + 1 + everyMs }.Select(
                 static at => new PlannedOccurrence(at, at, default))];
@@ -185,7 +185,7 @@ internal sealed class NearLimitEngine : IDisposable
     public int CountPassed(int times)
     {
         var spec = new ScheduleSpec { Name = "s"u8.ToArray() };
-        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].Seq;
+        var seq = Apply(new PutSchedules("default", ["q"], [spec])).Items[0].RunSeq;
         for (var i = times; i > 0; i--)
         {
             var aheadMs = i * 3_600_000L;
@@ -194,10 +194,10 @@ internal sealed class NearLimitEngine : IDisposable
             Apply(new PlanOccurrences(
                 [new ScheduleStep(
                     seq, seq, _engine.Schedules.Find(seq)!.PlannedUntilMs, null, [late], IsLast: false)]));
-            Apply(new RewindTime(aheadMs, _engine.Clock.Rewinds));
+            Apply(new RewindTime(aheadMs, _engine.Clock.RewindCount));
         }
 
-        return _engine.Planning.ListUnplanned(1)[0].FiredRanges.Count;
+        return _engine.SchedulePlanning.ListUnplanned(1)[0].FiredRanges.Count;
     }
 
     public void Dispose()

@@ -96,7 +96,7 @@ internal static class RecordedLog
             using var restarted = new EngineHost(new InMemoryJobStore());
             for (var i = 0; i < list.Length; i++)
             {
-                var bytes = i == list.Length / 2 ? WithLevel(list[i].Bytes, FeatureLevels.Newest) : list[i].Bytes;
+                var bytes = i == list.Length / 2 ? WithLevel(list[i].Bytes, FeatureLevels.MaxSupported) : list[i].Bytes;
                 Apply(steady, i + 1, bytes);
                 Apply(restarted, i + 1, bytes);
                 Assert.Equal(DigestOf(steady), DigestOf(restarted));
@@ -105,11 +105,11 @@ internal static class RecordedLog
                     using var snapshot = new MemoryStream();
                     restarted.WriteSnapshot(snapshot);
                     snapshot.Position = 0;
-                    restarted.ReadSnapshot(snapshot);
+                    restarted.RestoreSnapshot(snapshot);
                 }
             }
 
-            Assert.Equal(FeatureLevels.Newest, steady.Read(static engine => engine.Level));
+            Assert.Equal(FeatureLevels.MaxSupported, steady.Read(static engine => engine.FeatureLevel));
             changed += DigestOf(steady) == list[^1].Digest ? 0 : 1;
         }
 
@@ -122,7 +122,7 @@ internal static class RecordedLog
         using var host = new EngineHost(new InMemoryJobStore());
         var list = Read(FeatureLevelTests.Newest).First();
         Apply(host, 1, list[0].Bytes);
-        Apply(host, 2, WithLevel(list[1].Bytes, FeatureLevels.Newest));
+        Apply(host, 2, WithLevel(list[1].Bytes, FeatureLevels.MaxSupported));
         using var output = File.Create(path);
         host.WriteSnapshot(output);
     }
@@ -153,7 +153,7 @@ internal static class RecordedLog
     private static byte[]? Encode(Entry entry)
     {
         var writer = new EntryWriter();
-        writer.Begin(entry.Header.Term, entry.Header.ClockMs, FeatureLevels.Newest, entry.Header.Rewinds);
+        writer.Begin(entry.Header.Term, entry.Header.ClockMs, FeatureLevels.MaxSupported, entry.Header.ClockRewindCount);
         return entry.Commands.All(command => writer.TryAdd(1, "anna", command)) ? writer.Finish().ToArray() : null;
     }
 }

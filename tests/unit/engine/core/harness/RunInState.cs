@@ -121,7 +121,7 @@ internal sealed class RunInState : IDisposable
     private ResultCode Ask(Command command) => Apply(command).Items[0].Code;
 
     private uint Open(ulong client = 7) => (uint)Apply(
-        new OpenSession(new SessionId(client, (ulong)_clockMs), "default", ["mail"], 15_000, "worker")).Number;
+        new OpenSession(new SessionId(client, (ulong)_clockMs), "default", ["mail"], 15_000, "worker")).ReturnValue;
 
     private void Submit(string state, string happening)
     {

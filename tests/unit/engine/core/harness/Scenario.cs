@@ -70,7 +70,7 @@ internal sealed class Scenario : IDisposable
         {
             Header = entry.Header with
             {
-                Rewinds = times.Length == 1 ? entry.Header.Rewinds : (byte)times[1],
+                ClockRewindCount = times.Length == 1 ? entry.Header.ClockRewindCount : (byte)times[1],
                 Callers = Array.ConvertAll(texts, ScenarioLanguage.CallerOf),
             },
         });

@@ -150,7 +150,7 @@ internal static class ScenarioLanguage
     {
         var (success, end) = (Utf8(settings.Text("on-success") ?? ""), Utf8(settings.Text("on-finish") ?? ""));
         var batch = new NewJob { Id = Utf8(name), Spec = new JobSpec { OnSuccess = success, OnDead = end } };
-        return new OpenBatch(Namespace, batch with { ContentHash = ContentHash.Of(batch, "") })
+        return new OpenBatch(Namespace, batch with { ContentHash = ContentHash.Compute(batch, "") })
         {
             Run = settings.Number("run", 0),
         };
@@ -172,12 +172,12 @@ internal static class ScenarioLanguage
             Id = id is null ? default(ReadOnlyMemory<byte>) : Id(id),
             DueMs = settings.Number("due", settings.Number("delay", 0)),
             DueIsDelay = settings.Text("delay") is not null || settings.Text("schedule") is not null,
-            Schedule = Utf8(settings.Text("schedule") ?? ""),
-            Follows = settings.Follows(),
-            Batch = Utf8(settings.Text("batch") ?? ""),
+            TriggeredScheduleName = Utf8(settings.Text("schedule") ?? ""),
+            SourceFollowUp = settings.Follows(),
+            BatchName = Utf8(settings.Text("batch") ?? ""),
             Spec = new JobSpec
             {
-                Priority = (byte)settings.Number("priority", Limits.PriorityDefault),
+                Priority = (byte)settings.Number("priority", Limits.DefaultPriority),
                 Policy = settings.Policy(),
                 Key = Utf8(settings.Text("key") ?? ""),
                 StartDeadlineMs = settings.Number("start-within", 0),
@@ -187,7 +187,7 @@ internal static class ScenarioLanguage
                 Body = new byte[settings.Number("bytes", 0)],
             },
         };
-        spec = spec with { ContentHash = ContentHash.Of(spec, queue) };
+        spec = spec with { ContentHash = ContentHash.Compute(spec, queue) };
         var jobs = Enumerable.Repeat(spec, (int)settings.Number("times", 1));
         return new SubmitJobs(settings.Text("namespace") ?? Namespace, [queue], [.. jobs]);
     }
@@ -204,7 +204,7 @@ internal static class ScenarioLanguage
             DueIsDelay = jobs[0].DueIsDelay,
             Spec = jobs[0].Spec,
             Hashes = jobs.SelectMany(static job => BitConverter.GetBytes(job.ContentHash)).ToArray(),
-            Lengths = new byte[jobs.Length * JobBlock.LengthBytes],
+            Lengths = new byte[jobs.Length * JobBlock.BytesPerLength],
             Bodies = default,
         });
     }
@@ -234,7 +234,7 @@ internal static class ScenarioLanguage
                 MovesOccurrences = settings.Text("moves") is not null,
             },
         };
-        spec = spec with { Job = spec.Job with { ContentHash = ContentHash.Of(in spec, queue) } };
+        spec = spec with { Job = spec.Job with { ContentHash = ContentHash.Compute(in spec, queue) } };
         return new PutSchedules(Namespace, [queue], [spec]);
     }
 
@@ -278,8 +278,8 @@ internal static class ScenarioLanguage
             Calendar = view.Spec.Rules.Calendar is not { } calendar ? null : new CalendarPlan(
                 settings.Number("calendar", engine.State.Namespaces[Namespace].Calendars[calendar].Revision))
             {
-                SkippedAs = ScheduleOutcome.SkippedMisfire,
-                Merged = settings.Text("merged")?.Split('/').Select(Settings.Parse).ToArray() is { } merged
+                SkippedOutcome = ScheduleOutcome.SkippedMisfire,
+                MergedOccurrences = settings.Text("merged")?.Split('/').Select(Settings.Parse).ToArray() is { } merged
                     ? [new SkippedOccurrences(merged[0], merged[1], (int)merged[2], IsAtLeast: false)]
                     : [],
             },
@@ -303,7 +303,7 @@ internal static class ScenarioLanguage
 
     private static OpenSession Open(string[] names, Settings settings) => new(
         new SessionId(1, (ulong)names[0].Length), settings.Text("namespace") ?? Namespace, names[1..],
-        Limits.SessionTtlMsDefault, names[0]);
+        Limits.DefaultSessionTtlMs, names[0]);
 
     // "ack-all 1 17 256": session 1 reports success for the 256 runs of the block with first token 17.
     private static AckRuns AckAll(string[] names)
@@ -334,7 +334,7 @@ internal static class ScenarioLanguage
 
     // "block/2" stands for the ID of the job at position 2 of the block.
     private static byte[] Id(string text) => text.Split('/') is ["block", var position]
-        ? JobIds.TextOf(BlockIdHigh, BlockIdLow + (ulong)Settings.Parse(position))
+        ? JobIds.FormatUuid(BlockIdHigh, BlockIdLow + (ulong)Settings.Parse(position))
         : Utf8(text);
 
     // "3@7" is run 3 with token 7.

@@ -14,19 +14,19 @@ internal static class ScenarioResults
             Write(text, Lines(commands[i], results[i]));
         }
 
-        Write(text, effects.Granted.SelectMany(Lines));
-        Write(text, effects.Notices.Select(notice =>
-            $"tell session {notice.Session}: run {notice.Seq} with token {notice.Token} is {Word(notice.Kind)}"));
-        Write(text, effects.Closed.Select(session => $"session {session} is closed"));
-        Write(text, effects.Recalled.Select(queue => $"leases of queue {queue} are wanted back"));
-        Write(text, effects.FollowUps.Select(Line));
+        Write(text, effects.GrantedLeases.SelectMany(Lines));
+        Write(text, effects.LeaseNotices.Select(notice =>
+            $"tell session {notice.SessionNumber}: run {notice.RunSeq} with token {notice.Token} is {Word(notice.Kind)}"));
+        Write(text, effects.ClosedSessions.Select(session => $"session {session} is closed"));
+        Write(text, effects.PausedQueues.Select(queue => $"leases of queue {queue} are wanted back"));
+        Write(text, effects.FollowUpsToSubmit.Select(Line));
         return text.ToString();
     }
 
     /// <summary>The output of <c>look</c>: the time and all runs.</summary>
     public static string OfLook(ModelCheckedEngine engine)
     {
-        var nextMs = engine.Engine.Due.NextMs;
+        var nextMs = engine.Engine.DueRuns.NextDueMs;
         var next = nextMs == long.MaxValue ? "never" : $"{nextMs}";
         var text = new StringBuilder();
         Write(text, [$"clock {engine.Engine.Clock.NowMs}, wheel {engine.Engine.Clock.WheelTimeMs}, next {next}"]);
@@ -42,21 +42,21 @@ internal static class ScenarioResults
     {
         var view = engine.Engine.Schedules.Find(engine.State.Schedules[("default", name)].Seq)!;
         var text = new StringBuilder();
-        var armed = view.Armed.Count == 0 ? "nothing" : string.Join(" and ", view.Armed.Select(next => next.DueMs));
+        var armed = view.UpcomingOccurrences.Count == 0 ? "nothing" : string.Join(" and ", view.UpcomingOccurrences.Select(next => next.DueMs));
         var late = view.LateSinceMs is { } sinceMs ? $", late since {sinceMs}" : "";
         Write(text, [
-            $"known to {view.PlannedUntilMs}, next {armed}, {view.Runs.Count} running, {view.Waiting} waiting{late}"]);
-        Write(text, engine.Engine.Planning.ListUnplanned(int.MaxValue)
-            .Where(needed => needed.Schedule == view.Seq && view.HasFixedDelay)
-            .Select(static needed => $"needs a plan; the last run finished at {needed.FinishedMs}"));
-        Write(text, engine.Engine.Planning.ListUnplanned(int.MaxValue)
-            .Where(needed => needed.Schedule == view.Seq)
+            $"known to {view.PlannedUntilMs}, next {armed}, {view.LiveRunSeqs.Count} running, {view.WaitingOccurrenceCount} waiting{late}"]);
+        Write(text, engine.Engine.SchedulePlanning.ListUnplanned(int.MaxValue)
+            .Where(needed => needed.ScheduleSeq == view.Seq && view.HasFixedDelay)
+            .Select(static needed => $"needs a plan; the last run finished at {needed.LastRunFinishedAtMs}"));
+        Write(text, engine.Engine.SchedulePlanning.ListUnplanned(int.MaxValue)
+            .Where(needed => needed.ScheduleSeq == view.Seq)
             .SelectMany(static needed => needed.FiredRanges)
             .Select(static range => $"passes over {range.FromMs} to {range.ToMs}"));
         Write(text, view.RecentRuns.Reverse().Select(line =>
-            $"{(line.Count == 1 ? $"{line.FirstMs}" : $"{line.FirstMs} to {line.LastMs}, {line.Count} occurrences")}: "
-            + $"{Word(line.Outcome)}{(line.Run == 0 ? "" : $" as run {line.Run}")}"
-            + $"{(line.State == RunState.None ? "" : $", {Word(line.State)} after {line.RunMs} ms")}"));
+            $"{(line.Count == 1 ? $"{line.FirstFireTimeMs}" : $"{line.FirstFireTimeMs} to {line.LastFireTimeMs}, {line.Count} occurrences")}: "
+            + $"{Word(line.Outcome)}{(line.RunSeq == 0 ? "" : $" as run {line.RunSeq}")}"
+            + $"{(line.FinalRunState == RunState.None ? "" : $", {Word(line.FinalRunState)} after {line.RunDurationMs} ms")}"));
         return text.ToString();
     }
 
@@ -64,14 +64,14 @@ internal static class ScenarioResults
     public static string OfChanges(ModelCheckedEngine engine, string name)
     {
         var text = new StringBuilder();
-        foreach (var seq in engine.Engine.Schedules.ChangesOf(1, Encoding.UTF8.GetBytes(name)))
+        foreach (var seq in engine.Engine.Schedules.ListChangeSeqs(1, Encoding.UTF8.GetBytes(name)))
         {
             var record = engine.RecordOf(seq);
-            var change = record.Change!;
-            var author = change.By.Name.Length == 0 ? "itself" : change.By.Name;
+            var change = record.RecordedChange!;
+            var author = change.Author.Name.Length == 0 ? "itself" : change.Author.Name;
             Write(text, [
                 $"{seq} at {record.SubmittedMs}: {Word(change.Kind)} by {author}, "
-                + $"{(change.Before == 0 ? "new" : $"was {change.Before}")}{(change.WasPaused ? ", paused" : "")}"]);
+                + $"{(change.PreviousRevision == 0 ? "new" : $"was {change.PreviousRevision}")}{(change.WasPaused ? ", paused" : "")}"]);
         }
 
         return text.Length == 0 ? "  none\n" : text.ToString();
@@ -81,35 +81,35 @@ internal static class ScenarioResults
     public static string OfAudit(JobEngine engine)
     {
         var text = new StringBuilder();
-        Write(text, engine.Cluster.ListAudit("", long.MaxValue, int.MaxValue).Select(static row =>
-            $"{row.AtMs} {row.Caller}: {Word(row.Action)} {row.Namespace} {string.Join(", ", row.Names)}"
-            + (row.Jobs > 0 ? $" ({row.Jobs} jobs)" : "")
-            + $"{Settings(", was", row.Before)}{Settings(", now", row.After)}"));
+        Write(text, engine.Cluster.ListAuditEvents("", long.MaxValue, int.MaxValue).Select(static row =>
+            $"{row.OccurredAtMs} {row.Caller}: {Word(row.Action)} {row.Namespace} {string.Join(", ", row.ObjectNames)}"
+            + (row.ChangedJobCount > 0 ? $" ({row.ChangedJobCount} jobs)" : "")
+            + $"{Settings(", was", row.OldSettings)}{Settings(", now", row.NewSettings)}"));
         return text.ToString();
     }
 
     /// <summary>The output of <c>batch</c>: its stage, and its jobs by outcome.</summary>
     public static string OfBatch(JobEngine engine, string name) => engine.Batches.Find(1, name) is not { } batch
         ? "  none\n"
-        : $"  {Word(batch.Stage)}{(batch.HasFailed ? ", failed" : "")}: {batch.Members} jobs" + string.Concat(
-            batch.Ended.Select(static (count, state) => count == 0 ? "" : $", {count} {Word((RunState)state)}")) + "\n";
+        : $"  {Word(batch.Stage)}{(batch.HasFailed ? ", failed" : "")}: {batch.JobCount} jobs" + string.Concat(
+            batch.FinishedCountsByState.Select(static (count, state) => count == 0 ? "" : $", {count} {Word((RunState)state)}")) + "\n";
 
     /// <summary>The output of <c>bulk</c>: the state of a bulk operation, and its changed and rejected jobs.</summary>
     public static string OfBulkOperation(JobEngine engine, string id) =>
-        engine.BulkOperations.Retained.SingleOrDefault(bulk => bulk.Command.Id == id) is not { } found
+        engine.BulkOperations.RetainedOperations.SingleOrDefault(bulk => bulk.StartCommand.Id == id) is not { } found
             ? "  none\n"
-            : $"  {Word(found.State)}: {found.Changed} changed"
+            : $"  {Word(found.State)}: {found.ChangedJobCount} changed"
                 + $"{string.Concat(found.Rejections.Select(static each => $", {each.Count} {Word(each.Code)}"))}\n";
 
     /// <summary>The output of <c>owed</c>: the follow-ups that a leader must submit.</summary>
     public static string OfOwed(JobEngine engine)
     {
         var text = new StringBuilder();
-        Write(text, engine.History.ListFollowUps(100).Select(Line));
+        Write(text, engine.History.ListPendingFollowUps(100).Select(Line));
         return text.Length == 0 ? "  none\n" : text.ToString();
     }
 
-    private static string Line(FollowUp owed) => $"owed: {Word(owed.Kind)} of run {owed.Seq}, end {owed.Number}";
+    private static string Line(FollowUp owed) => $"owed: {Word(owed.Kind)} of run {owed.ParentSeq}, end {owed.OutcomeNumber}";
 
     private static string Settings(string word, AuditSetting[] settings) => settings.Length == 0
         ? ""
@@ -124,22 +124,22 @@ internal static class ScenarioResults
 
         var number = command switch
         {
-            StepTime or RewindTime => $", clock at {result.Number}",
-            AdvanceTime => $", wheel at {result.Number}",
-            OpenSession => $", session {result.Number}",
-            GrantLeases => $", {result.Number} granted",
-            ClaimScheduleSet => result.Number == 1 ? ", it decides" : ", it does not decide",
-            CreateToken => $", token {result.Number}",
-            RevokeTokens => $", {result.Number} revoked",
-            ExpireSession when result.Code == ResultCode.Partial => $", {result.Number} still held",
+            StepTime or RewindTime => $", clock at {result.ReturnValue}",
+            AdvanceTime => $", wheel at {result.ReturnValue}",
+            OpenSession => $", session {result.ReturnValue}",
+            GrantLeases => $", {result.ReturnValue} granted",
+            ClaimScheduleSet => result.ReturnValue == 1 ? ", it decides" : ", it does not decide",
+            CreateToken => $", token {result.ReturnValue}",
+            RevokeTokens => $", {result.ReturnValue} revoked",
+            ExpireSession when result.Code == ResultCode.Partial => $", {result.ReturnValue} still held",
             _ => "",
         };
-        return [$"{Word(result.Code)}{number}", .. Folded(result.Rejected)];
+        return [$"{Word(result.Code)}{number}", .. Folded(result.RejectedAcks)];
     }
 
     // Merges equal results of adjacent runs: "done, runs 1-1000 ready".
     private static IEnumerable<string> Folded(IEnumerable<ItemResult> answers) =>
-        Fold(answers.ToList(), result => result.Seq, result => result with { Seq = 0, Token = default }, Line);
+        Fold(answers.ToList(), result => result.RunSeq, result => result with { RunSeq = 0, Token = default }, Line);
 
     private static IEnumerable<string> Lines(LeaseBlock block) =>
         Fold(block.Runs, run => run.Seq, run => run with { Seq = 0 }, (first, last) =>
@@ -148,7 +148,7 @@ internal static class ScenarioResults
             var count = (int)(last.Seq - first.Seq);
             var token = block.FirstToken.Value + at;
             return $"session {block.Session} gets {Span("run", first.Seq, last.Seq)}: "
-                + $"{Span("token", token, token + count)}, attempt {first.Attempt}, ready since {first.ReadyMs}";
+                + $"{Span("token", token, token + count)}, attempt {first.Attempt}, ready since {first.ReadyAtMs}";
         });
 
     private static IEnumerable<string> Fold<T>(
@@ -173,7 +173,7 @@ internal static class ScenarioResults
     {
         var state = first.State == RunState.None ? "" : $" {Word(first.State)}";
         var isCancelling = first.IsCancelling ? ", cancelling" : "";
-        var run = first.Seq == 0 ? "" : $", {Span("run", first.Seq, last.Seq)}{state}{isCancelling}";
+        var run = first.RunSeq == 0 ? "" : $", {Span("run", first.RunSeq, last.RunSeq)}{state}{isCancelling}";
         return $"{Word(first.Code)}{run}";
     }
 

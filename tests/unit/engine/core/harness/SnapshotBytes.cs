@@ -30,8 +30,8 @@ internal sealed class SnapshotBytes
             foreach (var section in EngineSnapshot.Sections)
             {
                 var output = new ArrayBufferWriter<byte>();
-                cut.Write(section, output);
-                Assert.Equal(cut.LengthOf(section), output.WrittenCount);
+                cut.WriteSection(section, output);
+                Assert.Equal(cut.GetSectionLength(section), output.WrittenCount);
                 snapshot._sections.Add((section, output.WrittenSpan.ToArray()));
             }
 
@@ -46,14 +46,14 @@ internal sealed class SnapshotBytes
         {
             foreach (var (section, content) in _sections)
             {
-                check.ReadSection(section, Blocks.Of(content), verifyOnly: true);
+                check.ReadSnapshotSection(section, Blocks.Of(content), verifyOnly: true);
             }
         }
 
         var engine = new JobEngine(store);
         foreach (var (section, content) in _sections)
         {
-            engine.ReadSection(section, Blocks.Of(content));
+            engine.ReadSnapshotSection(section, Blocks.Of(content));
         }
 
         return engine;

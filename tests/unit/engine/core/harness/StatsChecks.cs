@@ -19,7 +19,7 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
 
         foreach (var space in state.Namespaces.Values)
         {
-            Assert.True(engine.Namespaces.TryGet(space.Name, out var number));
+            Assert.True(engine.Namespaces.TryGetNumber(space.Name, out var number));
             Check(PeriodOwner.Namespace, number, space.Work);
         }
     }
@@ -38,21 +38,21 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
 
     private void CheckTotals(PeriodOwner kind, uint owner, ModelWork done)
     {
-        var view = engine.Queues.StatsOf(kind, owner);
+        var view = engine.Queues.GetStats(kind, owner);
         var work = done.Between(0, long.MaxValue).ToList();
-        AssertSame(work, view.Total);
+        AssertSame(work, view.AllTime);
         Assert.Equal(
-            work.LastOrDefault(static each => each.What == ModelWork.Succeeded).AtMs, view.SucceededMs);
+            work.LastOrDefault(static each => each.What == ModelWork.Succeeded).AtMs, view.LastSucceededMs);
     }
 
     private void CheckPeriods(PeriodOwner kind, uint owner, ModelWork done)
     {
-        var open = engine.Queues.OpenPeriodsOf(kind, owner).ToDictionary(static period => period.Key);
+        var open = engine.Queues.GetOpenStatsPeriods(kind, owner).ToDictionary(static period => period.Key);
         var times = done.Between(0, long.MaxValue).Select(static each => each.AtMs).ToList();
         foreach (var hour in times.Select(static atMs => atMs / HourMs).Distinct())
         {
             var period = Find(PeriodLength.Hour, hour);
-            AssertSame(done.Between(hour * HourMs, (hour + 1) * HourMs), period.Sum);
+            AssertSame(done.Between(hour * HourMs, (hour + 1) * HourMs), period.Totals);
             for (var i = 0; i < 4; i++)
             {
                 var fromMs = (hour * HourMs) + (i * HourMs / 4);
@@ -62,18 +62,18 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
 
         foreach (var day in times.Select(static atMs => atMs / DayMs).Distinct())
         {
-            AssertSame(done.Between(day * DayMs, (day + 1) * DayMs), Find(PeriodLength.Day, day).Sum);
+            AssertSame(done.Between(day * DayMs, (day + 1) * DayMs), Find(PeriodLength.Day, day).Totals);
         }
 
         var lastHour = engine.Clock.NowMs / HourMs;
         AssertSame(
             done.Between((lastHour - 1) * HourMs, long.MaxValue),
-            engine.Queues.StatsOf(kind, owner).Recent);
+            engine.Queues.GetStats(kind, owner).LastTwoHours);
 
         PeriodStats Find(PeriodLength length, long period)
         {
             var key = new PeriodKey(kind, owner, length, (int)period);
-            return PeriodStats.Read((open.TryGetValue(key, out var now) ? now : store.Periods[key]).Data.Span);
+            return PeriodStats.Decode((open.TryGetValue(key, out var now) ? now : store.Periods[key]).SerializedStats.Span);
         }
     }
 
@@ -88,13 +88,13 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
     private static void AssertSame(
         List<(string What, long AtMs, long Value)> work, string what, int unitsPerMs, Histogram histogram)
     {
-        long[] bounds = [-1, .. Histogram.BoundsMs, long.MaxValue];
+        long[] bounds = [-1, .. Histogram.BucketBoundsMs, long.MaxValue];
         var values = work.Where(each => each.What == what).Select(static each => each.Value).ToList();
         Assert.Equal(values.Sum(), histogram.Sum);
         Assert.Equal(
             bounds.Skip(1).Zip(bounds, (to, from) => values.LongCount(
                 value => value / unitsPerMs > from && value / unitsPerMs <= to)),
-            histogram.Counts.ToArray());
+            histogram.BucketCounts.ToArray());
     }
 
     private static WorkCounts CountsOf(IEnumerable<(string What, long AtMs, long Value)> work)
@@ -102,9 +102,9 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
         var counts = work.CountBy(static each => each.What).ToDictionary();
         return new WorkCounts
         {
-            Started = counts.GetValueOrDefault(ModelWork.Started),
+            StartedAttempts = counts.GetValueOrDefault(ModelWork.Started),
             Succeeded = counts.GetValueOrDefault(ModelWork.Succeeded),
-            Failed = counts.GetValueOrDefault(ModelWork.Failed),
+            FailedAttempts = counts.GetValueOrDefault(ModelWork.Failed),
             Dead = counts.GetValueOrDefault(ModelWork.Dead),
             Expired = counts.GetValueOrDefault(ModelWork.Expired),
         };

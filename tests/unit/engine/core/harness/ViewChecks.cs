@@ -42,13 +42,13 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         {
             var view = engine.Batches.Find(batch.Number);
             var (members, dead) = (new List<long>(), new List<long>());
-            engine.Batches.ListJobs(batch.Number, 0, isDead: false, int.MaxValue, members);
-            engine.Batches.ListJobs(batch.Number, 0, isDead: true, int.MaxValue, dead);
+            engine.Batches.ListJobs(batch.Number, 0, deadOnly: false, int.MaxValue, members);
+            engine.Batches.ListJobs(batch.Number, 0, deadOnly: true, int.MaxValue, dead);
             var runs = batch.Members.OrderBy(static run => run.Seq).ToArray();
             var isAsKnown = view is not null
-                && (view.HasFailed, view.IsAccepted) == (batch.HasFailed, batch.IsAccepted)
-                && view.Rejected == batch.Rejected
-                && view.Live == runs.Count(static run => run.IsLive) + batch.AwaitsFollowUpOf.Count
+                && (view.HasFailed, view.IsFailureAccepted) == (batch.HasFailed, batch.IsAccepted)
+                && view.RejectedFollowUpCount == batch.Rejected
+                && view.LiveJobCount == runs.Count(static run => run.IsLive) + batch.AwaitsFollowUpOf.Count
                 && (view.Stage is BatchStage.Done or BatchStage.Cancelled) == batch.IsOver
                 && members.SequenceEqual(runs.Select(static run => run.Seq))
                 && dead.SequenceEqual(runs.Where(static run => run.KeepsPayload).Select(static run => run.Seq));
@@ -62,7 +62,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             alerting.Select(static batch => batch.Number).Order().SequenceEqual(
                 engine.Batches.ListOpenOrFailed().Select(static batch => batch.Number).Order()),
             "The engine lists other open or failed batches.");
-        var listed = state.Namespaces.Keys.Sum(name => engine.Namespaces.TryGet(name, out var space)
+        var listed = state.Namespaces.Keys.Sum(name => engine.Namespaces.TryGetNumber(name, out var space)
             ? engine.Batches.List(space, long.MaxValue, int.MaxValue).Count
             : 0);
         Require(listed == state.Batches.Count, $"The engine lists {listed} of {state.Batches.Count} batches.");
@@ -74,7 +74,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
     {
         var (late, successes) = (new List<OverdueSchedule>(), new List<LastSuccess>());
         engine.Schedules.ListLate(0, int.MaxValue, late);
-        engine.Schedules.ListSuccesses(0, int.MaxValue, successes);
+        engine.Schedules.ListLastSuccesses(0, int.MaxValue, successes);
         var count = state.Schedules.Values.Count(static schedule => !schedule.IsBackfill);
         Require(successes.Count == count, $"The engine lists {successes.Count} schedules, and there are {count}.");
         count = state.Schedules.Values.Count(schedule => schedule.LateSinceMs(state.ClockMs) is not null);
@@ -89,9 +89,9 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             || !state.Exists(run), $"The payload of {run} has gone.");
         var isOwing = state.Owed.Keys.Any(owed => owed.Seq == run.Seq);
         var hasBatch = ModelState.BatchOpenedBy(run) is not null;
-        Require(engine.History.NeedsJob(run.Seq)
+        Require(engine.History.MustKeepJobRecord(run.Seq)
             == (run.IsLive || engine.History.HasDeadPayload(run.Seq) || isOwing || hasBatch), $"Is {run} needed?");
-        Require(engine.Batches.NameOf(run.Seq) == (run.Batch?.Name ?? ""), $"{run} is in another batch.");
+        Require(engine.Batches.GetBatchNameOfRun(run.Seq) == (run.Batch?.Name ?? ""), $"{run} is in another batch.");
         var view = engine.Runs.Find(run.Seq);
         if (view is not { } live)
         {
@@ -101,15 +101,15 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
 
         Require(run.IsSeenAs(live.State), $"The engine shows {live}, but it is {run}.");
         var isAsKnown = live.Attempts == run.Attempts
-            && live.Token == run.Token
-            && live.LeasedMs == run.LeasedMs
+            && live.LeaseToken == run.Token
+            && live.LeasedAtMs == run.LeasedMs
             && live.IsCancelling == run.IsCancelling
-            && live.Session == run.Holder
-            && live.LastAttempt == run.History.LastOrDefault().Token
-            && live.Queue == (run.Queue.Number ?? live.Queue)
+            && live.SessionNumber == run.Holder
+            && live.LastAttemptToken == run.History.LastOrDefault().Token
+            && live.QueueNumber == (run.Queue.Number ?? live.QueueNumber)
             && (run.State != RunState.Scheduled
-                || (live.WaitReason > 0
-                    ? state.Keys.AwaitedBy(run)?.Seq == live.WaitReason
+                || (live.BlockedByRunSeq > 0
+                    ? state.Keys.AwaitedBy(run)?.Seq == live.BlockedByRunSeq
                     : live.DueMs == run.WaitsUntilMs));
         Require(isAsKnown, $"The engine shows {live}, but it is {run}.");
     }
@@ -118,23 +118,23 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
     /// <param name="forgotten">Dead runs whose records have expired, which the engine no longer counts.</param>
     private void CheckQueue(ModelQueue queue, ILookup<(ModelQueue, RunState), ModelRun> forgotten)
     {
-        var isFound = engine.Namespaces.TryGet(queue.Namespace, out var space);
+        var isFound = engine.Namespaces.TryGetNumber(queue.Namespace, out var space);
         Require(isFound, $"The engine has no namespace {queue.Namespace}.");
-        isFound = engine.Queues.TryGet(space, queue.Name, out var number);
+        isFound = engine.Queues.TryGetNumber(space, queue.Name, out var number);
         Require(isFound && number == (queue.Number ?? number), $"{queue} is {number}, but was {queue.Number}.");
-        var view = engine.Queues.Get(number);
-        var isAsCounted = view.Scheduled + view.Ready == queue.Count(RunState.Scheduled) + queue.Count(RunState.Ready)
-            && view.Ready >= queue.Count(RunState.Ready)
-            && view.Leased == queue.Count(RunState.Leased)
-            && view.Succeeded == queue.Count(RunState.Succeeded)
-            && view.Dead == queue.Count(RunState.Dead) - forgotten[(queue, RunState.Dead)].Count()
-            && view.Cancelled == queue.Count(RunState.Cancelled)
-            && view.Expired == queue.Count(RunState.Expired)
-            && view.Unknown == queue.Count(RunState.Unknown) - forgotten[(queue, RunState.Unknown)].Count()
+        var view = engine.Queues.GetView(number);
+        var isAsCounted = view.ScheduledCount + view.ReadyCount == queue.Count(RunState.Scheduled) + queue.Count(RunState.Ready)
+            && view.ReadyCount >= queue.Count(RunState.Ready)
+            && view.LeasedCount == queue.Count(RunState.Leased)
+            && view.SucceededCount == queue.Count(RunState.Succeeded)
+            && view.DeadCount == queue.Count(RunState.Dead) - forgotten[(queue, RunState.Dead)].Count()
+            && view.CancelledCount == queue.Count(RunState.Cancelled)
+            && view.ExpiredCount == queue.Count(RunState.Expired)
+            && view.UnknownCount == queue.Count(RunState.Unknown) - forgotten[(queue, RunState.Unknown)].Count()
             && view.ConsecutiveFailures == queue.ConsecutiveFailures
-            && (view.LastFailed > 0) == (queue.ConsecutiveFailures > 0)
-            && view.Note == queue.Note;
-        Require(view.BlockedKeys == queue.Order.Blocking.Count(), $"{queue} has other blocked keys than {view}.");
+            && (view.LastFailedRunSeq > 0) == (queue.ConsecutiveFailures > 0)
+            && view.PauseNote == queue.Note;
+        Require(view.BlockedKeyCount == queue.Order.Blocking.Count(), $"{queue} has other blocked keys than {view}.");
         Require(isAsCounted, $"{queue} is counted as {view}.");
     }
 
@@ -146,53 +146,53 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && view.PlannedUntilMs == schedule.PlannedUntilMs
             && view.IsPaused == schedule.IsPaused
             && view.IsPausedBySet == schedule.IsPausedBySet
-            && view.Note == schedule.Note
+            && view.PauseNote == schedule.Note
             && view.IsExhausted == schedule.IsExhausted
-            && view.Waiting == schedule.Waiting.Count
+            && view.WaitingOccurrenceCount == schedule.Waiting.Count
             && view.RunsLeft == schedule.RunsLeft
-            && (view.SucceededMs, view.FailedMs) == (schedule.SucceededMs, schedule.FailedMs)
-            && view.FinishedMs == schedule.FinishedMs
+            && (view.LastSucceededAtMs, view.LastFailedAtMs) == (schedule.SucceededMs, schedule.FailedMs)
+            && view.LastFinishedAtMs == schedule.FinishedMs
             && view.TypicalRunMs == schedule.TypicalRunMs
             && view.LateSinceMs == schedule.LateSinceMs(state.ClockMs)
-            && view.Runs.SequenceEqual(schedule.Running.Keys)
-            && view.Armed.Select(static armed => (armed.FireTimeMs, armed.DueMs))
+            && view.LiveRunSeqs.SequenceEqual(schedule.Running.Keys)
+            && view.UpcomingOccurrences.Select(static armed => (armed.FireTimeMs, armed.DueMs))
                 .SequenceEqual(schedule.Armed.Select(static armed => (armed.FireTimeMs, armed.DueMs)));
         Require(isAsKnown, $"The engine shows {view}, but it is {schedule}.");
         var recent = Enumerable.Reverse(schedule.History).Take(20).ToList();
         Require(
             view.RecentRuns.SequenceEqual(recent),
             $"{schedule}: [{string.Join(" ", view.RecentRuns)}] was written down, not [{string.Join(" ", recent)}].");
-        var needed = engine.Planning.ListUnplanned(int.MaxValue)
-            .Where(needed => needed.Schedule == schedule.Seq).ToList();
+        var needed = engine.SchedulePlanning.ListUnplanned(int.MaxValue)
+            .Where(needed => needed.ScheduleSeq == schedule.Seq).ToList();
         Require(needed.Count == (schedule.NeedsOccurrences ? 1 : 0), $"Is {schedule} on the list?");
-        Require(needed.All(one => one.MovedAfterMs == schedule.MovedAfterMs), $"{schedule} has another start.");
+        Require(needed.All(one => one.MovedOccurrenceCutoffMs == schedule.MovedAfterMs), $"{schedule} has another start.");
         Require(
-            needed.All(one => (one.SplitMs, one.IsFirstDefinition) == (schedule.SplitMs, schedule.IsFirstDefinition)),
+            needed.All(one => (one.MergeBoundaryMs, one.IsFirstDefinition) == (schedule.SplitMs, schedule.IsFirstDefinition)),
             $"{schedule} would be settled differently.");
-        Require(needed.All(one => one.MissedDueMs == schedule.MissedDueMs), $"{schedule} has lost its pace.");
+        Require(needed.All(one => one.LastCatchUpDueMs == schedule.MissedDueMs), $"{schedule} has lost its pace.");
         Require(
             needed.All(one => one.FiredRanges.Select(static range => (range.FromMs, range.ToMs))
                 .SequenceEqual(schedule.Passed.Where(range => range.ToMs > schedule.PlannedUntilMs))),
             $"{schedule} passes over [{string.Join(" ", needed.SelectMany(static one => one.FiredRanges))}].");
-        Require(engine.History.NeedsJob(schedule.Revision), $"{schedule} needs its record.");
+        Require(engine.History.MustKeepJobRecord(schedule.Revision), $"{schedule} needs its record.");
     }
 
     private void CheckChanges((string Namespace, string Name) name)
     {
-        engine.Namespaces.TryGet(name.Namespace, out var space);
-        var seen = engine.Schedules.ChangesOf(space, System.Text.Encoding.UTF8.GetBytes(name.Name));
+        engine.Namespaces.TryGetNumber(name.Namespace, out var space);
+        var seen = engine.Schedules.ListChangeSeqs(space, System.Text.Encoding.UTF8.GetBytes(name.Name));
         var known = state.Changes.Of(name, state.Schedules.GetValueOrDefault(name)).ToList();
         Require(
             seen.SequenceEqual(known),
             $"The changes of {name.Name} are [{string.Join(" ", seen)}], not [{string.Join(" ", known)}].");
-        Require(seen.All(engine.History.NeedsJob), $"A change of {name.Name} has lost its record.");
+        Require(seen.All(engine.History.MustKeepJobRecord), $"A change of {name.Name} has lost its record.");
     }
 
     // Every leased run belongs to exactly one session, with its current fencing token.
     private void CheckLeases()
     {
         var held = new List<LeaseView>();
-        foreach (var session in engine.Sessions.Open)
+        foreach (var session in engine.Sessions.OpenSessionNumbers)
         {
             engine.Sessions.ListLeases(session, held);
         }
@@ -215,7 +215,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         var armed = state.Schedules.Values.SelectMany(static schedule => schedule.Armed).ToList();
         foreach (var minute in state.Runs.Values.GroupBy(static run => run.WaitsUntilMs / MinuteMs))
         {
-            engine.Due.CountByMinute(minute.Key * MinuteMs, seen);
+            engine.DueRuns.CountByMinute(minute.Key * MinuteMs, seen);
             seen[0] -= armed.Count(occurrence => occurrence.DueMs / MinuteMs == minute.Key);
             var most = minute.Count(static run => run.State == RunState.Scheduled);
             var least = most - minute.Count(static run => run.MayBeReady);

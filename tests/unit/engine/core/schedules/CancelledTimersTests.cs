@@ -19,12 +19,12 @@ public sealed class CancelledTimersTests
             cluster.ClockMs += 1_000;
             cluster.Submit(JobsTogether, new NewJob { DueMs = cluster.ClockMs + (3 * DayMs) });
             var last = (long)(round + 1) * JobsTogether;
-            var jobs = Enumerable.Range(0, JobsTogether).Select(i => new JobRef(JobIds.TextFromSeq(last - i)));
+            var jobs = Enumerable.Range(0, JobsTogether).Select(i => new JobRef(JobIds.FormatFromSeq(last - i)));
             cluster.Apply(new CancelJobs("default", [.. jobs], Force: false));
             cluster.Apply(new AdvanceTime(cluster.ClockMs));
         }
 
         Assert.Equal(0, cluster.Engine.Runs.LiveCount);
-        Assert.InRange(cluster.Engine.Memory.TicketBytes, 0, 2 << 20);
+        Assert.InRange(cluster.Engine.Memory.TicketBytesInUse, 0, 2 << 20);
     }
 }

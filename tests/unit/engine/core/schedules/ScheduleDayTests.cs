@@ -17,9 +17,9 @@ public sealed class ScheduleDayTests
     [InlineData(int.MaxValue, int.MaxValue)]
     public void A_run_time_is_kept_with_three_digits(int runMs, int keptMs)
     {
-        var day = new ScheduleDay(7, DayOutcome.Dead, 3, 0).With(DayOutcome.Succeeded, 5_000, runMs);
+        var day = new ScheduleDay(7, DayOutcome.Dead, 3, 0).WithOccurrence(DayOutcome.Succeeded, 5_000, runMs);
 
-        Assert.Equal(new ScheduleDay(7, DayOutcome.Dead, 4_095, keptMs), ScheduleDay.Of(7, day.ToBits()));
+        Assert.Equal(new ScheduleDay(7, DayOutcome.Dead, 4_095, keptMs), ScheduleDay.FromBits(7, day.ToBits()));
     }
 
     [Fact]
@@ -27,11 +27,11 @@ public sealed class ScheduleDayTests
     {
         var day = new ScheduleDay(61, DayOutcome.Dead, 3, 840_192);
 
-        var bytes = ScheduleDay.Write([0, day.ToBits()]);
+        var bytes = ScheduleDay.EncodeDays([0, day.ToBits()]);
 
         Assert.Equal("00000000" + "3900694E", Convert.ToHexString(bytes));
         var key = new PeriodKey(PeriodOwner.Schedule, 1, PeriodLength.Month, 2);
-        Assert.Equal([day], ScheduleDay.ReadAll(new PeriodRecord(key, 1, bytes)));
+        Assert.Equal([day], ScheduleDay.DecodeRecord(new PeriodRecord(key, 1, bytes)));
     }
 
     [Fact]
@@ -40,10 +40,10 @@ public sealed class ScheduleDayTests
         const int Today = 20_000;
         var days = default(ScheduleDays);
 
-        Assert.Equal(0, days.ClosedBy(Today).Count);
-        days.Begin(Today);
-        Assert.Contains(Today / ScheduleDays.PerRecord, Enumerable.Range(
-            days.ClosedBy(Today + 365).First, days.ClosedBy(Today + 365).Count));
+        Assert.Equal(0, days.GetRecordsToFlush(Today).Count);
+        days.BeginDay(Today);
+        Assert.Contains(Today / ScheduleDays.DaysPerRecord, Enumerable.Range(
+            days.GetRecordsToFlush(Today + 365).First, days.GetRecordsToFlush(Today + 365).Count));
     }
 
     /// <summary>

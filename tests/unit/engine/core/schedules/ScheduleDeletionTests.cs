@@ -62,7 +62,7 @@ public sealed class ScheduleDeletionTests : IDisposable
         Assert.Equal(ResultCode.Partial, _engine.Apply(1, delete)[0].Items[0].Code);
 
         var spec = new ScheduleSpec { Name = name, Version = 2, Job = new NewJob { ContentHash = 1 } };
-        var schedule = _engine.Apply(1, new PutSchedules("default", ["q"], [spec]))[0].Items[0].Seq;
+        var schedule = _engine.Apply(1, new PutSchedules("default", ["q"], [spec]))[0].Items[0].RunSeq;
 
         Assert.Equal(ResultCode.Superseded, _engine.Apply(1, delete)[0].Items[0].Code);
         Assert.False(_engine.Engine.Schedules.Find(schedule)!.IsPaused);
@@ -89,7 +89,7 @@ public sealed class ScheduleDeletionTests : IDisposable
             Job = new NewJob { ContentHash = 1 },
             Rules = new SchedulePolicy { Overlap = ScheduleOverlap.AllowAll },
         };
-        var schedule = _engine.Apply(1, new PutSchedules("default", ["q"], [spec]))[0].Items[0].Seq;
+        var schedule = _engine.Apply(1, new PutSchedules("default", ["q"], [spec]))[0].Items[0].RunSeq;
         var occurrences = Enumerable.Range(2, Runs + Waiting)
             .Select(static i => new PlannedOccurrence(i, 1, OccurrenceKind.CatchUp));
         var step = new ScheduleStep(schedule, schedule, 1, null, [.. occurrences], IsLast: true)

@@ -21,10 +21,10 @@ public sealed class BulkTableTests : IDisposable
         _engine.Apply(0, Requeue("a"), new StopBulkOperation("default", "a"));
         _engine.Restart();
 
-        _engine.Apply(Limits.BulkOperationsKeptMs - 1, new AdvanceTime(long.MaxValue));
-        Assert.Single(_engine.Engine.BulkOperations.Retained);
-        _engine.Apply(Limits.BulkOperationsKeptMs, new AdvanceTime(long.MaxValue));
-        Assert.Empty(_engine.Engine.BulkOperations.Retained);
+        _engine.Apply(Limits.BulkOperationRetentionMs - 1, new AdvanceTime(long.MaxValue));
+        Assert.Single(_engine.Engine.BulkOperations.RetainedOperations);
+        _engine.Apply(Limits.BulkOperationRetentionMs, new AdvanceTime(long.MaxValue));
+        Assert.Empty(_engine.Engine.BulkOperations.RetainedOperations);
     }
 
     [Fact]
@@ -32,15 +32,15 @@ public sealed class BulkTableTests : IDisposable
     {
         CancelBatch("b");
 
-        _engine.Apply(0, new BulkStep(Assert.Single(_engine.Engine.BulkOperations.Retained).Number, 1, [], default));
+        _engine.Apply(0, new BulkStep(Assert.Single(_engine.Engine.BulkOperations.RetainedOperations).Number, 1, [], default));
 
-        Assert.Empty(_engine.Engine.BulkOperations.Retained);
+        Assert.Empty(_engine.Engine.BulkOperations.RetainedOperations);
     }
 
     [Fact]
     public void Batch_cancellations_and_other_operations_have_separate_limits()
     {
-        for (var i = 0; i < Limits.BulkOperationsRunning; i++)
+        for (var i = 0; i < Limits.MaxRunningBulkOperations; i++)
         {
             Assert.Equal(ResultCode.Done, CancelBatch($"b{i}"));
             Assert.Equal(ResultCode.Done, _engine.Apply(0, Requeue($"r{i}"))[0].Code);
@@ -52,12 +52,12 @@ public sealed class BulkTableTests : IDisposable
     }
 
     private static StartBulkOperation Requeue(string id) =>
-        new("default", id, new BulkAction(BulkKind.Requeue), new BulkScope("", 0, IsFailed: true), default);
+        new("default", id, new BulkAction(BulkKind.Requeue), new BulkScope("", 0, IsFailedOnly: true), default);
 
     private ResultCode CancelBatch(string name)
     {
         var opened = _engine.Apply(0, new OpenBatch("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) }));
-        var cancel = StartBulkOperation.ForBatchCancellation("default", _engine.Engine.Batches.Find(opened[0].Number)!);
+        var cancel = StartBulkOperation.ForBatchCancellation("default", _engine.Engine.Batches.Find(opened[0].ReturnValue)!);
         return _engine.Apply(0, new CloseBatch("default", name) { Cancel = cancel })[0].Code;
     }
 }

@@ -10,7 +10,7 @@ public sealed class DeletedQueueTests
     public void The_slot_of_a_deleted_namespace_is_released_as_time_advances()
     {
         using var cluster = new NearLimitEngine();
-        for (var i = 1; i < Limits.NamespacesMax; i++)
+        for (var i = 1; i < Limits.MaxNamespaces; i++)
         {
             cluster.Apply(new PutNamespace($"n{i}", null));
         }
@@ -18,7 +18,7 @@ public sealed class DeletedQueueTests
         cluster.Apply(new PutQueue("n1", "q", RunPolicy.Default), new DeleteNamespace("n1"));
         Assert.Equal(ResultCode.TooManyNamespaces, cluster.Apply(new PutNamespace("new", null)).Code);
 
-        cluster.ClockMs = Limits.HistoryKeptMsMin;
+        cluster.ClockMs = Limits.MinRetentionMs;
         cluster.Apply(new AdvanceTime(cluster.ClockMs));
 
         Assert.Equal(ResultCode.Done, cluster.Apply(new PutNamespace("new", null)).Code);

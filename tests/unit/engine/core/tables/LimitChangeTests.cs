@@ -6,7 +6,7 @@ namespace Sched.Tests.Engine;
 /// <summary>Applying new queue limits to many fairness keys completes without delaying other timed work.</summary>
 public sealed class LimitChangeTests : IDisposable
 {
-    private const int Keys = 2 * Limits.UnitsPerEntry;
+    private const int Keys = 2 * Limits.MaxWorkUnitsPerEntry;
 
     private readonly NearLimitEngine _cluster = new();
 
@@ -37,7 +37,7 @@ public sealed class LimitChangeTests : IDisposable
 
         _cluster.Apply(new AdvanceTime(1_000));
 
-        Assert.Equal(1, _cluster.Engine.Queues.Get(1).Expired);
+        Assert.Equal(1, _cluster.Engine.Queues.GetView(1).ExpiredCount);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class LimitChangeTests : IDisposable
     {
         // Cancel the first job to free the first slot of the key table, so that the new key takes that slot and is
         // scanned first.
-        _cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(1))], Force: false));
+        _cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(1))], Force: false));
         ThrottleOneJob();
         LimitKeys("many", 1);
         _cluster.Apply(new AdvanceTime(0));

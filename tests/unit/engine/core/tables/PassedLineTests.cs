@@ -19,7 +19,7 @@ public sealed class PassedLineTests
         for (var i = 0UL; i < 5; i++)
         {
             var session = (uint)cluster.Apply(new OpenSession(new SessionId(2, i), "default", ["q"], 60_000, "w"))
-                .Number;
+                .ReturnValue;
             var retried = LeaseOne(cluster, session, AckType.Retry);
             cluster.ClockMs = cluster.Engine.Runs.Find(retried)!.Value.DueMs;
             cluster.Apply(new AdvanceTime(cluster.ClockMs));
@@ -36,7 +36,7 @@ public sealed class PassedLineTests
     private static long LeaseOne(NearLimitEngine cluster, uint session, AckType ackType)
     {
         cluster.Apply(new GrantLeases(session, 1, 1, long.MaxValue));
-        var block = Assert.Single(cluster.Effects.Granted);
+        var block = Assert.Single(cluster.Effects.GrantedLeases);
         var seq = block.Runs[0].Seq;
         cluster.Apply(
             new AckRuns(session, default, 0, default, [new AckItem(seq, block.FirstToken, ackType, default)]));

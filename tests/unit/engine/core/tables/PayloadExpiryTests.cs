@@ -6,7 +6,7 @@ namespace Sched.Tests.Engine;
 /// <summary>An idle cluster releases the expired payloads of dead jobs promptly.</summary>
 public sealed class PayloadExpiryTests : IDisposable
 {
-    private const long RetentionMs = Limits.FailureKeptHours * RetentionPolicy.HourMs;
+    private const long RetentionMs = Limits.DefaultFailureRetentionHours * RetentionPolicy.HourMs;
 
     private readonly NearLimitEngine _cluster = new();
 
@@ -18,12 +18,12 @@ public sealed class PayloadExpiryTests : IDisposable
         Kill(3_500);
 
         AdvanceTo(RetentionMs);
-        while (_cluster.Engine.Due.NextMs != long.MaxValue)
+        while (_cluster.Engine.DueRuns.NextDueMs != long.MaxValue)
         {
-            AdvanceTo(_cluster.Engine.Due.NextMs);
+            AdvanceTo(_cluster.Engine.DueRuns.NextDueMs);
         }
 
-        Assert.Equal(0, _cluster.Engine.Queues.Get(1).Dead);
+        Assert.Equal(0, _cluster.Engine.Queues.GetView(1).DeadCount);
         Assert.InRange(_cluster.ClockMs, RetentionMs, RetentionMs + 10);
     }
 
@@ -39,7 +39,7 @@ public sealed class PayloadExpiryTests : IDisposable
         AdvanceTo(RetentionMs - 60_000);
         AdvanceTo(RetentionMs);
 
-        Assert.Equal(0, _cluster.Engine.Queues.Get(1).Dead);
+        Assert.Equal(0, _cluster.Engine.Queues.GetView(1).DeadCount);
     }
 
     private void AdvanceTo(long ms)
@@ -53,12 +53,12 @@ public sealed class PayloadExpiryTests : IDisposable
         _cluster.Apply(new PutQueue("default", "q", new RunPolicy(1, 100, 100)));
         for (var i = 0; i < jobs; i++)
         {
-            var seq = _cluster.Submit(1).Items[0].Seq;
+            var seq = _cluster.Submit(1).Items[0].RunSeq;
             _cluster.Grant();
-            var ack = new AckItem(seq, _cluster.Effects.Granted[0].FirstToken, AckType.Fail, default);
+            var ack = new AckItem(seq, _cluster.Effects.GrantedLeases[0].FirstToken, AckType.Fail, default);
             _cluster.Apply(new AckRuns(1, default, 0, default, [ack]));
         }
 
-        Assert.Equal(jobs, _cluster.Engine.Queues.Get(1).Dead);
+        Assert.Equal(jobs, _cluster.Engine.Queues.GetView(1).DeadCount);
     }
 }

@@ -21,7 +21,7 @@ public sealed class PlainLeaseCostTests
         for (var i = 0UL; i < Sessions; i++)
         {
             var session = (uint)cluster.Apply(new OpenSession(new SessionId(2, i), "default", ["q"], 60_000, "w"))
-                .Number;
+                .ReturnValue;
             for (var block = 0; block < Blocks; block++)
             {
                 cluster.Submit(1);
@@ -33,7 +33,7 @@ public sealed class PlainLeaseCostTests
         Assert.Equal(Sessions * Blocks, cluster.Engine.Sessions.LeasedCount);
 
         var cancelling = Stopwatch.StartNew();
-        cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(1))], Force: false));
+        cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(1))], Force: false));
 
         Assert.InRange(cancelling.Elapsed, TimeSpan.Zero, granting.Elapsed);
     }

@@ -17,7 +17,7 @@ public sealed class RestrictionTests : IDisposable
     public void A_job_is_found_only_up_to_the_checked_sequence_number(bool hasOwnId)
     {
         var job = new NewJob { Id = hasOwnId ? "j"u8.ToArray() : default, DueMs = 60_000 };
-        var seq = _engine.Apply(new SubmitJobs(Space, ["q"], [job])).Items[0].Seq;
+        var seq = _engine.Apply(new SubmitJobs(Space, ["q"], [job])).Items[0].RunSeq;
         JobRef[] jobs = [new(hasOwnId ? job.Id : System.Text.Encoding.UTF8.GetBytes(JobIds.FromSeq(seq).ToString()))];
         Command[] commands =
         [
@@ -33,7 +33,7 @@ public sealed class RestrictionTests : IDisposable
     [Fact]
     public void A_batch_is_found_only_up_to_the_checked_sequence_number()
     {
-        var number = _engine.Apply(new OpenBatch(Space, new NewJob { Id = "b"u8.ToArray() })).Number;
+        var number = _engine.Apply(new OpenBatch(Space, new NewJob { Id = "b"u8.ToArray() })).ReturnValue;
 
         Assert.Equal(ResultCode.BatchNotFound, Apply(new CloseBatch(Space, "b"), number - 1).Code);
         Assert.Equal(ResultCode.BatchNotFound, Apply(new AcceptBatch(Space, "b"), number - 1).Code);
@@ -43,7 +43,7 @@ public sealed class RestrictionTests : IDisposable
     [Fact]
     public void A_command_of_a_revoked_token_is_rejected()
     {
-        var put = new PutSetting("a", "b"u8.ToArray()) { Restrictions = new() { Token = Create(0, null).Number } };
+        var put = new PutSetting("a", "b"u8.ToArray()) { Restrictions = new() { ApiTokenId = Create(0, null).ReturnValue } };
         Assert.Equal(ResultCode.Done, _engine.Apply(put).Code);
 
         _engine.Apply(new RevokeTokens("user-0", 0));
@@ -54,15 +54,15 @@ public sealed class RestrictionTests : IDisposable
     [Fact, Trait("Category", "Slow")]
     public void An_API_token_evicts_the_oldest_login_from_a_full_table()
     {
-        for (var i = 0; i < Limits.TokensMax; i++)
+        for (var i = 0; i < Limits.MaxApiTokens; i++)
         {
             Create(i, openedBy: 0);
         }
 
         Assert.Equal(ResultCode.TooManyTokens, Create(-1, openedBy: 0).Code);
         Assert.Equal(ResultCode.Done, Create(-1, openedBy: null).Code);
-        var tokens = _engine.Host.Read(static engine => engine.Cluster.Tokens);
-        Assert.Equal((Limits.TokensMax, "user-1"), (tokens.Count, tokens[0].Name));
+        var tokens = _engine.Host.Read(static engine => engine.Cluster.ApiTokens);
+        Assert.Equal((Limits.MaxApiTokens, "user-1"), (tokens.Count, tokens[0].Name));
     }
 
     public void Dispose() => _engine.Dispose();
@@ -75,5 +75,5 @@ public sealed class RestrictionTests : IDisposable
     }
 
     private Result Apply(Command command, long checkedSeq) =>
-        _engine.Apply(command with { Restrictions = new() { CheckedSeq = checkedSeq } });
+        _engine.Apply(command with { Restrictions = new() { MaxAuthorizedSeq = checkedSeq } });
 }

@@ -13,7 +13,7 @@ public sealed class ScheduleWriteTests : IDisposable
     private const int Schedules = 10;
     private const int Occurrences = 64;
 
-    private static readonly JobSpec Large = new() { Body = new byte[Limits.PayloadBytesMax] };
+    private static readonly JobSpec Large = new() { Body = new byte[Limits.MaxPayloadBytes] };
 
     private readonly ModelCheckedEngine _engine = new();
 
@@ -24,7 +24,7 @@ public sealed class ScheduleWriteTests : IDisposable
     [Fact]
     public void A_put_that_rewrites_many_waiting_occurrences_is_split_over_entries()
     {
-        var schedules = Put(default).Select(static result => result.Seq).ToArray();
+        var schedules = Put(default).Select(static result => result.RunSeq).ToArray();
         Plan(schedules, default);
 
         for (var done = 0; done < Schedules; done++)
@@ -42,7 +42,7 @@ public sealed class ScheduleWriteTests : IDisposable
     public void Planning_takes_two_occurrences_per_schedule_once_the_byte_budget_is_spent()
     {
         var job = new NewJob { Spec = Large };
-        var schedules = Put(job).Select(static result => result.Seq).ToArray();
+        var schedules = Put(job).Select(static result => result.RunSeq).ToArray();
 
         Plan(schedules, job);
 

@@ -20,7 +20,7 @@ public sealed class SessionRecordTests : IDisposable
         }
 
         Assert.Equal(3, _cluster.Store.SessionsCount);
-        Assert.Equal(sessions[120], _cluster.Engine.Queues.Get(2).LastSession);
+        Assert.Equal(sessions[120], _cluster.Engine.Queues.GetView(2).LastSessionNumber);
     }
 
     [Fact]
@@ -37,8 +37,8 @@ public sealed class SessionRecordTests : IDisposable
 
     private uint Poll()
     {
-        var id = new SessionId(2, (ulong)_cluster.Engine.LastIndex);
-        var session = (uint)_cluster.Apply(new OpenSession(id, "default", ["polled"], 60_000, "poller")).Number;
+        var id = new SessionId(2, (ulong)_cluster.Engine.LastAppliedIndex);
+        var session = (uint)_cluster.Apply(new OpenSession(id, "default", ["polled"], 60_000, "poller")).ReturnValue;
         _cluster.Apply(new GrantLeases(session, 1, 1, long.MaxValue), new ExpireSession(session, []));
         return session;
     }

@@ -27,8 +27,8 @@ public sealed class StaleTicketTests : IDisposable
             Cancel(_cluster.Submit(1, job).Items);
         }
 
-        Assert.InRange(_cluster.Engine.Memory.TicketBytes, 0, TicketBytesMax);
-        Assert.Equal(first.Select(static result => result.Seq), GrantAll());
+        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, TicketBytesMax);
+        Assert.Equal(first.Select(static result => result.RunSeq), GrantAll());
     }
 
     [Fact]
@@ -41,8 +41,8 @@ public sealed class StaleTicketTests : IDisposable
             _cluster.Apply(new MoveJobs("default", moved, "other"), new MoveJobs("default", moved, "q"));
         }
 
-        Assert.InRange(_cluster.Engine.Memory.TicketBytes, 0, TicketBytesMax);
-        Assert.Equal(jobs.Select(static result => result.Seq), GrantAll().Order());
+        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, TicketBytesMax);
+        Assert.Equal(jobs.Select(static result => result.RunSeq), GrantAll().Order());
     }
 
     [Fact]
@@ -56,17 +56,17 @@ public sealed class StaleTicketTests : IDisposable
             _cluster.Apply(new AdvanceTime(_cluster.ClockMs));
         }
 
-        Assert.InRange(_cluster.Engine.Memory.TicketBytes, 0, TicketBytesMax);
+        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, TicketBytesMax);
         Assert.Equal(Minutes, GrantAll().Length);
     }
 
-    private static JobRef RefOf(ItemResult job) => new(JobIds.TextFromSeq(job.Seq));
+    private static JobRef RefOf(ItemResult job) => new(JobIds.FormatFromSeq(job.RunSeq));
 
     private void Cancel(ItemResult[] jobs) => _cluster.Apply(new CancelJobs("default", [.. jobs.Select(RefOf)], false));
 
     private long[] GrantAll()
     {
         _cluster.Grant();
-        return [.. _cluster.Effects.Granted.SelectMany(static block => block.Runs).Select(static run => run.Seq)];
+        return [.. _cluster.Effects.GrantedLeases.SelectMany(static block => block.Runs).Select(static run => run.Seq)];
     }
 }

@@ -32,7 +32,7 @@ public sealed class TableTests
             }
 
             var asked = random.NextInt64(1, keys + 1);
-            Assert.Equal(known.TryGetValue(asked, out var slot), index.TryGet(asked, out var found));
+            Assert.Equal(known.TryGetValue(asked, out var slot), index.TryGetSlot(asked, out var found));
             Assert.Equal(slot, known.ContainsKey(asked) ? found : 0);
             Assert.Equal(known.Count, index.Count);
         }
@@ -46,19 +46,19 @@ public sealed class TableTests
         for (var key = 1; key <= keys; key++)
         {
             index.Add(key, key * 2);
-            Assert.True(index.TryGet(1 + (key * 7919L % key), out _));
-            Assert.False(index.TryGet(keys + key, out _));
+            Assert.True(index.TryGetSlot(1 + (key * 7919L % key), out _));
+            Assert.False(index.TryGetSlot(keys + key, out _));
         }
 
         for (var key = 1; key <= keys; key++)
         {
             index.Remove(key);
-            Assert.False(index.TryGet(key, out _));
-            Assert.Equal(key < keys, index.TryGet(keys, out var slot));
+            Assert.False(index.TryGetSlot(key, out _));
+            Assert.Equal(key < keys, index.TryGetSlot(keys, out var slot));
             Assert.Equal(key < keys ? keys * 2 : -1, slot);
         }
 
-        Assert.Equal((0, 64), (index.Count, index.Size));
+        Assert.Equal((0, 64), (index.Count, index.BucketCount));
     }
 
     [Fact]
@@ -67,9 +67,9 @@ public sealed class TableTests
         using var index = new SeqIndex();
         for (var key = 1L; key <= 1_000_000; key++)
         {
-            var moved = index.BucketsMigrated;
+            var moved = index.MigratedBucketCount;
             index.Add(key, 1);
-            Assert.InRange(index.BucketsMigrated - moved, 0, 16);
+            Assert.InRange(index.MigratedBucketCount - moved, 0, 16);
         }
     }
 
@@ -77,7 +77,7 @@ public sealed class TableTests
     public void An_entry_table_returns_the_last_write_until_it_is_cleared()
     {
         var random = new Random(3);
-        var table = new ReadTable<int>();
+        var table = new RecordCacheTable<int>();
         var known = new Dictionary<UInt128, int>();
         for (var step = 0; step < Steps; step++)
         {
@@ -99,7 +99,7 @@ public sealed class TableTests
     [Fact]
     public void A_table_for_one_entry_keeps_nothing_of_the_previous_entry()
     {
-        var table = new ReadTable<byte[]>();
+        var table = new RecordCacheTable<byte[]>();
         var value = SetOne(table);
         table.Clear();
         GC.Collect();
@@ -110,7 +110,7 @@ public sealed class TableTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference SetOne(ReadTable<byte[]> table)
+    private static WeakReference SetOne(RecordCacheTable<byte[]> table)
     {
         var value = new byte[1];
         table.Set(1, value);
@@ -120,20 +120,20 @@ public sealed class TableTests
     [Fact]
     public void An_entry_table_is_small_again_after_large_entries()
     {
-        var table = new ReadTable<int>();
+        var table = new RecordCacheTable<int>();
         for (var i = 1; i <= 100_000; i++)
         {
             table.Set((UInt128)i, i);
         }
 
-        Assert.True(table.Size > 100_000);
+        Assert.True(table.Capacity > 100_000);
         for (var entry = 0; entry < 10; entry++)
         {
             table.Clear();
             table.Set(1, entry);
         }
 
-        Assert.Equal(4_096, table.Size);
+        Assert.Equal(4_096, table.Capacity);
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public sealed class TableTests
     [Fact]
     public void A_paged_table_uses_the_lowest_free_slot_and_frees_empty_pages()
     {
-        var rows = 100 * RowPage<long>.Rows;
+        var rows = 100 * RowPage<long>.RowsPerPage;
         using var table = new PagedTable<long>();
         for (var i = 0; i < rows; i++)
         {
@@ -181,18 +181,18 @@ public sealed class TableTests
             Assert.Equal(i < rows - 1 ? rows : 0, table.SlotCount);
         }
 
-        var last = 5 * RowPage<long>.Rows;
-        table.Restore(last, 17);
+        var last = 5 * RowPage<long>.RowsPerPage;
+        table.RestoreRow(last, 17);
         Assert.Equal(last + 1, table.SlotCount);
         Assert.Equal((0, 1), (table.Add(), table.Add()));
-        Assert.Equal((1, last, -1), (table.Next(1), table.Next(2), table.Next(last + 1)));
+        Assert.Equal((1, last, -1), (table.FindNextUsedSlot(1), table.FindNextUsedSlot(2), table.FindNextUsedSlot(last + 1)));
         Assert.Equal((17, 0), (table[last], table[last - 1]));
     }
 
     [Fact]
     public void A_pinned_table_copies_each_page_that_is_touched_once()
     {
-        var rows = 4 * RowPage<long>.Rows;
+        var rows = 4 * RowPage<long>.RowsPerPage;
         using var table = new PagedTable<long>();
         for (var i = 0; i < rows; i++)
         {
@@ -223,7 +223,7 @@ public sealed class TableTests
         {
             index.Add(key, known.Count);
             known.Add(key);
-            Assert.All(known, one => Assert.True(index.TryGet(one, out _), $"{one} is lost after {known.Count}."));
+            Assert.All(known, one => Assert.True(index.TryGetSlot(one, out _), $"{one} is lost after {known.Count}."));
         }
     }
 
@@ -238,13 +238,13 @@ public sealed class TableTests
             if (held.Count > 20 || (held.Count > 0 && random.Next(2) == 0))
             {
                 var at = random.Next(held.Count);
-                table.Release(held[at].Number);
+                table.ReleaseReference(held[at].Number);
                 held.RemoveAt(at);
             }
             else
             {
                 var policy = new RunPolicy(random.Next(1, 4), random.Next(1, 4), 10);
-                Assert.True(table.TryAcquire(1, policy, out var number));
+                Assert.True(table.TryInternPolicy(1, policy, out var number));
                 held.Add((policy, number));
             }
 
@@ -257,14 +257,14 @@ public sealed class TableTests
     public void The_policy_limit_is_per_namespace()
     {
         var table = new PolicyTable();
-        for (var backoff = 1; backoff <= Limits.PoliciesMax; backoff++)
+        for (var backoff = 1; backoff <= Limits.MaxPoliciesPerNamespace; backoff++)
         {
-            Assert.True(table.TryAcquire(1, new RunPolicy(1, backoff, backoff), out _));
+            Assert.True(table.TryInternPolicy(1, new RunPolicy(1, backoff, backoff), out _));
         }
 
-        Assert.False(table.TryAcquire(1, new RunPolicy(2, 1, 1), out _));
-        Assert.True(table.TryAcquire(1, new RunPolicy(1, 1, 1), out _));
-        Assert.True(table.TryAcquire(2, new RunPolicy(2, 1, 1), out _));
+        Assert.False(table.TryInternPolicy(1, new RunPolicy(2, 1, 1), out _));
+        Assert.True(table.TryInternPolicy(1, new RunPolicy(1, 1, 1), out _));
+        Assert.True(table.TryInternPolicy(2, new RunPolicy(2, 1, 1), out _));
     }
 
     [Fact]
@@ -273,14 +273,14 @@ public sealed class TableTests
         using var engine = new JobEngine(new InMemoryJobStore());
         var outcomes = new List<ResultCode>();
         Apply(ModelCheckedEngine.Genesis);
-        foreach (var backoffs in Enumerable.Range(1, Limits.PoliciesMax + 1).Chunk(1_000))
+        foreach (var backoffs in Enumerable.Range(1, Limits.MaxPoliciesPerNamespace + 1).Chunk(1_000))
         {
             outcomes.AddRange(Submit(backoffs));
         }
 
         Assert.All(outcomes.SkipLast(1), outcome => Assert.Equal(ResultCode.Done, outcome));
         Assert.Equal(ResultCode.TooManyPolicies, outcomes[^1]);
-        Assert.Equal([ResultCode.TooManyPolicies, ResultCode.Done], Submit([Limits.PoliciesMax + 1, 1]));
+        Assert.Equal([ResultCode.TooManyPolicies, ResultCode.Done], Submit([Limits.MaxPoliciesPerNamespace + 1, 1]));
 
         IEnumerable<ResultCode> Submit(int[] backoffs)
         {
@@ -292,7 +292,7 @@ public sealed class TableTests
         Result Apply(Command command)
         {
             var results = new Result[1];
-            engine.Apply(new EntryHeader(engine.LastIndex + 1, 1, 0, 1), [command], results, new Effects());
+            engine.Apply(new EntryHeader(engine.LastAppliedIndex + 1, 1, 0, 1), [command], results, new Effects());
             return results[0];
         }
     }

@@ -90,7 +90,7 @@ public sealed class WheelSweepTests : IDisposable
     public void Replaced_job_tickets_and_start_deadlines_are_swept(int distinctTimes)
     {
         var job = new NewJob { DueMs = YearMs, Spec = new JobSpec { StartDeadlineMs = DayMs } };
-        JobRef[] jobs = [new(JobIds.TextFromSeq(_cluster.Submit(1, job).Items[0].Seq))];
+        JobRef[] jobs = [new(JobIds.FormatFromSeq(_cluster.Submit(1, job).Items[0].RunSeq))];
         for (var i = Many - 1; i >= 0; i--)
         {
             _cluster.Apply(
@@ -100,9 +100,9 @@ public sealed class WheelSweepTests : IDisposable
 
         Assert.InRange(_cluster.WheelTickets, 2, TicketsMax);
         AdvanceTo(YearMs);
-        Assert.Equal(1, _cluster.Engine.Queues.Get(1).Ready);
+        Assert.Equal(1, _cluster.Engine.Queues.GetView(1).ReadyCount);
         AdvanceTo(YearMs + DayMs);
-        Assert.Equal(1, _cluster.Engine.Queues.Get(1).Expired);
+        Assert.Equal(1, _cluster.Engine.Queues.GetView(1).ExpiredCount);
     }
 
     // Asserts that no sweep runs, by checking that the ticket of a newly cancelled job stays in the wheel.
@@ -118,12 +118,12 @@ public sealed class WheelSweepTests : IDisposable
 
     private void SubmitAndCancel(long dueMs)
     {
-        var seq = _cluster.Submit(1, new NewJob { DueMs = dueMs }).Items[0].Seq;
-        _cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(seq))], Force: false));
+        var seq = _cluster.Submit(1, new NewJob { DueMs = dueMs }).Items[0].RunSeq;
+        _cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(seq))], Force: false));
     }
 
     private long Put(string name) => _cluster.Apply(
-        new PutSchedules("default", ["q"], [new ScheduleSpec { Name = Encoding.UTF8.GetBytes(name) }])).Items[0].Seq;
+        new PutSchedules("default", ["q"], [new ScheduleSpec { Name = Encoding.UTF8.GetBytes(name) }])).Items[0].RunSeq;
 
     private void Arm(long schedule, long dueMs)
     {

@@ -1,0 +1,92 @@
+using Microsoft.Extensions.Logging;
+using Sched.Store.Disk;
+
+namespace Sched.Raft;
+
+/// <summary>
+/// Verifies the latest checkpoint's file hashes a minute after startup and then once a day, because disks lose data
+/// silently and a corrupt file can prevent a later startup. If a file is corrupt, the node reports it and keeps
+/// running, since a restart would not repair the file.
+/// </summary>
+/// <param name="reportCorruption">Called after each scrub, with a message naming the corrupt file, or null.</param>
+internal sealed partial class CheckpointScrubber(
+    string dataDirectory, CheckpointStore checkpoints, Action<string?> reportCorruption, ILogger logger) : IAsyncDisposable
+{
+    private const long MaxReadBytesPerSecond = 20L << 20;
+
+    private static readonly TimeSpan InitialDelay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ScrubInterval = TimeSpan.FromDays(1);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _scrubTask = Task.CompletedTask;
+
+    public void Start() => _scrubTask = Task.Factory.StartNew(
+        RunScrubLoop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _scrubTask.ConfigureAwait(false);
+        _stopping.Dispose();
+    }
+
+    // Runs on a dedicated thread, which sleeps most of the time.
+    private void RunScrubLoop()
+    {
+        for (var delay = InitialDelay; !_stopping.Token.WaitHandle.WaitOne(delay); delay = ScrubInterval)
+        {
+            try
+            {
+                VerifyLatestCheckpoint();
+            }
+            catch (OperationCanceledException)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Verifies every file of the latest checkpoint once.</summary>
+    public void VerifyLatestCheckpoint()
+    {
+        var checkpoint = checkpoints.Current.Latest;
+        var throttle = new IoThrottle(MaxReadBytesPerSecond);
+        foreach (var file in checkpoints.GetFiles(checkpoint))
+        {
+            try
+            {
+                file.Verify(dataDirectory, Throttle);
+            }
+            catch (IOException e) when (!checkpoints.Current.Contains(checkpoint))
+            {
+                // The checkpoint was replaced while it was read, and its files were deleted.
+                Log.Replaced(logger, checkpoint.Index, e.Message);
+                return;
+            }
+            catch (IOException e)
+            {
+                reportCorruption(e.Message);
+                return;
+            }
+        }
+
+        reportCorruption(null);
+        Log.Scrubbed(logger, checkpoint.Index, throttle.TotalBytes);
+
+        void Throttle(int read)
+        {
+            throttle.AddBytes(read);
+            _stopping.Token.WaitHandle.WaitOne(throttle.RequiredDelay);
+            _stopping.Token.ThrowIfCancellationRequested();
+        }
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Information, "Checkpoint {Index} is intact: verified {Bytes} bytes.")]
+        public static partial void Scrubbed(ILogger logger, long index, long bytes);
+
+        [LoggerMessage(2, LogLevel.Debug, "Checkpoint {Index} was replaced while it was read: {Why}")]
+        public static partial void Replaced(ILogger logger, long index, string why);
+    }
+}

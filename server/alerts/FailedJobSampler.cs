@@ -1,0 +1,75 @@
+using Sched.Engine;
+using Sched.Server.Jobs;
+using Sched.Server.Membership;
+using Sched.V1;
+using Sched.Wire.Api;
+
+namespace Sched.Server.Alerts;
+
+/// <summary>Samples a few failed jobs to determine what they have in common and why they fail.</summary>
+internal sealed class FailedJobSampler(Replica node)
+{
+    private const int MaxSampledJobs = 8;
+
+    // The job states to search. Expired is excluded because those jobs were never leased and so did not fail.
+    private static readonly JobState[] SearchedStates =
+        [JobState.Scheduled, JobState.Ready, JobState.Leased, JobState.Dead, JobState.Unknown];
+
+    /// <summary>The newest failed jobs of a queue.</summary>
+    public Task<List<FoundJob>> SampleQueueAsync(string space, string queue) =>
+        SearchJobsAsync(space, new JobFilter { Queue = queue, Failed = true, States = { SearchedStates } }, MaxSampledJobs);
+
+    /// <summary>
+    /// Returns the error of the newest matching failed job, and the time at which that job's retries end.
+    /// </summary>
+    public async Task<AlertCause> FindFailureCauseAsync(string space, JobFilter filter)
+    {
+        filter.Failed = true;
+        filter.States.Add(SearchedStates);
+        var found = await SearchJobsAsync(space, filter, countMax: 1);
+        return found.Count == 0 ? default : CreateAlertCause(found[0]);
+    }
+
+    /// <summary>Why the newest run of a schedule has not succeeded.</summary>
+    public async Task<AlertCause> FindLateScheduleCauseAsync(string space, string schedule)
+    {
+        var found = await SearchJobsAsync(space, new JobFilter { Schedule = schedule }, countMax: 1);
+        return found switch
+        {
+            [{ HasFailed: false, State: not RunState.Succeeded } run]
+                when PingQueue.ScheduleOf(node.Host.Read(engine => engine.Queues.GetView(run.UnfinishedRun.QueueNumber).Name))
+                    is not null =>
+                new AlertCause("Its external job has not reported completion."),
+            [] or [{ State: RunState.Succeeded }] => new AlertCause("Its last run was skipped."),
+            [{ State: RunState.Expired }] => new AlertCause("No worker started its last run in time."),
+            [{ HasFailed: true } run] => CreateAlertCause(run),
+            [{ State: RunState.Leased }] => new AlertCause("Its run has started but not finished."),
+            [{ State: RunState.Ready }] => new AlertCause("Its run is waiting for a free worker."),
+            [{ IsUnfinished: true }] => new AlertCause("Its run is waiting."),
+            _ => new AlertCause("Its last run was cancelled."),
+        };
+    }
+
+    private AlertCause CreateAlertCause(FoundJob job)
+    {
+        var untilMs = job.IsUnfinished
+            ? node.Host.Read(engine => JobLookup.EstimateFinalAttemptMs(
+                engine, job.Job.Seq, job.UnfinishedRun, engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber)))
+            : 0;
+        return new AlertCause(ErrorFingerprinter.QuoteHeadline(job.ErrorOrResultText), untilMs);
+    }
+
+    private async Task<List<FoundJob>> SearchJobsAsync(string space, JobFilter filter, int countMax)
+    {
+        var search = new JobSearch(node, node.Host.Read(engine => JobCondition.FromFilter(filter, space, engine)), default);
+        var found = new List<FoundJob>();
+
+        // Finding enough jobs may take several steps, because unfinished and finished jobs are searched separately.
+        for (var steps = 0; steps < 3 && found.Count < countMax && search.Cursor is not null; steps++)
+        {
+            found.AddRange(await search.FindNextMatchesAsync(countMax - found.Count));
+        }
+
+        return found;
+    }
+}

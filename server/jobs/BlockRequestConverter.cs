@@ -1,0 +1,141 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Sched.Engine;
+using Sched.Wire.Format;
+
+namespace Sched.Server.Jobs;
+
+/// <summary>Validates a block of jobs and converts it for the engine.</summary>
+internal static class BlockRequestConverter
+{
+    // The largest payload allowed in a block. Each job's body length is stored in two bytes, and the body also includes
+    // the payload's length prefix and the owner ID.
+    private const int MaxPayloadBytes = ushort.MaxValue - 16;
+
+    /// <summary>Rejects a block whose columns are inconsistent, or that is too large when expanded into jobs.</summary>
+    public static void ThrowIfInvalid(V1.JobBlock block)
+    {
+        RequestDefaults.ValidateItemCount("block.lengths", block.Lengths.Count);
+        var (common, bytes) = (block.Common ?? new V1.JobSpec(), block.Lengths.Sum(static length => (long)length));
+        ApiErrors.ThrowIf(!JobIds.IsInSeries(Encoding.UTF8.GetBytes(common.Id), out _, out var low) || low % 1_024 != 0
+            ? ApiErrors.InvalidField("block.common.id", "it must be a UUID with the digits 75b1 in the middle, and its "
+                + "last ten bits must be 0.")
+            : common.Payload.Length > 0 ? ApiErrors.InvalidField("block.common.payload", "it must be empty.")
+            : block.Lengths.Any(static length => length < 0) || block.DueOffsetsMs.Any(static ms => ms < 0)
+                ? ApiErrors.InvalidField("block", "its numeric fields must not be negative.")
+            : bytes != block.Payloads.Length ? ApiErrors.InvalidField(
+                "block.lengths", $"they sum to {bytes}, but the payloads total {block.Payloads.Length} bytes.")
+            : block.DueOffsetsMs.Count > 0 && block.DueOffsetsMs.Count != block.Lengths.Count ? ApiErrors.InvalidField(
+                "block.due_offsets_ms", $"it has {block.DueOffsetsMs.Count} values for {block.Lengths.Count} jobs.")
+            : JobRequestConverter.ValidateFollowUpCount("block.common", common));
+
+        // Count the common fields once per job, because they may be stored with each job although they are sent only
+        // once.
+        RequestDefaults.ValidateSubmitSize(bytes + ((long)common.CalculateSize() * block.Lengths.Count));
+    }
+
+    /// <summary>Expands a validated block into individual jobs.</summary>
+    public static IEnumerable<V1.JobSpec> SplitIntoJobs(V1.JobBlock block)
+    {
+        JobIds.IsInSeries(Encoding.UTF8.GetBytes(block.Common.Id), out var high, out var low);
+
+        // The jobs share their follow-ups, so that a small request does not become a large one.
+        var common = block.Common.Clone();
+        (common.OnSuccess, common.OnDead) = (null, null);
+        for (var (i, start) = (0, 0); i < block.Lengths.Count; start += block.Lengths[i++])
+        {
+            var (job, dueOffset) = (common.Clone(), Times.ToDuration(GetDueOffsetMs(block, i)));
+            (job.OnSuccess, job.OnDead) = (block.Common.OnSuccess, block.Common.OnDead);
+            job.Id = Encoding.UTF8.GetString(JobIds.FormatUuid(high, low + (uint)i));
+            job.Payload = ByteString.CopyFrom(block.Payloads.Span.Slice(start, block.Lengths[i]));
+            if (job.Due is { } due)
+            {
+                // An invalid time is rejected later, by per-job validation.
+                job.Due = Times.IsValid(due) ? due + dueOffset : due;
+            }
+            else if (job.Delay is null || Times.IsValid(job.Delay))
+            {
+                job.Delay = (job.Delay ?? new Duration()) + dueOffset;
+            }
+
+            yield return job;
+        }
+    }
+
+    /// <summary>
+    /// Converts a block to the engine's format. Returns null if its jobs must instead be validated and submitted
+    /// individually.
+    /// </summary>
+    /// <param name="block">A validated block.</param>
+    /// <param name="common">The first job, without its payload.</param>
+    /// <param name="requests">The request's queues and caller.</param>
+    public static JobBlock? TryConvertToEngineBlock(V1.JobBlock block, in NewJob common, JobRequestConverter requests)
+    {
+        // Split the block if it has per-job offsets and its due time was clamped to 0 (the cluster's epoch), because
+        // the offsets are relative to the original time.
+        var isInSeries = JobIds.IsInSeries(common.Id.Span, out var high, out var low);
+        var maxPayloadBytes = Math.Min(MaxPayloadBytes, Limits.MaxPayloadBytes - JobRequestConverter.GetTotalPayloadBytes(block.Common));
+        if (!isInSeries || common.Spec.Unique is not null || common.DueMs > Limits.MaxDueMs
+            || (common.DueMs == 0 && block.DueOffsetsMs.Any(static ms => ms > 0))
+            || block.Lengths.Any(length => length > maxPayloadBytes))
+        {
+            return null;
+        }
+
+        var head = JobBody.BeforePayload(common.Spec.Body, requests.OwnerId);
+        var (hashes, lengths, bodies) = BuildColumns(block, in common, requests);
+        var dueOffsets = new byte[block.DueOffsetsMs.Count * JobBlock.BytesPerDueOffset];
+        for (var i = 0; i < block.DueOffsetsMs.Count; i++)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(dueOffsets.AsSpan(i * JobBlock.BytesPerDueOffset), block.DueOffsetsMs[i]);
+        }
+
+        return JobBlockBuilder.AcceptIfWithinLimits(new JobBlock
+        {
+            IdHigh = high,
+            IdLow = low,
+            DueMs = common.DueMs,
+            DueIsDelay = common.DueIsDelay,
+            Spec = common.Spec with { Body = head },
+            Hashes = hashes,
+            DueOffsets = dueOffsets,
+            Lengths = lengths,
+            Bodies = bodies,
+        });
+    }
+
+    private static long GetDueOffsetMs(V1.JobBlock block, int i) => block.DueOffsetsMs.Count == 0 ? 0 : block.DueOffsetsMs[i];
+
+    private static (byte[] Hashes, byte[] Lengths, ReadOnlyMemory<byte> Bodies) BuildColumns(
+        V1.JobBlock block, in NewJob common, JobRequestConverter requests)
+    {
+        var head = JobBody.BeforePayload(JobBody.WithoutTraceContext(common.Spec.Body), requests.OwnerId);
+        var count = block.Lengths.Count;
+        var (hashes, lengths) = (new byte[count * JobBlock.BytesPerHash], new byte[count * JobBlock.BytesPerLength]);
+        var bodies = new ArrayBufferWriter<byte>(block.Payloads.Length + (count * 12));
+        var body = new ArrayBufferWriter<byte>(1_024);
+        var hash = ContentHash.CreateJobHasher(in common, requests.QueueNames[common.QueueIndex]);
+        var payloads = block.Payloads.Span;
+        for (var (i, start) = (0, 0); i < count; start += block.Lengths[i++])
+        {
+            // The body is hashed without the owner and the trace context.
+            var payload = payloads.Slice(start, block.Lengths[i]);
+            body.ResetWrittenCount();
+            body.Write(head.Span);
+            JobBody.WritePayload(body, payload, owner: 0);
+            BinaryPrimitives.WriteUInt64LittleEndian(
+                hashes.AsSpan(i * JobBlock.BytesPerHash),
+                ContentHash.MixInOwner(requests.ContentHashOwnerId, hash(common.DueMs + GetDueOffsetMs(block, i), body.WrittenSpan)));
+
+            var before = bodies.WrittenCount;
+            JobBody.WritePayload(bodies, payload, requests.OwnerId);
+            BinaryPrimitives.WriteUInt16LittleEndian(
+                lengths.AsSpan(i * JobBlock.BytesPerLength), (ushort)(bodies.WrittenCount - before));
+        }
+
+        return (hashes, lengths, bodies.WrittenMemory);
+    }
+}

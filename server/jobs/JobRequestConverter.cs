@@ -1,0 +1,249 @@
+using System.Buffers;
+using System.Text;
+using Google.Protobuf.Collections;
+using Sched.Engine;
+using Sched.Wire.Api;
+using Sched.Wire.Format;
+using WireSpec = Sched.V1.JobSpec;
+
+namespace Sched.Server.Jobs;
+
+/// <summary>Validates submitted jobs and converts them for the engine.</summary>
+/// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
+/// <param name="caller">The submitter.</param>
+/// <param name="space">The jobs' namespace.</param>
+internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, string space)
+{
+    private readonly List<string> _queueNames = [];
+    private readonly Dictionary<string, int> _queueIndexByName = new(StringComparer.Ordinal);
+
+    /// <summary>The names of the queues to which <see cref="NewJob.QueueIndex"/> refers.</summary>
+    public string[] QueueNames => [.. _queueNames];
+
+    /// <summary>The numeric ID of the submitter's token name, which is stored with each job as its owner.</summary>
+    public long OwnerId { get; init; } = caller.Principal.OwnerId;
+
+    /// <summary>See <see cref="ContentHash.MixInOwner"/>.</summary>
+    public long ContentHashOwnerId { get; init; } = caller.GetUniqueKeyOwner(space);
+
+    /// <summary>Validates one job. If there is no error, <paramref name="spec"/> is the job to propose.</summary>
+    /// <param name="timeZone">See <see cref="JobBody.TimeZone"/>.</param>
+    /// <param name="owner">Overrides <see cref="OwnerId"/>.</param>
+    public ApiError? ValidateAndConvert(WireSpec? job, string field, out NewJob spec, string timeZone = "", long? owner = null)
+    {
+        spec = default;
+        if (job is null)
+        {
+            return ApiErrors.InvalidField(field, "it is missing.");
+        }
+
+        var queue = RequestDefaults.QueueOrDefault(job.Queue);
+
+        // To avoid building field paths for valid jobs, validate without a path first, and repeat with the path only on
+        // failure.
+        var error = ValidateJob(job, "") is null ? AuthorizeShellCommands(job) : ValidateJob(job, field);
+        if (error is not null)
+        {
+            return error;
+        }
+
+        if ((FindTooDistantDueField(job.OnSuccess, "on_success") ?? FindTooDistantDueField(job.OnDead, "on_dead")) is { } lateField)
+        {
+            return ApiErrors.InvalidField(
+                $"{field}.{lateField}", "it is too far in the future. The limit is 33 years after cluster creation.");
+        }
+
+        spec = ToNewJob(job, queue, timeZone, owner ?? OwnerId);
+        var nonPayloadBytes = spec.Spec.OnSuccess.Length + spec.Spec.OnDead.Length - (GetTotalPayloadBytes(job) - job.Payload.Length);
+        return nonPayloadBytes > Limits.MaxFollowUpMetadataBytes
+            ? ApiErrors.InvalidField(
+                job.OnSuccess is null ? $"{field}.on_dead" : $"{field}.on_success",
+                $"the follow-up jobs have {nonPayloadBytes} bytes excluding payloads; the limit is "
+                    + $"{Limits.MaxFollowUpMetadataBytes}.")
+            : null;
+    }
+
+    /// <summary>
+    /// The job's full ID. In a batch it is prefixed with the batch name, so it only needs to be unique within the
+    /// batch.
+    /// </summary>
+    public static string GetFullJobId(WireSpec job) =>
+        job.Batch.Length == 0 || job.Id.Length == 0 ? job.Id : $"{job.Batch}/{job.Id}";
+
+    private static ApiError? ValidateJob(WireSpec job, string field) => ValidateTotalSize(job, field)
+        ?? (ValidateFields(job, field)
+            | ValidateFollowUpFields(JoinFieldPath(field, "on_success"), job.OnSuccess)
+            | ValidateFollowUpFields(JoinFieldPath(field, "on_dead"), job.OnDead));
+
+    private static string JoinFieldPath(string field, string followUp) => field.Length == 0 ? "" : $"{field}.{followUp}";
+
+    // The limits on a job together with all its follow-ups.
+    private static ApiError? ValidateTotalSize(WireSpec job, string field) => Nesting.IsTooDeep(job)
+        ? ApiErrors.NestingTooDeep()
+        : ValidateFollowUpCount(field, job) ?? (GetTotalPayloadBytes(job) is > Limits.MaxPayloadBytes and var bytes
+            ? ApiErrors.PayloadTooLarge($"{field}.payload", bytes)
+            : null);
+
+    private static ApiError? ValidateFields(WireSpec job, string field)
+    {
+        return FieldValidator.ValidateNewJobId($"{field}.id", GetFullJobId(job))
+            | (job.Batch.Length > 0 && job.Id.Length == 0
+                ? ApiErrors.InvalidField(
+                    $"{field}.id", "a job in a batch requires an ID, so that a restarted application "
+                    + "does not add it twice.")
+                : null)
+            | FieldValidator.ValidateName($"{field}.type", job.Type)
+            | FieldValidator.ValidateName($"{field}.queue", RequestDefaults.QueueOrDefault(job.Queue))
+            | FieldValidator.ValidateKey($"{field}.key", job.Key)
+            | FieldValidator.ValidateContentType($"{field}.content_type", job.ContentType)
+            | FieldValidator.ValidateMap($"{field}.headers", job.Headers)
+            | FieldValidator.ValidateMap($"{field}.labels", job.Labels)
+            | FieldValidator.ValidateNote($"{field}.runbook", job.Runbook)
+            | (job.HasPriority && job.Priority is < 0 or >= Limits.PriorityCount
+                ? ApiErrors.InvalidField($"{field}.priority", $"it must be between 0 and {Limits.PriorityCount - 1}.")
+                : null)
+            | ValidateDue(job, field)
+            | PolicyValidator.ValidateJobPolicy(field, job);
+    }
+
+    /// <summary>Validates the follow-up of a job or batch. Returns null if it is valid.</summary>
+    public static ApiError? ValidateFollowUp(string field, WireSpec? job) =>
+        job is null ? null : ValidateTotalSize(job, field) ?? ValidateFollowUpFields(field, job);
+
+    // Stops at the first invalid follow-up, because an error takes much longer to build than a valid job to check.
+    private static ApiError? ValidateFollowUpFields(string field, WireSpec? job) => job is null ? null
+        : job.Id.Length > 0
+            ? ApiErrors.InvalidField($"{field}.id", "it must be empty: the cluster assigns the job's ID.")
+        : job.Batch.Length > 0
+            ? ApiErrors.InvalidField($"{field}.batch", "it must be empty: it joins its parent's batch.")
+        : job.Unique is { Version: not 0 }
+            ? ApiErrors.InvalidField($"{field}.unique.version", "a follow-up cannot have a version. Omit it.")
+        : ValidateFields(job, field)
+            ?? ValidateFollowUpFields(JoinFieldPath(field, "on_success"), job.OnSuccess)
+            ?? ValidateFollowUpFields(JoinFieldPath(field, "on_dead"), job.OnDead);
+
+    /// <summary>Limits the follow-ups, which take far more memory and time than their size in a request.</summary>
+    public static ApiError? ValidateFollowUpCount(string field, WireSpec job)
+    {
+        var count = CountFollowUps(job);
+        return count <= Nesting.TotalFollowUpsMax ? null : ApiErrors.InvalidField(
+            job.OnSuccess is null ? $"{field}.on_dead" : $"{field}.on_success",
+            $"the job has {count} follow-ups; the limit is {Nesting.TotalFollowUpsMax}. Let a job submit the rest.");
+    }
+
+    /// <summary>The number of a job's direct and indirect follow-ups.</summary>
+    public static int CountFollowUps(WireSpec job) =>
+        (job.OnSuccess is { } next ? 1 + CountFollowUps(next) : 0) + (job.OnDead is { } dead ? 1 + CountFollowUps(dead) : 0);
+
+    /// <summary>The total payload size of a job and all its follow-ups, in bytes.</summary>
+    public static int GetTotalPayloadBytes(WireSpec? job) =>
+        job is null ? 0 : job.Payload.Length + GetTotalPayloadBytes(job.OnSuccess) + GetTotalPayloadBytes(job.OnDead);
+
+    // Returns the field path of a follow-up whose due time is too far ahead, or null. This is checked at submission
+    // because the engine would reject the follow-up only after its parent job finishes.
+    private string? FindTooDistantDueField(WireSpec? next, string field)
+    {
+        if (next is null)
+        {
+            return null;
+        }
+
+        return GetDueOrDelayMs(next) > Limits.MaxDueMs
+            ? $"{field}.{(next.WhenCase == WireSpec.WhenOneofCase.Due ? "due" : "delay")}"
+            : FindTooDistantDueField(next.OnSuccess, $"{field}.on_success") ?? FindTooDistantDueField(next.OnDead, $"{field}.on_dead");
+    }
+
+    private ApiError? AuthorizeShellCommands(WireSpec job) => caller.CheckCommandRole(
+        HasShellCommand(job), space);
+
+    private static bool HasShellCommand(WireSpec? job) => job is not null
+        && (ShellJobDetector.HasCommand(job.Type, job.ContentType) || HasShellCommand(job.OnSuccess) || HasShellCommand(job.OnDead));
+
+    private static ApiError? ValidateDue(WireSpec job, string field) => job.WhenCase switch
+    {
+        WireSpec.WhenOneofCase.Due when !Times.IsValid(job.Due) =>
+            ApiErrors.InvalidField($"{field}.due", "it is not a valid timestamp."),
+        WireSpec.WhenOneofCase.Delay when !Times.IsValid(job.Delay) =>
+            ApiErrors.InvalidField($"{field}.delay", "it is not a valid duration."),
+        _ => null,
+    };
+
+    private NewJob ToNewJob(WireSpec job, string queue, string timeZone, long owner)
+    {
+        var body = new ArrayBufferWriter<byte>(72 + job.Payload.Length);
+        var spec = new NewJob
+        {
+            Id = Encoding.UTF8.GetBytes(GetFullJobId(job)),
+            BatchName = Encoding.UTF8.GetBytes(job.Batch),
+            QueueIndex = GetOrAddQueueIndex(queue),
+            DueMs = GetDueOrDelayMs(job),
+            DueIsDelay = job.WhenCase != WireSpec.WhenOneofCase.Due,
+            Spec = ToEngineSpec(job, body, timeZone),
+        };
+        var hash = job.Batch.Length == 0
+            ? ContentHash.MixInOwner(
+                ContentHashOwnerId,
+                ContentHash.CreateJobHasher(in spec, queue)(spec.DueMs, JobBody.WithoutTraceContext(spec.Spec.Body).Span))
+            : ContentHash.ComputeForBatchJob(job.Type, queue);
+        JobBody.WriteOwner(body, owner);
+        return spec with { ContentHash = hash, Spec = spec.Spec with { Body = body.WrittenMemory } };
+    }
+
+    private Engine.JobSpec ToEngineSpec(WireSpec job, ArrayBufferWriter<byte> body, string timeZone = "")
+    {
+        new JobBody(job.Type, job.ContentType, SortByKey(job.Headers), SortByKey(job.Labels), job.Payload.Memory)
+        {
+            Runbook = job.Runbook,
+            TimeZone = timeZone,
+        }.Write(body);
+        return new Engine.JobSpec
+        {
+            Priority = job.HasPriority ? (byte)job.Priority : Limits.DefaultPriority,
+            Policy = PolicyMapper.ToRunPolicy(job),
+            Key = Encoding.UTF8.GetBytes(job.Key),
+            StartDeadlineMs = job.StartDeadline is null ? 0 : Times.ToMsRoundedUp(job.StartDeadline),
+            Unique = job.Unique is null ? null : PolicyMapper.ToUniqueRule(job.Unique, caller.GetUniqueKeyOwner(space)),
+            OnSuccess = EncodeFollowUpTemplate(job.OnSuccess),
+            OnDead = EncodeFollowUpTemplate(job.OnDead),
+            Body = body.WrittenMemory,
+        };
+    }
+
+    private ReadOnlyMemory<byte> EncodeFollowUpTemplate(WireSpec? next)
+    {
+        if (next is null)
+        {
+            return default;
+        }
+
+        var (template, isDelay) = (new ArrayBufferWriter<byte>(), next.WhenCase != WireSpec.WhenOneofCase.Due);
+        var dueMs = GetDueOrDelayMs(next) + (isDelay ? 0 : epochUnixMs);
+        new FollowUpTemplate(next.Queue, dueMs, isDelay, ToEngineSpec(next, new())).Write(template);
+        return template.WrittenMemory;
+    }
+
+    // Times in the past and negative delays mean now.
+    private long GetDueOrDelayMs(WireSpec job) => job.WhenCase switch
+    {
+        WireSpec.WhenOneofCase.Due => Math.Max(0, Times.ToMsRoundedUp(job.Due) - epochUnixMs),
+        WireSpec.WhenOneofCase.Delay => Math.Max(0, Times.ToMsRoundedUp(job.Delay)),
+        _ => 0,
+    };
+
+    private int GetOrAddQueueIndex(string queue)
+    {
+        if (!_queueIndexByName.TryGetValue(queue, out var position))
+        {
+            position = _queueNames.Count;
+            _queueIndexByName.Add(queue, position);
+            _queueNames.Add(queue);
+        }
+
+        return position;
+    }
+
+    // Sorts map entries by key, so that equal requests serialize to the same bytes whatever order their entries arrived
+    // in.
+    private static KeyValuePair<string, string>[] SortByKey(MapField<string, string> map) =>
+        map.Count == 0 ? [] : [.. map.OrderBy(pair => pair.Key, StringComparer.Ordinal)];
+}

@@ -1,0 +1,163 @@
+using Grpc.Core;
+using Sched.Engine;
+using Sched.Server.Membership;
+using Sched.Server.Storage;
+using Sched.V1;
+
+namespace Sched.Server.Jobs;
+
+/// <summary>
+/// Serves job lists and counts. Each request does a bounded amount of work, so a page may be short, or a count partial,
+/// even though more results follow.
+/// </summary>
+internal sealed class JobSearchRunner(Replica node)
+{
+    // The maximum number of concurrent searches. It equals the store's read concurrency, because additional searches
+    // would only hold memory while waiting for a reader.
+    private const int MaxConcurrentSearches = StoreReaders.MaxReaders;
+
+    private const int MaxJobsScannedPerPage = 1_000;
+    private const int MaxErrorGroups = 1_000;
+
+    // The number of jobs examined per step. Each step takes the engine lock once and reads its jobs in one batch.
+    private const int JobsPerStep = 128;
+
+    // The steps that a page takes even if time is up, as it is on a node's first request: one for unfinished jobs and
+    // one for finished jobs. A short list therefore never starts with an empty page.
+    private const int MinStepsPerPage = 2;
+
+    // The soft limit on a page's size. It leaves room for one more job within the message size limit.
+    private const int MaxPageBytes = FieldValidator.MaxMessageBytes / 2;
+
+    private static readonly TimeSpan PageTimeLimit = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan QuickCountTimeLimit = TimeSpan.FromSeconds(1);
+
+    private readonly FairLimiter _fairLimiter = new(MaxConcurrentSearches);
+
+    public Task<ListJobsResponse> ListJobsAsync(
+        JobCondition condition, SearchCursor cursor, int pageSize, JobMapper mapper, ServerCallContext context) =>
+        RunLimitedAsync(context, () => ReadPageAsync(condition, cursor, pageSize, mapper));
+
+    public Task<CountJobsResponse> CountJobsAsync(
+        JobCondition condition, SearchCursor cursor, bool withErrors, long epochUnixMs, ServerCallContext context) =>
+        RunLimitedAsync(context, () => CountPageAsync(condition, cursor, withErrors, epochUnixMs));
+
+    /// <summary>Counts jobs for at most a second. Returns 0 if it runs out of time.</summary>
+    public Task<long> CountQuicklyAsync(JobCondition condition, ServerCallContext context) => RunLimitedAsync(
+        context,
+        async () =>
+        {
+            if (condition.CanUseQueueCounters)
+            {
+                return (await new JobStateCounter(node, condition).CountByStateAsync()).Values.Sum();
+            }
+
+            var search = new JobSearch(node, condition, default);
+            var (startedAt, count) = (node.Time.GetTimestamp(), 0L);
+            while (search.Cursor is not null && node.Time.GetElapsedTime(startedAt) < QuickCountTimeLimit)
+            {
+                count += (await search.FindNextMatchesAsync(JobsPerStep)).Count;
+            }
+
+            return search.Cursor is null ? count : 0;
+        });
+
+    /// <summary>Runs a search once fewer than the maximum number of searches are running.</summary>
+    public Task<T> RunLimitedAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
+        _fairLimiter.RunLimitedAsync(context, call);
+
+    private async Task<ListJobsResponse> ReadPageAsync(
+        JobCondition condition, SearchCursor cursor, int pageSize, JobMapper mapper)
+    {
+        var search = new JobSearch(node, condition, cursor);
+        var page = new ListJobsResponse();
+        var startedAt = node.Time.GetTimestamp();
+        var bytes = 0;
+        for (var steps = 0;
+            !IsFull() && search.Cursor is not null && search.ScannedCount < MaxJobsScannedPerPage
+                && (steps < MinStepsPerPage || node.Time.GetElapsedTime(startedAt) < PageTimeLimit);
+            steps++)
+        {
+            foreach (var job in await search.FindNextMatchesAsync(JobsPerStep))
+            {
+                page.Jobs.Add(await ToJobMessageAsync(job, mapper, search));
+                bytes += page.Jobs[^1].CalculateSize();
+                if (IsFull())
+                {
+                    search.RewindToAfter(in job);
+                    break;
+                }
+            }
+        }
+
+        page.Scanned = search.ScannedCount;
+        page.NextPageToken = search.Cursor?.ToPageToken() ?? "";
+        page.CompleteSince = search is { Cursor: not null, ScannedBackToMs: { } reachedMs }
+            ? Times.ToTimestamp(mapper.EpochUnixMs, reachedMs)
+            : null;
+        return page;
+
+        bool IsFull() => page.Jobs.Count >= pageSize || bytes >= MaxPageBytes;
+    }
+
+    private async Task<CountJobsResponse> CountPageAsync(
+        JobCondition condition, SearchCursor cursor, bool withErrors, long epochUnixMs)
+    {
+        if (condition.CanUseQueueCounters && !withErrors)
+        {
+            return new CountJobsResponse { States = { ToStateCounts(await new JobStateCounter(node, condition).CountByStateAsync()) } };
+        }
+
+        var search = new JobSearch(node, condition, cursor);
+        var states = new SortedDictionary<RunState, long>();
+        var errors = new ErrorGroups(node, epochUnixMs);
+        var startedAt = node.Time.GetTimestamp();
+        do
+        {
+            foreach (var job in await search.FindNextMatchesAsync(JobsPerStep))
+            {
+                states[job.State] = states.GetValueOrDefault(job.State) + 1;
+                if (withErrors && job.HasFailed)
+                {
+                    await errors.AddFailedJobAsync(job);
+                }
+            }
+        }
+        while (search.Cursor is not null && errors.GroupCount < MaxErrorGroups && node.Time.GetElapsedTime(startedAt) < PageTimeLimit);
+
+        return new CountJobsResponse
+        {
+            States = { ToStateCounts(states) },
+            Errors = { errors.GroupsLargestFirst },
+            NextPageToken = search.Cursor?.ToPageToken() ?? "",
+            CompleteSince = search is { Cursor: not null, ScannedBackToMs: { } reachedMs }
+                ? Times.ToTimestamp(epochUnixMs, reachedMs)
+                : null,
+        };
+    }
+
+    private static IEnumerable<StateCount> ToStateCounts(IReadOnlyDictionary<RunState, long> states) =>
+        states.Select(static state => new StateCount { State = (JobState)state.Key, Count = state.Value });
+
+    private async Task<Job> ToJobMessageAsync(FoundJob found, JobMapper mapper, JobSearch search)
+    {
+        var queue = node.Host.Read(engine => engine.Queues.GetView(found.QueueId).Name);
+        if (found.IsUnfinished)
+        {
+            var live = mapper.MapUnfinishedJob(found.Job, queue, found.UnfinishedRun);
+            live.Error = found.ErrorOrResultText;
+            live.Prefetched = PrefetchedJobs.IsPrefetched(node, found.UnfinishedRun);
+            if (found.LastFailedAttempt.Session != 0)
+            {
+                live.History.Add(mapper.ToMessage(found.LastFailedAttempt, await search.GetWorkerNameAsync(found.LastFailedAttempt.Session)));
+                live.History[0].Error = "";
+            }
+
+            return live;
+        }
+
+        var ended = mapper.MapFinishedJob(JobLookup.HideDroppedPayload(node, found.Job), queue, found.Outcome);
+        ended.Worker = await search.GetWorkerNameAsync(found.Outcome.Session);
+        return ended;
+    }
+}

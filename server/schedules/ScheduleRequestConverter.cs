@@ -1,0 +1,290 @@
+using System.Globalization;
+using System.Text;
+using Google.Protobuf;
+using Sched.Calendar;
+using Sched.Engine;
+using Sched.Server.Jobs;
+using Sched.V1;
+using Sched.Wire.Api;
+using EngineRules = Sched.Engine.SchedulePolicy;
+using EngineSpec = Sched.Engine.ScheduleSpec;
+using Limits = Sched.Engine.Limits;
+using SchedulePolicy = Sched.V1.SchedulePolicy;
+using ScheduleSpec = Sched.V1.ScheduleSpec;
+
+namespace Sched.Server.Schedules;
+
+/// <summary>Validates schedules in requests and converts them for the engine.</summary>
+internal sealed class ScheduleRequestConverter(
+    long epochUnixMs, string space, ZoneData zones, Caller caller,
+    long minIntervalMs = Limits.DefaultMinScheduleIntervalMs, Func<string, BusinessCalendar?>? calendarOf = null)
+{
+    /// <summary>The maximum length of a schedule name.</summary>
+    /// <remarks>
+    /// The engine allows 128 characters, but 28 are reserved for the suffixes added to triggered runs and backfills.
+    /// </remarks>
+    public const int MaxNameChars = 100;
+
+    public const string CreateOnlyEtag = "none";
+    private const long HourMs = 3_600_000;
+    private const long YearMs = 365 * 24 * HourMs;
+
+    private readonly JobRequestConverter _jobConverter = new(epochUnixMs, caller, space);
+    private readonly ScheduleTimesValidator _timesValidator = new(space, zones, minIntervalMs, calendarOf ?? (static _ => null));
+
+    /// <summary>The application build to store with the definitions; empty for none.</summary>
+    public string Build { get; init; } = "";
+
+    /// <summary>The queue names, indexed by <see cref="NewJob.QueueIndex"/>.</summary>
+    public string[] QueueNames => _jobConverter.QueueNames;
+
+    public static string FormatEtag(long revision) => revision.ToString("x", CultureInfo.InvariantCulture);
+
+    public static ApiError? ValidateName(string field, string name)
+    {
+        if (name.Length > MaxNameChars)
+        {
+            return ApiErrors.InvalidField(field, $"it is longer than {MaxNameChars} characters.");
+        }
+
+        // '/' is reserved for backfills, which are stored as schedules named "SCHEDULE/backfill-ID".
+        return FieldValidator.ValidateName(field, name)
+            ?? (name.Contains('/', StringComparison.Ordinal)
+                ? ApiErrors.InvalidField(field, "it contains a '/'.")
+                : null);
+    }
+
+    /// <summary>
+    /// Validates one schedule. If there is no error, <paramref name="spec"/> is the schedule to propose.
+    /// </summary>
+    /// <param name="owner">See <see cref="ScheduleAuthorizer.ResolveOwnerForPutAsync"/>.</param>
+    public ApiError? ValidateAndConvert(PutSchedule put, string field, out EngineSpec spec, long owner = 0)
+    {
+        spec = default;
+        if (put.Schedule is not { } schedule)
+        {
+            return ApiErrors.InvalidField($"{field}.schedule", "it is missing.");
+        }
+
+        var versionError = PolicyValidator.ValidateVersion($"{field}.version", put.Version);
+        field = $"{field}.schedule";
+        if (!TryParseEtag(put.Etag, out var revision))
+        {
+            return ApiErrors.InvalidField("etag", "it is not valid. Read the schedule again and send its current "
+                + "etag.");
+        }
+
+        var error = ValidateName($"{field}.name", schedule.Name)
+            | versionError
+            | FieldValidator.ValidateMap($"{field}.labels", schedule.Labels)
+            | ScheduleSetRules.ValidateLabels($"{field}.labels", schedule)
+            | FieldValidator.ValidateKey($"{field}.set", schedule.Set)
+            | FieldValidator.ValidateNote($"{field}.runbook", schedule.Runbook)
+            | ValidatePolicy($"{field}.policy", schedule.Policy)
+            | UnusedOptionValidator.Validate(field, schedule)
+            | _timesValidator.Validate($"{field}.times", schedule)
+            | ValidateAndConvertJob($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", owner, out spec);
+        if (error is null)
+        {
+            var seedName = ScheduleTimesCompiler.GetQualifiedName(space, schedule.Name);
+            spec = spec with
+            {
+                Name = Encoding.UTF8.GetBytes(schedule.Name),
+                Revision = revision,
+                Version = put.Version,
+                VersionOwner = caller.GetUniqueKeyOwner(space),
+                Rules = ToEngineRules(schedule.Policy) with
+                {
+                    FixedDelayMs = schedule.Times!.FixedDelay.Length > 0
+                        ? new FixedDelaySpec(schedule.Times.FixedDelay).ParseMs()
+                        : 0,
+                    Calendar = schedule.Times.Calendar.Length > 0 ? schedule.Times.Calendar : null,
+                    MovesOccurrences = schedule.Times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip,
+                    TimesHash = ComputeTimesHash(schedule.Times),
+                },
+                Definition = SerializeDefinition(schedule, seedName),
+                IsPaused = schedule.Paused,
+            };
+            spec = WithContentHash(in spec, _jobConverter.QueueNames[spec.Job.QueueIndex]);
+
+            // The hash omits the build, so that a deployment with the same declaration is not a change.
+            spec = Build.Length == 0 ? spec : spec with { Definition = SerializeDefinition(schedule, seedName, Build) };
+        }
+
+        return error;
+    }
+
+    /// <summary>
+    /// Creates a backfill: a schedule that runs another schedule's past occurrences with that schedule's current
+    /// definition.
+    /// </summary>
+    public EngineSpec CreateBackfillSpec(in JobRecord revision, string name, BackfillScheduleRequest request)
+    {
+        var (from, to) = (request.From, request.To);
+        var rules = new EngineRules
+        {
+            ConcurrentMax = Math.Max(1, request.MaxConcurrency),
+            Calendar = revision.ScheduleTemplate!.Policy.Calendar,
+            MovesOccurrences = revision.ScheduleTemplate.Policy.MovesOccurrences,
+        };
+        var original = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate.Definition.Span);
+        if (original.Times is { FixedDelay.Length: > 0 } or { Manual: true })
+        {
+            throw ApiErrors.InvalidField(
+                "name", "the schedule has no fixed times, so it has no past occurrences. Trigger it instead.")
+                .ToException();
+        }
+
+        if (original.Times.Start is { } start && to <= start)
+        {
+            throw ApiErrors.InvalidField(
+                "to", $"the schedule has no runs before its start at {start.ToDateTimeOffset():u}.").ToException();
+        }
+
+        original.Times.End = original.Times.End is { } end && end < to ? end : to;
+        return new EngineSpec
+        {
+            Name = Encoding.UTF8.GetBytes(name),
+
+            // Revision -1 means create-only, unless the backfill already exists with the same content hash. The hash
+            // covers only the request, so a retry matches even if the original schedule has changed.
+            Revision = -1,
+
+            // Drop the start deadline, because a backfill's occurrences are all in the past and must wait for each
+            // other.
+            Job = new NewJob
+            {
+                ContentHash = ContentHash.HashBytes(Encoding.UTF8.GetBytes($"{from} {to} {rules.ConcurrentMax}")),
+                Spec = revision.Spec with { StartDeadlineMs = 0 },
+            },
+            Rules = rules,
+            Definition = SerializeDefinition(original, original.Name),
+            BackfillAfterMs = Times.ToMsRoundedUp(from) - epochUnixMs - 1,
+        };
+    }
+
+    private static EngineSpec WithContentHash(in EngineSpec spec, string queue) =>
+        spec with { Job = spec.Job with { ContentHash = ContentHash.Compute(in spec, queue) } };
+
+    /// <summary>Parses a revision or change ID as formatted by <see cref="FormatEtag"/>.</summary>
+    public static bool TryParseChangeId(string text, out long change) =>
+        long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out change)
+        && change > 0;
+
+    /// <summary>Parses an etag as the expected revision: 0 if it is empty, and -1 for <see cref="CreateOnlyEtag"/>.</summary>
+    public static bool TryParseEtag(string etag, out long revision)
+    {
+        revision = etag == CreateOnlyEtag ? -1 : 0;
+        return etag.Length == 0 || etag == CreateOnlyEtag || TryParseChangeId(etag, out revision);
+    }
+
+    private ApiError? ValidateAndConvertJob(string field, V1.JobSpec? job, string zone, long owner, out EngineSpec spec)
+    {
+        spec = default;
+        if (job is { Id.Length: > 0 } or { WhenCase: not V1.JobSpec.WhenOneofCase.None } or { Unique: not null })
+        {
+            return ApiErrors.InvalidField(field, "each run has its own ID, due time and unique key. Omit them.");
+        }
+
+        var error = _jobConverter.ValidateAndConvert(job, field, out var read, zone == "UTC" ? "" : zone, owner);
+        spec = new EngineSpec { Job = read };
+        return error;
+    }
+
+    // Serializes the definition without the job and the policy, which are stored separately.
+    private static ReadOnlyMemory<byte> SerializeDefinition(ScheduleSpec schedule, string owner, string build = "")
+    {
+        var definition = new ScheduleSpec
+        {
+            Name = owner,
+            Times = WithDefaultTimeZone(schedule.Times),
+            Labels = { schedule.Labels },
+            Runbook = schedule.Runbook,
+            Set = schedule.Set,
+            Build = build,
+
+            // Keep an external job's queue name, because it tells the calendar to make the runs due early.
+            Job = schedule.Job?.Queue is { } queue && PingQueue.ScheduleOf(queue) is not null
+                ? new V1.JobSpec { Queue = queue }
+                : null,
+        };
+        return Serialize(definition);
+    }
+
+    /// <summary>Serializes deterministically, so that equal schedules produce the same bytes.</summary>
+    public static byte[] Serialize(ScheduleSpec schedule)
+    {
+        using var bytes = new MemoryStream();
+        using (var output = new CodedOutputStream(bytes, leaveOpen: true) { Deterministic = true })
+        {
+            schedule.WriteTo(output);
+        }
+
+        return bytes.ToArray();
+    }
+
+    private static long ComputeTimesHash(ScheduleTimes times) => times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip
+        ? (long)(ContentHash.HashBytes(WithDefaultTimeZone(times).ToByteArray()) >> 1)
+        : 0;
+
+    public static ScheduleTimes WithDefaultTimeZone(ScheduleTimes times) =>
+        new(times) { TimeZone = times.TimeZone.Length == 0 ? "UTC" : times.TimeZone };
+
+    private static ApiError? ValidatePolicy(string field, SchedulePolicy? policy)
+    {
+        if (policy is null)
+        {
+            return null;
+        }
+
+        return PolicyValidator.ValidateEnum($"{field}.overlap", policy.Overlap)
+            | PolicyValidator.ValidateEnum($"{field}.misfire", policy.Misfire)
+            | PolicyValidator.ValidateRange($"{field}.max_concurrency", policy.MaxConcurrency, Limits.MaxLiveRunsPerSchedule)
+            | PolicyValidator.ValidateRange($"{field}.max_missed", policy.MaxMissed, Limits.MaxCatchUpOccurrences)
+            | PolicyValidator.ValidateRange($"{field}.max_runs", policy.MaxRuns, int.MaxValue)
+            | PolicyValidator.ValidateRange($"{field}.pause_after_failures", policy.PauseAfterFailures, Limits.MaxLiveRunsPerSchedule)
+            | PolicyValidator.ValidateDuration(
+                $"{field}.misfire_threshold", policy.MisfireThreshold, Limits.MinMisfireThresholdMs,
+                Limits.MaxMisfireThresholdMs, "1 s to 1 h")
+            | PolicyValidator.ValidateDuration($"{field}.catchup_window", policy.CatchupWindow, 1, YearMs, "1 ms to 1 year")
+            | PolicyValidator.ValidateDuration($"{field}.missed_interval", policy.MissedInterval, 1, HourMs, "1 ms to 1 h")
+            | PolicyValidator.ValidateDuration($"{field}.late_after", policy.LateAfter, 1_000, YearMs, "1 s to 1 year")
+            | PolicyValidator.ValidateDuration(
+                $"{field}.jitter", policy.Jitter, 0, Limits.MaxMisfireThresholdMs * 24L, "0 to 1 day");
+    }
+
+    // Converts a policy to the engine's form. Omitted fields get their defaults, so that omitting a value and
+    // specifying its default give the same definition.
+    private static EngineRules ToEngineRules(SchedulePolicy? policy) => policy is null ? ToEngineRules(new SchedulePolicy()) : new()
+    {
+        Overlap = policy.Overlap == Overlap.Unspecified ? ScheduleOverlap.Skip : (ScheduleOverlap)(policy.Overlap - 1),
+        ConcurrentMax = Math.Max(1, policy.MaxConcurrency),
+        Misfire = policy.Misfire == Misfire.Unspecified ? ScheduleMisfire.Latest : (ScheduleMisfire)(policy.Misfire - 1),
+        MisfireThresholdMs = policy.MisfireThreshold is null ? 0 : Times.ToMsRoundedUp(policy.MisfireThreshold),
+        WindowMs = policy.CatchupWindow is null ? 0 : Times.ToMsRoundedUp(policy.CatchupWindow),
+        MissedMax = policy.MaxMissed,
+        MissedIntervalMs = policy.MissedInterval is null ? 0 : Times.ToMsRoundedUp(policy.MissedInterval),
+        LateAfterMs = policy.LateAfter is null ? 0 : Times.ToMsRoundedUp(policy.LateAfter),
+        JitterMs = policy.Jitter is null ? 0 : Times.ToMsRoundedUp(policy.Jitter),
+        RunsMax = policy.MaxRuns,
+        PauseAfterFailures = policy.PauseAfterFailures,
+        CatchesUp = policy.CatchUp,
+    };
+
+    /// <summary>Maps the engine's policy back to the API message.</summary>
+    public static SchedulePolicy ToPolicyMessage(in EngineRules rules) => new()
+    {
+        Overlap = (Overlap)(rules.Overlap + 1),
+        MaxConcurrency = rules.ConcurrentMax,
+        Misfire = (Misfire)(rules.Misfire + 1),
+        MisfireThreshold = rules.MisfireThresholdMs == 0 ? null : Times.ToDuration(rules.MisfireThresholdMs),
+        CatchupWindow = rules.WindowMs == 0 ? null : Times.ToDuration(rules.WindowMs),
+        MaxMissed = rules.MissedMax,
+        MissedInterval = rules.MissedIntervalMs == 0 ? null : Times.ToDuration(rules.MissedIntervalMs),
+        LateAfter = rules.LateAfterMs == 0 ? null : Times.ToDuration(rules.LateAfterMs),
+        Jitter = rules.JitterMs == 0 ? null : Times.ToDuration(rules.JitterMs),
+        MaxRuns = rules.RunsMax,
+        PauseAfterFailures = rules.PauseAfterFailures,
+        CatchUp = rules.CatchesUp,
+    };
+}

@@ -1,0 +1,173 @@
+using Sched.Engine;
+using Sched.Engine.Applier;
+using Sched.Raft;
+using Sched.Server.Platform;
+using Sched.Store;
+
+namespace Sched.Server.Storage;
+
+/// <summary>
+/// Compacts the store's log, rate-limited, once enough of it is garbage. The disk space is freed only after two more
+/// checkpoints, because the two retained checkpoints still refer to the old data.
+/// </summary>
+internal sealed partial class StoreCompactor(
+    StoreCheckpointPart store, EngineHost host, Action<CorruptRecordException> corruptionFound, ILogger logger)
+        : IAsyncDisposable
+{
+    private const long CompactionBytesPerSecond = 20L << 20;
+    private const long CompactedBytesPerCheckpoint = 256L << 20;
+    private const int RetainedCheckpointCount = 2;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinCheckpointInterval = TimeSpan.FromSeconds(30);
+
+    // The maximum time between checks for garbage. Records also become garbage when their retention expires, so the log
+    // is checked even if it has not grown.
+    private static readonly TimeSpan MaxGarbageCheckInterval = TimeSpan.FromMinutes(5);
+
+    private readonly SemaphoreSlim _compactionLock = new(1, 1);
+    private LogCompactor? _compactor;
+    private PeriodicTask? _loop;
+    private long _nextGarbageCheckMs;
+    private long _logBytesAtLastCheck;
+    private long _compactedBytesSinceCheckpoint;
+    private volatile int _pendingCheckpointCount;
+    private bool _wasDiskLow;
+    private long _lastCheckpointIndex;
+    private long _nextCheckpointMs;
+
+    /// <summary>True while checkpoints are pending that will free disk space.</summary>
+    public bool NeedsCheckpoint => _pendingCheckpointCount > 0;
+
+    /// <param name="isDiskLow">True when the disk is almost full.</param>
+    /// <param name="isOutOfSpace">True when the node must write nothing until space is freed.</param>
+    /// <param name="log">Takes the checkpoints.</param>
+    public void Start(Func<bool> isDiskLow, Func<bool> isOutOfSpace, IClusterView log)
+    {
+        _loop = new PeriodicTask(
+            CheckInterval, token => isOutOfSpace() ? Task.CompletedTask : CompactAndCheckpointAsync(isDiskLow(), log, token), logger);
+        _loop.Start();
+    }
+
+    /// <summary>Waits for a running compaction to finish and blocks new ones until <see cref="Resume"/>.</summary>
+    public void Suspend()
+    {
+        _compactionLock.Wait();
+        _compactor?.Dispose();
+        _compactor = null;
+    }
+
+    public void Resume() => _compactionLock.Release();
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _compactor?.Dispose();
+        _compactionLock.Dispose();
+    }
+
+    private async Task CompactAndCheckpointAsync(bool isDiskLow, IClusterView log, CancellationToken token)
+    {
+        // Before the first entry, and during a checkpoint installation, the engine cannot tell which records are live.
+        if (!host.Read(static engine => engine.IsBootstrapped))
+        {
+            return;
+        }
+
+        if (isDiskLow && !_wasDiskLow)
+        {
+            // Take checkpoints to free space by truncating the Raft log. While submissions are rejected, nothing else
+            // would trigger one.
+            RequestCheckpoints(log);
+        }
+
+        _wasDiskLow = isDiskLow;
+
+        // Compaction copies records before it frees space, so when space is low, take the pending checkpoints first.
+        if (!(isDiskLow && _pendingCheckpointCount > 0) && TryCompact(isDiskLow, token) is { } range)
+        {
+            Log.Shortened(logger, range.TotalBytes >> 20, range.LiveBytes >> 20);
+            RecordCompactedRange(range, isDiskLow, log);
+            await Task.Delay(TimeSpan.FromSeconds((double)range.LiveBytes / CompactionBytesPerSecond), token);
+        }
+
+        if (_pendingCheckpointCount > 0 && Environment.TickCount64 >= _nextCheckpointMs)
+        {
+            _nextCheckpointMs = Environment.TickCount64 + (long)MinCheckpointInterval.TotalMilliseconds;
+            await TakeCheckpointAsync(log, token);
+        }
+    }
+
+    private async Task TakeCheckpointAsync(IClusterView log, CancellationToken token)
+    {
+        var latest = await log.TakeCheckpointAsync(token);
+        if (latest > _lastCheckpointIndex)
+        {
+            _lastCheckpointIndex = latest;
+            _pendingCheckpointCount--;
+        }
+        else
+        {
+            // The log has too few new entries for a checkpoint. Retry soon: the leader appends entries when a node
+            // needs a checkpoint.
+            _nextCheckpointMs = 0;
+        }
+    }
+
+    private void RequestCheckpoints(IClusterView log) =>
+        (_pendingCheckpointCount, _lastCheckpointIndex) = (RetainedCheckpointCount, log.LatestCheckpointIndex);
+
+    private void RecordCompactedRange(in CompactedRange range, bool isDiskLow, IClusterView log)
+    {
+        _compactedBytesSinceCheckpoint += range.TotalBytes;
+        if (isDiskLow || _compactedBytesSinceCheckpoint >= CompactedBytesPerCheckpoint)
+        {
+            _compactedBytesSinceCheckpoint = 0;
+            RequestCheckpoints(log);
+        }
+    }
+
+    private CompactedRange? TryCompact(bool isDiskLow, CancellationToken token)
+    {
+        _compactionLock.Wait(token);
+        try
+        {
+            _compactor ??= store.Store.OpenCompactor(new EngineRecordLiveness(host));
+            var hasGrown = _compactor.LogBytes - _logBytesAtLastCheck >= LogCompactor.DefaultRangeBytes;
+            if (!isDiskLow && !hasGrown && Environment.TickCount64 < _nextGarbageCheckMs)
+            {
+                return null;
+            }
+
+            var range = TryCompact(_compactor, isDiskLow);
+            _logBytesAtLastCheck = _compactor.LogBytes;
+            _nextGarbageCheckMs = Environment.TickCount64 + (range is null ? (long)MaxGarbageCheckInterval.TotalMilliseconds : 0);
+            return range;
+        }
+        finally
+        {
+            _compactionLock.Release();
+        }
+    }
+
+    // Skips a range that contains a corrupt record, because compacting it would erase the only evidence of the data
+    // loss.
+    private CompactedRange? TryCompact(LogCompactor compactor, bool isDiskLow)
+    {
+        try
+        {
+            return compactor.TryCompact(isDiskLow);
+        }
+        catch (CorruptRecordException error)
+        {
+            corruptionFound(error);
+            return null;
+        }
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Debug,
+            "Compacted the oldest {Bytes} MB of the store's log and copied {Needed} MB of live records.")]
+        public static partial void Shortened(ILogger logger, long bytes, long needed);
+    }
+}
