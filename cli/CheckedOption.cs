@@ -80,7 +80,7 @@ internal static class CheckedOption
     }
 
     /// <summary>A comma-separated list of durations.</summary>
-    public static Option<TimeSpan[]?> Spans(string name, string description, int countMax)
+    public static Option<TimeSpan[]?> Spans(string name, string description, int maxCount)
     {
         var option = new Option<TimeSpan[]?>(name) { HelpName = "DURATION,...", Description = description };
         option.CustomParser = result =>
@@ -95,10 +95,10 @@ internal static class CheckedOption
             {
                 result.AddError($"{name}: '{wrong}' is not a duration. Use a comma-separated list, such as 1s,10s,1m.");
             }
-            else if (spans.Length > countMax)
+            else if (spans.Length > maxCount)
             {
                 result.AddError(
-                    $"{name}: too many durations ({spans.Length}). The limit is {countMax}; the last one repeats.");
+                    $"{name}: too many durations ({spans.Length}). The limit is {maxCount}; the last one repeats.");
             }
 
             return spans;

@@ -75,7 +75,7 @@ public abstract class HostSystem
     public virtual IDisposable? IgnoreFileSizeSignal() => null;
 
     /// <summary>Makes the allocator return freed blocks of at least this size to the system immediately.</summary>
-    public virtual void ReleaseFreedBlocks(int bytesMin)
+    public virtual void ReleaseFreedBlocks(int minBytes)
     {
     }
 

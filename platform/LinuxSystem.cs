@@ -45,12 +45,12 @@ internal sealed partial class LinuxSystem() : PosixSystem(BootTimeClock, WouldBl
         ExpectFailingWrite();
     }
 
-    public override void ReleaseFreedBlocks(int bytesMin)
+    public override void ReleaseFreedBlocks(int minBytes)
     {
         try
         {
             // Ignore the result: the call fails only for unrealistically large sizes.
-            _ = SetAllocatorOption(MmapThreshold, bytesMin);
+            _ = SetAllocatorOption(MmapThreshold, minBytes);
         }
         catch (EntryPointNotFoundException)
         {

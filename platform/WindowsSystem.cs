@@ -17,7 +17,7 @@ internal sealed partial class WindowsSystem : HostSystem
     private const nint CurrentProcess = -1;
 
     // A rename is retried for two seconds in total.
-    private const int RenameTriesMax = 40;
+    private const int MaxRenameTries = 40;
     private static readonly TimeSpan RenamePause = TimeSpan.FromMilliseconds(50);
 
     // The extensions of the files that CreateProcess can start.
@@ -109,7 +109,7 @@ internal sealed partial class WindowsSystem : HostSystem
                 rename();
                 return;
             }
-            catch (Exception e) when (e.HResult is AccessDenied or SharingViolation && tries < RenameTriesMax)
+            catch (Exception e) when (e.HResult is AccessDenied or SharingViolation && tries < MaxRenameTries)
             {
                 Thread.Sleep(RenamePause);
             }

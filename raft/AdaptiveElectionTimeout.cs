@@ -42,9 +42,11 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
 
         // The length of one election round: a follower waits for one timeout before it campaigns, and the election
         // itself may take a second timeout.
-        _electionRoundDuration = TimeSpan.FromMilliseconds(options.ElectionTimeoutLowerMs + options.ElectionTimeoutUpperMs);
+        _electionRoundDuration =
+            TimeSpan.FromMilliseconds(options.ElectionTimeoutLowerMs + options.ElectionTimeoutUpperMs);
         _maxFactor = Math.Max(1, MaxTimeoutMs / 2 / options.ElectionTimeoutLowerMs);
-        _adjustTimer = options.Time.CreateTimer(_ => AdjustFactor(), null, _electionRoundDuration, Timeout.InfiniteTimeSpan);
+        _adjustTimer =
+            options.Time.CreateTimer(_ => AdjustFactor(), null, _electionRoundDuration, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The current multiplier for the configured election timeouts.</summary>
@@ -139,7 +141,9 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
     }
 
     private void ScheduleAdjustment() => _adjustTimer.Change(
-        !_hasLeader() ? _electionRoundDuration * _timeoutFactor : _timeoutFactor > 1 ? StableLeaderPeriod : Timeout.InfiniteTimeSpan,
+        !_hasLeader()
+            ? _electionRoundDuration * _timeoutFactor
+            : _timeoutFactor > 1 ? StableLeaderPeriod : Timeout.InfiniteTimeSpan,
         Timeout.InfiniteTimeSpan);
 
     private static partial class Log

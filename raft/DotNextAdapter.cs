@@ -93,7 +93,8 @@ internal static class DotNextAdapter
         var type = module.DefineType(
             "Sched.Raft.GluedLog", TypeAttributes.Public | TypeAttributes.Sealed, typeof(DurableLog),
             [typeof(IPersistentState)]);
-        var constructor = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, LogConstructorParameterTypes);
+        var constructor =
+            type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, LogConstructorParameterTypes);
         var il = constructor.GetILGenerator();
         for (var i = 0; i <= LogConstructorParameterTypes.Length; i++)
         {

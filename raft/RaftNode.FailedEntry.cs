@@ -29,7 +29,8 @@ public sealed partial class RaftNode
     /// </summary>
     public FailedEntryInfo GetFailedEntryInfo(MemberStatus ownStatus, IReadOnlyList<MemberStatus> others)
     {
-        var last = _stateMachine!.SkippedEntries.Concat(Log.SkipRecords).Where(static record => !record.IsForcedByOperator)
+        var last = _stateMachine!.SkippedEntries.Concat(Log.SkipRecords)
+            .Where(static record => !record.IsForcedByOperator)
             .MaxBy(static record => record.RecordIndex);
         return new FailedEntryInfo
         {
@@ -37,7 +38,9 @@ public sealed partial class RaftNode
             OtherMembers = others,
             MemberCount = Members.Count,
             HasLaterCommand = Log.HasLaterCommand(ownStatus.FailedEntry!.Index, ownStatus.FailedEntry.Term),
-            LastAutoSkippedEntry = last is null ? null : new SkippedEntry(last.SkippedIndex, last.SkippedTerm, last.RecordIndex, last.SkippedAtMs),
+            LastAutoSkippedEntry = last is null
+                ? null
+                : new SkippedEntry(last.SkippedIndex, last.SkippedTerm, last.RecordIndex, last.SkippedAtMs),
         };
     }
 

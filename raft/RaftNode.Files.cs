@@ -98,7 +98,7 @@ public sealed partial class RaftNode
         var requestedAt = Volatile.Read(ref _lastFileRequestAt);
         return requestedAt != long.MinValue
             && _options.Time.GetElapsedTime(requestedAt) < CheckpointPinDuration
-            && RetainedEntryCount < _options.RetainedEntriesMax
+            && RetainedEntryCount < _options.MaxRetainedEntries
             && _options.Host.AvailableDiskBytes > 0;
     }
 }

@@ -21,7 +21,8 @@ internal sealed class ReplicationBlockSizer(TimeSpan requestTimeout)
     // term.
     private readonly ConditionalWeakTable<object, StrongBox<int>> _blockBytesByPeer = [];
 
-    public int GetBlockBytes(object peer) => _blockBytesByPeer.TryGetValue(peer, out var size) ? size.Value : InitialBlockBytes;
+    public int GetBlockBytes(object peer) =>
+        _blockBytesByPeer.TryGetValue(peer, out var size) ? size.Value : InitialBlockBytes;
 
     /// <summary>Call this when the peer has responded to a block.</summary>
     public void RecordResponse(object peer, long bytes, TimeSpan elapsed)

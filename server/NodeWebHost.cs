@@ -29,10 +29,13 @@ internal static class NodeWebHost
     // Well-behaved clients send request headers within milliseconds.
     private static readonly TimeSpan RequestHeadersTimeout = TimeSpan.FromSeconds(10);
 
-    /// <param name="configureServer">Configures the server: <see cref="ConfigureListeners"/>, or an in-memory server.</param>
+    /// <param name="configureServer">
+    /// Configures the server: <see cref="ConfigureListeners"/>, or an in-memory server.
+    /// </param>
     /// <param name="components">The objects that the services' constructors require. The caller disposes them.</param>
     public static WebApplication BuildApplication(
-        LocalNode node, NodeStatus status, IClusterLog raft, Action<IWebHostBuilder> configureServer, object[] components)
+        LocalNode node, NodeStatus status, IClusterLog raft, Action<IWebHostBuilder> configureServer,
+        object[] components)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         configureServer(builder.WebHost);
@@ -222,7 +225,8 @@ internal static class NodeWebHost
 
     private static Task WriteHealthAsync(HttpContext context, string? failureReason)
     {
-        context.Response.StatusCode = (int)(failureReason is null ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable);
+        context.Response.StatusCode =
+            (int)(failureReason is null ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable);
         context.Response.ContentType = "text/plain; version=0.0.4";
         return HttpResponseWriter.SendAsync(context, failureReason is null ? "yes" : $"no: {failureReason}");
     }

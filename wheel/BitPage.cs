@@ -16,7 +16,7 @@ internal unsafe struct BitPage
 
     // The maximum number of set bits in a sparse page. It is kept low because every change copies the whole array. A
     // dense page becomes sparse again only at half this count, to avoid switching back and forth.
-    private const int PositionsMax = 512;
+    private const int MaxPositions = 512;
     private const int PositionsMaxComingBack = 256;
 
     private int _count;
@@ -48,7 +48,7 @@ internal unsafe struct BitPage
             return page;
         }
 
-        if (count == PositionsMax)
+        if (count == MaxPositions)
         {
             return With(ToWords(page), position);
         }
@@ -130,7 +130,7 @@ internal unsafe struct BitPage
     {
         var page = NewWords(count);
         words.CopyTo(new Span<ulong>(WordsOf(page), Words));
-        return count > PositionsMax ? page : ReplaceByPositions(page);
+        return count > MaxPositions ? page : ReplaceByPositions(page);
     }
 
     /// <summary>Creates a page from sorted positions.</summary>
@@ -138,7 +138,7 @@ internal unsafe struct BitPage
     {
         var page = NewPositions(positions.Length);
         positions.CopyTo(Positions(page));
-        return positions.Length > PositionsMax ? ReplaceByWords(page) : page;
+        return positions.Length > MaxPositions ? ReplaceByWords(page) : page;
     }
 
     public static void Free(BitPage* page) => NativeMemory.Free(page);

@@ -71,9 +71,9 @@ internal sealed unsafe class MinuteBuckets(ChunkPool pool) : IDisposable
     /// Scans up to <c>looksMax</c> ticket lists in delivery order. For each list with live tickets, adds its queue ID
     /// to <c>queues</c> if not already present. Returns the new count.
     /// </summary>
-    public int AddQueues(Span<uint> queues, int found, int looksMax)
+    public int AddQueues(Span<uint> queues, int found, int maxLooks)
     {
-        for (var i = _first; i < Math.Min(_end, _first + looksMax) && found < queues.Length; i++)
+        for (var i = _first; i < Math.Min(_end, _first + maxLooks) && found < queues.Length; i++)
         {
             var queue = GroupAt(i)->Key / Priorities;
             if (GroupAt(i)->Live > 0 && !queues[..found].Contains(queue))

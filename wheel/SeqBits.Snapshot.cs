@@ -13,7 +13,7 @@ public sealed unsafe partial class SeqBits
     private const byte FormPositions = 1;
 
     // Above this many set bits, the bitmap encoding is shorter than two bytes per position.
-    private const int PositionsMax = (BitPage.Words * 8 / 2) - 1;
+    private const int MaxPositions = (BitPage.Words * 8 / 2) - 1;
 
     public void WriteTo(IBufferWriter<byte> output)
     {
@@ -43,7 +43,7 @@ public sealed unsafe partial class SeqBits
         Invariant.Holds(BitConverter.IsLittleEndian);
         output.WriteInt64(number);
         output.WriteInt64(page->Count);
-        if (page->Count > PositionsMax)
+        if (page->Count > MaxPositions)
         {
             output.WriteByte(FormWords);
             output.Write(BitPage.AsWords(page));
@@ -61,7 +61,7 @@ public sealed unsafe partial class SeqBits
     {
         var number = reader.ReadInt64();
         var count = reader.ReadInt32();
-        Invariant.Holds(number is >= 0 and <= Ticket.SeqMax >> BitPage.PositionBits);
+        Invariant.Holds(number is >= 0 and <= Ticket.MaxSeq >> BitPage.PositionBits);
         Invariant.Holds(count is > 0 and <= 1 << BitPage.PositionBits);
         var isWords = reader.ReadByte() == FormWords;
         var bits = reader.ReadPiece(isWords ? BitPage.Words * sizeof(ulong) : count * sizeof(ushort));

@@ -49,7 +49,7 @@ public sealed unsafe partial class SeqBits : IDisposable
 
     public void Set(long seq)
     {
-        Invariant.Holds(seq is > 0 and <= Ticket.SeqMax);
+        Invariant.Holds(seq is > 0 and <= Ticket.MaxSeq);
         ref var place = ref FindOrAddPlace(seq >> BitPage.PositionBits);
         var page = (BitPage*)place;
         if (BitPage.Has(page, PositionOf(seq)))
@@ -89,7 +89,7 @@ public sealed unsafe partial class SeqBits : IDisposable
     /// <summary>The next set bit after the given number; 0 if there is none.</summary>
     public long Next(long after)
     {
-        Invariant.Holds(after is >= 0 and < Ticket.SeqMax);
+        Invariant.Holds(after is >= 0 and < Ticket.MaxSeq);
         var seq = after + 1;
         for (var number = NextPage(seq >> BitPage.PositionBits); number >= 0; number = NextPage(number + 1))
         {

@@ -10,7 +10,7 @@ namespace Sched.Wheel;
 public sealed class SnapshotPieces : IBufferWriter<byte>
 {
     private const int BytesAtStart = 1024;
-    private const int BytesAtOnceMax = 1 << 20;
+    private const int MaxBytesAtOnce = 1 << 20;
 
     private readonly List<SnapshotPiece> _pieces = [];
 
@@ -66,7 +66,7 @@ public sealed class SnapshotPieces : IBufferWriter<byte>
         {
             EndPiece();
             _bytes = GC.AllocateUninitializedArray<byte>(
-                Math.Max(sizeHint, Math.Min(_bytes.Length * 2, BytesAtOnceMax)));
+                Math.Max(sizeHint, Math.Min(_bytes.Length * 2, MaxBytesAtOnce)));
             (_pieceStart, _end) = (0, 0);
         }
 

@@ -37,7 +37,7 @@ public static class SnapshotWriting
 public ref struct SnapshotInput(Func<ReadOnlySpan<byte>> next, bool isCheck = false)
 {
     // The maximum size of a single contiguous read, which is large enough for any table row or bitmap page.
-    private const int PieceBytesMax = 16 * 1024;
+    private const int MaxPieceBytes = 16 * 1024;
 
     private ReadOnlySpan<byte> _block;
 
@@ -89,7 +89,7 @@ public ref struct SnapshotInput(Func<ReadOnlySpan<byte>> next, bool isCheck = fa
         }
 
         // The value spans a block boundary, so copy it into one buffer.
-        Invariant.Holds(bytes <= PieceBytesMax);
+        Invariant.Holds(bytes <= MaxPieceBytes);
         var joined = new byte[bytes];
         Read(joined);
         return joined;
@@ -130,9 +130,9 @@ public ref struct SnapshotInput(Func<ReadOnlySpan<byte>> next, bool isCheck = fa
         }
     }
 
-    private ReadOnlySpan<byte> ReadPart(long bytesMax)
+    private ReadOnlySpan<byte> ReadPart(long maxBytes)
     {
         Invariant.Holds(!IsAtEnd);
-        return ReadPiece((int)Math.Min(bytesMax, _block.Length));
+        return ReadPiece((int)Math.Min(maxBytes, _block.Length));
     }
 }

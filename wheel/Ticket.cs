@@ -37,9 +37,9 @@ public enum DueTimeBase : byte
 public readonly record struct Ticket(ulong High, ulong Low)
 {
     /// <summary>The largest due time: 34.8 years after the cluster's epoch, in milliseconds.</summary>
-    public const long DueMax = (1L << 40) - 1;
-    public const long SeqMax = (1L << 48) - 1;
-    public const uint QueueMax = (1u << 24) - 1;
+    public const long MaxDue = (1L << 40) - 1;
+    public const long MaxSeq = (1L << 48) - 1;
+    public const uint MaxQueue = (1u << 24) - 1;
 
     /// <summary>The run's sequence number, in submission order.</summary>
     public long Seq => (long)(High >> 16);
@@ -67,14 +67,14 @@ public readonly record struct Ticket(ulong High, ulong Low)
     /// </summary>
     public long Due => (long)(Low >> 24);
 
-    public uint Queue => (uint)Low & QueueMax;
+    public uint Queue => (uint)Low & MaxQueue;
 
     public static Ticket Create(
         long seq, uint queue, long due, int priority, int sizeClass, TicketKind kind, bool isPlain)
     {
-        Invariant.Holds(seq is > 0 and <= SeqMax);
-        Invariant.Holds(due is >= 0 and <= DueMax);
-        Invariant.Holds(queue <= QueueMax);
+        Invariant.Holds(seq is > 0 and <= MaxSeq);
+        Invariant.Holds(due is >= 0 and <= MaxDue);
+        Invariant.Holds(queue <= MaxQueue);
         Invariant.Holds(priority is >= 0 and <= 7);
         Invariant.Holds(sizeClass is >= 0 and <= 31);
         return new Ticket(
@@ -92,7 +92,7 @@ public readonly record struct Ticket(ulong High, ulong Low)
     /// <summary>The same ticket with another due time.</summary>
     public Ticket At(long due)
     {
-        Invariant.Holds(due is >= 0 and <= DueMax);
+        Invariant.Holds(due is >= 0 and <= MaxDue);
         return new Ticket(High, ((ulong)due << 24) | Queue);
     }
 

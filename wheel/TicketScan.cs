@@ -6,14 +6,14 @@ namespace Sched.Wheel;
 /// </summary>
 /// <param name="afterSeq">Collects only runs with a higher sequence number.</param>
 /// <param name="queue">Collects only runs of this queue; 0 for all queues.</param>
-/// <param name="looksMax">The maximum number of tickets to scan.</param>
-public sealed class TicketScan(long afterSeq, uint queue, long looksMax)
+/// <param name="maxLooks">The maximum number of tickets to scan.</param>
+public sealed class TicketScan(long afterSeq, uint queue, long maxLooks)
 {
     // Reaching a list misses the processor's cache, which costs about as much as scanning this many tickets.
     private const int LooksPerList = 8;
 
     private readonly List<long> _seqs = [];
-    private long _left = looksMax;
+    private long _left = maxLooks;
 
     /// <summary>The sequence numbers found, in no particular order.</summary>
     public IReadOnlyList<long> Seqs => _seqs;

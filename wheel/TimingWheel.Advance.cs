@@ -9,35 +9,35 @@ public sealed unsafe partial class TimingWheel
     /// is then the last fully processed time, and the next call continues there. Otherwise <see cref="Time"/> is
     /// <paramref name="toMs"/>. Returns the units used.
     /// </summary>
-    public int Advance(long toMs, int unitsMax, IDueSink sink)
+    public int Advance(long toMs, int maxUnits, IDueSink sink)
     {
         Invariant.Holds(toMs >= Time);
-        Invariant.Holds(toMs <= Ticket.DueMax);
-        Invariant.Holds(unitsMax >= 0);
+        Invariant.Holds(toMs <= Ticket.MaxDue);
+        Invariant.Holds(maxUnits >= 0);
         Invariant.Holds(!_isAdvancing);
         _isAdvancing = true;
-        var used = AdvanceTo(toMs, unitsMax, sink);
+        var used = AdvanceTo(toMs, maxUnits, sink);
         _isAdvancing = false;
-        Invariant.Holds(used <= unitsMax);
-        Invariant.Holds(used == unitsMax || Time == toMs);
+        Invariant.Holds(used <= maxUnits);
+        Invariant.Holds(used == maxUnits || Time == toMs);
         return used;
     }
 
-    private int AdvanceTo(long toMs, int unitsMax, IDueSink sink)
+    private int AdvanceTo(long toMs, int maxUnits, IDueSink sink)
     {
         var used = 0;
         for (var next = NextDue; next <= toMs; next = NextDue)
         {
             MoveTo(next - 1);
-            if (used == unitsMax)
+            if (used == maxUnits)
             {
                 return used;
             }
 
             // Fire due tickets first, so that a cascade step at the same time does not delay them.
-            used += DeliverNext(unitsMax - used, sink);
-            used += FireNext(unitsMax - used, sink);
-            used += MoveOwed(unitsMax - used);
+            used += DeliverNext(maxUnits - used, sink);
+            used += FireNext(maxUnits - used, sink);
+            used += MoveOwed(maxUnits - used);
         }
 
         MoveTo(toMs);
@@ -48,11 +48,11 @@ public sealed unsafe partial class TimingWheel
     /// Delivers the per-queue lists of tickets that are due exactly at the start of the current minute. Each list costs
     /// one work unit. Returns the number of units used.
     /// </summary>
-    private int DeliverNext(int unitsMax, IDueSink sink)
+    private int DeliverNext(int maxUnits, IDueSink sink)
     {
         var lists = SortedAt(_minute);
         var used = 0;
-        while (used < unitsMax && !lists.IsEmpty)
+        while (used < maxUnits && !lists.IsEmpty)
         {
             Invariant.Holds(Time + 1 == _minute * MinuteMs);
             lists.RemoveFirst(_handedOver, out var queue, out var priority, out var live);
@@ -72,12 +72,12 @@ public sealed unsafe partial class TimingWheel
         return used;
     }
 
-    private int FireNext(int unitsMax, IDueSink sink)
+    private int FireNext(int maxUnits, IDueSink sink)
     {
         var ring = _milliseconds;
         var time = Time + 1;
         var used = 0;
-        while (used < unitsMax && ring.Has(time))
+        while (used < maxUnits && ring.Has(time))
         {
             // Remove the ticket before calling the sink, because the sink may insert into the same bucket.
             var ticket = ring.RemoveFirst(time);
@@ -99,23 +99,23 @@ public sealed unsafe partial class TimingWheel
     /// because their tickets were inserted before higher-tier tickets with the same due time. Returns the number of
     /// work units used.
     /// </summary>
-    private int MoveOwed(int unitsMax)
+    private int MoveOwed(int maxUnits)
     {
         var used = 0;
         for (var i = 0; i < _owed.Length; i++)
         {
-            while (used < unitsMax && _owed[i].NextTime(Time) == Time + 1)
+            while (used < maxUnits && _owed[i].NextTime(Time) == Time + 1)
             {
-                used += MoveStep(_owed[i], Math.Max(i, Minutes), unitsMax - used);
+                used += MoveStep(_owed[i], Math.Max(i, Minutes), maxUnits - used);
             }
         }
 
         return used;
     }
 
-    private int MoveStep(CascadePlan steps, int tier, int unitsMax)
+    private int MoveStep(CascadePlan steps, int tier, int maxUnits)
     {
-        var tickets = (int)Math.Min(steps.LeftInStep, unitsMax);
+        var tickets = (int)Math.Min(steps.LeftInStep, maxUnits);
         Invariant.Holds(tickets > 0);
         for (var left = tickets; left > 0; left--)
         {

@@ -26,14 +26,14 @@ public sealed unsafe partial class TimingWheel
     /// day buckets, because the minute's tickets may not have cascaded yet.
     /// </summary>
     /// <param name="minute">The minute to scan; must not be in the past.</param>
-    /// <param name="looksMax">How many tickets to scan.</param>
+    /// <param name="maxLooks">How many tickets to scan.</param>
     /// <param name="found">Receives the queues.</param>
     /// <returns>False if the scan limit was reached first.</returns>
-    public bool FindQueues(long minute, int looksMax, Action<uint> found)
+    public bool FindQueues(long minute, int maxLooks, Action<uint> found)
     {
         ArgumentNullException.ThrowIfNull(found);
         Invariant.Holds(minute >= _minute);
-        var look = new MinuteScan(minute, _live, found) { Left = looksMax };
+        var look = new MinuteScan(minute, _live, found) { Left = maxLooks };
         if (minute <= _minute + 1)
         {
             SortedAt(minute).LookAt(ref look);

@@ -11,7 +11,7 @@ public sealed unsafe partial class TimingWheel
 
     // Buckets with more tickets than this are not swept, because sweeping takes about 10 ns per ticket and blocks the
     // apply thread. Their stale tickets are dropped when they cascade.
-    private const int TicketsInBucketMax = 4_194_304;
+    private const int MaxTicketsInBucket = 4_194_304;
 
     // Where the next sweep continues: the index of a ring in _owed, and the last cleaned unit.
     private int _sweptRing;
@@ -54,7 +54,7 @@ public sealed unsafe partial class TimingWheel
             }
 
             _sweptUnit = unit;
-            if (steps.Ring.Bucket(unit).Count <= TicketsInBucketMax)
+            if (steps.Ring.Bucket(unit).Count <= MaxTicketsInBucket)
             {
                 left -= (int)steps.Ring.Bucket(unit).Count;
                 Sweep(steps.Ring, unit, counts);

@@ -30,7 +30,7 @@ public sealed unsafe partial class TimingWheel : IDisposable
     private const int ReachHours = 68;
     private const int ReachDays = 170;
 
-    private const int QueueLookMax = 256;
+    private const int MaxQueueLook = 256;
 
     private readonly ChunkPool _pool;
     private readonly SeqBits _live;
@@ -179,9 +179,9 @@ public sealed unsafe partial class TimingWheel : IDisposable
             return 0;
         }
 
-        var found = next % MinuteMs == 0 ? SortedAt(next / MinuteMs).AddQueues(queues, 0, QueueLookMax) : 0;
+        var found = next % MinuteMs == 0 ? SortedAt(next / MinuteMs).AddQueues(queues, 0, MaxQueueLook) : 0;
         var tickets = new TicketList.Enumerator(in _milliseconds.Bucket(next));
-        for (var left = QueueLookMax; left > 0 && tickets.MoveNext(); left--)
+        for (var left = MaxQueueLook; left > 0 && tickets.MoveNext(); left--)
         {
             found = AddDistinct(queues, found, tickets.Current);
         }

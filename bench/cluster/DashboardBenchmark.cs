@@ -16,7 +16,7 @@ internal static partial class DashboardBenchmark
 {
     private const int BudgetMs = 500;
     private const int Requests = 3;
-    private const int ViewsMax = 300;
+    private const int MaxViews = 300;
     private const int JobsPerCall = 1_000;
     private const string Worked = "worked";
     private const string Batch = "import";
@@ -109,7 +109,7 @@ internal static partial class DashboardBenchmark
         var next = new Queue<string>(["/", .. Seeds]);
         var seen = next.Select(ViewOf).ToHashSet();
         var (views, slowestMs, areAllShown) = (0, 0L, true);
-        for (; views < ViewsMax && next.TryDequeue(out var path); views++)
+        for (; views < MaxViews && next.TryDequeue(out var path); views++)
         {
             var (times, status, html) = await TimeAsync(http, path, cancellation);
             harness.Print("view", new { path, status = (int)status, ms = times });

@@ -9,7 +9,7 @@ namespace Sched.ClusterBench;
 /// </summary>
 internal static class IdleFleet
 {
-    private const double CpuRatioMax = 1.7;
+    private const double MaxCpuRatio = 1.7;
 
     // How long to wait before measuring, so that the JIT can optimize the hot paths.
     private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(1);
@@ -32,7 +32,7 @@ internal static class IdleFleet
             [(Math.Min(20, workers), 10, 40), (workers, 15, 80)];
         int[] servers = [leader.ProcessId, bare.Id];
         var isWell = true;
-        foreach (var (connections, cpuMax, kilobytesMax) in budgets)
+        foreach (var (connections, maxCpu, maxKilobytes) in budgets)
         {
             long[] before = [.. servers.Select(AnonymousOf)];
             using var fleet = new IdleWorkers($"http://{leader.Address}", workers, connections);
@@ -58,8 +58,8 @@ internal static class IdleFleet
                 kb_per_worker = kilobytes[0],
                 bare_kb_per_worker = kilobytes[1],
             });
-            isWell &= entries == 0 && percent[0] <= cpuMax && percent[0] <= CpuRatioMax * percent[1]
-                && kilobytes[0] <= kilobytesMax;
+            isWell &= entries == 0 && percent[0] <= maxCpu && percent[0] <= MaxCpuRatio * percent[1]
+                && kilobytes[0] <= maxKilobytes;
         }
 
         return isWell;

@@ -5,9 +5,9 @@ namespace Sched.ClusterBench;
 /// <summary>Measures CPU time, memory and log growth of three idle nodes.</summary>
 internal static class IdleNodes
 {
-    private const double CpuPercentMax = 1.0;
-    private const long MegabytesMax = 250;
-    private const int EntriesMax = 1;
+    private const double MaxCpuPercent = 1.0;
+    private const long MaxMegabytes = 250;
+    private const int MaxEntries = 1;
 
     // How long to wait before measuring, so that the JIT can optimize the hot paths.
     private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(1);
@@ -33,6 +33,6 @@ internal static class IdleNodes
             cpu_percent_of_a_core = cpuPercent,
             memory_mb = megabytes,
         });
-        return entries <= EntriesMax && cpuPercent.Max() <= CpuPercentMax && megabytes.Max() <= MegabytesMax;
+        return entries <= MaxEntries && cpuPercent.Max() <= MaxCpuPercent && megabytes.Max() <= MaxMegabytes;
     }
 }

@@ -9,7 +9,7 @@ namespace Sched.ClusterBench;
 /// </summary>
 internal static class RawChannel
 {
-    private const int TriesMax = 100;
+    private const int MaxTries = 100;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly string? Token = Environment.GetEnvironmentVariable("SCHED_TOKEN");
@@ -27,7 +27,7 @@ internal static class RawChannel
     public static async Task<string> FindLeaderAsync(string[] endpoints, CancellationToken cancellation)
     {
         using var client = new SchedClient(new SchedClientOptions { Endpoints = endpoints, Token = Token });
-        for (var triesLeft = TriesMax; triesLeft > 0; triesLeft--)
+        for (var triesLeft = MaxTries; triesLeft > 0; triesLeft--)
         {
             var cluster = await client.ReadClusterAsync(cancellation);
             if (cluster.Members.FirstOrDefault(member => member.Name == cluster.Leader) is { } leader)

@@ -9,7 +9,7 @@ namespace Sched.ClusterBench;
 /// </summary>
 internal static class ScheduleFootprintBenchmark
 {
-    private const int BytesMax = 400;
+    private const int MaxBytes = 400;
 
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(20);
 
@@ -43,7 +43,7 @@ internal static class ScheduleFootprintBenchmark
             kill_to_submit_s = Math.Round(back.TotalSeconds, 2),
             bytes_each = bytesEach,
         });
-        return bytesEach <= BytesMax;
+        return bytesEach <= MaxBytes;
     }
 
     // Creates a schedule that will not fire during the measurement.

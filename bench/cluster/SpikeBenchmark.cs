@@ -9,7 +9,7 @@ namespace Sched.ClusterBench;
 /// </summary>
 internal static class SpikeBenchmark
 {
-    private const int SubmitsPerSecondMin = 5_000;
+    private const int MinSubmitsPerSecond = 5_000;
 
     public static async Task<bool> MeasureAsync(HarnessRun harness, CancellationToken cancellation)
     {
@@ -24,7 +24,7 @@ internal static class SpikeBenchmark
             Environment.ProcessId,
         ];
         var load = new DueLoad(
-            cluster.Endpoints, DueWorkers.From(harness.Options, leadSecs: 5 + (jobs / SubmitsPerSecondMin)))
+            cluster.Endpoints, DueWorkers.From(harness.Options, leadSecs: 5 + (jobs / MinSubmitsPerSecond)))
         {
             HasIds = harness.Options.Text("--with") is "ids" or "batch",
             Batch = harness.Options.Text("--with") == "batch" ? "spike" : null,

@@ -10,9 +10,9 @@ namespace Sched.ClusterBench;
 /// </summary>
 internal static class TenantIsolationBenchmark
 {
-    private const double AddedMsMax = 50;
+    private const double MaxAddedMs = 50;
     private const int JobsPerSecond = 10;
-    private const int OthersPerSecondMax = 10_000;
+    private const int MaxOthersPerSecond = 10_000;
 
     private static readonly WorkerPlan SpikeWorkers = new()
     {
@@ -38,7 +38,7 @@ internal static class TenantIsolationBenchmark
         var alone = await StartAsync(small, jobs, cancellation);
 
         using var large = client.InNamespace(SpikeWorkers.Namespace);
-        var enough = ready + (OthersPerSecondMax * ((jobs / JobsPerSecond) + 20));
+        var enough = ready + (MaxOthersPerSecond * ((jobs / JobsPerSecond) + 20));
         await large.SubmitManyAsync(
             [.. Enumerable.Repeat(new JobRequest { Type = "spike", Queue = SpikeWorkers.Queue }, enough)],
             cancellation);
@@ -57,7 +57,7 @@ internal static class TenantIsolationBenchmark
             beside_p50_ms = beside.StartMs(50),
             beside_p99_ms = beside.StartMs(99),
         });
-        return alone.IsWhole && beside.IsWhole && left >= ready && beside.StartMs(50) - alone.StartMs(50) <= AddedMsMax;
+        return alone.IsWhole && beside.IsWhole && left >= ready && beside.StartMs(50) - alone.StartMs(50) <= MaxAddedMs;
     }
 
     private static async Task<StartTimeRecorder> StartAsync(DueLoad load, int jobs, CancellationToken cancellation)

@@ -9,7 +9,7 @@ namespace Sched.ClusterBench;
 /// </summary>
 internal static class WaitingJobs
 {
-    private const int SpikeJobsPerSecondMin = 10_000;
+    private const int MinSpikeJobsPerSecond = 10_000;
 
     // How long to wait before measuring, so that the node can finish a running checkpoint and release the memory used
     // by submits.
@@ -74,7 +74,7 @@ internal static class WaitingJobs
         var spike = harness.Options.Number("--spike", 1_000_000, 1_000, 20_000_000);
         var workers = new DueWorkers
         {
-            Lead = TimeSpan.FromSeconds(10 + (spike / SpikeJobsPerSecondMin)),
+            Lead = TimeSpan.FromSeconds(10 + (spike / MinSpikeJobsPerSecond)),
             Limit = TimeSpan.FromMinutes(10),
         };
         return await new SubmitLoad(cluster.Endpoints).PrintAsync(harness, cancellation)

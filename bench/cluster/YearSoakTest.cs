@@ -19,10 +19,10 @@ internal sealed class YearSoakTest(HarnessRun harness, LocalCluster cluster, int
     private const int DaysPerWeek = 7;
     private const int JobsPerDay = 50;
     private const int JobsPerSecond = 50;
-    private const double GrowthMax = 1.5;
+    private const double MaxGrowth = 1.5;
 
     // Startup time may grow more than the other metrics, because it includes an election, whose duration is random.
-    private const double StartGrowthMax = 2;
+    private const double MaxStartGrowth = 2;
 
     // Each time the cluster starts, one job is submitted to this queue with a one-day delay.
     private const string DailyQueue = "later";
@@ -77,9 +77,9 @@ internal sealed class YearSoakTest(HarnessRun harness, LocalCluster cluster, int
 
         var (first, last) = (Middle(_stats.Take(DaysPerWeek)), Middle(_stats.TakeLast(DaysPerWeek)));
         return _lost + _doubled + _early == 0
-            && last.DiskMb <= first.DiskMb * GrowthMax
-            && last.MemoryMb <= first.MemoryMb * GrowthMax
-            && last.StartS <= first.StartS * StartGrowthMax;
+            && last.DiskMb <= first.DiskMb * MaxGrowth
+            && last.MemoryMb <= first.MemoryMb * MaxGrowth
+            && last.StartS <= first.StartS * MaxStartGrowth;
     }
 
     private async Task PlayAsync(int day, CancellationToken cancellation)

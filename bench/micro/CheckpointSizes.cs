@@ -11,7 +11,7 @@ namespace Sched.Bench;
 internal static class CheckpointSizes
 {
     // The memory limit for verifying a checkpoint. Verification normally needs about 1 MB.
-    private const long CheckBytesMax = 100 << 20;
+    private const long MaxCheckBytes = 100 << 20;
 
     private static readonly (string Name, long Count, Action<EntryFeeder, long> Build)[] All =
     [
@@ -65,7 +65,7 @@ internal static class CheckpointSizes
 
                 memory = Environment.WorkingSet;
                 @checked = Time(() => WithFile(host.VerifySnapshot));
-                if (Environment.WorkingSet > memory + CheckBytesMax)
+                if (Environment.WorkingSet > memory + MaxCheckBytes)
                 {
                     throw new InvalidDataException("Checkpoint verification retains the data it reads.");
                 }

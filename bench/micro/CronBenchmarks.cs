@@ -33,7 +33,8 @@ public class CronBenchmarks
     public void SetUp()
     {
         _times = new ZonedTimes(
-            CronPattern.Parse(Pattern, default), ZoneData.Embedded.GetZone(Zone), GapPolicy.NextValid, OverlapPolicy.Auto);
+            CronPattern.Parse(Pattern, default), ZoneData.Embedded.GetZone(Zone),
+            GapPolicy.NextValid, OverlapPolicy.Auto);
         _cronos = CronExpression.Parse(Pattern);
         _zone = TimeZoneInfo.FindSystemTimeZoneById(Zone);
         var random = new Random(1);

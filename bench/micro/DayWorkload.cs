@@ -10,7 +10,7 @@ namespace Sched.Bench;
 internal sealed class DayWorkload
 {
     private const int PayloadBytes = 100;
-    private const long DelayMsMax = 600_000;
+    private const long MaxDelayMs = 600_000;
 
     private readonly EntryFeeder _feeder;
     private readonly Random _random = new(1);
@@ -35,7 +35,7 @@ internal sealed class DayWorkload
     {
         if (JobsPerSecond > 0)
         {
-            var jobs = NewJobs(JobsPerSecond, nowMs + _random.NextInt64(DelayMsMax));
+            var jobs = NewJobs(JobsPerSecond, nowMs + _random.NextInt64(MaxDelayMs));
             _feeder.Do(new SubmitBlock(JobEngine.DefaultNamespace, _queue, jobs), nowMs);
             Submitted += jobs.Count;
             _feeder.Do(new CancelJobs(

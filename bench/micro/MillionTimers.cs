@@ -9,7 +9,7 @@ public abstract class MillionTimers : IDueSink
     protected const int Timers = 1_000_000;
 
     // The maximum number of work units that the engine spends on one log entry.
-    protected const int UnitsMax = 16_384;
+    protected const int MaxUnits = 16_384;
 
     protected Ticket[] Tickets { get; } = new Ticket[Timers];
     protected ChunkPool Pool { get; private set; } = null!;

@@ -5,8 +5,8 @@ namespace Sched.Bench;
 /// <summary>A simulated worker for one or more queues.</summary>
 internal sealed class QueueWorker
 {
-    private const int LeasesMax = 1_000;
-    private const long PayloadBytesMax = 1 << 30;
+    private const int MaxLeases = 1_000;
+    private const long MaxPayloadBytes = 1 << 30;
 
     private readonly EntryFeeder _feeder;
     private readonly uint _session;
@@ -15,12 +15,13 @@ internal sealed class QueueWorker
     {
         _feeder = feeder;
         var id = new SessionId((ulong)feeder.Host.AppliedIndex, 1);
-        _session = (uint)feeder.Do(new OpenSession(id, JobEngine.DefaultNamespace, queues, 15_000, "worker")).ReturnValue;
+        _session = (uint)feeder.Do(
+            new OpenSession(id, JobEngine.DefaultNamespace, queues, 15_000, "worker")).ReturnValue;
     }
 
     /// <summary>Leases ready jobs. Returns false if none is ready or the worker already holds 1,000 leases.</summary>
     public bool TryTake(long clockMs = 0) =>
-        _feeder.Do(new GrantLeases(_session, LeasesMax, LeasesMax, PayloadBytesMax), clockMs).ReturnValue > 0;
+        _feeder.Do(new GrantLeases(_session, MaxLeases, MaxLeases, MaxPayloadBytes), clockMs).ReturnValue > 0;
 
     /// <summary>
     /// Leases and acks all ready jobs. Jobs that are acked with a retry become due again after the given delay.

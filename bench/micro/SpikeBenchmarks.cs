@@ -59,7 +59,7 @@ public class SpikeBenchmarks : MillionTimers
     {
         while (Wheel.Time < DueMs - 1)
         {
-            Wheel.Advance(DueMs - 1, UnitsMax, this);
+            Wheel.Advance(DueMs - 1, MaxUnits, this);
         }
     }
 
@@ -69,7 +69,7 @@ public class SpikeBenchmarks : MillionTimers
     {
         while (Wheel.Time < DueMs)
         {
-            Wheel.Advance(DueMs, UnitsMax, this);
+            Wheel.Advance(DueMs, MaxUnits, this);
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Sched.Bench;
 internal static class StatsSizes
 {
     private const int Schedules = 100_000;
-    private const long BytesMax = 100_000_000;
+    private const long MaxBytes = 100_000_000;
 
     public static void Measure()
     {
@@ -19,9 +19,9 @@ internal static class StatsSizes
         Console.WriteLine(
             $"The stats of {JobSizes.BusyQueues:N0} busy queues and {Schedules:N0} schedules take "
             + $"{bytes / 1e6:0} MB.");
-        if (bytes > BytesMax)
+        if (bytes > MaxBytes)
         {
-            throw new InvalidOperationException($"The stats exceed the limit of {BytesMax / 1e6:0} MB.");
+            throw new InvalidOperationException($"The stats exceed the limit of {MaxBytes / 1e6:0} MB.");
         }
     }
 }

@@ -73,7 +73,7 @@ public class WheelBenchmarks : MillionTimers
     {
         while (Wheel.Count > 0)
         {
-            Wheel.Advance(Ticket.DueMax, UnitsMax, this);
+            Wheel.Advance(Ticket.MaxDue, MaxUnits, this);
         }
 
         return _fired;

@@ -14,7 +14,7 @@ namespace Sched.Cli.Access;
 /// </summary>
 internal sealed class TrustOnFirstUse
 {
-    private const int ResponseBytesMax = 64 << 10;
+    private const int MaxResponseBytes = 64 << 10;
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
@@ -235,7 +235,7 @@ internal sealed class TrustOnFirstUse
         })
         {
             Timeout = WaitTimeout,
-            MaxResponseContentBufferSize = ResponseBytesMax,
+            MaxResponseContentBufferSize = MaxResponseBytes,
             DefaultRequestVersion = HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };

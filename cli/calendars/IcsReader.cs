@@ -130,7 +130,8 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             : throw Error(duration.Line, $"'{duration.Value}' is not a number of days. Use a duration such as P2D.");
         return days is >= 0 and <= BusinessCalendar.MaxConsecutiveDaysOff
             ? Math.Max(1, days)
-            : throw Error(each.Line, $"the event lasts {days} days. Use 1 to {BusinessCalendar.MaxConsecutiveDaysOff} days.");
+            : throw Error(
+                each.Line, $"the event lasts {days} days. Use 1 to {BusinessCalendar.MaxConsecutiveDaysOff} days.");
     }
 
     private DateOnly[] Expand(Property rule, Property start)

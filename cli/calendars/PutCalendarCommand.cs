@@ -11,7 +11,7 @@ namespace Sched.Cli.Calendars;
 internal sealed class PutCalendarCommand
 {
     private const int YearsDefault = 5;
-    private const int AttemptsMax = 10;
+    private const int MaxAttempts = 10;
 
     private readonly Argument<string> _name = new("name") { Description = "The calendar's name." };
 
@@ -86,7 +86,7 @@ internal sealed class PutCalendarCommand
                 await PutAsync(context, await FindAsync(context, mustExist: adds || removes, stop), days, stop);
                 return;
             }
-            catch (SchedException error) when (error.Reason == ErrorReasons.EtagMismatch && attempt < AttemptsMax)
+            catch (SchedException error) when (error.Reason == ErrorReasons.EtagMismatch && attempt < MaxAttempts)
             {
                 // Another caller changed the calendar first. Reread it and retry.
             }

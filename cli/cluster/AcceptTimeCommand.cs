@@ -9,7 +9,7 @@ internal static class AcceptTimeCommand
 {
     // If cluster time is ahead of the nodes' clocks by less than this, it is slowed down until they catch up instead of
     // being set back.
-    private static readonly TimeSpan RewindMin = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MinRewind = TimeSpan.FromMinutes(10);
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
@@ -57,7 +57,7 @@ internal static class AcceptTimeCommand
         return ahead > TimeSpan.Zero
             ? $"{times}, which is {TimeText.Show(ahead)} later. {NumberText.Count(time.DueJobs, "job")} will become "
                 + "due immediately."
-            : ahead < -RewindMin
+            : ahead < -MinRewind
             ? $"{times}, which is {TimeText.Show(-ahead)} earlier. Jobs with a fixed due time will wait longer. "
                 + $"Since then {NumberText.Count(time.FinishedJobs, "job")} finished, which cannot be undone."
             : $"{times}. Cluster time runs at half speed until they match, so no change is needed.";

@@ -8,7 +8,7 @@ namespace Sched.Cli.Cluster;
 /// <summary><c>backup</c> and <c>backup verify</c>.</summary>
 internal static class BackupCommands
 {
-    private const int KeepMax = 10_000;
+    private const int MaxKeep = 10_000;
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
@@ -20,7 +20,7 @@ internal static class BackupCommands
         };
         var keep = CheckedOption.Number(
             "--keep", "N", "Keep the newest N backups in the directory, and delete the others. Default: all.", 1,
-            KeepMax);
+            MaxKeep);
         var backup = new Command(
             "backup", "Backs up the whole cluster, using a follower node.")
         {

@@ -8,7 +8,7 @@ internal static class SafeToStopCheck
 {
     // The maximum number of log entries a member may lag behind and still count toward quorum. A busy cluster writes
     // this many in about a second.
-    private const long LagMax = 1_000;
+    private const long MaxLag = 1_000;
 
     public static int Run(CommandContext context, V1.Cluster cluster, string name)
     {
@@ -39,5 +39,5 @@ internal static class SafeToStopCheck
     }
 
     private static bool IsThere(Member member, V1.Cluster cluster) =>
-        member.IsFit() && ClusterOutput.Lag(member, ClusterOutput.CommittedOf(cluster)) <= LagMax;
+        member.IsFit() && ClusterOutput.Lag(member, ClusterOutput.CommittedOf(cluster)) <= MaxLag;
 }

@@ -5,7 +5,7 @@ namespace Sched.Cli.Import;
 /// <summary>The comment above a crontab line, which often describes its purpose.</summary>
 internal sealed partial class CrontabComment
 {
-    private const int CharactersMax = 100;
+    private const int MaxCharacters = 100;
 
     private readonly List<string> _lines = [];
 
@@ -31,7 +31,7 @@ internal sealed partial class CrontabComment
     {
         var text = string.Join(' ', _lines).TrimEnd('.', ':');
         _lines.Clear();
-        return text.Length > CharactersMax ? $"{text[..CharactersMax]}..." : text;
+        return text.Length > MaxCharacters ? $"{text[..MaxCharacters]}..." : text;
     }
 
     // Matches the column heading "m h  dom mon dow   command", which precedes the first entry of most crontabs.

@@ -8,7 +8,7 @@ namespace Sched.Cli.Import;
 /// </summary>
 internal sealed class CrontabReader(ImportOptions options)
 {
-    private const int EntriesMax = 100_000;
+    private const int MaxEntries = 100_000;
 
     private static readonly string[] Differences =
     [
@@ -42,9 +42,9 @@ internal sealed class CrontabReader(ImportOptions options)
     {
         foreach (var (index, line) in text.Replace("\r\n", "\n", StringComparison.Ordinal).Split('\n').Index())
         {
-            if (_schedules.Count + _rejections.Count >= EntriesMax)
+            if (_schedules.Count + _rejections.Count >= MaxEntries)
             {
-                throw new UsageException($"The file has more than {EntriesMax:N0} entries.");
+                throw new UsageException($"The file has more than {MaxEntries:N0} entries.");
             }
 
             try
@@ -255,7 +255,9 @@ internal sealed class CrontabReader(ImportOptions options)
         }
 
         var known = ZoneData.Embedded.HasZone(zone);
-        return known ? zone : throw new RejectedEntryException($"CRON_TZ: {ZoneData.Embedded.DescribeUnknownZone(zone)}");
+        return known
+            ? zone
+            : throw new RejectedEntryException($"CRON_TZ: {ZoneData.Embedded.DescribeUnknownZone(zone)}");
     }
 
     // Whether a crontab variable is passed to the command. Cron always sets LOGNAME and USER itself and ignores the

@@ -8,7 +8,7 @@ internal static class ImportCommands
 {
     // The maximum length of a host, user or cluster name. These become part of schedule names, which are limited to 100
     // characters.
-    private const int NameCharactersMax = 45;
+    private const int MaxNameCharacters = 45;
 
     public static Command New(CliEnvironment environment) =>
         new("import", "Converts crontabs and CronJobs into schedules and notes the differences. Works offline.")
@@ -152,11 +152,11 @@ internal static class ImportCommands
         option.CustomParser = result =>
         {
             var text = result.Tokens[0].Value;
-            if (text.Length is 0 or > NameCharactersMax
+            if (text.Length is 0 or > MaxNameCharacters
                 || !text.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-'))
             {
                 result.AddError(
-                    $"{name}: '{text}' is not valid. Use up to {NameCharactersMax} letters, digits, '.', '_' and "
+                    $"{name}: '{text}' is not valid. Use up to {MaxNameCharacters} letters, digits, '.', '_' and "
                     + "'-'.");
             }
 

@@ -13,7 +13,7 @@ internal sealed partial class ImportedTemplate
     /// <summary>The default <c>backoffLimit</c> (number of retries) of a Kubernetes Job.</summary>
     public const long BackoffLimit = 6;
 
-    private const int PayloadBytesMax = 64 * 1_024;
+    private const int MaxPayloadBytes = 64 * 1_024;
 
     // Counted during the conversion, because YAML aliases can make a small file expand without bound.
     private int _size;
@@ -48,7 +48,7 @@ internal sealed partial class ImportedTemplate
         var payload = Encoding.UTF8.GetBytes(Printer.Line(Json));
         try
         {
-            Parsed = payload.Length <= PayloadBytesMax ? JobTemplate.Parse(payload) : throw TooLarge();
+            Parsed = payload.Length <= MaxPayloadBytes ? JobTemplate.Parse(payload) : throw TooLarge();
         }
         catch (FormatException error)
         {
@@ -61,14 +61,14 @@ internal sealed partial class ImportedTemplate
     public JobTemplate Parsed { get; }
 
     private static RejectedEntryException TooLarge() => new(
-        $"its jobTemplate exceeds the payload limit of {PayloadBytesMax:N0} bytes. Move scripts to a ConfigMap.");
+        $"its jobTemplate exceeds the payload limit of {MaxPayloadBytes:N0} bytes. Move scripts to a ConfigMap.");
 
     private JsonNode ToJson(YamlNode node)
     {
         _size += 1 + ((node as YamlText)?.Value.Length ?? 0);
         return node switch
         {
-            _ when _size > PayloadBytesMax => throw TooLarge(),
+            _ when _size > MaxPayloadBytes => throw TooLarge(),
             YamlMap map => new JsonObject(map.Entries
                 .Where(static entry => entry.Value is not YamlText { IsNull: true })
                 .Select(entry => KeyValuePair.Create(entry.Key, (JsonNode?)ToJson(entry.Value)))),

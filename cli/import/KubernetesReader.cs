@@ -10,9 +10,9 @@ namespace Sched.Cli.Import;
 /// </summary>
 internal sealed class KubernetesReader(ImportOptions options)
 {
-    private static readonly TimeSpan WindowMax = TimeSpan.FromDays(365);
+    private static readonly TimeSpan MaxWindow = TimeSpan.FromDays(365);
 
-    private static readonly TimeSpan RunTimeoutMax = TimeSpan.FromDays(7);
+    private static readonly TimeSpan MaxRunTimeout = TimeSpan.FromDays(7);
     private static readonly string[] KnownContainerKeys = ["name", "command", "args", "env", "image", "workingDir"];
     private static readonly string[] KnownPodKeys = ["containers", "initContainers", "restartPolicy"];
     private static readonly string[] KnownJobKeys =
@@ -169,7 +169,7 @@ internal sealed class KubernetesReader(ImportOptions options)
         }
 
         var deadline = job.Number("activeDeadlineSeconds");
-        if (deadline > RunTimeoutMax.TotalSeconds)
+        if (deadline > MaxRunTimeout.TotalSeconds)
         {
             differences.Add(
                 "activeDeadlineSeconds is more than 7 days, the largest run_timeout; here runs have no timeout");
@@ -185,7 +185,7 @@ internal sealed class KubernetesReader(ImportOptions options)
         {
             MaxAttempts = options.IsModern ? null : Attempts(job),
             RunTimeout = deadline is { } seconds && Positive("activeDeadlineSeconds", seconds) is var span
-                && span <= RunTimeoutMax ? span : ImportedSchedule.NoLimit,
+                && span <= MaxRunTimeout ? span : ImportedSchedule.NoLimit,
             Command =
             [
                 .. InDirectory(container.Text("workingDir")),
@@ -217,7 +217,7 @@ internal sealed class KubernetesReader(ImportOptions options)
         // Map startingDeadlineSeconds to the catch-up window. Without a window, the latest missed run starts no matter
         // how late it is.
         if (spec.Number("startingDeadlineSeconds") is { } deadline
-            && Positive("startingDeadlineSeconds", deadline) is var window && window <= WindowMax)
+            && Positive("startingDeadlineSeconds", deadline) is var window && window <= MaxWindow)
         {
             policies.Add(("catchup_window", DurationFormat.Of(window)));
         }

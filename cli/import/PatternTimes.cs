@@ -11,7 +11,7 @@ internal static class PatternTimes
 
     // The maximum number of occurrences to examine. Enough for ten years of a daily pattern, or two weeks of a
     // five-minute pattern.
-    private const int OccurrencesMax = 5_000;
+    private const int MaxOccurrences = 5_000;
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     // The upper bound on the computed interval, because it is used as a job's start deadline, which cannot exceed a
@@ -24,7 +24,7 @@ internal static class PatternTimes
         var times = new CompiledSchedule(definition, ZoneData.Embedded);
         var shortest = Year;
         times.TryGetNext(FromMs, out var lastMs);
-        for (var count = 1; count < OccurrencesMax && shortest > Minute
+        for (var count = 1; count < MaxOccurrences && shortest > Minute
             && times.TryGetNext(lastMs, out var nextMs); count++)
         {
             var gap = TimeSpan.FromMilliseconds(nextMs - lastMs);
@@ -47,7 +47,8 @@ internal static class PatternTimes
             yield break;
         }
 
-        var definition = new ScheduleDefinition { Specs = [new CronSpec(pattern)], Zone = zone, DstGap = GapPolicy.Skip };
+        var definition =
+            new ScheduleDefinition { Specs = [new CronSpec(pattern)], Zone = zone, DstGap = GapPolicy.Skip };
         var reasons = new CompiledSchedule(definition, ZoneData.Embedded).Explain(FromMs, ToMs, includeSkipped: true)
             .Select(static row => row.Reason).ToHashSet();
         if (reasons.Contains(Reason.OverlapSkipped))

@@ -12,8 +12,8 @@ internal sealed partial class ScheduleNames(ImportOptions options)
 {
     // The maximum number of command words in a schedule name: the program and two arguments, as in 'php artisan
     // schedule:run'.
-    private const int WordsMax = 3;
-    private const int CharactersMax = 30;
+    private const int MaxWords = 3;
+    private const int MaxCharacters = 30;
     private const int HashCharacters = 6;
 
     // Words that may precede the program's name.
@@ -73,7 +73,7 @@ internal sealed partial class ScheduleNames(ImportOptions options)
         var words = Array.Find(parts, static words => !Preparations.Contains(words[0])
             && (words.Length > 1 || !Interpreters.Contains(words[0]))) ?? parts.FirstOrDefault() ?? [];
         var name = string.Join('-', words).ToLowerInvariant().Replace(':', '-');
-        name = (name.Length > CharactersMax ? name[..CharactersMax] : name).Trim('-', '.', '_');
+        name = (name.Length > MaxCharacters ? name[..MaxCharacters] : name).Trim('-', '.', '_');
         return name.Length > 0 ? name : "entry";
     }
 
@@ -87,7 +87,7 @@ internal sealed partial class ScheduleNames(ImportOptions options)
             if (words.Count > 0 || !IsBefore(plain, before))
             {
                 // Stop at the first option: its value may be a password.
-                if (words.Count == WordsMax || plain.Length == 0 || plain[0] == '-' || !plain.All(IsPlain))
+                if (words.Count == MaxWords || plain.Length == 0 || plain[0] == '-' || !plain.All(IsPlain))
                 {
                     break;
                 }

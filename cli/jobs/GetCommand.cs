@@ -27,15 +27,15 @@ internal static class GetCommand
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var limit = parsed.GetValue(timeout);
-            var (job, attemptsMax) = Read(parsed.GetValue(id), parsed.GetValue(attempts));
-            if (!parsed.GetValue(wait) && (limit is not null || attemptsMax is not null))
+            var (job, maxAttempts) = Read(parsed.GetValue(id), parsed.GetValue(attempts));
+            if (!parsed.GetValue(wait) && (limit is not null || maxAttempts is not null))
             {
-                var option = limit is null ? $"--attempts {attemptsMax}" : "--timeout";
+                var option = limit is null ? $"--attempts {maxAttempts}" : "--timeout";
                 throw new UsageException($"{option} requires --wait. Add --wait, or remove {option}.");
             }
 
             return parsed.GetValue(wait)
-                ? await WaitAsync(context, job, limit, attemptsMax, stop)
+                ? await WaitAsync(context, job, limit, maxAttempts, stop)
                 : Show(context, await context.CallAsync(
                     _ => GetAsync(context, job, parsed.GetResult(attempts) is not null, stop)));
         });
@@ -81,17 +81,17 @@ internal static class GetCommand
 
     /// <summary>Waits for a job, shows it, and returns the exit code.</summary>
     public static async Task<int> WaitAsync(
-        CommandContext context, string id, TimeSpan? limit, int? attemptsMax, CancellationToken stop)
+        CommandContext context, string id, TimeSpan? limit, int? maxAttempts, CancellationToken stop)
     {
-        var job = await new JobWaiter(context, id).WaitAsync(limit, attemptsMax, stop);
+        var job = await new JobWaiter(context, id).WaitAsync(limit, maxAttempts, stop);
         Show(context, job);
-        return ExitCodeOf(context, job, limit, attemptsMax);
+        return ExitCodeOf(context, job, limit, maxAttempts);
     }
 
     /// <summary>
     /// Returns the exit code after waiting for a job. If the job is unfinished, also prints why the wait stopped.
     /// </summary>
-    public static int ExitCodeOf(CommandContext context, JobInfo job, TimeSpan? limit, int? attemptsMax)
+    public static int ExitCodeOf(CommandContext context, JobInfo job, TimeSpan? limit, int? maxAttempts)
     {
         if (job.IsFinished)
         {
@@ -102,7 +102,7 @@ internal static class GetCommand
         return new ErrorReport(
             ExitCodes.StillWaiting,
             "STILL_WAITING",
-            failures >= attemptsMax
+            failures >= maxAttempts
                 ? $"Job '{job.Id}' has failed {NumberText.Count(failures, "time")} and will be retried "
                     + $"{TimeText.Relative(job.DueAt, context.Environment.Time.GetUtcNow())}. To cancel it: "
                     + context.CommandLine(context.Namespace, "job", "cancel", job.Id)

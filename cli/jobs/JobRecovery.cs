@@ -13,7 +13,7 @@ namespace Sched.Cli.Jobs;
 internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRun)
 {
     private const string Prefix = "again-";
-    private const int IdCharsMax = 128;
+    private const int MaxIdChars = 128;
     private const int HashBytes = 8;
 
     private const string IsCreated = "created";
@@ -93,13 +93,13 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
     // The new ID depends only on the old ID, which makes the command safe to repeat.
     private static string NewIdOf(string id)
     {
-        if (Prefix.Length + id.Length <= IdCharsMax)
+        if (Prefix.Length + id.Length <= MaxIdChars)
         {
             return Prefix + id;
         }
 
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)).AsSpan(0, HashBytes));
-        return $"{Prefix}{id[..(IdCharsMax - Prefix.Length - hash.Length)]}{hash}";
+        return $"{Prefix}{id[..(MaxIdChars - Prefix.Length - hash.Length)]}{hash}";
     }
 
     private static string NameOf(JobState state) => state.ToString().ToUpperInvariant();

@@ -9,7 +9,7 @@ internal sealed class JobWaiter(CommandContext context, string id)
     private static readonly TimeSpan LastPause = TimeSpan.FromMilliseconds(500);
 
     // A timer cannot be set for longer. A longer time limit counts as none.
-    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(49);
+    private static readonly TimeSpan MaxTimer = TimeSpan.FromDays(49);
 
     // When streaming output, how long to wait before printing why the job has not started.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(2);
@@ -20,27 +20,27 @@ internal sealed class JobWaiter(CommandContext context, string id)
 
     /// <summary>Returns the job when it finishes, the timeout expires or enough attempts have failed.</summary>
     /// <param name="limit">The longest time to wait; null for no limit.</param>
-    /// <param name="attemptsMax">Stop waiting after this many failed attempts; null for no limit.</param>
+    /// <param name="maxAttempts">Stop waiting after this many failed attempts; null for no limit.</param>
     /// <param name="stop">Cancels the wait.</param>
-    public async Task<JobInfo> WaitAsync(TimeSpan? limit, int? attemptsMax, CancellationToken stop)
+    public async Task<JobInfo> WaitAsync(TimeSpan? limit, int? maxAttempts, CancellationToken stop)
     {
         // Unlike a watch, this request fails if the cluster is unreachable, and it returns the payload.
         var job = await context.CallAsync(client => client.GetAsync(id, stop));
-        if (IsOver(job, attemptsMax))
+        if (IsOver(job, maxAttempts))
         {
             return job;
         }
 
         var payload = job.Proto.Spec.Payload;
         using var timeout = new CancellationTokenSource(
-            limit is { } span && span <= TimerMax ? span : Timeout.InfiniteTimeSpan, _time);
+            limit is { } span && span <= MaxTimer ? span : Timeout.InfiniteTimeSpan, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
         try
         {
             await foreach (var update in context.Client.WatchAsync(id, either.Token))
             {
                 job = update;
-                if (IsOver(job, attemptsMax))
+                if (IsOver(job, maxAttempts))
                 {
                     break;
                 }
@@ -60,10 +60,10 @@ internal sealed class JobWaiter(CommandContext context, string id)
     /// Prints the job's output until the job finishes or enough attempts have failed. Output has no stream, so this
     /// polls, at an interval that grows while there is no new output.
     /// </summary>
-    /// <param name="attemptsMax">Stop after this many failed attempts; null for no limit.</param>
+    /// <param name="maxAttempts">Stop after this many failed attempts; null for no limit.</param>
     /// <param name="log">Prints the job's output.</param>
     /// <param name="stop">Cancels the wait.</param>
-    public async Task<JobInfo> FollowAsync(int? attemptsMax, JobLog log, CancellationToken stop)
+    public async Task<JobInfo> FollowAsync(int? maxAttempts, JobLog log, CancellationToken stop)
     {
         var (start, pause) = (_time.GetTimestamp(), FirstPause);
         while (true)
@@ -79,7 +79,7 @@ internal sealed class JobWaiter(CommandContext context, string id)
                 PrintWaitReason(job);
             }
 
-            if (IsOver(job, attemptsMax))
+            if (IsOver(job, maxAttempts))
             {
                 return job;
             }
@@ -93,10 +93,10 @@ internal sealed class JobWaiter(CommandContext context, string id)
     public static int FailuresOf(JobInfo job) => job.Attempts - (job.State == JobState.Leased ? 1 : 0);
 
     // Prints the new failures, and returns whether the wait has ended.
-    private bool IsOver(JobInfo job, int? attemptsMax)
+    private bool IsOver(JobInfo job, int? maxAttempts)
     {
         ShowFailures(job);
-        return job.IsFinished || FailuresOf(job) >= attemptsMax;
+        return job.IsFinished || FailuresOf(job) >= maxAttempts;
     }
 
     private void PrintWaitReason(JobInfo job)

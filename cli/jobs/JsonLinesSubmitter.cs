@@ -12,10 +12,10 @@ namespace Sched.Cli.Jobs;
 internal sealed class JsonLinesSubmitter(CommandContext commandContext, string from, JobRecovery? recovery)
 {
     private const int LinesPerRound = 4_000;
-    private const int WarningsMax = 20;
+    private const int MaxWarnings = 20;
 
     // Lines from a pipe are batched if they arrive within this time.
-    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(50);
 
     private readonly List<JobLine> _round = [];
     private readonly string _name = InputFile.NameOf(from);
@@ -84,7 +84,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         {
             while (await ReadNextAsync(lines, report, stop))
             {
-                _sendBy = _round.Count == 0 ? Task.Delay(WaitMax, commandContext.Environment.Time, stop) : _sendBy;
+                _sendBy = _round.Count == 0 ? Task.Delay(MaxWait, commandContext.Environment.Time, stop) : _sendBy;
                 _round.Add(lines.Current);
                 if (_round.Count == LinesPerRound)
                 {
@@ -174,7 +174,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         else
         {
             _rejected++;
-            Warn(line, result, isFirst: _rejected <= WarningsMax);
+            Warn(line, result, isFirst: _rejected <= MaxWarnings);
             if (result.Error!.Code == ErrorCode.ResourceExhausted && request is not { Key: null, Unique: null })
             {
                 _resumeLine ??= line;
@@ -228,9 +228,9 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             return;
         }
 
-        if (recovery is null && _rejected > WarningsMax)
+        if (recovery is null && _rejected > MaxWarnings)
         {
-            error.WriteLine($"... and {Count(_rejected - WarningsMax)} more.");
+            error.WriteLine($"... and {Count(_rejected - MaxWarnings)} more.");
         }
 
         error.WriteLine(recovery is null

@@ -47,7 +47,7 @@ internal static class LogCommand
 
         if (follows && !job.IsFinished)
         {
-            await new JobWaiter(context, id).FollowAsync(attemptsMax: null, log, stop);
+            await new JobWaiter(context, id).FollowAsync(maxAttempts: null, log, stop);
         }
 
         log.EndLine();

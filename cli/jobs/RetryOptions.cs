@@ -6,7 +6,7 @@ namespace Sched.Cli.Jobs;
 /// <summary>The retry options, which a job and a queue have in common.</summary>
 internal sealed class RetryOptions
 {
-    private const int DelaysMax = 16;
+    private const int MaxDelays = 16;
 
     private readonly Option<int?> _attempts = CheckedOption.Number(
         "--max-attempts", "N", "Number of attempts, including the first. Default: 12, within 22 hours.", 1, 1_000);
@@ -15,11 +15,11 @@ internal sealed class RetryOptions
         "--backoff",
         "Maximum delay after the first failure; doubles with each failure. Default: delays from 10s to 8h.");
 
-    private readonly Option<TimeSpan?> _backoffMax = CheckedOption.Span(
+    private readonly Option<TimeSpan?> _maxBackoff = CheckedOption.Span(
         "--backoff-max", "With --backoff: the maximum retry delay. Default: 1h.");
 
     private readonly Option<TimeSpan[]?> _delays = CheckedOption.Spans(
-        "--retry-delays", "Instead of --backoff: the exact retry delays, in order. The last one repeats.", DelaysMax);
+        "--retry-delays", "Instead of --backoff: the exact retry delays, in order. The last one repeats.", MaxDelays);
 
     private readonly Option<TimeSpan?> _maxAge = CheckedOption.Span(
         "--max-age",
@@ -27,7 +27,7 @@ internal sealed class RetryOptions
         TimeSpan.FromSeconds(1),
         TimeSpan.FromDays(365));
 
-    public IEnumerable<Option> All => [_attempts, _backoff, _backoffMax, _delays, _maxAge];
+    public IEnumerable<Option> All => [_attempts, _backoff, _maxBackoff, _delays, _maxAge];
 
     /// <summary>
     /// Builds the retry policy from the options. Settings whose options are omitted keep their current values.
@@ -40,7 +40,7 @@ internal sealed class RetryOptions
         }
 
         if (parsed.GetResult(_delays) is not null
-            && (parsed.GetResult(_backoff) ?? parsed.GetResult(_backoffMax)) is not null)
+            && (parsed.GetResult(_backoff) ?? parsed.GetResult(_maxBackoff)) is not null)
         {
             throw new UsageException("--retry-delays and --backoff are mutually exclusive. Remove one.");
         }
@@ -48,12 +48,12 @@ internal sealed class RetryOptions
         // Setting explicit delays clears the backoff, and vice versa.
         var (defaults, known) = (new RetryPolicy(), present ?? new RetryPolicy());
         var hasDelays = parsed.GetResult(_delays) is not null;
-        var hasBackoff = (parsed.GetResult(_backoff) ?? parsed.GetResult(_backoffMax)) is not null;
+        var hasBackoff = (parsed.GetResult(_backoff) ?? parsed.GetResult(_maxBackoff)) is not null;
         return new RetryPolicy
         {
             MaxAttempts = parsed.GetValue(_attempts) ?? known.MaxAttempts,
             Backoff = parsed.GetValue(_backoff) ?? (hasDelays ? defaults : known).Backoff,
-            BackoffMax = parsed.GetValue(_backoffMax) ?? (hasDelays ? defaults : known).BackoffMax,
+            BackoffMax = parsed.GetValue(_maxBackoff) ?? (hasDelays ? defaults : known).BackoffMax,
             Delays = parsed.GetValue(_delays) ?? (hasBackoff ? defaults : known).Delays,
             MaxAge = parsed.GetValue(_maxAge) ?? known.MaxAge,
         };

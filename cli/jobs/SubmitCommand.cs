@@ -156,7 +156,7 @@ internal sealed class SubmitCommand
                 await context.Environment.Error.WriteLineAsync(PlainText.Line($"Waiting for job '{job.Id}'."));
             }
 
-            return await GetCommand.WaitAsync(context, job.Id, limit: null, attemptsMax: null, stop);
+            return await GetCommand.WaitAsync(context, job.Id, limit: null, maxAttempts: null, stop);
         }
 
         if (context.Printer.IsJson)

@@ -8,8 +8,8 @@ internal static class RateText
 {
     public const string Forms = "jobs per period of up to a day, such as 100/s, 5/m or 1/10m";
 
-    private const int CountMax = 1_000_000;
-    private static readonly TimeSpan PeriodMax = TimeSpan.FromDays(1);
+    private const int MaxCount = 1_000_000;
+    private static readonly TimeSpan MaxPeriod = TimeSpan.FromDays(1);
 
     public static bool TryParse(string text, out RateLimit? rate)
     {
@@ -17,9 +17,9 @@ internal static class RateText
         var parts = text.Split('/');
         if (parts.Length == 2
             && int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            && count is >= 1 and <= CountMax
+            && count is >= 1 and <= MaxCount
             && DurationFormat.TryParse(parts[1].Any(char.IsDigit) ? parts[1] : $"1{parts[1]}", out var period)
-            && period > TimeSpan.Zero && period <= PeriodMax)
+            && period > TimeSpan.Zero && period <= MaxPeriod)
         {
             rate = new RateLimit { Count = count, Period = period };
         }

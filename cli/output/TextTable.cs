@@ -15,11 +15,11 @@ internal readonly record struct Column(
 internal static class TextTable
 {
     private const int Gap = 2;
-    private const int CutWidthMin = 5;
+    private const int MinCutWidth = 5;
 
     // If a text column would have to be truncated below this width, the columns marked MayBeBelow move to a second
     // line.
-    private const int BesideWidthMin = 40;
+    private const int MinBesideWidth = 40;
 
     /// <param name="columns">The columns, from left to right.</param>
     /// <param name="rows">The cells of each row, in the order of the columns.</param>
@@ -47,7 +47,7 @@ internal static class TextTable
     private static bool FitsBeside(IReadOnlyList<Column> columns, string[][] lines, int width)
     {
         var needed = WidthsOf(lines)
-            .Select((cell, i) => columns[i].MayBeCut ? Math.Min(cell, BesideWidthMin) : cell);
+            .Select((cell, i) => columns[i].MayBeCut ? Math.Min(cell, MinBesideWidth) : cell);
         return needed.Sum() + (Gap * (columns.Count - 1)) <= width;
     }
 
@@ -68,7 +68,7 @@ internal static class TextTable
             var widest = -1;
             for (var i = 0; i < widths.Length; i++)
             {
-                if (columns[i].MayBeCut && widths[i] > CutWidthMin && (widest < 0 || widths[i] > widths[widest]))
+                if (columns[i].MayBeCut && widths[i] > MinCutWidth && (widest < 0 || widths[i] > widths[widest]))
                 {
                     widest = i;
                 }

@@ -14,7 +14,7 @@ internal static class ForecastCommand
 {
     private const int HoursDefault = 24;
     private const int MinutesPerHour = 60;
-    private const int BarMax = 30;
+    private const int MaxBar = 30;
 
     private static readonly Column[] Columns =
     [
@@ -138,7 +138,7 @@ internal static class ForecastCommand
             due == 0 ? "" : $"{TimeText.Minute(at)}  {Number(peak)}",
 
             // Rounded up, so that an hour with a single job still shows a bar.
-            new string('#', (int)(((due * BarMax) + most - 1) / most)),
+            new string('#', (int)(((due * MaxBar) + most - 1) / most)),
         ];
     }
 }

@@ -10,10 +10,10 @@ namespace Sched.Cli.Queues;
 /// </summary>
 internal sealed class QueuePutCommand
 {
-    private const int CountMax = 1_000_000;
+    private const int MaxCount = 1_000_000;
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
-    private static readonly TimeSpan KeepMax = TimeSpan.FromDays(366);
+    private static readonly TimeSpan MaxKeep = TimeSpan.FromDays(366);
 
     private readonly Argument<string> _name = new("name") { Description = "The queue's name." };
 
@@ -23,28 +23,28 @@ internal sealed class QueuePutCommand
         "Default timeout for one attempt, for jobs that do not set their own. Default: none.");
 
     private readonly Option<int?> _inFlight = CheckedOption.Number(
-        "--max-concurrency", "N", "Maximum number of jobs running concurrently. Default: no limit.", 1, CountMax);
+        "--max-concurrency", "N", "Maximum number of jobs running concurrently. Default: no limit.", 1, MaxCount);
 
     private readonly Option<RateLimit?> _rate = CheckedOption.Rate(
         "--rate", "Rate limit: maximum jobs started per period, spaced evenly. Default: no limit.");
 
     private readonly Option<int?> _burst = CheckedOption.Number(
-        "--burst", "N", "With --rate: how many jobs may start together after an idle period. Default: 1.", 1, CountMax);
+        "--burst", "N", "With --rate: how many jobs may start together after an idle period. Default: 1.", 1, MaxCount);
 
     private readonly Option<int?> _maxConcurrencyPerKey = CheckedOption.Number(
-        "--key-max-concurrency", "N", "Like --max-concurrency, but per fairness key.", 1, CountMax);
+        "--key-max-concurrency", "N", "Like --max-concurrency, but per fairness key.", 1, MaxCount);
 
     private readonly Option<RateLimit?> _keyRate = CheckedOption.Rate(
         "--key-rate", "Like --rate, but per fairness key.");
 
     private readonly Option<int?> _keyBurst = CheckedOption.Number(
-        "--key-burst", "N", "Like --burst, but for --key-rate.", 1, CountMax);
+        "--key-burst", "N", "Like --burst, but for --key-rate.", 1, MaxCount);
 
     private readonly Option<TimeSpan?> _keep = CheckedOption.Span(
-        "--retention", "Retention of succeeded jobs, in whole hours. Default: 1d.", Hour, KeepMax);
+        "--retention", "Retention of succeeded jobs, in whole hours. Default: 1d.", Hour, MaxKeep);
 
     private readonly Option<TimeSpan?> _failedRetention = CheckedOption.Span(
-        "--failed-retention", "Retention of all other finished jobs, in whole hours. Default: 14d.", Hour, KeepMax);
+        "--failed-retention", "Retention of all other finished jobs, in whole hours. Default: 14d.", Hour, MaxKeep);
 
     private readonly Option<TimeSpan?> _aging = CheckedOption.Span(
         "--aging",

@@ -8,7 +8,7 @@ namespace Sched.Cli.Queues;
 /// <summary><c>queue stats</c>: job stats for a queue or namespace, per period.</summary>
 internal static class QueueStatsCommand
 {
-    private const int PeriodsMax = 720;
+    private const int MaxPeriods = 720;
 
     private static readonly Column[] Columns =
     [
@@ -34,7 +34,7 @@ internal static class QueueStatsCommand
             ("5s", TimeSpan.FromSeconds(5)), ("1m", TimeSpan.FromMinutes(1)),
             ("15m", TimeSpan.FromMinutes(15)), ("1h", TimeSpan.FromHours(1)), ("1d", TimeSpan.FromDays(1)));
         var count = CheckedOption.Number(
-            "--periods", "N", "Number of periods: up to an hour by 5s or 1m, and a week by 15m or 1h.", 1, PeriodsMax);
+            "--periods", "N", "Number of periods: up to an hour by 5s or 1m, and a week by 15m or 1h.", 1, MaxPeriods);
         var command = new Command("stats", "Shows job stats for a queue over time.")
         {
             name, by, count,

@@ -10,7 +10,7 @@ internal static class PastScheduleDetector
 {
     // The maximum number of steps spent searching for an occurrence, because some recurrence rules are slow to
     // evaluate. If exceeded, validation is left to the cluster.
-    private const long StepsMax = 2_000_000;
+    private const long MaxSteps = 2_000_000;
 
     /// <summary>Returns an error message; null if there is a future occurrence.</summary>
     public static string? Find(string schedule, ScheduleTimes times, DateTimeOffset now)
@@ -34,7 +34,7 @@ internal static class PastScheduleDetector
     {
         try
         {
-            var times = new CompiledSchedule(definition, ZoneData.Embedded, new StepBudget(StepsMax));
+            var times = new CompiledSchedule(definition, ZoneData.Embedded, new StepBudget(MaxSteps));
             var nowMs = now.ToUnixTimeMilliseconds();
             return times.TryGetPrevious(nowMs, out _) && !times.TryGetNext(nowMs, out _);
         }

@@ -21,7 +21,7 @@ internal static class RunsCommand
         var name = new Argument<string>("name") { Description = "The schedule's name." };
         var filter = new JobFilterOptions(globals);
         var limit = CheckedOption.Number(
-            "--limit", "N", $"Maximum number of runs to list. Default: {LimitDefault}.", 1, JobListPrinter.LimitMax);
+            "--limit", "N", $"Maximum number of runs to list. Default: {LimitDefault}.", 1, JobListPrinter.MaxLimit);
         var command = new Command("runs", "Lists a schedule's runs, newest first, with their errors.")
         {
             name, limit,

@@ -8,7 +8,7 @@ namespace Sched.Cli.Schedules;
 
 internal static class ScheduleCommands
 {
-    private const int NamesShownMax = 20;
+    private const int MaxNamesShown = 20;
 
     public static Command New(GlobalOptions globals, CliEnvironment environment) => new(
         "schedule", "Manages schedules for recurring jobs.")
@@ -65,7 +65,7 @@ internal static class ScheduleCommands
 
     /// <summary>Joins the names with commas, truncating long lists.</summary>
     public static string FirstOf(IReadOnlyCollection<string> names) =>
-        string.Join(", ", names.Take(NamesShownMax)) + (names.Count > NamesShownMax ? ", ..." : "");
+        string.Join(", ", names.Take(MaxNamesShown)) + (names.Count > MaxNamesShown ? ", ..." : "");
 
     private static Command NewList(GlobalOptions globals, CliEnvironment environment)
     {

@@ -27,7 +27,7 @@ internal static class ScheduleOutput
 
     public const string AfterActiveRun = "after the active run";
 
-    private const int BadDaysMax = 10;
+    private const int MaxBadDays = 10;
 
     /// <summary>Whether the next run's time is unknown because it depends on the end of the active run.</summary>
     public static bool FollowsActiveRun(ScheduleInfo schedule) =>
@@ -126,7 +126,7 @@ internal static class ScheduleOutput
         }
 
         var badDays = schedule.Days.Where(static day => day.Worst > DayOutcome.Succeeded)
-            .Reverse().Take(BadDaysMax).ToList();
+            .Reverse().Take(MaxBadDays).ToList();
         if (badDays.Count > 0)
         {
             printer.Gap();

@@ -53,7 +53,7 @@ internal static class TriggerCommand
     // Streams the run's output to standard output. Status messages go to standard error.
     private static async Task<int> WaitAsync(CommandContext context, string id, CancellationToken stop)
     {
-        const int AttemptsMax = 1;
+        const int MaxAttempts = 1;
         var isJson = context.Printer.IsJson;
         if (!isJson)
         {
@@ -61,7 +61,7 @@ internal static class TriggerCommand
         }
 
         var log = new JobLog(context, id);
-        var job = await new JobWaiter(context, id).FollowAsync(AttemptsMax, log, stop);
+        var job = await new JobWaiter(context, id).FollowAsync(MaxAttempts, log, stop);
         log.EndLine();
         if (isJson)
         {
@@ -73,6 +73,6 @@ internal static class TriggerCommand
                 $"Job '{id}' is {JobOutput.Show(job.State)}. {ErrorText.Headline(job.Error)}".TrimEnd()));
         }
 
-        return GetCommand.ExitCodeOf(context, job, limit: null, AttemptsMax);
+        return GetCommand.ExitCodeOf(context, job, limit: null, MaxAttempts);
     }
 }

@@ -15,7 +15,7 @@ internal sealed class ExecJobHandler(
 {
     // Bytes reserved for the prefix that the worker adds to the error when the job times out.
     private const int ErrorReserveBytes = 64;
-    private const int WhyCharactersMax = 200;
+    private const int MaxWhyCharacters = 200;
     private static readonly TimeSpan SnoozeTime = TimeSpan.FromMinutes(1);
 
     private readonly ResultDirectory _results = new();
@@ -91,7 +91,7 @@ internal sealed class ExecJobHandler(
     {
         var output = tail.ToText(int.MaxValue).Trim();
         var why = tail.LastErrorLine();
-        why = why[..Math.Min(why.Length, WhyCharactersMax)];
+        why = why[..Math.Min(why.Length, MaxWhyCharacters)];
         var first = why.Length == 0 ? $"{what}." : $"{why} ({char.ToLowerInvariant(what[0])}{what[1..]})";
         if (why.Length == output.Length)
         {

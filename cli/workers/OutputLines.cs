@@ -11,7 +11,7 @@ namespace Sched.Cli.Workers;
 internal sealed class OutputLines(Stream to, string? job)
 {
     // Longer lines are split, because a command may never write a newline.
-    private const int LineBytesMax = 64 * 1_024;
+    private const int MaxLineBytes = 64 * 1_024;
 
     private readonly byte[] _head = Encoding.UTF8.GetBytes($"{job}: ");
     private readonly List<byte> _line = [];
@@ -32,7 +32,7 @@ internal sealed class OutputLines(Stream to, string? job)
             await WriteLinesAsync(complete);
         }
 
-        if (_line.Count > LineBytesMax)
+        if (_line.Count > MaxLineBytes)
         {
             await EndAsync();
         }

@@ -9,8 +9,8 @@ namespace Sched.Cli.Workers;
 /// </summary>
 internal sealed class OutputTail
 {
-    private const int BytesMax = 16 * 1_024;
-    private const int ResultBytesMax = 4_096;
+    private const int MaxBytes = 16 * 1_024;
+    private const int MaxResultBytes = 4_096;
 
     private readonly Lock _bytesLock = new();
     private readonly List<byte> _bytes = [];
@@ -29,7 +29,7 @@ internal sealed class OutputTail
     public byte[] ToResult()
     {
         var bytes = ToBytes(_bytes);
-        return bytes.Length > ResultBytesMax ? FromLetter(bytes.AsSpan()[^ResultBytesMax..]).ToArray() : bytes;
+        return bytes.Length > MaxResultBytes ? FromLetter(bytes.AsSpan()[^MaxResultBytes..]).ToArray() : bytes;
     }
 
     /// <summary>
@@ -38,20 +38,20 @@ internal sealed class OutputTail
     public string LastErrorLine()
     {
         var errors = Encoding.UTF8.GetString(ToBytes(_errors));
-        return ErrorText.LastErrorLine(string.IsNullOrWhiteSpace(errors) ? ToText(BytesMax) : errors);
+        return ErrorText.LastErrorLine(string.IsNullOrWhiteSpace(errors) ? ToText(MaxBytes) : errors);
     }
 
     /// <summary>
-    /// The last <paramref name="bytesMax"/> bytes as text, starting at the beginning of a line if possible. Framework
+    /// The last <paramref name="maxBytes"/> bytes as text, starting at the beginning of a line if possible. Framework
     /// frames are removed from stack traces.
     /// </summary>
-    public string ToText(int bytesMax)
+    public string ToText(int maxBytes)
     {
         var own = ErrorText.TrimFrameworkFrames(Encoding.UTF8.GetString(ToBytes(_bytes)));
         var text = Encoding.UTF8.GetBytes(own).AsSpan().TrimEnd((byte)'\n');
-        if (text.Length > bytesMax)
+        if (text.Length > maxBytes)
         {
-            text = text[^bytesMax..];
+            text = text[^maxBytes..];
             text = text[(text.IndexOf((byte)'\n') + 1)..];
         }
 
@@ -71,8 +71,8 @@ internal sealed class OutputTail
 
     private static void Add(ReadOnlySpan<byte> bytes, List<byte> to)
     {
-        to.AddRange(bytes[^Math.Min(bytes.Length, BytesMax)..]);
-        to.RemoveRange(0, Math.Max(0, to.Count - BytesMax));
+        to.AddRange(bytes[^Math.Min(bytes.Length, MaxBytes)..]);
+        to.RemoveRange(0, Math.Max(0, to.Count - MaxBytes));
     }
 
     private byte[] ToBytes(List<byte> part)

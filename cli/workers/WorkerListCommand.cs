@@ -6,7 +6,7 @@ namespace Sched.Cli.Workers;
 
 internal static class WorkerListCommand
 {
-    private const int JobsPerWorkerMax = 100;
+    private const int MaxJobsPerWorker = 100;
     private const int WorkersPerPage = 1_000;
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
@@ -18,14 +18,14 @@ internal static class WorkerListCommand
         };
         var running = new Option<bool>("--running", "-r")
         {
-            Description = $"List the workers' leased jobs, up to {JobsPerWorkerMax} per worker.",
+            Description = $"List the workers' leased jobs, up to {MaxJobsPerWorker} per worker.",
         };
         var text = QueueCommands.NewText("workers");
         var command = new Command("list", "Lists the namespace's workers.") { text, queue, running };
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var printer = context.Printer;
-            var jobs = printer.IsJson || parsed.GetValue(running) ? JobsPerWorkerMax : 0;
+            var jobs = printer.IsJson || parsed.GetValue(running) ? MaxJobsPerWorker : 0;
             var request = new ListWorkersRequest
             {
                 Queue = parsed.GetValue(queue) ?? "",

@@ -3,7 +3,9 @@ using Sched.Wire.Format;
 namespace Sched.Engine.Applier;
 
 /// <summary>An applied entry, with its results and effects.</summary>
-/// <param name="ProposerContext">The context that this node proposed the entry with; null for other nodes' entries.</param>
+/// <param name="ProposerContext">
+/// The context that this node proposed the entry with; null for other nodes' entries.
+/// </param>
 /// <param name="SessionsWithoutFreeSlots">
 /// The sessions that received no leases from this entry because all their slots were in use, although jobs were ready.
 /// Set only on the node that proposed the entry.

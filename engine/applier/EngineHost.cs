@@ -61,8 +61,8 @@ public sealed class EngineHost : ILogApplier, IDisposable
     public JobCache JobCache { get; init; } = new();
 
     /// <summary>
-    /// Whether entries fill <see cref="Effects.StateChanges"/>. After this is set, each change is either reported or visible
-    /// to the next <see cref="Read"/>.
+    /// Whether entries fill <see cref="Effects.StateChanges"/>. After this is set, each change is either reported or
+    /// visible to the next <see cref="Read"/>.
     /// </summary>
     public bool ReportsChanges
     {
@@ -142,7 +142,9 @@ public sealed class EngineHost : ILogApplier, IDisposable
         }
     }
 
-    /// <summary>Loads a snapshot into a second engine, on any thread. <see cref="SwapInState"/> then swaps it in.</summary>
+    /// <summary>
+    /// Loads a snapshot into a second engine, on any thread. <see cref="SwapInState"/> then swaps it in.
+    /// </summary>
     public LoadedState LoadState(Stream input)
     {
         var engine = new JobEngine(_store);
@@ -325,7 +327,8 @@ public sealed class EngineHost : ILogApplier, IDisposable
     // a duplicated section. New section kinds must therefore be added at the end.
     private static (long Index, long Term) ReadSnapshotSections(Stream input, JobEngine engine, bool verifyOnly)
     {
-        SectionKind[] kinds = [HostSnapshot.HostSection, .. EngineSnapshot.Sections.Select(HostSnapshot.GetSectionKind)];
+        SectionKind[] kinds =
+            [HostSnapshot.HostSection, .. EngineSnapshot.Sections.Select(HostSnapshot.GetSectionKind)];
         var reader = new SnapshotReader(input, kinds);
         var (next, index, term) = (0, 0L, 0L);
         for (; reader.TryRead(out var section); next++)

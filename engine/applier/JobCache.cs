@@ -102,7 +102,8 @@ public sealed class JobCache(long maxBytes = JobCache.DefaultMaxBytes)
 
     private void RotateGenerations()
     {
-        var isMostlyEmpty = _oldGeneration.Count < _oldGeneration.Capacity / 4 && _oldGeneration.Capacity > ShrinkAboveCapacity;
+        var isMostlyEmpty =
+            _oldGeneration.Count < _oldGeneration.Capacity / 4 && _oldGeneration.Capacity > ShrinkAboveCapacity;
         _oldGeneration.Clear();
         (_youngGeneration, _oldGeneration) = (isMostlyEmpty ? [] : _oldGeneration, _youngGeneration);
         _youngBytes = 0;

@@ -3,7 +3,8 @@ namespace Sched.Engine.Applier;
 /// <summary>Engine state that was loaded from a snapshot but has not yet replaced the active engine.</summary>
 public sealed class LoadedState : IDisposable
 {
-    internal LoadedState(JobEngine engine, long index, long term) => (Engine, AppliedIndex, AppliedTerm) = (engine, index, term);
+    internal LoadedState(JobEngine engine, long index, long term) =>
+        (Engine, AppliedIndex, AppliedTerm) = (engine, index, term);
 
     internal JobEngine Engine { get; }
 

@@ -32,8 +32,8 @@ public sealed class SerialScheduler : TaskScheduler
     public override int MaximumConcurrencyLevel => 1;
 
     /// <summary>
-    /// True if a task was queued from a thread other than the one calling <see cref="TryRunNextTask"/>. Task order is then
-    /// nondeterministic, and the simulator cannot reproduce the run.
+    /// True if a task was queued from a thread other than the one calling <see cref="TryRunNextTask"/>. Task order is
+    /// then nondeterministic, and the simulator cannot reproduce the run.
     /// </summary>
     public bool HasTaskFromOtherThread { get; private set; }
 

@@ -117,11 +117,13 @@ public sealed partial class CompiledSchedule
     /// <param name="firstMs">A time at which the schedule fires.</param>
     /// <param name="lastMs">A fire time at or after the first one.</param>
     public long? CountOccurrences(long firstMs, long lastMs) =>
-        _rules is [var only] && _exclusions.IsEmpty && _businessCalendar is null ? only.CountOccurrences(firstMs, lastMs) : null;
+        _rules is [var only] && _exclusions.IsEmpty && _businessCalendar is null
+            ? only.CountOccurrences(firstMs, lastMs)
+            : null;
 
     /// <summary>
-    /// Lists when and why the schedule fires in [from, to). With <paramref name="includeSkipped"/> it also lists matching times at
-    /// which it does not fire. A local time skipped by a clock change is listed at the change.
+    /// Lists when and why the schedule fires in [from, to). With <paramref name="includeSkipped"/> it also lists
+    /// matching times at which it does not fire. A local time skipped by a clock change is listed at the change.
     /// </summary>
     public IEnumerable<Explanation> Explain(long fromMs, long toMs, bool includeSkipped)
     {
@@ -167,7 +169,8 @@ public sealed partial class CompiledSchedule
         var local = (long)(day + 1) * EpochDays.SecondsPerDay;
         var offset = int.MaxValue;
         for (var segment = _zone.SegmentAt(local - Limits.MaxUtcOffsetSeconds);
-            segment < _zone.SegmentCount && (segment == 0 || _zone.SegmentStart(segment) <= local + Limits.MaxUtcOffsetSeconds);
+            segment < _zone.SegmentCount
+                && (segment == 0 || _zone.SegmentStart(segment) <= local + Limits.MaxUtcOffsetSeconds);
             segment++)
         {
             offset = Math.Min(offset, _zone.SegmentOffset(segment));
@@ -181,7 +184,9 @@ public sealed partial class CompiledSchedule
     {
         var first = after(_startMs == long.MinValue ? -1 : _startMs - 1);
         var current = first;
-        for (var i = 0; i < Limits.MaxIntervalSamples && current < _endMs && current - first <= Limits.IntervalSampleWindowMs; i++)
+        for (var i = 0;
+            i < Limits.MaxIntervalSamples && current < _endMs && current - first <= Limits.IntervalSampleWindowMs;
+            i++)
         {
             var next = after(current);
             if (next < _endMs && next - current < intervalMs)
@@ -241,7 +246,8 @@ public sealed partial class CompiledSchedule
         var local = (long)day * EpochDays.SecondsPerDay;
         var offset = int.MinValue;
         for (var segment = _zone.SegmentAt(local - Limits.MaxUtcOffsetSeconds);
-            segment < _zone.SegmentCount && (segment == 0 || _zone.SegmentStart(segment) <= local + Limits.MaxUtcOffsetSeconds);
+            segment < _zone.SegmentCount
+                && (segment == 0 || _zone.SegmentStart(segment) <= local + Limits.MaxUtcOffsetSeconds);
             segment++)
         {
             offset = Math.Max(offset, _zone.SegmentOffset(segment));
@@ -277,7 +283,8 @@ public sealed partial class CompiledSchedule
     }
 
     private static void EnqueueNextRow(
-        PriorityQueue<IEnumerator<Explanation>, (long, bool, long, bool, Reason)> rows, IEnumerator<Explanation> ruleRows)
+        PriorityQueue<IEnumerator<Explanation>, (long, bool, long, bool, Reason)> rows,
+        IEnumerator<Explanation> ruleRows)
     {
         if (!ruleRows.MoveNext())
         {

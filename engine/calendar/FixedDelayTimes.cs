@@ -10,7 +10,9 @@ internal sealed class FixedDelayTimes(long delayMs, Zone zone) : OccurrenceTimes
 
     /// <param name="occurrenceMs">When the previous run finished.</param>
     public override long NextAfter(long occurrenceMs) =>
-        occurrenceMs < (Limits.EndUnixSeconds * 1_000) - delayMs ? Math.Max(0, occurrenceMs + delayMs) : NoNextOccurrence;
+        occurrenceMs < (Limits.EndUnixSeconds * 1_000) - delayMs
+            ? Math.Max(0, occurrenceMs + delayMs)
+            : NoNextOccurrence;
 
     public override long PreviousBefore(long occurrenceMs) => NoPreviousOccurrence;
 

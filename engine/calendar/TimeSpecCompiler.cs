@@ -36,7 +36,8 @@ internal static class TimeSpecCompiler
         return [.. definition.Specs.Select(spec => Compile(definition, spec, zone, budget))];
     }
 
-    private static OccurrenceTimes Compile(ScheduleDefinition definition, TimeSpec spec, Zone zone, StepBudget? budget) =>
+    private static OccurrenceTimes Compile(
+        ScheduleDefinition definition, TimeSpec spec, Zone zone, StepBudget? budget) =>
         spec switch
         {
             CronSpec cron => CreateZonedTimes(
@@ -89,7 +90,8 @@ internal static class TimeSpecCompiler
             return new SingleOccurrence(occurrenceMs, zone);
         }
 
-        if (DateTimeParser.TryParseLocalMs(text, out var localMs) && localMs is >= 0 and < Limits.EndUnixSeconds * 1_000)
+        if (DateTimeParser.TryParseLocalMs(text, out var localMs)
+            && localMs is >= 0 and < Limits.EndUnixSeconds * 1_000)
         {
             return localMs % 1_000 == 0
                 ? CreateZonedTimes(new ListedTimes([localMs / 1_000]), definition, zone)

@@ -45,7 +45,8 @@ internal sealed class Zone
     public long SegmentStart(int segment) => _segmentStarts[segment];
 
     /// <summary>End of a segment in Unix seconds; <see cref="long.MaxValue"/> for the last.</summary>
-    public long SegmentEnd(int segment) => segment + 1 < _segmentStarts.Length ? _segmentStarts[segment + 1] : long.MaxValue;
+    public long SegmentEnd(int segment) =>
+        segment + 1 < _segmentStarts.Length ? _segmentStarts[segment + 1] : long.MaxValue;
 
     public int SegmentOffset(int segment) => _segmentOffsets[segment];
 
@@ -53,9 +54,11 @@ internal sealed class Zone
     /// Change of the offset at the segment's start, in seconds. Positive: the clock is set forward. Negative: it is set
     /// back.
     /// </summary>
-    public int OffsetChangeAtStart(int segment) => segment == 0 ? 0 : _segmentOffsets[segment] - _segmentOffsets[segment - 1];
+    public int OffsetChangeAtStart(int segment) =>
+        segment == 0 ? 0 : _segmentOffsets[segment] - _segmentOffsets[segment - 1];
 
-    public int OffsetChangeAtEnd(int segment) => segment + 1 == _segmentOffsets.Length ? 0 : _segmentOffsets[segment + 1] - _segmentOffsets[segment];
+    public int OffsetChangeAtEnd(int segment) =>
+        segment + 1 == _segmentOffsets.Length ? 0 : _segmentOffsets[segment + 1] - _segmentOffsets[segment];
 
     public int SegmentAt(long instant)
     {
@@ -77,7 +80,8 @@ internal sealed class Zone
     public int OffsetAt(long instant) => _segmentOffsets[SegmentAt(instant)];
 
     public bool HasSameSegments(Zone other) =>
-        _segmentStarts.AsSpan().SequenceEqual(other._segmentStarts) && _segmentOffsets.AsSpan().SequenceEqual(other._segmentOffsets);
+        _segmentStarts.AsSpan().SequenceEqual(other._segmentStarts)
+        && _segmentOffsets.AsSpan().SequenceEqual(other._segmentOffsets);
 
     /// <summary>
     /// Checks that each segment is longer than the clock changes at its ends, so that no local time occurs three times

@@ -7,7 +7,9 @@ internal sealed partial class ZonedTimes
     {
         var from = CeilingSeconds(Math.Clamp(fromMs, 0, Limits.EndUnixSeconds * 1_000));
         var to = CeilingSeconds(Math.Clamp(toMs, 0, Limits.EndUnixSeconds * 1_000));
-        for (var segment = _zone.SegmentAt(from); segment < _zone.SegmentCount && _zone.SegmentStart(segment) < to; segment++)
+        for (var segment = _zone.SegmentAt(from);
+            segment < _zone.SegmentCount && _zone.SegmentStart(segment) < to;
+            segment++)
         {
             var jump = _zone.OffsetChangeAtStart(segment);
             var start = _zone.SegmentStart(segment);
@@ -61,8 +63,10 @@ internal sealed partial class ZonedTimes
 
             yield return _gapPolicy switch
             {
-                GapPolicy.NextValid => Explanation.ForOccurrence(start * 1_000, offset, Reason.GapNextValid, fires: true),
-                GapPolicy.Shift => Explanation.ForOccurrence(occurrence * 1_000, offset, Reason.GapShifted, fires: true),
+                GapPolicy.NextValid =>
+                    Explanation.ForOccurrence(start * 1_000, offset, Reason.GapNextValid, fires: true),
+                GapPolicy.Shift =>
+                    Explanation.ForOccurrence(occurrence * 1_000, offset, Reason.GapShifted, fires: true),
                 _ => new Explanation(null, local * 1_000, offsetBefore, Reason.GapSkipped, Fires: false)
                 {
                     SortKeyMs = start * 1_000,

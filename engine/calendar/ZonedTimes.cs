@@ -54,9 +54,12 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
     {
         var (first, last) = (firstMs / 1_000, lastMs / 1_000);
         var segment = _zone.SegmentAt(first);
-        var avoidsClockChanges = (segment == 0 || first >= _zone.SegmentStart(segment) + Math.Abs(_zone.OffsetChangeAtStart(segment)))
+        var avoidsClockChanges =
+            (segment == 0 || first >= _zone.SegmentStart(segment) + Math.Abs(_zone.OffsetChangeAtStart(segment)))
             && last < _zone.SegmentEnd(segment) - Math.Abs(_zone.OffsetChangeAtEnd(segment));
-        return avoidsClockChanges ? _localTimes.CountMatches(first + _zone.SegmentOffset(segment), last + _zone.SegmentOffset(segment)) : null;
+        return avoidsClockChanges
+            ? _localTimes.CountMatches(first + _zone.SegmentOffset(segment), last + _zone.SegmentOffset(segment))
+            : null;
     }
 
     private long FindAtOrAfter(long occurrence)
@@ -208,7 +211,9 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         var offsetBefore = offset - jump;
         if (_gapPolicy == GapPolicy.NextValid)
         {
-            return _localTimes.FindAtOrBefore(start + offset - 1) >= start + offsetBefore ? start : LocalTimes.NoPreviousMatch;
+            return _localTimes.FindAtOrBefore(start + offset - 1) >= start + offsetBefore
+                ? start
+                : LocalTimes.NoPreviousMatch;
         }
 
         var local = _localTimes.FindAtOrBefore(Math.Min(occurrence, start + jump - 1) + offsetBefore);

@@ -18,7 +18,8 @@ public static class ContentHash
     // collision attacks, are hashed with the cluster's secret key instead.
     private static readonly HashKey FixedHashKey = new(0x5363686564436f6eUL, 0x74656e7448617368UL);
 
-    public static ulong Compute(in NewJob job, string queue) => CreateJobHasher(in job, queue)(job.DueMs, job.Spec.Body.Span);
+    public static ulong Compute(in NewJob job, string queue) =>
+        CreateJobHasher(in job, queue)(job.DueMs, job.Spec.Body.Span);
 
     /// <summary>Returns a hash function for jobs that match the given job except for due time and body.</summary>
     public static JobHasher CreateJobHasher(in NewJob job, string queue)
@@ -32,7 +33,8 @@ public static class ContentHash
         BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(11), policy.MaxAttempts);
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(15), policy.BackoffMs);
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(23), policy.BackoffMaxMs);
-        BinaryPrimitives.WriteUInt64LittleEndian(header.AsSpan(31), HashBytes(System.Text.Encoding.UTF8.GetBytes(queue)));
+        BinaryPrimitives.WriteUInt64LittleEndian(
+            header.AsSpan(31), HashBytes(System.Text.Encoding.UTF8.GetBytes(queue)));
         BinaryPrimitives.WriteUInt64LittleEndian(header.AsSpan(39), HashBytes(job.Spec.Key.Span));
         if (hasRareOptions)
         {
@@ -67,7 +69,8 @@ public static class ContentHash
     /// changed in between.
     /// </summary>
     /// <param name="payload">Null if the run has the schedule's payload.</param>
-    public static ulong ComputeForTrigger(byte[]? payload) => (payload is null ? 0 : HashBytes(payload) & ~0xFUL) | LayoutVersion;
+    public static ulong ComputeForTrigger(byte[]? payload) =>
+        (payload is null ? 0 : HashBytes(payload) & ~0xFUL) | LayoutVersion;
 
     /// <summary>Hashes a schedule: its job, policy and times.</summary>
     public static ulong Compute(in ScheduleSpec schedule, string queue)
@@ -76,10 +79,12 @@ public static class ContentHash
         ReadOnlySpan<long> fields =
         [
             (long)Compute(schedule.Job, queue), (long)HashBytes(schedule.Definition.Span), (long)schedulePolicy.Overlap,
-            schedulePolicy.ConcurrentMax, (long)schedulePolicy.Misfire, schedulePolicy.MisfireThresholdMs, schedulePolicy.WindowMs, schedulePolicy.MissedMax,
-            schedulePolicy.MissedIntervalMs, schedulePolicy.LateAfterMs, schedulePolicy.JitterMs, schedulePolicy.RunsMax, schedulePolicy.PauseAfterFailures,
-            schedulePolicy.CatchesUp ? 1 : 0, schedulePolicy.FixedDelayMs, schedule.BackfillAfterMs ?? -1,
-            schedulePolicy.MovesOccurrences ? 1 : 0, (long)HashBytes(System.Text.Encoding.UTF8.GetBytes(schedulePolicy.Calendar ?? "")),
+            schedulePolicy.MaxConcurrent, (long)schedulePolicy.Misfire, schedulePolicy.MisfireThresholdMs,
+            schedulePolicy.WindowMs, schedulePolicy.MaxMissed, schedulePolicy.MissedIntervalMs,
+            schedulePolicy.LateAfterMs, schedulePolicy.JitterMs, schedulePolicy.MaxRuns,
+            schedulePolicy.PauseAfterFailures, schedulePolicy.CatchesUp ? 1 : 0, schedulePolicy.FixedDelayMs,
+            schedule.BackfillAfterMs ?? -1, schedulePolicy.MovesOccurrences ? 1 : 0,
+            (long)HashBytes(System.Text.Encoding.UTF8.GetBytes(schedulePolicy.Calendar ?? "")),
         ];
         Span<byte> bytes = stackalloc byte[fields.Length * sizeof(long)];
         for (var i = 0; i < fields.Length; i++)

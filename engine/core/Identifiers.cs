@@ -59,5 +59,6 @@ public readonly record struct NameKey(ulong High, ulong Low)
     /// <summary>
     /// Returns this key's position minus the other key's position, or null if they belong to different ID series.
     /// </summary>
-    public int? DistanceFrom(NameKey other) => WithPosition(0) == other.WithPosition(0) ? PositionInSeries - other.PositionInSeries : null;
+    public int? DistanceFrom(NameKey other) =>
+        WithPosition(0) == other.WithPosition(0) ? PositionInSeries - other.PositionInSeries : null;
 }

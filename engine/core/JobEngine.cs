@@ -82,8 +82,8 @@ public sealed partial class JobEngine : IDisposable
             entry, runs, history, clockRewinder, new DueTicketHandler(runs, queues, ready, schedules),
             [ready, firing, transitions, LeaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), CalendarHandler],
             [
-                zones.DiscardExpiredUpload, changes.RemoveExpired, _bulkOperations.RemoveExpired, queues.PurgeDeletedQueues,
-                sweeper.SweepIfWasteful,
+                zones.DiscardExpiredUpload, changes.RemoveExpired, _bulkOperations.RemoveExpired,
+                queues.PurgeDeletedQueues, sweeper.SweepIfWasteful,
             ]);
 
         Clock = new ClockQueries(_applyContext, _runs);
@@ -93,7 +93,8 @@ public sealed partial class JobEngine : IDisposable
         Runs = new RunQueries(store, _runs, _runLookup);
         History = new HistoryQueries(_applyContext, _history, _batches);
         Sessions = new SessionQueries(_applyContext, _queues, _ready, _leases);
-        Schedules = new ScheduleQueries(_applyContext, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
+        Schedules = new ScheduleQueries(
+            _applyContext, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
         SchedulePlanning = new PlanningQueries(_schedules, ZoneTable);
         Calendars = new CalendarQueries(_schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(_batches);
@@ -188,7 +189,8 @@ public sealed partial class JobEngine : IDisposable
         _runLookup.PrefetchRecords(commands);
         for (var i = 0; i < commands.Length; i++)
         {
-            (_applyContext.CallerName, _applyContext.Restrictions) = (header.Callers?[i] ?? "", commands[i].Restrictions);
+            (_applyContext.CallerName, _applyContext.Restrictions) =
+                (header.Callers?[i] ?? "", commands[i].Restrictions);
 
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
             // leased more runs.

@@ -75,7 +75,7 @@ public static class Limits
     /// This is also the maximum cluster time. Jobs that are due later are kept in the timing wheel one millisecond past
     /// this time, so they never fire.
     /// </remarks>
-    public const long MaxDueMs = Ticket.DueMax - 1;
+    public const long MaxDueMs = Ticket.MaxDue - 1;
 
     /// <summary>
     /// The maximum number of distinct job policies in use per namespace, because each policy is kept in memory.

@@ -40,7 +40,9 @@ public readonly record struct QueueView(
     /// Whether the whole queue appears to be failing: it still has live or dead jobs, and its consecutive failures are
     /// too many to be caused by individual jobs.
     /// </summary>
-    public bool IsFailing => ConsecutiveFailures >= FailureStreakThreshold && ScheduledCount + ReadyCount + LeasedCount + DeadCount + UnknownCount > 0;
+    public bool IsFailing =>
+        ConsecutiveFailures >= FailureStreakThreshold
+        && ScheduledCount + ReadyCount + LeasedCount + DeadCount + UnknownCount > 0;
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
     public long FailedCount { get; init; }
@@ -178,7 +180,8 @@ public readonly record struct PlanningRequest(
     public long? MovedOccurrenceCutoffMs { get; init; }
 
     /// <summary>
-    /// Whether <see cref="MovedOccurrenceCutoffMs"/> is the schedule's creation, so that earlier occurrences need no outcome.
+    /// Whether <see cref="MovedOccurrenceCutoffMs"/> is the schedule's creation, so that earlier occurrences need no
+    /// outcome.
     /// </summary>
     public bool IsFirstDefinition { get; init; }
 
@@ -188,7 +191,9 @@ public readonly record struct PlanningRequest(
     /// </summary>
     public long? MergeBoundaryMs { get; init; }
 
-    /// <summary>Whether the schedule is paused. Only the occurrences up to <see cref="MergeBoundaryMs"/> are needed.</summary>
+    /// <summary>
+    /// Whether the schedule is paused. Only the occurrences up to <see cref="MergeBoundaryMs"/> are needed.
+    /// </summary>
     public bool IsPaused { get; init; }
 
     /// <summary>When the last run finished; 0 for never.</summary>
@@ -211,7 +216,7 @@ public readonly record struct FiredRange(long FromMs, long ToMs)
 public sealed record ScheduleView(long Seq, long Revision, uint NamespaceNumber, uint QueueNumber)
 {
     /// <summary>The maximum length of <see cref="RecentRuns"/>.</summary>
-    public const int MaxRecentRuns = OccurrenceHistory.RecentMax;
+    public const int MaxRecentRuns = OccurrenceHistory.MaxRecent;
 
     /// <summary>Hash of the whole definition: <see cref="Engine.ContentHash"/>.</summary>
     public ulong ContentHash { get; init; }
@@ -288,14 +293,16 @@ public sealed record ScheduleView(long Seq, long Revision, uint NamespaceNumber,
 /// <param name="NamespaceNumber">The namespace.</param>
 /// <param name="QueueNumber">The schedule's target queue.</param>
 /// <param name="SuccessExpectedSinceMs">The first due time after the schedule's last success.</param>
-public readonly record struct OverdueSchedule(long Revision, uint NamespaceNumber, uint QueueNumber, long SuccessExpectedSinceMs);
+public readonly record struct OverdueSchedule(
+    long Revision, uint NamespaceNumber, uint QueueNumber, long SuccessExpectedSinceMs);
 
 /// <summary>When a schedule last succeeded.</summary>
 /// <param name="ScheduleRevision">Sequence number of the record that holds the schedule's name.</param>
 /// <param name="NamespaceNumber">The namespace.</param>
 /// <param name="SucceededAtMs">The time of the last success; 0 for never.</param>
 /// <param name="IsScheduleLate">Whether the schedule has gone too long without a successful run.</param>
-public readonly record struct LastSuccess(long ScheduleRevision, uint NamespaceNumber, long SucceededAtMs, bool IsScheduleLate);
+public readonly record struct LastSuccess(
+    long ScheduleRevision, uint NamespaceNumber, long SucceededAtMs, bool IsScheduleLate);
 
 /// <summary>The load on a queue.</summary>
 /// <param name="QueueNumber">The queue.</param>

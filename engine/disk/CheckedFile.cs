@@ -11,7 +11,8 @@ namespace Sched.Store.Disk;
 public static class CheckedFile
 {
     /// <summary>Waits until the file's bytes and its length are on the disk.</summary>
-    public static void Fsync(SafeHandle handle, string path) => ThrowIfSyncFailed(HostSystem.Current.Sync(handle), "fsync", path);
+    public static void Fsync(SafeHandle handle, string path) =>
+        ThrowIfSyncFailed(HostSystem.Current.Sync(handle), "fsync", path);
 
     /// <summary>Waits until the file's bytes are on the disk, but not its timestamps.</summary>
     public static void Fdatasync(SafeHandle handle, string path) =>

@@ -21,7 +21,8 @@ public sealed class IoThrottle(long bytesPerSecond)
     {
         get
         {
-            var ahead = TimeSpan.FromSeconds((double)TotalBytes / bytesPerSecond) - Stopwatch.GetElapsedTime(_startTimestamp);
+            var ahead = TimeSpan.FromSeconds((double)TotalBytes / bytesPerSecond)
+                - Stopwatch.GetElapsedTime(_startTimestamp);
             return ahead > MinDelay ? ahead : TimeSpan.Zero;
         }
     }

@@ -52,7 +52,9 @@ internal sealed partial class BulkOperationRunner(
                 {
                     // Propose the step in the bulk operation's name rather than the leader's. If the step cannot be
                     // applied, only this operation stops, whereas a failed leader command would halt the whole cluster.
-                    Command next = HasFailedToApply(operation) ? CreateStopCommand(operation) : await steps.NextAsync(operation);
+                    Command next = HasFailedToApply(operation)
+                        ? CreateStopCommand(operation)
+                        : await steps.NextAsync(operation);
 
                     var code = (await lanes.ProposeAsync($"change {operation.StartCommand.Id}", next)).Result.Code;
                     if (code == ResultCode.StepRejected)
@@ -80,9 +82,11 @@ internal sealed partial class BulkOperationRunner(
     private bool HasFailedToApply(BulkView operation) =>
         failedRequests().Contains(RequestFingerprint.Compute(new BulkStep(operation.Number, 0, [], default)));
 
-    private static StopBulkOperation CreateStopCommand(BulkView operation) => new(operation.StartCommand.Namespace, operation.StartCommand.Id);
+    private static StopBulkOperation CreateStopCommand(BulkView operation) =>
+        new(operation.StartCommand.Namespace, operation.StartCommand.Id);
 
-    private IReadOnlyList<BulkView> ListRunningOperations() => host.Read(static engine => engine.BulkOperations.ListRunning());
+    private IReadOnlyList<BulkView> ListRunningOperations() =>
+        host.Read(static engine => engine.BulkOperations.ListRunning());
 
     private static partial class Log
     {

@@ -99,8 +99,10 @@ internal sealed partial class FollowUpSubmitter(
 
     private IReadOnlyList<FollowUp> ListPending() =>
     [
-        .. host.Read(engine => engine.History.ListPendingFollowUps(MaxConcurrentSubmits + _corruptFollowUps.Count + _retryLastFollowUps.Count))
-            .Where(pending => !_corruptFollowUps.Contains(pending) && !_retryLastFollowUps.Contains(pending)).Take(MaxConcurrentSubmits),
+        .. host.Read(engine => engine.History.ListPendingFollowUps(
+                MaxConcurrentSubmits + _corruptFollowUps.Count + _retryLastFollowUps.Count))
+            .Where(pending => !_corruptFollowUps.Contains(pending) && !_retryLastFollowUps.Contains(pending))
+            .Take(MaxConcurrentSubmits),
     ];
 
     private async Task TrySubmitAsync(FollowUp pending)
@@ -128,7 +130,9 @@ internal sealed partial class FollowUpSubmitter(
             { FirstJobSeq: 0 } => (job.Spec, "default"),
             _ => ((await reader.ReadJobAsync(batch.FirstJobSeq)).Spec, batch.FirstJobQueueName),
         };
-        var metadata = batch is { BelongsToScheduleRun: false } ? [] : BuildParentHeaders(in job, in outcome, parentQueue, epochUnixMs);
+        var metadata = batch is { BelongsToScheduleRun: false }
+            ? []
+            : BuildParentHeaders(in job, in outcome, parentQueue, epochUnixMs);
         AddBatchHeaders(batch, metadata);
 
         // The follow-up inherits the parent's queue, fairness key and headers unless it sets its own. For a batch's
@@ -232,7 +236,8 @@ internal sealed partial class FollowUpSubmitter(
                 && MaxTotalHeaderBytes - headerName.Length - headers.Sum(GetHeaderBytes) is > 0 and var remainingBytes)
             {
                 var bytes = Encoding.UTF8.GetBytes(value);
-                headers[headerName] = Encoding.UTF8.GetString(Utf8Text.Cut(bytes, Math.Min(remainingBytes, bytes.Length)).Span);
+                headers[headerName] =
+                    Encoding.UTF8.GetString(Utf8Text.Cut(bytes, Math.Min(remainingBytes, bytes.Length)).Span);
             }
         }
 

@@ -26,4 +26,5 @@ internal interface ILeaderComponent
 /// <param name="NextDueMs">When the next job or timer is due.</param>
 /// <param name="IsClusterPaused">See <see cref="Sched.Engine.JobEngine.IsPaused"/>.</param>
 internal readonly record struct TermStart(
-    long AppliedIndex, int FeatureLevel, long EpochUnixMs, long ClockMs, int RewindCount, long NextDueMs, bool IsClusterPaused);
+    long AppliedIndex, int FeatureLevel, long EpochUnixMs, long ClockMs, int RewindCount, long NextDueMs,
+    bool IsClusterPaused);

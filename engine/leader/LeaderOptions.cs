@@ -11,7 +11,7 @@ public sealed record LeaderOptions
     /// The maximum number of log entries being replicated at a time. A higher limit would only spread the same commands
     /// over more, smaller entries.
     /// </summary>
-    public int EntriesInFlightMax { get; init; } = 4;
+    public int MaxEntriesInFlight { get; init; } = 4;
 
     /// <summary>
     /// Maximum jobs batched into one log entry; applying them takes about a millisecond. A larger request gets its own
@@ -28,23 +28,23 @@ public sealed record LeaderOptions
     /// <summary>
     /// The maximum number of commands queued in the control lane, which holds all commands except submits.
     /// </summary>
-    public int ControlWaitingMax { get; init; } = 65_536;
+    public int MaxControlWaiting { get; init; } = 65_536;
 
     /// <summary>
     /// The maximum total size of schedule definitions and time zone data queued in the control lane, enough for about
     /// twelve maximum-size requests. Other commands are exempt from this limit, so large schedule changes never cause
     /// an ack to be rejected.
     /// </summary>
-    public long ControlBytesWaitingMax { get; init; } = 64L * 1024 * 1024;
+    public long MaxControlBytesWaiting { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
     /// The maximum number of submitted jobs waiting to be proposed. This is about one second of peak throughput;
     /// requests beyond it would time out anyway.
     /// </summary>
-    public int JobsWaitingMax { get; init; } = 200_000;
+    public int MaxJobsWaiting { get; init; } = 200_000;
 
     /// <summary>The maximum total size in bytes of submitted jobs waiting to be proposed.</summary>
-    public long BytesWaitingMax { get; init; } = BytesWaitingDefault;
+    public long MaxBytesWaiting { get; init; } = BytesWaitingDefault;
 
     /// <summary>
     /// The maximum number of lease grants per log entry. Workers that do not get one are served by the next entry.
@@ -52,7 +52,7 @@ public sealed record LeaderOptions
     public int GrantsPerEntry { get; init; } = 64;
 
     /// <summary>A keep-alive is acknowledged only if a quorum responded to this node within this time.</summary>
-    public TimeSpan QuorumAgeMax { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan MaxQuorumAge { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether a new cluster requires API tokens.</summary>
     public bool NeedsTokens { get; init; }

@@ -29,7 +29,8 @@ public sealed partial class LeaderRuntime
     {
         ArgumentNullException.ThrowIfNull(received);
         if (_lastReceivedTime is null
-            || (received.RewindCount, received.Term).CompareTo((_lastReceivedTime.RewindCount, _lastReceivedTime.Term)) >= 0)
+            || (received.RewindCount, received.Term)
+                .CompareTo((_lastReceivedTime.RewindCount, _lastReceivedTime.Term)) >= 0)
         {
             (_lastReceivedTime, _timeReceivedAtTicks) = (received, _timeProvider.BootTicks());
         }
@@ -150,7 +151,8 @@ public sealed partial class LeaderRuntime
         {
             // Use the time last received from a leader only if it is recent, because the cluster may have corrected its
             // time while this node was partitioned.
-            if (_lastReceivedTime is { } lastReceived && _timeProvider.BootTicks() - _timeReceivedAtTicks < MaxReceivedTimeAge.Ticks)
+            if (_lastReceivedTime is { } lastReceived
+                && _timeProvider.BootTicks() - _timeReceivedAtTicks < MaxReceivedTimeAge.Ticks)
             {
                 return lastReceived;
             }

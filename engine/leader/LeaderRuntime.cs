@@ -67,10 +67,11 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         _dispatcher = new Dispatcher(host, _proposalLanes, options);
         _prefetcher = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _backgroundTasks, logger);
         _sessionTracker = new SessionTracker(
-            host, _proposalLanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock, _backgroundTasks,
-            options, logger);
+            host, _proposalLanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock,
+            _backgroundTasks, options, logger);
         var planner = new BlockPlanner(payloads, _clock, options.Planning ?? scheduler, logger);
-        _scheduleDriver = new ScheduleDriver(host, _proposalLanes, _dispatcher, planner, _backgroundTasks, time, options, logger);
+        _scheduleDriver =
+            new ScheduleDriver(host, _proposalLanes, _dispatcher, planner, _backgroundTasks, time, options, logger);
         _components =
         [
             _dispatcher,
@@ -79,7 +80,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             _prefetcher,
             new FollowUpSubmitter(host, _proposalLanes, payloads, time, options, logger),
             _scheduleDriver,
-            new BulkOperationRunner(host, _proposalLanes, () => FailedRequestHashes(), _backgroundTasks, time, options, logger),
+            new BulkOperationRunner(
+                host, _proposalLanes, () => FailedRequestHashes(), _backgroundTasks, time, options, logger),
         ];
         _readBarrier = new SharedBarrier(log);
         _appliedEntryMailbox = new Mailbox<AppliedEntry>(scheduler, OnApplied);
@@ -202,7 +204,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             await _readBarrier.WaitAsync(Term, CancellationToken.None);
         }
 
-        return await _sessionTracker.OpenOrResumeAsync(caller, hello, hello.NewSessionId ?? new SessionId(_random(), _random()), sink);
+        return await _sessionTracker.OpenOrResumeAsync(
+            caller, hello, hello.NewSessionId ?? new SessionId(_random(), _random()), sink);
     }
 
     /// <summary>Looks up the numeric ID of a session that is open or was closed within the last day.</summary>
@@ -211,7 +214,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         : null;
 
     /// <summary>The latest progress reported for a lease, or null.</summary>
-    public RunProgress? GetLeaseProgress(uint session, FencingToken token) => _sessionTracker.GetLeaseProgress(session, token);
+    public RunProgress? GetLeaseProgress(uint session, FencingToken token) =>
+        _sessionTracker.GetLeaseProgress(session, token);
 
     /// <summary>Acks a lease on behalf of a polling worker.</summary>
     public async Task<ResultCode> AckLeaseAsync(SessionId session, AckItem item)
@@ -230,7 +234,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <summary>
     /// Handles a polling worker's heartbeat. Returns whether the handler should stop, or null if the lease is lost.
     /// </summary>
-    public async Task<bool?> RenewLeaseAsync(SessionId session, FencingToken token, (int Percent, string Note)? progress)
+    public async Task<bool?> RenewLeaseAsync(
+        SessionId session, FencingToken token, (int Percent, string Note)? progress)
     {
         await WhenServingAsync();
         return await _sessionTracker.RenewLeaseAsync(session, token, progress);
@@ -250,7 +255,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     public void DrainWorker(uint session) => _sessionTracker.DrainWorker(session);
 
     /// <summary>The workers subscribed to a queue, oldest first.</summary>
-    public IReadOnlyList<WorkerView> ListQueueWorkers(uint queue, int maxCount) => _sessionTracker.ListQueueWorkers(queue, maxCount);
+    public IReadOnlyList<WorkerView> ListQueueWorkers(uint queue, int maxCount) =>
+        _sessionTracker.ListQueueWorkers(queue, maxCount);
 
     /// <inheritdoc cref="SessionTracker.CountAbandonedSessions"/>
     public Dictionary<uint, int> CountAbandonedSessions() => _sessionTracker.CountAbandonedSessions();
@@ -360,7 +366,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         while (Term == term && !IsLeading)
         {
             var (isBootstrapped, epochUnixMs, level, clockMs, rewinds) = _engineHost.Read(static engine =>
-                (engine.IsBootstrapped, engine.EpochUnixMs, engine.FeatureLevel, engine.Clock.NowMs, engine.Clock.RewindCount));
+                (engine.IsBootstrapped, engine.EpochUnixMs, engine.FeatureLevel, engine.Clock.NowMs,
+                    engine.Clock.RewindCount));
             Command first = isBootstrapped ? new NewTerm() : CreateGenesisCommand();
             _clock.SetEpochAndSync(first is Genesis genesis ? genesis.EpochUnixMs : epochUnixMs, clockMs, rewinds);
             var outcome = await _proposalLanes.ProposeInOwnEntryAsync(
@@ -464,8 +471,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private void StartServing()
     {
         var start = _engineHost.Read(engine => new TermStart(
-            _engineHost.AppliedIndex, engine.FeatureLevel, engine.EpochUnixMs, engine.Clock.NowMs, engine.Clock.RewindCount,
-            engine.DueRuns.NextDueMs, engine.IsPaused));
+            _engineHost.AppliedIndex, engine.FeatureLevel, engine.EpochUnixMs, engine.Clock.NowMs,
+            engine.Clock.RewindCount, engine.DueRuns.NextDueMs, engine.IsPaused));
         _termStartIndex = start.AppliedIndex;
         IsLeading = true;
         _clock.SetEpochAndSync(start.EpochUnixMs, start.ClockMs, start.RewindCount);

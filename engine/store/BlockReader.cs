@@ -39,7 +39,7 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
             maxDueOffset = Math.Max(maxDueOffset, jobs.GetDueOffsetMs(i));
         }
 
-        return jobs.Count >= JobsPerGroup && maxBodyBytes <= JobBody.KeptPayloadMax && maxDueOffset <= MaxDueSpreadMs;
+        return jobs.Count >= JobsPerGroup && maxBodyBytes <= JobBody.MaxKeptPayload && maxDueOffset <= MaxDueSpreadMs;
     }
 
     /// <summary>
@@ -63,7 +63,8 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
                 (group, partIndex) = (seqs[i] / JobsPerGroup, partIndex + 2);
             }
 
-            if (!TryGetJob(in parts[partIndex], seqs[i], out found[i]) && !TryGetJob(in parts[partIndex + 1], seqs[i], out found[i]))
+            if (!TryGetJob(in parts[partIndex], seqs[i], out found[i])
+                && !TryGetJob(in parts[partIndex + 1], seqs[i], out found[i]))
             {
                 _nonBlockJobIndexes.Add(i);
             }
@@ -120,7 +121,8 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
             if (RecordKey.OfSeries(keys[i]) != last)
             {
                 last = RecordKey.OfSeries(keys[i]);
-                recordReader.Read<RecordKey, SeriesRecord>([last], _seriesBuffer, static key => key, SeriesRecordLayout.TryRead);
+                recordReader.Read<RecordKey, SeriesRecord>(
+                    [last], _seriesBuffer, static key => key, SeriesRecordLayout.TryRead);
             }
 
             if (_seriesBuffer[0].SeqAt(keys[i].PositionInSeries) is > 0 and var seq)
@@ -136,7 +138,8 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
         }
     }
 
-    private void BuildNameRecords(ReadOnlySpan<NameKey> keys, Span<NameRecord> found, List<int> positions, Span<long> seqs)
+    private void BuildNameRecords(
+        ReadOnlySpan<NameKey> keys, Span<NameRecord> found, List<int> positions, Span<long> seqs)
     {
         var jobs = new JobRecord[seqs.Length];
         ReadJobs(seqs, jobs);
@@ -146,7 +149,8 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
             {
                 var key = keys[positions[i]];
                 var job = jobs[i];
-                found[positions[i]] = new NameRecord { LookupKey = key, JobSeq = job.Seq, ContentHash = job.ContentHash };
+                found[positions[i]] =
+                    new NameRecord { LookupKey = key, JobSeq = job.Seq, ContentHash = job.ContentHash };
             }
         }
     }
@@ -173,7 +177,8 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
         }
 
         recordReader.Read(
-            CollectionsMarshal.AsSpan(_keyBuffer), _blockRecordBuffer.AsSpan(), static key => key, BlockRecordLayout.TryRead);
+            CollectionsMarshal.AsSpan(_keyBuffer), _blockRecordBuffer.AsSpan(), static key => key,
+            BlockRecordLayout.TryRead);
         return _blockRecordBuffer.AsSpan(0, _keyBuffer.Count);
     }
 

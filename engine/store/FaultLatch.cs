@@ -7,7 +7,8 @@ namespace Sched.Store;
 /// </summary>
 internal sealed class FaultLatch
 {
-    private readonly TaskCompletionSource<string> _faultReasonSource = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<string> _faultReasonSource =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Action<string>? _faultCallback;
 
     public bool IsTripped => _faultReasonSource.Task.IsCompleted;

@@ -14,9 +14,10 @@ public sealed partial class JobStore
     private const int PagesToPreload = 1;
 
     /// <summary>
-    /// Opens the store from a checkpoint, or creates an empty store if none is given. Call <see cref="VerifyCheckpoint"/> on the
-    /// checkpoint first. Creating an empty store deletes any existing store files. Opening an older checkpoint modifies
-    /// files that newer checkpoints depend on, so durably record which checkpoint was chosen before calling this.
+    /// Opens the store from a checkpoint, or creates an empty store if none is given. Call
+    /// <see cref="VerifyCheckpoint"/> on the checkpoint first. Creating an empty store deletes any existing store
+    /// files. Opening an older checkpoint modifies files that newer checkpoints depend on, so durably record which
+    /// checkpoint was chosen before calling this.
     /// </summary>
     /// <param name="options">The store's settings.</param>
     /// <param name="directory">The store's directory.</param>
@@ -25,7 +26,8 @@ public sealed partial class JobStore
     /// Called once, on any thread, if the store fails later; the node must then stop. Errors while opening are thrown
     /// instead, so that the caller can try another checkpoint.
     /// </param>
-    public static JobStore Open(JobStoreOptions options, string directory, StoreCheckpoint? checkpoint, Action<string> onFault)
+    public static JobStore Open(
+        JobStoreOptions options, string directory, StoreCheckpoint? checkpoint, Action<string> onFault)
     {
         PrepareDirectory(directory, checkpoint);
         var latch = new FaultLatch();
@@ -34,14 +36,18 @@ public sealed partial class JobStore
             new MonitoredDeviceFactory(latch, options.OpenFile),
             new DefaultCheckpointNamingScheme(StoreDirectory.GetCheckpointsDir(directory)),
             removeOutdated: false);
-        checkpoint = checkpoint is not null && NeedsIndexResize(options, checkpoint) ? WithIndexRebuild(options, checkpoint) : checkpoint;
-        var faster = CreateFaster(options, checkpoint?.IndexBucketCount ?? options.MinIndexBuckets, log, checkpointManager);
+        checkpoint = checkpoint is not null && NeedsIndexResize(options, checkpoint)
+            ? WithIndexRebuild(options, checkpoint)
+            : checkpoint;
+        var faster =
+            CreateFaster(options, checkpoint?.IndexBucketCount ?? options.MinIndexBuckets, log, checkpointManager);
         if (checkpoint is not null)
         {
             RecoverFromCheckpoint(faster, log, latch, checkpoint);
         }
 
-        var checkpoints = new StoreCheckpointer(faster, checkpointManager, latch, directory, options.CheckpointTimeout, checkpoint);
+        var checkpoints =
+            new StoreCheckpointer(faster, checkpointManager, latch, directory, options.CheckpointTimeout, checkpoint);
         var store = new JobStore(latch, new HangDetector(latch, options.CallTimeout), log, faster, checkpoints);
         latch.SetFaultCallback(onFault);
         return store;
@@ -70,7 +76,8 @@ public sealed partial class JobStore
     /// Recomputes a checkpoint's file hashes after another checkpoint, <paramref name="opened"/>, was opened in the
     /// same directory. Opening rewrites the last sector of their shared log.
     /// </summary>
-    public static StoreCheckpoint RehashAfterOpening(string directory, StoreCheckpoint checkpoint, StoreCheckpoint opened) =>
+    public static StoreCheckpoint RehashAfterOpening(
+        string directory, StoreCheckpoint checkpoint, StoreCheckpoint opened) =>
         checkpoint with { Files = CheckpointFiles.RehashSegmentsFrom(directory, checkpoint, opened.LastPageAddress) };
 
     // Whether the hash index must be rebuilt at a different size. FASTER cannot shrink an index in place, and growing
@@ -131,7 +138,8 @@ public sealed partial class JobStore
             logger: options.Logger);
 
     // Recovers on another thread, because FASTER may hang after a failed read.
-    private static void RecoverFromCheckpoint(Faster faster, MonitoredDevice log, FaultLatch faultLatch, StoreCheckpoint checkpoint)
+    private static void RecoverFromCheckpoint(
+        Faster faster, MonitoredDevice log, FaultLatch faultLatch, StoreCheckpoint checkpoint)
     {
         var recovery = Task.Run(() =>
         {
@@ -153,7 +161,8 @@ public sealed partial class JobStore
                 log.Dispose();
             }
 
-            throw new StoreFailedException($"The store at index {checkpoint.AppliedIndex} cannot be opened: {fault.Message}", fault);
+            throw new StoreFailedException(
+                $"The store at index {checkpoint.AppliedIndex} cannot be opened: {fault.Message}", fault);
         }
     }
 
@@ -171,7 +180,8 @@ public sealed partial class JobStore
 
     private static void VerifyRecoveredLogIndex(Faster faster, StoreCheckpoint checkpoint)
     {
-        if (!StoreCheckpointer.EncodeCommitCookie(checkpoint.AppliedIndex).AsSpan().SequenceEqual(faster.RecoveredCommitCookie))
+        if (!StoreCheckpointer.EncodeCommitCookie(checkpoint.AppliedIndex).AsSpan()
+            .SequenceEqual(faster.RecoveredCommitCookie))
         {
             throw new StoreFailedException("Its files belong to a different log index.");
         }

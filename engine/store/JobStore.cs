@@ -71,7 +71,9 @@ public sealed partial class JobStore : IJobStore, IDisposable
         {
             var (blockKey, maxJobs) = BlockReader.GetBlockKeyAndCapacity(record.FirstSeq + start);
             var part = record.Slice(start, Math.Min(maxJobs, record.JobCount - start));
-            Put(blockKey, BlockRecordLayout.Write(blockKey, in part, GetEncodeBuffer(BlockRecordLayout.LengthMax(in part))));
+            Put(
+                blockKey,
+                BlockRecordLayout.Write(blockKey, in part, GetEncodeBuffer(BlockRecordLayout.LengthMax(in part))));
             start += part.JobCount;
         }
 
@@ -79,7 +81,8 @@ public sealed partial class JobStore : IJobStore, IDisposable
         {
             var name = record.FirstIdKey.WithPosition(record.FirstIdKey.PositionInSeries + start);
             var series = new SeriesRecord(
-                record.FirstSeq + start, name.PositionInSeries, Math.Min(JobBlock.JobsPerPart, record.JobCount - start));
+                record.FirstSeq + start, name.PositionInSeries,
+                Math.Min(JobBlock.JobsPerPart, record.JobCount - start));
             var key = RecordKey.OfSeries(name);
             Put(key, SeriesRecordLayout.Write(key, in series, GetEncodeBuffer(SeriesRecordLayout.Length)));
         }
@@ -167,7 +170,8 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// <param name="liveness">Determines which records are still live.</param>
     /// <param name="partBytes">How many bytes of the log to remove at a time; a multiple of the page size.</param>
     public LogCompactor OpenCompactor(IRecordLiveness liveness, long partBytes = LogCompactor.DefaultRangeBytes) =>
-        new(_faster, CreateFasterSession(), CreateFasterSession(), liveness, _checkpointStartLock, _faultLatch, partBytes);
+        new(_faster, CreateFasterSession(), CreateFasterSession(), liveness, _checkpointStartLock, _faultLatch,
+            partBytes);
 
     /// <summary>
     /// Begins a checkpoint that contains everything stored so far. Call this on the apply thread, between two entries.
@@ -194,7 +198,8 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// Deletes the files that none of the given checkpoints needs. Call this only once their manifests are durable. The
     /// list must include any checkpoints that other nodes are still downloading.
     /// </summary>
-    public void DeleteCheckpointsExcept(IReadOnlyCollection<StoreCheckpoint> kept) => _checkpointer.DeleteCheckpointsExcept(kept, _logDevice);
+    public void DeleteCheckpointsExcept(IReadOnlyCollection<StoreCheckpoint> kept) =>
+        _checkpointer.DeleteCheckpointsExcept(kept, _logDevice);
 
     public void Dispose()
     {

@@ -99,7 +99,10 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     private void MarkObsolete(RecordKey key, long firstSeq, int count, int bytes)
     {
         long[] live =
-            [.. Enumerable.Range(0, count).Select(i => firstSeq + i).Where(run => !ObsoleteRecords.RunSeqs.Contains(run))];
+        [
+            .. Enumerable.Range(0, count).Select(i => firstSeq + i)
+                .Where(run => !ObsoleteRecords.RunSeqs.Contains(run)),
+        ];
         if (live.Length == 0 || (key.IsBlock && live.Length * 2 < count))
         {
             ObsoleteRecords.NonRunKeys.Add(key);
@@ -141,7 +144,8 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
         foreach (var (key, (index, bytes)) in _successIndexes)
         {
-            long[] live = [.. index.Ids.ToArray().Where(id => !ObsoleteRecords.NonRunKeys.Contains(RecordKey.OfSuccesses(id)))];
+            long[] live =
+                [.. index.Ids.ToArray().Where(id => !ObsoleteRecords.NonRunKeys.Contains(RecordKey.OfSuccesses(id)))];
             if (!reader.HasAnySuccessRecord(live))
             {
                 ObsoleteRecords.NonRunKeys.Add(key);
@@ -201,7 +205,8 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         if (ObsoleteRecords.GetRunSeq(key, value) is var run and > 0)
         {
             CollectionsMarshal.GetValueRefOrAddDefault(_recordBytesByRun, run, out _) += bytes;
-            if (key.IsJob && value.Length > JobBody.KeptPayloadMax && GetDroppablePayloadBytes(key, value) is > 0 and var payload)
+            if (key.IsJob && value.Length > JobBody.MaxKeptPayload
+                && GetDroppablePayloadBytes(key, value) is > 0 and var payload)
             {
                 _largePayloadBytesByRun[run] = payload;
             }

@@ -119,7 +119,9 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
     public void Dispose() => inner.Dispose();
 
     private static void Read(IDevice inner, FaultLatch faultLatch, FileRead read) => RunTransfer(
-        inner, faultLatch, (offset, count, onDone) => inner.ReadAsync(read.FileOffset + offset, read.Destination + (nint)offset, count, onDone, null!),
+        inner, faultLatch,
+        (offset, count, onDone) => inner.ReadAsync(
+            read.FileOffset + offset, read.Destination + (nint)offset, count, onDone, null!),
         read.ByteCount, isRead: true, read.OnCompleted, read.Context);
 
     private void Write(Transfer transfer, uint count, DeviceIOCompletionCallback done, object context) =>

@@ -3,7 +3,8 @@ using FASTER.core;
 namespace Sched.Store;
 
 /// <summary>Opens checkpoint files with the same fault monitoring as the log.</summary>
-internal sealed class MonitoredDeviceFactory(FaultLatch faultLatch, Func<string, IDevice> openFile) : INamedDeviceFactory
+internal sealed class MonitoredDeviceFactory(FaultLatch faultLatch, Func<string, IDevice> openFile)
+    : INamedDeviceFactory
 {
     private readonly LocalStorageNamedDeviceFactory _innerFactory = new();
     private string _directory = "";

@@ -26,7 +26,9 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
     /// <summary>How many times a lookup has hit a corrupt key.</summary>
     public long CorruptKeyHitCount => Interlocked.Read(ref _corruptKeyHitCount);
 
-    /// <summary>Whether a lookup of this key hit a corrupt key after <see cref="CorruptKeyHitCount"/> was read.</summary>
+    /// <summary>
+    /// Whether a lookup of this key hit a corrupt key after <see cref="CorruptKeyHitCount"/> was read.
+    /// </summary>
     public bool HasHitCorruptKey(RecordKey key, long hitCountBefore) =>
         CorruptKeyHitCount != hitCountBefore && _lastCorruptHitByKey.GetValueOrDefault(key) > hitCountBefore;
 

@@ -15,11 +15,14 @@ internal static class StoreDirectory
 
     public static string GetCheckpointsDir(string directory) => Path.Combine(directory, CheckpointsDirName);
 
-    public static string GetLogCheckpointsDir(string directory) => Path.Combine(GetCheckpointsDir(directory), LogCheckpointsDirName);
+    public static string GetLogCheckpointsDir(string directory) =>
+        Path.Combine(GetCheckpointsDir(directory), LogCheckpointsDirName);
 
-    public static string GetIndexCheckpointsDir(string directory) => Path.Combine(GetCheckpointsDir(directory), IndexCheckpointsDirName);
+    public static string GetIndexCheckpointsDir(string directory) =>
+        Path.Combine(GetCheckpointsDir(directory), IndexCheckpointsDirName);
 
-    public static string GetLogTokenDir(string directory, Guid token) => Path.Combine(GetLogCheckpointsDir(directory), token.ToString());
+    public static string GetLogTokenDir(string directory, Guid token) =>
+        Path.Combine(GetLogCheckpointsDir(directory), token.ToString());
 
     public static string GetIndexTokenDir(string directory, Guid token) =>
         Path.Combine(GetIndexCheckpointsDir(directory), token.ToString());
@@ -27,7 +30,8 @@ internal static class StoreDirectory
     /// <summary>The path prefix of the files of a FASTER index checkpoint.</summary>
     public static string GetIndexPathPrefix(Guid token) => $"{CheckpointsDirName}/{IndexCheckpointsDirName}/{token}/";
 
-    public static string GetSegmentFileName(long number) => string.Create(CultureInfo.InvariantCulture, $"{LogFileName}.{number}");
+    public static string GetSegmentFileName(long number) =>
+        string.Create(CultureInfo.InvariantCulture, $"{LogFileName}.{number}");
 
     public static bool IsLogSegment(string name) => name.StartsWith(LogFileName + ".", StringComparison.Ordinal);
 
@@ -45,7 +49,9 @@ internal static class StoreDirectory
             yield break;
         }
 
-        for (var segment = begin >> StoreFormat.SegmentSizeBits; segment <= (end - 1) >> StoreFormat.SegmentSizeBits; segment++)
+        for (var segment = begin >> StoreFormat.SegmentSizeBits;
+            segment <= (end - 1) >> StoreFormat.SegmentSizeBits;
+            segment++)
         {
             yield return (GetSegmentFileName(segment), segment << StoreFormat.SegmentSizeBits);
         }
@@ -71,7 +77,8 @@ internal static class StoreDirectory
     /// <summary>Deletes the checkpoint token directories that no retained checkpoint uses.</summary>
     public static void DeleteTokenDirsExcept(string directory, HashSet<Guid> kept)
     {
-        foreach (var tokens in new[] { GetLogCheckpointsDir(directory), GetIndexCheckpointsDir(directory) }.Where(Directory.Exists))
+        foreach (var tokens
+            in new[] { GetLogCheckpointsDir(directory), GetIndexCheckpointsDir(directory) }.Where(Directory.Exists))
         {
             foreach (var path in Directory.GetDirectories(tokens))
             {

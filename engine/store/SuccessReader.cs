@@ -20,7 +20,7 @@ internal sealed class SuccessReader(RecordBatchReader recordReader)
 
     private readonly Dictionary<long, SuccessIndex> _cachedIndexesByGroup = [];
     private readonly SuccessIndex[] _indexBuffer = new SuccessIndex[1];
-    private readonly SuccessRecord[] _recordBuffer = new SuccessRecord[SuccessIndex.RecordsMax];
+    private readonly SuccessRecord[] _recordBuffer = new SuccessRecord[SuccessIndex.MaxRecords];
 
     /// <summary>
     /// Returns the runs' groups if their outcomes can be stored in one batch record; null if each outcome needs its own
@@ -42,14 +42,14 @@ internal sealed class SuccessReader(RecordBatchReader recordReader)
             }
         }
 
-        return groups.TrueForAll(group => GetCachedGroupIndex(group).Count < SuccessIndex.RecordsMax) ? groups : null;
+        return groups.TrueForAll(group => GetCachedGroupIndex(group).Count < SuccessIndex.MaxRecords) ? groups : null;
     }
 
     /// <summary>Adds a record to a group's success index and returns the index.</summary>
     public SuccessIndex AddToGroupIndex(long group, long id)
     {
         var index = GetCachedGroupIndex(group);
-        Invariant.Holds(index.Count < SuccessIndex.RecordsMax);
+        Invariant.Holds(index.Count < SuccessIndex.MaxRecords);
         return _cachedIndexesByGroup[group] = index.With(id);
     }
 
@@ -112,7 +112,8 @@ internal sealed class SuccessReader(RecordBatchReader recordReader)
 
     private SuccessIndex ReadGroupIndex(long group)
     {
-        recordReader.Read<long, SuccessIndex>([group], _indexBuffer, RecordKey.OfSuccessPlace, SuccessIndexLayout.TryRead);
+        recordReader.Read<long, SuccessIndex>(
+            [group], _indexBuffer, RecordKey.OfSuccessPlace, SuccessIndexLayout.TryRead);
         return _indexBuffer[0];
     }
 

@@ -5,8 +5,8 @@ namespace Sched.JepsenStyle.Durability;
 /// <summary>The final check of every round: the fixture's own check, and that the load has lost no job.</summary>
 internal static class ConvergenceCheck
 {
-    private const int SubmitsMin = 200;
-    private const int SuccessesMin = 50;
+    private const int MinSubmits = 200;
+    private const int MinSuccesses = 50;
     private const int LostShown = 3;
 
     /// <summary>Stops the traffic, checks the cluster and reads every job.</summary>
@@ -21,7 +21,7 @@ internal static class ConvergenceCheck
         var findings = await cluster.CheckAsync(cancellation);
         var lost = await reading;
         var end = findings.Length > 0 || lost.Count > 0 ? RoundResult.Failed
-            : traffic.Submitted < SubmitsMin || traffic.Succeeded < SuccessesMin ? RoundResult.Inconclusive
+            : traffic.Submitted < MinSubmits || traffic.Succeeded < MinSuccesses ? RoundResult.Inconclusive
             : RoundResult.Held;
         return new Round(kind, seed, end, string.Join("; ", [what, .. lost.Take(LostShown), .. findings]))
         {

@@ -9,7 +9,7 @@ internal sealed class LeadershipTransferSuite(string schedd)
 
     // The longest allowed gap between two acknowledged submits. For comparison, a failover without a leadership
     // transfer needs an election timeout (0.5 s) and a vote.
-    private const int GapMsMax = 3_000;
+    private const int MaxGapMs = 3_000;
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
@@ -46,7 +46,7 @@ internal sealed class LeadershipTransferSuite(string schedd)
                 Kind, seed + i,
                 $"{leader.Name} {(i % 2 == 0 ? "to " + transferee.Name : "stopped")}, {gap} ms without a submit",
                 cluster, traffic, CancellationToken.None);
-            yield return gap <= GapMsMax ? round : round with { End = RoundResult.Failed };
+            yield return gap <= MaxGapMs ? round : round with { End = RoundResult.Failed };
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
 
     // A rollout usually pauses submissions for about a second, but a split vote or a slow machine adds seconds. The
     // report has the measured pause; only a stall fails the round.
-    private const int GapMsMax = 10_000;
+    private const int MaxGapMs = 10_000;
     private const int NeedsOtherVersion = 72;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
@@ -62,7 +62,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
         var gap = traffic.WorstGapMs;
         var round = await ConvergenceCheck.CheckAsync(
             Kind, seed, $"{where}, {gap} ms without a submit", cluster, traffic, CancellationToken.None);
-        return gap <= GapMsMax ? round : round with { End = RoundResult.Failed };
+        return gap <= MaxGapMs ? round : round with { End = RoundResult.Failed };
     }
 
     // A node whose behavior changed without a feature level bump must stop and leave its directory intact.

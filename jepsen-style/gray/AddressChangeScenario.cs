@@ -6,7 +6,7 @@ namespace Sched.JepsenStyle.Gray;
 /// <summary>Restarts all nodes with new addresses. Each node's configuration lists only one other node.</summary>
 internal sealed class AddressChangeScenario(string schedd) : IGrayScenario
 {
-    private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxLeaderless = TimeSpan.FromSeconds(20);
 
     public string Name => "addresses";
 
@@ -32,7 +32,7 @@ internal sealed class AddressChangeScenario(string schedd) : IGrayScenario
         var leader = await cluster.FindLeaderAsync(cancellation);
         var leaderless = TimeProvider.System.GetElapsedTime(start);
         var result = new ScenarioResult(
-            leaderless <= LeaderlessMax,
+            leaderless <= MaxLeaderless,
             $"all nodes have new addresses; {leader.Name} leads {leaderless.TotalSeconds:0.0} s after their start");
         return await result.CheckAsync(cluster, cancellation);
     }

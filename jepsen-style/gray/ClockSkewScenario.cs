@@ -16,10 +16,10 @@ internal sealed class ClockSkewScenario(string schedd, string name, TimeSpan err
     private const string Queue = "clock";
 
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxLate = TimeSpan.FromSeconds(2);
 
     // A leader with a wrong clock estimates the time from the other nodes' reports.
-    private static readonly TimeSpan EstimateErrorMax = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxEstimateError = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, DateTimeOffset> _started = new(StringComparer.Ordinal);
@@ -28,7 +28,7 @@ internal sealed class ClockSkewScenario(string schedd, string name, TimeSpan err
 
     public async Task<ScenarioResult> RunAsync(string directory, bool isShort, CancellationToken cancellation)
     {
-        using var cluster = new ProductionCluster(schedd, directory) { ClockTolerance = EstimateErrorMax };
+        using var cluster = new ProductionCluster(schedd, directory) { ClockTolerance = MaxEstimateError };
         await cluster.StartAsync(cancellation);
 
         // The first node forms the cluster alone, so its clock must be right until the others have joined.
@@ -55,7 +55,7 @@ internal sealed class ClockSkewScenario(string schedd, string name, TimeSpan err
         await worker;
         var early = _started.Keys.Count(static id => id.StartsWith("later", StringComparison.Ordinal));
         var result = new ScenarioResult(
-            early == 0 && wrong <= LateMax && right <= LateMax && isNamed,
+            early == 0 && wrong <= MaxLate && right <= MaxLate && isNamed,
             $"{cluster.Nodes[0].Name}'s clock is {error} off: {early} jobs early; late by {Text(wrong)} while it leads "
                 + $"and by {Text(right)} while another does; CLOCK_SKEW {(isNamed ? "fired" : "is missing")}");
         return await result.CheckAsync(cluster, cancellation);

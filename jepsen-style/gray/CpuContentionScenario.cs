@@ -7,7 +7,7 @@ internal sealed class CpuContentionScenario(string schedd) : IGrayScenario
 {
     private const int LoopsPerCore = 25;
 
-    private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxLeaderless = TimeSpan.FromSeconds(30);
 
     public string Name => "crowd";
 
@@ -30,7 +30,7 @@ internal sealed class CpuContentionScenario(string schedd) : IGrayScenario
 
         leader.Start();
         var result = new ScenarioResult(
-            leaderless <= LeaderlessMax,
+            leaderless <= MaxLeaderless,
             $"with {loops} busy loops, {leaderless.TotalSeconds:0.0} s without a leader");
         return await result.CheckAsync(cluster, cancellation);
     }

@@ -9,7 +9,7 @@ internal sealed class CpuThrottleScenario(string schedd) : IGrayScenario
 
     // The limit is generous because the election takes a few seconds, and the new leader must then JIT-compile its code
     // on a tenth of a core.
-    private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxLeaderless = TimeSpan.FromSeconds(30);
 
     public string Name => "busy";
 
@@ -37,7 +37,7 @@ internal sealed class CpuThrottleScenario(string schedd) : IGrayScenario
         leader.Start();
         await cluster.StartWorkloadAsync();
         var result = new ScenarioResult(
-            leaderless <= LeaderlessMax,
+            leaderless <= MaxLeaderless,
             $"with a tenth of a core each, {leaderless.TotalSeconds:0.0} s without a leader");
         return await result.CheckAsync(cluster, cancellation);
     }

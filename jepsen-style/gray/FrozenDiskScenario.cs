@@ -15,7 +15,7 @@ internal sealed class FrozenDiskScenario(string schedd) : IGrayScenario
     private const int Jobs = 4;
     private const string Queue = "frozen";
 
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     public string Name => "frozen disk";
@@ -61,7 +61,7 @@ internal sealed class FrozenDiskScenario(string schedd) : IGrayScenario
         await stop.CancelAsync();
         await worker;
         var result = new ScenarioResult(
-            slowest <= SilenceMax && next != leader.Name && ends == Jobs && starts.Count == Jobs,
+            slowest <= MaxSilence && next != leader.Name && ends == Jobs && starts.Count == Jobs,
             $"{leader.Name}'s disk freezes for {frozenFor.TotalSeconds:0} s: {next} leads, the slowest submit took "
                 + $"{slowest.TotalSeconds:0.0} s, and {Jobs} running jobs had {starts.Count} starts and {ends} "
                 + "completions");

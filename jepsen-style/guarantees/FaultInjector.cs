@@ -7,25 +7,25 @@ namespace Sched.JepsenStyle.Guarantees;
 internal sealed class FaultInjector(
     ProductionCluster cluster, DriverClient[] drivers, FaultyNetwork network, Tests.BlackBox.History history, int seed)
 {
-    private const int NodeFaultMsMax = 5_000;
+    private const int MaxNodeFaultMs = 5_000;
 
     // Longer than the default session TTL.
-    private const int DriverFaultMsMax = 22_000;
+    private const int MaxDriverFaultMs = 22_000;
 
     /// <summary>Completes at about the given time, when all faults are healed.</summary>
     public Task RunAsync(DateTimeOffset until, CancellationToken cancellation) => Task.WhenAll(
-        LoopAsync(new Random(2 * seed), NodeFaultMsMax, ChooseNodeFaultAsync, until, cancellation),
-        LoopAsync(new Random((2 * seed) + 1), DriverFaultMsMax, ChooseDriverFaultAsync, until, cancellation));
+        LoopAsync(new Random(2 * seed), MaxNodeFaultMs, ChooseNodeFaultAsync, until, cancellation),
+        LoopAsync(new Random((2 * seed) + 1), MaxDriverFaultMs, ChooseDriverFaultAsync, until, cancellation));
 
     private async Task LoopAsync(
-        Random random, int msMax, Func<Random, CancellationToken, Task<Fault>> choose, DateTimeOffset until,
+        Random random, int maxMs, Func<Random, CancellationToken, Task<Fault>> choose, DateTimeOffset until,
         CancellationToken cancellation)
     {
         while (true)
         {
             await Task.Delay(random.Next(1_000, 5_000), cancellation);
             var fault = await choose(random, cancellation);
-            var duration = new[] { TimeSpan.FromMilliseconds(random.Next(msMax)), until - history.Now() }.Min();
+            var duration = new[] { TimeSpan.FromMilliseconds(random.Next(maxMs)), until - history.Now() }.Min();
             if (duration <= TimeSpan.Zero)
             {
                 return;

@@ -12,12 +12,12 @@ internal static class WorkerProgram
 {
     public const string Name = "worker";
 
-    private const int SlotsMax = 1_024;
-    private const int HandlerMsMax = 60_000;
+    private const int MaxSlots = 1_024;
+    private const int MaxHandlerMs = 60_000;
 
     // The minimum session TTL, so that a killed worker's jobs are retried quickly.
-    private const int TtlSecondsMin = 3;
-    private const int TtlSecondsMax = 60;
+    private const int MinTtlSeconds = 3;
+    private const int MaxTtlSeconds = 60;
 
     public static string[] CommandLine(
         string endpoints, string name, string queue, string history, int slots, TimeSpan handlerTime) =>
@@ -33,7 +33,7 @@ internal static class WorkerProgram
             words.Span, "--endpoints", "--name", "--queue", "--history", "--slots", "--handler-ms", "--ttl-secs",
             "--namespace", "--report", "--fail-every");
         var failEvery = arguments.Number("--fail-every", 0, 0, int.MaxValue);
-        var handlerTime = TimeSpan.FromMilliseconds(arguments.Number("--handler-ms", 5, 0, HandlerMsMax));
+        var handlerTime = TimeSpan.FromMilliseconds(arguments.Number("--handler-ms", 5, 0, MaxHandlerMs));
         using var history = new HistoryWriter(arguments.RequiredText("--history"));
         JobHandler handler = arguments.Text("--report") is { } report
             ? new NonCancellingHandler(arguments.RequiredText("--name"), report, handlerTime, history).HandleAsync
@@ -49,7 +49,7 @@ internal static class WorkerProgram
 
     private static JobWorkerOptions OptionsFrom(Arguments arguments, HistoryWriter history)
     {
-        var slots = arguments.Number("--slots", 64, 1, SlotsMax);
+        var slots = arguments.Number("--slots", 64, 1, MaxSlots);
         return new JobWorkerOptions
         {
             Endpoints = arguments.RequiredText("--endpoints").Split(','),
@@ -59,7 +59,7 @@ internal static class WorkerProgram
             Slots = slots,
             Prefetch = slots,
             Ttl = TimeSpan.FromSeconds(
-                arguments.Number("--ttl-secs", TtlSecondsMin, TtlSecondsMin, TtlSecondsMax)),
+                arguments.Number("--ttl-secs", MinTtlSeconds, MinTtlSeconds, MaxTtlSeconds)),
             Observer = new HistoryObserver(history),
             Logger = new LineLogger(Console.Error),
         };

@@ -62,7 +62,8 @@ internal sealed partial class CheckpointFetcher(
     {
         lock (_startLock)
         {
-            var isSame = _currentOffer?.Manifest.Id == offer.Manifest.Id && _currentOffer.DownloadAddress == offer.DownloadAddress;
+            var isSame = _currentOffer?.Manifest.Id == offer.Manifest.Id
+                && _currentOffer.DownloadAddress == offer.DownloadAddress;
             if (_stopping.IsCancellationRequested || (isSame && !_downloadTask.IsCompleted))
             {
                 return;
@@ -159,7 +160,8 @@ internal sealed partial class CheckpointFetcher(
         catch (Exception e)
         {
             // The leader resends the checkpoint request several times a second, which resumes the download.
-            Log.Interrupted(logger, id.Index, Volatile.Read(ref _downloadedBytes), Volatile.Read(ref _totalBytes), e.Message);
+            Log.Interrupted(
+                logger, id.Index, Volatile.Read(ref _downloadedBytes), Volatile.Read(ref _totalBytes), e.Message);
         }
     }
 
@@ -195,7 +197,8 @@ internal sealed partial class CheckpointFetcher(
         var checkpointDirectory = Path.Combine(IncomingDir, CheckpointStore.DirectoryName, manifest.Id.DirectoryName);
         Directory.CreateDirectory(checkpointDirectory);
         CheckedFile.WriteAtomically(Path.Combine(checkpointDirectory, CheckpointManifest.FileName), manifest.Encode());
-        foreach (var directory in Directory.GetDirectories(IncomingDir, "*", SearchOption.AllDirectories).Append(IncomingDir))
+        foreach (var directory
+            in Directory.GetDirectories(IncomingDir, "*", SearchOption.AllDirectories).Append(IncomingDir))
         {
             CheckedFile.FsyncPath(directory);
         }

@@ -85,7 +85,8 @@ internal sealed record CheckpointManifest(
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()), Encoding.UTF8);
         if (reader.ReadInt32() is var version && version != FileFormatVersion)
         {
-            throw new IOException($"{subject} has version {version}, but this build reads version {FileFormatVersion}.");
+            throw new IOException(
+                $"{subject} has version {version}, but this build reads version {FileFormatVersion}.");
         }
 
         return Decode(reader);

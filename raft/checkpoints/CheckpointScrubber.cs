@@ -10,7 +10,8 @@ namespace Sched.Raft;
 /// </summary>
 /// <param name="reportCorruption">Called after each scrub, with a message naming the corrupt file, or null.</param>
 internal sealed partial class CheckpointScrubber(
-    string dataDirectory, CheckpointStore checkpoints, Action<string?> reportCorruption, ILogger logger) : IAsyncDisposable
+    string dataDirectory, CheckpointStore checkpoints, Action<string?> reportCorruption, ILogger logger)
+    : IAsyncDisposable
 {
     private const long MaxReadBytesPerSecond = 20L << 20;
 

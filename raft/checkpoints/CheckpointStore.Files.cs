@@ -33,10 +33,14 @@ internal sealed partial class CheckpointStore
         {
             var saved = await part.WriteStateAsync(directory, token).ConfigureAwait(false);
             FsyncPartFiles(saved);
-            parts.Add(saved with { Files = [.. saved.Files.Select(file => MapToFinalPath(file, directory, pending.Id))] });
+            parts.Add(saved with
+            {
+                Files = [.. saved.Files.Select(file => MapToFinalPath(file, directory, pending.Id))],
+            });
         }
 
-        return new CheckpointManifest(pending.Id, pending.MembersVersion, pending.EncodedMembers, pending.StateDigest, parts)
+        return new CheckpointManifest(
+            pending.Id, pending.MembersVersion, pending.EncodedMembers, pending.StateDigest, parts)
         {
             SkippedEntries = pending.SkippedEntries,
         };

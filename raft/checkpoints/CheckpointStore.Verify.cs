@@ -34,7 +34,8 @@ internal sealed partial class CheckpointStore
     {
         HashedFile[] files = [];
         if (!checkpoint.IsNone
-            && !TryRunIo(() => files = GetFiles(CheckpointManifest.Read(GetDirectory(checkpoint))), out var manifestError))
+            && !TryRunIo(() => files = GetFiles(CheckpointManifest.Read(GetDirectory(checkpoint))),
+                out var manifestError))
         {
             return [manifestError!.Message];
         }

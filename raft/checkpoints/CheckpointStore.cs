@@ -59,7 +59,8 @@ internal sealed partial class CheckpointStore
     /// <summary>The path of the file CURRENT.</summary>
     public string CurrentFilePath => _currentFilePath;
 
-    public string GetDirectory(CheckpointId checkpoint) => Path.Combine(_checkpointsDirectory, checkpoint.DirectoryName);
+    public string GetDirectory(CheckpointId checkpoint) =>
+        Path.Combine(_checkpointsDirectory, checkpoint.DirectoryName);
 
     /// <summary>Loads the latest checkpoint into the parts. If it is corrupt, loads the previous one.</summary>
     public CheckpointId LoadLatest()
@@ -144,7 +145,8 @@ internal sealed partial class CheckpointStore
         if (bytes > freeBytes)
         {
             throw new IOException(
-                $"The next checkpoint does not fit on the disk, so the log grows. {DiskSpaceMessage.Format(bytes, freeBytes)}");
+                "The next checkpoint does not fit on the disk, so the log grows. "
+                + $"{DiskSpaceMessage.Format(bytes, freeBytes)}");
         }
     }
 
@@ -229,7 +231,11 @@ internal sealed partial class CheckpointStore
                 {
                     _manifestsById[checkpoint] = manifest with
                     {
-                        Parts = [.. _parts.Select(part => part.UpdateManifestAfterLoad(manifest.GetPart(part), opened.GetPart(part)))],
+                        Parts =
+                        [
+                            .. _parts.Select(
+                                part => part.UpdateManifestAfterLoad(manifest.GetPart(part), opened.GetPart(part))),
+                        ],
                     };
                     var path = Path.Combine(GetDirectory(checkpoint), CheckpointManifest.FileName);
                     CheckedFile.WriteAtomically(path, _manifestsById[checkpoint].Encode());

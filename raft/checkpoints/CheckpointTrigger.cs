@@ -19,13 +19,16 @@ internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider ti
     private double _growthAtLastIdleCheck;
 
     // The log growth since the last checkpoint, as a fraction of the policy's threshold.
-    private double LogGrowthRatio => Math.Max((double)_bytesSinceCheckpoint / policy.LogBytesThreshold, (double)_entriesSinceCheckpoint / policy.LogEntryThreshold);
+    private double LogGrowthRatio => Math.Max(
+        (double)_bytesSinceCheckpoint / policy.LogBytesThreshold,
+        (double)_entriesSinceCheckpoint / policy.LogEntryThreshold);
 
     // True if the minimum interval has passed. Always true for the first checkpoint after startup; otherwise a
     // crash-looping node's log would grow without bound.
     private bool HasMinIntervalElapsed => IsCheckpointOlderThan(policy.MinInterval);
 
-    private bool IsIdleIntervalDue => _entriesSinceCheckpoint >= policy.IdleEntryThreshold && IsCheckpointOlderThan(IdleCheckpointInterval);
+    private bool IsIdleIntervalDue =>
+        _entriesSinceCheckpoint >= policy.IdleEntryThreshold && IsCheckpointOlderThan(IdleCheckpointInterval);
 
     /// <summary>Call this for each applied entry, under the apply lock. True when a checkpoint is due.</summary>
     public bool RecordEntry(long bytes)
@@ -56,7 +59,8 @@ internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider ti
         _jitteredThreshold = PickJitteredThreshold();
     }
 
-    private bool IsCheckpointOlderThan(TimeSpan age) => _lastCheckpointAt is not { } at || time.GetElapsedTime(at) >= age;
+    private bool IsCheckpointOlderThan(TimeSpan age) =>
+        _lastCheckpointAt is not { } at || time.GetElapsedTime(at) >= age;
 
     private static double PickJitteredThreshold() => 1 + (Random.Shared.NextDouble() / 2);
 }

@@ -13,7 +13,8 @@ public static class ClusterSeeder
     /// <exception cref="IOException">
     /// The manifest is corrupt, or names a file outside of the data directory.
     /// </exception>
-    public static IReadOnlyList<HashedFile> GetCheckpointFiles(ReadOnlySpan<byte> manifest, IReadOnlyList<ICheckpointPart> parts)
+    public static IReadOnlyList<HashedFile> GetCheckpointFiles(
+        ReadOnlySpan<byte> manifest, IReadOnlyList<ICheckpointPart> parts)
     {
         var decoded = CheckpointManifest.Decode(manifest, "The list of files");
         HashedFile[] files = [.. parts.SelectMany(part => part.GetFiles(decoded.GetPart(part)))];
@@ -35,7 +36,8 @@ public static class ClusterSeeder
     /// <param name="dataDirectory">The data directory.</param>
     /// <param name="manifest">The checkpoint's manifest.</param>
     /// <param name="change">Transforms a part's saved state and returns its new manifest.</param>
-    public static void SeedFromCheckpoint(string dataDirectory, ReadOnlySpan<byte> manifest, Func<PartManifest, PartManifest> change)
+    public static void SeedFromCheckpoint(
+        string dataDirectory, ReadOnlySpan<byte> manifest, Func<PartManifest, PartManifest> change)
     {
         var decoded = CheckpointManifest.Decode(manifest, "The list of files");
         var (id, store) = (decoded.Id, new CheckpointStore(dataDirectory, [], NullLogger.Instance));
@@ -48,7 +50,8 @@ public static class ClusterSeeder
             EncodedMembers = MemberSet.Empty.EncodedBytes,
             Parts = [.. decoded.Parts.Select(change)],
         };
-        CheckedFile.WriteAtomically(Path.Combine(store.GetDirectory(id), CheckpointManifest.FileName), seedManifest.Encode());
+        CheckedFile.WriteAtomically(
+            Path.Combine(store.GetDirectory(id), CheckpointManifest.FileName), seedManifest.Encode());
 
         // The order matters: after a crash between these steps, the node can still be opened and seeding can be
         // retried.

@@ -4,7 +4,9 @@ namespace Sched.Raft;
 internal static class DiskSpaceMessage
 {
     /// <param name="bytes">The bytes to be written.</param>
-    /// <param name="freeBytes">The free bytes beyond the disk reserve; negative if free space is below the reserve.</param>
+    /// <param name="freeBytes">
+    /// The free bytes beyond the disk reserve; negative if free space is below the reserve.
+    /// </param>
     public static string Format(long bytes, long freeBytes)
     {
         const long BytesPerMb = 1 << 20;

@@ -3,9 +3,10 @@ using Sched.Store.Disk;
 namespace Sched.Raft;
 
 /// <summary>
-/// A part of the replicated state that checkpoints save: the engine or the store. Startup calls <see cref="VerifyFiles"/>,
-/// <see cref="PrefetchState"/>, <see cref="LoadState"/>. Each checkpoint calls <see cref="CaptureState"/>, <see cref="WriteStateAsync"/>,
-/// <see cref="VerifyFiles"/>, <see cref="DeleteUnreferencedFiles"/>.
+/// A part of the replicated state that checkpoints save: the engine or the store. Startup calls
+/// <see cref="VerifyFiles"/>, <see cref="PrefetchState"/>, <see cref="LoadState"/>. Each checkpoint calls
+/// <see cref="CaptureState"/>, <see cref="WriteStateAsync"/>, <see cref="VerifyFiles"/>,
+/// <see cref="DeleteUnreferencedFiles"/>.
 /// </summary>
 public interface ICheckpointPart
 {
@@ -18,7 +19,8 @@ public interface ICheckpointPart
     void CaptureState(long index);
 
     /// <summary>
-    /// Writes the state captured by <see cref="CaptureState"/> while further entries are applied. Files may be written to
+    /// Writes the state captured by <see cref="CaptureState"/> while further entries are applied. Files may be written
+    /// to
     /// <paramref name="checkpointDirectory"/> or elsewhere. The directory is renamed afterwards, but the returned
     /// manifest must use the paths from before the rename.
     /// </summary>
@@ -63,7 +65,9 @@ public interface ICheckpointPart
     {
     }
 
-    /// <summary>Closes the state, because its files are about to be replaced. <see cref="LoadState"/> follows.</summary>
+    /// <summary>
+    /// Closes the state, because its files are about to be replaced. <see cref="LoadState"/> follows.
+    /// </summary>
     void CloseState();
 
     /// <summary>Deletes the files that none of the given manifests references.</summary>

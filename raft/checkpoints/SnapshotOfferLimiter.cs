@@ -15,7 +15,8 @@ internal sealed class SnapshotOfferLimiter(TimeProvider time)
     public bool TryRecordOffer(object peer)
     {
         var now = time.GetTimestamp();
-        if (_lastOfferAtByPeer.TryGetValue(peer, out var last) && time.GetElapsedTime(last.Value, now) < MinOfferInterval)
+        if (_lastOfferAtByPeer.TryGetValue(peer, out var last)
+            && time.GetElapsedTime(last.Value, now) < MinOfferInterval)
         {
             return false;
         }

@@ -13,7 +13,8 @@ internal static class StateRemoval
     private const string MarkerFileName = "REMOVING";
 
     /// <summary>Schedules the removal. The process must exit; the next startup deletes the files.</summary>
-    public static void ScheduleForNextStartup(string dataDirectory) => CheckedFile.WriteAtomically(Path.Combine(dataDirectory, MarkerFileName), []);
+    public static void ScheduleForNextStartup(string dataDirectory) =>
+        CheckedFile.WriteAtomically(Path.Combine(dataDirectory, MarkerFileName), []);
 
     public static bool IsPending(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, MarkerFileName));
 

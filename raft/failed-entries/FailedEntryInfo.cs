@@ -36,10 +36,12 @@ public sealed record FailedEntryInfo
 
     /// <summary>All recorded failures for this entry, on this node and on other members.</summary>
     internal IEnumerable<FailedEntry> ReportedFailures =>
-        OtherMembers.Select(static other => other.FailedEntry).OfType<FailedEntry>().Where(Entry.IsSameEntry).Prepend(Entry);
+        OtherMembers.Select(static other => other.FailedEntry).OfType<FailedEntry>().Where(Entry.IsSameEntry)
+            .Prepend(Entry);
 
     /// <summary>The members that have applied this entry.</summary>
-    internal IEnumerable<MemberStatus> MembersThatApplied => OtherMembers.Where(other => other.AppliedIndex >= Entry.Index);
+    internal IEnumerable<MemberStatus> MembersThatApplied =>
+        OtherMembers.Where(other => other.AppliedIndex >= Entry.Index);
 
     internal bool IsMajority(int count) => count > MemberCount / 2;
 }

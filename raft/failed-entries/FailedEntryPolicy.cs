@@ -14,7 +14,8 @@ public static class FailedEntryPolicy
     public static FailedEntryDecision DecideNextStep(FailedEntryInfo info)
     {
         var index = info.Entry.Index;
-        if (info.MembersThatApplied.Where(static other => !other.IsBlockedOnFailedEntry).MaxBy(static other => other.IsServingLeader) is { } holder)
+        if (info.MembersThatApplied.Where(static other => !other.IsBlockedOnFailedEntry)
+            .MaxBy(static other => other.IsServingLeader) is { } holder)
         {
             var step = holder.IsServingLeader ? TakeCheckpoint : LetLead;
             return new(step, $"Node {holder.Name} has applied entry {index}.", holder.Name);

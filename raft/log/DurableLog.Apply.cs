@@ -61,7 +61,8 @@ internal abstract partial class DurableLog
     {
         var later = _entries.FindIndexAfter(index, (kind, other) => other != term || kind == RecordKind.SkipEntry);
         return later > 0
-            && _entries.FindIndexAfter(later - 1, static (kind, _) => kind is RecordKind.Commands or RecordKind.MemberList) > 0;
+            && _entries.FindIndexAfter(
+                later - 1, static (kind, _) => kind is RecordKind.Commands or RecordKind.MemberList) > 0;
     }
 
     /// <summary>Waits until the next entry has been applied.</summary>

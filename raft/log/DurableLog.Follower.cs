@@ -43,7 +43,8 @@ internal abstract partial class DurableLog
         (_isFollowing, _pendingMemberListBlock) = (true, null);
         if (entries.RemainingCount > 0)
         {
-            var block = await EntryBlockReader.ReadAsync(entries, startIndex, Term, _applier, token).ConfigureAwait(false);
+            var block = await EntryBlockReader.ReadAsync(entries, startIndex, Term, _applier, token)
+                .ConfigureAwait(false);
             if (block.Any(static entry => entry.Kind == RecordKind.MemberList))
             {
                 // Hold the entries until CommitAsync, which the library calls next, because storing a member list
@@ -154,7 +155,8 @@ internal abstract partial class DurableLog
         CommitAsFollower(Math.Min(endIndex, block[0].Index - 1));
         if (_lastMemberListIndex > LastAppliedIndex)
         {
-            await WaitForApplyAsync(Math.Min(_lastMemberListIndex, LastCommittedEntryIndex), token).ConfigureAwait(false);
+            await WaitForApplyAsync(Math.Min(_lastMemberListIndex, LastCommittedEntryIndex), token)
+                .ConfigureAwait(false);
         }
 
         StoreEntriesOrFail(block);

@@ -122,7 +122,9 @@ internal abstract partial class DurableLog
             _proposalsByIndex[_entries.LastEntry.Index + 1] = proposal;
         }
 
-        var kind = isTermStart ? RecordKind.TermStartNoOp : SkipEntryRecord.DetectRecordKind(entry.IsConfiguration, bytes);
+        var kind = isTermStart
+            ? RecordKind.TermStartNoOp
+            : SkipEntryRecord.DetectRecordKind(entry.IsConfiguration, bytes);
         var index = _entries.Append(kind, entry.Term, bytes);
         _lastMemberListIndex = kind == RecordKind.MemberList ? index : _lastMemberListIndex;
         return index;

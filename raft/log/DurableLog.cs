@@ -53,7 +53,8 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         _lastMemberListIndex = _entries.LastEntry.Index;
         _offerLimiter = new SnapshotOfferLimiter(_time);
         _blockSizer = new ReplicationBlockSizer(options.RequestTimeout);
-        _flushMarkerTimer = _time.CreateTimer(_ => WriteFlushMarker(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _flushMarkerTimer =
+            _time.CreateTimer(_ => WriteFlushMarker(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _flushThread = new Thread(RunLeaderFlushLoop) { IsBackground = true, Name = "log" };
         _flushThread.Start();
     }

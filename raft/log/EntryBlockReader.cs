@@ -51,8 +51,8 @@ internal static class EntryBlockReader
         var declaredLength = entry.Length ?? -1;
         if (entry.IsSnapshot || declaredLength < 0 || declaredLength > bytesLeft)
         {
-            throw new InvalidDataException($"An entry of {declaredLength} bytes was rejected: at most {bytesLeft} bytes are "
-                + "allowed.");
+            throw new InvalidDataException(
+                $"An entry of {declaredLength} bytes was rejected: at most {bytesLeft} bytes are allowed.");
         }
 
         // Read the entry's properties before its bytes, because both are read in order from the same connection.

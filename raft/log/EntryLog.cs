@@ -184,7 +184,8 @@ internal sealed class EntryLog : IDisposable
         {
             if (index <= _table.BaseIndex || index > _table.LastIndex)
             {
-                throw new IOException($"The log contains entries {_table.BaseIndex + 1} to {_table.LastIndex}, not {index}.");
+                throw new IOException(
+                    $"The log contains entries {_table.BaseIndex + 1} to {_table.LastIndex}, not {index}.");
             }
 
             slot = _table[index];
@@ -287,7 +288,9 @@ internal sealed class EntryLog : IDisposable
             }
 
             Volatile.Write(ref _commitIndex, Math.Max(_commitIndex, index));
-            keepFrom = _table.LastIndex > _table.BaseIndex ? _table[_table.BaseIndex + 1].LogPosition : _files.FlushedPosition;
+            keepFrom = _table.LastIndex > _table.BaseIndex
+                ? _table[_table.BaseIndex + 1].LogPosition
+                : _files.FlushedPosition;
         }
 
         _files.DeleteFilesBefore(Math.Min(keepFrom, _files.FlushedPosition));

@@ -155,7 +155,8 @@ internal sealed class LogFiles : IDisposable
         return LogRecord.TryDecode(bytes, position, out _)
             ? bytes
             : throw new InvalidDataException(
-                $"The log file '{file.RelativePath}' is corrupt at byte {position - file.StartPosition}. Replace this node.");
+                $"The log file '{file.RelativePath}' is corrupt at byte {position - file.StartPosition}. "
+                + "Replace this node.");
     }
 
     /// <summary>Deletes the files whose records are all before a position.</summary>
@@ -165,7 +166,8 @@ internal sealed class LogFiles : IDisposable
         {
             // Never delete the file that holds the last record, even if a newer empty file exists, because recovery
             // needs that record to find the end of the log.
-            while (_files is [var oldest, var next, ..] && next.StartPosition <= position && next.StartPosition < FlushedPosition)
+            while (_files is [var oldest, var next, ..] && next.StartPosition <= position
+                && next.StartPosition < FlushedPosition)
             {
                 _directory.DeleteFile(oldest.Name);
                 _files = _files[1..];
@@ -210,7 +212,8 @@ internal sealed class LogFiles : IDisposable
             var file = GetOrCreateFile(position, _recordsBeingWritten[next].Length);
             var buffers = new List<ReadOnlyMemory<byte>>();
             var end = position;
-            while (next < _recordsBeingWritten.Count && end + _recordsBeingWritten[next].Length <= file.WritableEndPosition)
+            while (next < _recordsBeingWritten.Count
+                && end + _recordsBeingWritten[next].Length <= file.WritableEndPosition)
             {
                 end += _recordsBeingWritten[next].Length;
                 buffers.Add(_recordsBeingWritten[next++]);
@@ -236,7 +239,8 @@ internal sealed class LogFiles : IDisposable
         }
 
         var bytes = Math.Max(_fileSizeBytes, recordBytes);
-        var file = new OpenLogFile(position, _directory.CreateFile(OpenLogFile.FormatName(position), bytes), position + bytes);
+        var file =
+            new OpenLogFile(position, _directory.CreateFile(OpenLogFile.FormatName(position), bytes), position + bytes);
 
         // The new file replaces any file with the same start position. Such a file was empty but too small for this
         // record.

@@ -30,7 +30,8 @@ internal readonly record struct LogRecord(
     /// <summary>The size of the record in the file, in bytes.</summary>
     public int EncodedSize => GetEncodedSize(PayloadLength);
 
-    public static int GetEncodedSize(int entryLength) => (HeaderBytes + entryLength + AlignmentBytes - 1) & -AlignmentBytes;
+    public static int GetEncodedSize(int entryLength) =>
+        (HeaderBytes + entryLength + AlignmentBytes - 1) & -AlignmentBytes;
 
     /// <summary>Encodes the record.</summary>
     /// <param name="position">The record's position, which is part of the hash.</param>
@@ -49,8 +50,11 @@ internal readonly record struct LogRecord(
         return bytes;
     }
 
-    /// <summary>Reads <see cref="FlushedPosition"/> from a possible record header, without validating the record.</summary>
-    public static long ReadFlushedPosition(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]);
+    /// <summary>
+    /// Reads <see cref="FlushedPosition"/> from a possible record header, without validating the record.
+    /// </summary>
+    public static long ReadFlushedPosition(ReadOnlySpan<byte> bytes) =>
+        BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]);
 
     /// <summary>
     /// Decodes the record at the start of the buffer. Returns false if there is no complete, valid record.

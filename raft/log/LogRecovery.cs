@@ -100,12 +100,12 @@ internal static class LogRecovery
         {
             Directory.CreateDirectory(directory);
             entries = new EntryLog(
-                options.Hooks.CreateLogDirectory(directory), options.Hooks.LogFileBytes, options.CachedLogBytesMax);
+                options.Hooks.CreateLogDirectory(directory), options.Hooks.LogFileBytes, options.MaxCachedLogBytes);
             if (entries.EndPosition < votes.LogEndPosition || entries.AllocatedEndPosition < votes.AllocatedEndPosition)
             {
                 throw new InvalidDataException(
-                    $"The log in '{directory}' ends at position {entries.EndPosition}, but it was longer before: its newest "
-                    + "file is missing or too short. Replace this node.");
+                    $"The log in '{directory}' ends at position {entries.EndPosition}, but it was longer before: its "
+                    + "newest file is missing or too short. Replace this node.");
             }
 
             ReconcileWithCheckpoints(entries, checkpoints);
@@ -132,7 +132,8 @@ internal static class LogRecovery
                 + $"{previous.Index}: entries are missing. Replace this node.");
         }
 
-        if (latest == previous && latest.Index > entries.LastCompacted.Index && entries.GetTermAt(latest.Index) != latest.Term)
+        if (latest == previous && latest.Index > entries.LastCompacted.Index
+            && entries.GetTermAt(latest.Index) != latest.Term)
         {
             // Another node's checkpoint was installed, and the process exited before the log recorded it.
             entries.ResetToCheckpoint(latest.Index, latest.Term);
@@ -142,8 +143,8 @@ internal static class LogRecovery
         if (entries.LastEntry.Index < latest.Index)
         {
             throw new InvalidDataException(
-                $"The log ends at entry {entries.LastEntry.Index}, but the latest checkpoint is at entry {latest.Index}: "
-                + "entries are missing. Replace this node.");
+                $"The log ends at entry {entries.LastEntry.Index}, but the latest checkpoint is at entry "
+                + $"{latest.Index}: entries are missing. Replace this node.");
         }
 
         entries.TryCommit(latest.Index);

@@ -19,7 +19,8 @@ internal readonly record struct LogScan(long EndPosition, long SyncedPosition)
         {
             if (files[i].StartPosition != position)
             {
-                throw CreateCorruptionError(files[i], 0, $"earlier records are missing, starting at position {position}");
+                throw CreateCorruptionError(
+                    files[i], 0, $"earlier records are missing, starting at position {position}");
             }
 
             position = ScanFile(files[i], i + 1 < files.Count ? files[i + 1].StartPosition : null, Visit);
@@ -65,7 +66,8 @@ internal readonly record struct LogScan(long EndPosition, long SyncedPosition)
     {
         for (var offset = sizeof(long); offset + LogRecord.HeaderBytes <= rest.Length; offset += sizeof(long))
         {
-            if (LogRecord.ReadFlushedPosition(rest[offset..]) > position && LogRecord.TryDecode(rest[offset..], position + offset, out _))
+            if (LogRecord.ReadFlushedPosition(rest[offset..]) > position
+                && LogRecord.TryDecode(rest[offset..], position + offset, out _))
             {
                 return true;
             }
@@ -75,6 +77,6 @@ internal readonly record struct LogScan(long EndPosition, long SyncedPosition)
     }
 
     private static InvalidDataException CreateCorruptionError(OpenLogFile file, long position, string reason) => new(
-        $"The log file '{file.RelativePath}' is corrupt at byte {Math.Max(position - file.StartPosition, 0)}: {reason}. "
-        + "Replace this node.");
+        $"The log file '{file.RelativePath}' is corrupt at byte {Math.Max(position - file.StartPosition, 0)}: "
+        + $"{reason}. Replace this node.");
 }

@@ -82,7 +82,8 @@ internal sealed class MemberProgress
         {
             foreach (var member in members)
             {
-                values[count++] = _lastResponseByMember.TryGetValue(member, out var response) ? value(response) : long.MinValue;
+                values[count++] =
+                    _lastResponseByMember.TryGetValue(member, out var response) ? value(response) : long.MinValue;
             }
         }
 

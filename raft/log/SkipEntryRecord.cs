@@ -12,7 +12,8 @@ namespace Sched.Raft;
 /// <param name="SkippedAtMs">The cluster time of the leader's decision, in Unix milliseconds.</param>
 /// <param name="RequestFingerprint">The hash of the failed request, used to reject its retries; 0 if unknown.</param>
 /// <param name="IsForcedByOperator">True if an operator requested the skip, false if the policy decided.</param>
-internal sealed record SkipEntryRecord(long SkippedIndex, long SkippedTerm, long SkippedAtMs, ulong RequestFingerprint, bool IsForcedByOperator)
+internal sealed record SkipEntryRecord(
+    long SkippedIndex, long SkippedTerm, long SkippedAtMs, ulong RequestFingerprint, bool IsForcedByOperator)
 {
     /// <summary>
     /// The layout: <c>mark 8 | index 8 | term 8 | at 8 | request 8 | record 8 | forced 1 | zeros 7 | hash 8</c>.
@@ -47,7 +48,8 @@ internal sealed record SkipEntryRecord(long SkippedIndex, long SkippedTerm, long
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), SkippedAtMs);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(32), RequestFingerprint);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(40), RecordIndex);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(HashOffset), XxHash3.HashToUInt64(bytes.AsSpan(0, HashOffset)));
+        BinaryPrimitives.WriteUInt64LittleEndian(
+            bytes.AsSpan(HashOffset), XxHash3.HashToUInt64(bytes.AsSpan(0, HashOffset)));
         return bytes;
     }
 
@@ -60,7 +62,8 @@ internal sealed record SkipEntryRecord(long SkippedIndex, long SkippedTerm, long
     public static SkipEntryRecord Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length != EncodedSize
-            || BinaryPrimitives.ReadUInt64LittleEndian(bytes[HashOffset..]) != XxHash3.HashToUInt64(bytes[..HashOffset]))
+            || BinaryPrimitives.ReadUInt64LittleEndian(bytes[HashOffset..])
+                != XxHash3.HashToUInt64(bytes[..HashOffset]))
         {
             throw new InvalidDataException("The log has a corrupt skip record.");
         }

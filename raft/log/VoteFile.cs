@@ -141,7 +141,8 @@ internal sealed class VoteFile : IDisposable
         BinaryPrimitives.WriteUInt64LittleEndian(record, ComputeHash(record));
     }
 
-    private static ulong ComputeHash(ReadOnlySpan<byte> record) => XxHash3.HashToUInt64(record[sizeof(ulong)..RecordBytes]);
+    private static ulong ComputeHash(ReadOnlySpan<byte> record) =>
+        XxHash3.HashToUInt64(record[sizeof(ulong)..RecordBytes]);
 
     private void LoadNewestCopy()
     {

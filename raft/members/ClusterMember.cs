@@ -39,7 +39,8 @@ public sealed class ClusterMember(string name, string nodeId, IPEndPoint raft, I
     /// <summary>The synthetic address that identifies this node ID to the Raft library.</summary>
     internal static EndPoint CreateSyntheticEndPoint(string nodeId) => new DnsEndPoint(nodeId, port: 0);
 
-    internal bool HasSameAddresses(ClusterMember other) => RaftEndPoint.Equals(other.RaftEndPoint) && PeerEndPoint.Equals(other.PeerEndPoint);
+    internal bool HasSameAddresses(ClusterMember other) =>
+        RaftEndPoint.Equals(other.RaftEndPoint) && PeerEndPoint.Equals(other.PeerEndPoint);
 
     /// <summary>Formats the member as one line of the member list.</summary>
     internal string ToText() => $"{RaftEndPoint} {PeerEndPoint} {Name} {NodeId}";

@@ -55,7 +55,8 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
     public void StoreEmptyList() => WriteFile(_current);
 
     /// <summary>Stores the initial list of a new cluster. Call this only if no list is stored yet.</summary>
-    public void StoreInitialList(IEnumerable<ClusterMember> initial) => WriteFile(new VersionedMemberSet(new MemberSet(initial), 0));
+    public void StoreInitialList(IEnumerable<ClusterMember> initial) =>
+        WriteFile(new VersionedMemberSet(new MemberSet(initial), 0));
 
     /// <summary>Stores a member list that takes precedence over all membership entries in the log.</summary>
     public void ForceReplaceList(IEnumerable<ClusterMember> members) =>
@@ -86,9 +87,12 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
     /// Stores a member list from the log or from an installed checkpoint, unless it is no newer than the current list,
     /// as happens during log replay. Members keep their last known addresses.
     /// </summary>
-    public ValueTask<bool> StoreIfNewerAsync(MemberSet members, long version, CancellationToken token) => UpdateAndNotifyAsync(
-        old => version <= old.Version ? old : new VersionedMemberSet(members.WithAddresses(old.Members.Members), version),
-        token);
+    public ValueTask<bool> StoreIfNewerAsync(MemberSet members, long version, CancellationToken token) =>
+        UpdateAndNotifyAsync(
+            old => version <= old.Version
+                ? old
+                : new VersionedMemberSet(members.WithAddresses(old.Members.Members), version),
+            token);
 
     /// <summary>Records a member's new address. Its identity is unchanged.</summary>
     public ValueTask<bool> UpdateAddressAsync(ClusterMember moved, CancellationToken token) => UpdateAndNotifyAsync(
@@ -98,7 +102,8 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
 
     public void Dispose() => _saveLock.Dispose();
 
-    private async ValueTask<bool> UpdateAndNotifyAsync(Func<VersionedMemberSet, VersionedMemberSet> change, CancellationToken token)
+    private async ValueTask<bool> UpdateAndNotifyAsync(
+        Func<VersionedMemberSet, VersionedMemberSet> change, CancellationToken token)
     {
         await _saveLock.WaitAsync(token).ConfigureAwait(false);
         try

@@ -6,7 +6,8 @@ namespace Sched.Raft;
 /// <param name="AppliedIndex">The index of the last entry that the member has applied.</param>
 /// <param name="IsServingLeader">True when it is the leader and has applied the first command of its term.</param>
 /// <param name="FailedEntry">The entry that the member failed to apply; null if there is none.</param>
-public sealed record MemberStatus(string Name, string Build, long AppliedIndex, bool IsServingLeader, FailedEntry? FailedEntry)
+public sealed record MemberStatus(
+    string Name, string Build, long AppliedIndex, bool IsServingLeader, FailedEntry? FailedEntry)
 {
     /// <summary>True when the member has stopped before an entry that it cannot apply.</summary>
     public bool IsBlockedOnFailedEntry => FailedEntry is not null && AppliedIndex < FailedEntry.Index;

@@ -43,8 +43,8 @@ internal sealed class FrameReader
         var length = BinaryPrimitives.ReadInt32LittleEndian(_buffer);
         if (length <= 0 || length > MaxMessageBytes)
         {
-            throw new InvalidDataException($"A message of {length} bytes was rejected: at most {MaxMessageBytes} bytes are "
-                + "allowed.");
+            throw new InvalidDataException(
+                $"A message of {length} bytes was rejected: at most {MaxMessageBytes} bytes are allowed.");
         }
 
         var end = HeaderBytes + length;

@@ -27,7 +27,8 @@ public sealed class HandshakeLimiter
         {
             if (_slots.Count == MaxConcurrentHandshakes)
             {
-                oldest = _slots.GroupBy(static held => held.SourceAddress).MaxBy(static group => group.Count())!.First();
+                oldest = _slots.GroupBy(static held => held.SourceAddress).MaxBy(static group => group.Count())!
+                    .First();
                 _slots.Remove(oldest);
             }
 

@@ -42,7 +42,8 @@ internal sealed class MessageValidator(Func<long> getTerm)
         : response.Length < sizeof(long) ? "A response is too short to contain a term."
         : ValidateTerm(response);
 
-    private static bool HasTerm(byte type) => type is VoteType or AppendEntriesType or InstallSnapshotType or PreVoteType;
+    private static bool HasTerm(byte type) =>
+        type is VoteType or AppendEntriesType or InstallSnapshotType or PreVoteType;
 
     private string? ValidateTerm(ReadOnlySpan<byte> bytes)
     {

@@ -13,8 +13,8 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberListStore member
     /// <param name="certificate">The node's certificate; null without TLS.</param>
     public string? ValidateHello(PeerHello peer, PeerCertificate? certificate) =>
         peer.ClusterId != OwnHello.ClusterId
-            ? $"Node '{peer.Name}' belongs to cluster {peer.ClusterId}, and '{OwnHello.Name}' to {OwnHello.ClusterId}: one of "
-                + "their data directories is left over from another cluster."
+            ? $"Node '{peer.Name}' belongs to cluster {peer.ClusterId}, and '{OwnHello.Name}' to "
+                + $"{OwnHello.ClusterId}: one of their data directories is left over from another cluster."
             : certificate?.BelongsToNode(peer.NodeId, peer.Name) == false
             ? $"The certificate of node '{peer.Name}' is for {certificate}. It must name the node."
             : IsNodeRemoved(peer)

@@ -27,7 +27,8 @@ internal sealed class PeerConnection : ConnectionContext, IDuplexPipe
         peer.Frames.MaxMessageBytes = MaxMessageBytes;
         Input = new MessageReader(peer.Frames, validate, beforeSend ?? (static _ => ValueTask.CompletedTask));
         Output = new MessageWriter(peer.Frames);
-        (RemoteEndPoint, ConnectionClosed) = (ClusterMember.CreateSyntheticEndPoint(peer.Hello.NodeId), _closedSource.Token);
+        (RemoteEndPoint, ConnectionClosed) =
+            (ClusterMember.CreateSyntheticEndPoint(peer.Hello.NodeId), _closedSource.Token);
     }
 
     public AuthenticatedPeer Peer { get; }

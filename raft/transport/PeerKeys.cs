@@ -6,7 +6,8 @@ namespace Sched.Raft;
 /// <summary>This node's peer certificate, and the policy for verifying other nodes' certificates.</summary>
 public sealed class PeerKeys
 {
-    private PeerKeys(SslStreamCertificateContext own, X509ChainPolicy trust) => (OwnCertificate, TrustPolicy) = (own, trust);
+    private PeerKeys(SslStreamCertificateContext own, X509ChainPolicy trust) =>
+        (OwnCertificate, TrustPolicy) = (own, trust);
 
     /// <summary>
     /// True if the certificates are derived from the cluster secret. Such certificates contain the node ID.
@@ -38,7 +39,8 @@ public sealed class PeerKeys
         trust.VerificationTime = ClusterSecret.FixedVerificationTime;
         return new PeerKeys(
             SslStreamCertificateContext.Create(
-                ClusterSecret.IssueNodeCertificate(authorities[0], nodeId), additionalCertificates: null, offline: true),
+                ClusterSecret.IssueNodeCertificate(authorities[0], nodeId), additionalCertificates: null,
+                offline: true),
             trust)
         {
             IsFromClusterSecret = true,

@@ -15,7 +15,8 @@ internal sealed class PeerListener : IConnectionListener
 
     private readonly Func<NetworkStream, CancellationToken, Task<PeerConnection>> _handshake;
     private readonly Socket _socket;
-    private readonly Channel<PeerConnection> _readyConnections = Channel.CreateBounded<PeerConnection>(MaxReadyConnections);
+    private readonly Channel<PeerConnection> _readyConnections =
+        Channel.CreateBounded<PeerConnection>(MaxReadyConnections);
     private readonly HandshakeLimiter _handshakeLimiter = new();
 
     [SuppressMessage("Usage", "CA2213", Justification = "It has no timer, and connections may still look at it.")]

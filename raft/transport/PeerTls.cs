@@ -34,7 +34,8 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     /// True for a grace period after a key change, during which connections accepted with the old keys can continue.
     /// </summary>
     internal bool IsInGracePeriod =>
-        Volatile.Read(ref _keysChangedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < KeyRotationGracePeriod;
+        Volatile.Read(ref _keysChangedAt) is not long.MinValue and var at
+        && time.GetElapsedTime(at) < KeyRotationGracePeriod;
 
     /// <summary>Returns the TLS options for an incoming connection.</summary>
     public SslServerAuthenticationOptions CreateServerOptions()
@@ -67,7 +68,8 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     }
 
     // A certificate names a node, not a host, so ignore host name mismatches.
-    private bool ValidateRemoteCertificate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private bool ValidateRemoteCertificate(
+        object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is not null
             && (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None)

@@ -3,8 +3,8 @@ using Sched.Engine;
 namespace Sched.Server.Alerts;
 
 /// <summary>
-/// Shares the <see cref="Limits.MaxFiringAlerts"/> firing alerts between namespaces. When the limit is reached, a new alert
-/// evicts an alert of the namespace that has the most, so that no namespace can keep other alerts from firing.
+/// Shares the <see cref="Limits.MaxFiringAlerts"/> firing alerts between namespaces. When the limit is reached, a new
+/// alert evicts an alert of the namespace that has the most, so that no namespace can keep other alerts from firing.
 /// </summary>
 internal static class AlertCapacity
 {

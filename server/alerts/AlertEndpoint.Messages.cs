@@ -47,7 +47,8 @@ internal sealed partial class AlertEndpoint
                 ? InvalidField("channel", "there are too many channels. Remove one with: schedctl notify remove.")
                 : null);
             ThrowIf(channel.ToCase == To.Email && _channels.SmtpServer is null ? NoSmtpServerError() : null);
-            ThrowIf(ApiErrors.FromResultCode(await _channels.PutAsync(Caller.FromContext(context).DisplayName, channel, replaces), channel.Name));
+            ThrowIf(ApiErrors.FromResultCode(
+                await _channels.PutAsync(Caller.FromContext(context).DisplayName, channel, replaces), channel.Name));
 
             // Redact the URL, which may contain a secret.
             var redacted = NotificationChannels.Redact(channel);
@@ -89,7 +90,8 @@ internal sealed partial class AlertEndpoint
 
             ThrowIf(CheckChannel(Caller.FromContext(context), channel));
             ThrowIf(ApiErrors.FromResultCode(
-                await _channels.DeleteAsync(Caller.FromContext(context).DisplayName, request.Name, replaces), request.Name));
+                await _channels.DeleteAsync(Caller.FromContext(context).DisplayName, request.Name, replaces),
+                request.Name));
             return new DeleteNotificationChannelResponse { Existed = true };
         });
 
@@ -105,15 +107,18 @@ internal sealed partial class AlertEndpoint
                 Alert = new Alert
                 {
                     Kind = "TEST",
-                    Message = $"Test notification for channel '{channel.Name}', sent by {Caller.FromContext(context).DisplayName}.",
+                    Message = $"Test notification for channel '{channel.Name}', "
+                        + $"sent by {Caller.FromContext(context).DisplayName}.",
                     Unaffected = "No action is needed.",
                     Command = "schedctl status",
                     Since = now.ToTimestamp(),
                 },
                 At = now.ToTimestamp(),
             };
-            var message = NotificationMessage.Create(node.Settings.ClusterName, _dashboardSettings.DashboardUrl, testNotification);
-            var sender = NotificationSender ?? throw new NotSupportedException("This node does not send notifications.");
+            var message = NotificationMessage.Create(
+                node.Settings.ClusterName, _dashboardSettings.DashboardUrl, testNotification);
+            var sender = NotificationSender
+                ?? throw new NotSupportedException("This node does not send notifications.");
             var sending = Task.Run(
                 () => sender.SendAsync(channel, $"test-{now.Ticks}", message, CancellationToken.None));
             var error = await Task.WhenAny(sending, Task.Delay(TestNotificationTimeout, node.Time)) == sending
@@ -135,7 +140,8 @@ internal sealed partial class AlertEndpoint
                 | (server.Ca.Length == 0 || ContainsPemCertificate(server.Ca)
                     ? null
                     : InvalidField("server.ca", "it contains no PEM certificate.")));
-            ThrowIf(ApiErrors.FromResultCode(await _channels.PutAsync(Caller.FromContext(context).DisplayName, server), "mail"));
+            ThrowIf(ApiErrors.FromResultCode(
+                await _channels.PutAsync(Caller.FromContext(context).DisplayName, server), "mail"));
             return new PutSmtpServerResponse();
         });
 
@@ -158,7 +164,8 @@ internal sealed partial class AlertEndpoint
         }
     }
 
-    private NotificationChannel? FindChannel(string name) => _channels.All.FirstOrDefault(channel => channel.Name == name);
+    private NotificationChannel? FindChannel(string name) =>
+        _channels.All.FirstOrDefault(channel => channel.Name == name);
 
     private NotificationChannel GetChannelOrThrow(string name) => FindChannel(name) ?? throw new ApiError(
         StatusCode.NotFound, ErrorReason.ChannelNotFound,
@@ -169,7 +176,7 @@ internal sealed partial class AlertEndpoint
     // because a channel URL could target the nodes' internal network.
     private static ApiError? CheckChannel(Caller caller, NotificationChannel channel) =>
         caller.Principal.HasRole(Role.Admin, "") ? null
-        : channel is { ToCase: To.Queue, Namespaces: [var space] } && caller.Principal.HasRole(Role.Operate, space) ? null
+        : channel is { ToCase: To.Queue, Namespaces: [var ns] } && caller.Principal.HasRole(Role.Operate, ns) ? null
         : AuthErrors.PermissionDenied(caller.Principal, Role.Admin, "");
 
     private static ApiError? CheckChannel(NotificationChannel channel) => channel.ToCase switch

@@ -17,11 +17,12 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
     public override Task<ListAlertsResponse> ListAlerts(ListAlertsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var epochUnixMs = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var text = new AlertFormatter(new RelativeTimes(epochUnixMs, node.Runtime.NowMs));
-            var open = node.Host.Read(engine => engine.Namespaces.TryGetNumber(space, out _) ? engine.Cluster.FiringAlerts : null);
-            ThrowIf(open is null ? ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, space) : null);
+            var open = node.Host.Read(
+                engine => engine.Namespaces.TryGetNumber(ns, out _) ? engine.Cluster.FiringAlerts : null);
+            ThrowIf(open is null ? ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, ns) : null);
 
             // Token expiry alerts reveal API token names, so only administrators see them.
             var principal = Caller.FromContext(context).Principal;
@@ -31,7 +32,7 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
             var isTrusted = !StaleRead.IsAllowed || route.TimeWithoutLeader < ClusterHealth.TokensTrustedFor
                 || principal.Token.Id == 0;
             bool IsShown(AlertKey key) =>
-                isTrusted && (key.Namespace == space || (isAdministrator && key.Kind == NodeAlerts.TokenExpiring));
+                isTrusted && (key.Namespace == ns || (isAdministrator && key.Kind == NodeAlerts.TokenExpiring));
             return new ListAlertsResponse
             {
                 Alerts =
@@ -46,8 +47,8 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
     public override Task<SilenceAlertResponse> SilenceAlert(SilenceAlertRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            var command = new SilenceAlert(new AlertKey(space, request.Kind, request.Object), !request.Undo);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var command = new SilenceAlert(new AlertKey(ns, request.Kind, request.Object), !request.Undo);
             var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, command);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, $"{request.Kind} {request.Object}".TrimEnd()));
             return new SilenceAlertResponse();

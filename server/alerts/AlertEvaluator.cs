@@ -74,7 +74,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     /// <summary>Returns the alerts whose conditions currently hold, regardless of earlier results.</summary>
     public async Task<IReadOnlyList<DetectedAlert>> DetectAlertsAsync()
     {
-        (_detectedAlerts, _queuesWithAlert, _unsupportedJobTypes, _unlistedAlertCounts, _kindsWithFailedCheck) = ([], [], [], [], []);
+        (_detectedAlerts, _queuesWithAlert, _unsupportedJobTypes, _unlistedAlertCounts, _kindsWithFailedCheck) =
+            ([], [], [], [], []);
         await RunCheckAsync("queues", QueueAlertKinds, CheckQueuesAsync);
         await RunCheckAsync("failing jobs", [JobsFailing, ScheduleLate], CheckFailingJobsAsync);
         await RunCheckAsync("unknown types", [NoHandler], CheckUnhandledTypesAsync);
@@ -83,14 +84,17 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         await RunCheckAsync("snoozed jobs", [JobsSnoozedTooLong],
             () => CheckReturnedJobsAsync(JobsSnoozedTooLong, node.ReleasedJobs.LongSnoozedJobSeqs));
         await RunCheckAsync(
-            "released jobs", [JobsReleased], () => CheckReturnedJobsAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
+            "released jobs", [JobsReleased],
+            () => CheckReturnedJobsAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
         await RunCheckAsync("late schedules", [ScheduleLate, QueuePaused], CheckLateSchedulesAsync);
-        await RunCheckAsync("floods", [QueueFlooded], async () => _detectedAlerts.AddRange(await _floodDetector.DetectFloodsAsync()));
+        await RunCheckAsync(
+            "floods", [QueueFlooded], async () => _detectedAlerts.AddRange(await _floodDetector.DetectFloodsAsync()));
         await RunCheckAsync(
             "batches and follow-ups", [BatchOpen, BatchFailed, FollowUpRejected],
             async () => _detectedAlerts.AddRange(await _batchAlerts.DetectAlertsAsync()));
         RunCheck("open schedule alerts", ScheduleLate, KeepLateScheduleAlertsFiring);
-        RunCheck("API tokens", NodeAlerts.TokenExpiring, () => _detectedAlerts.AddRange(_tokenExpiryAlerts.DetectAlerts()));
+        RunCheck(
+            "API tokens", NodeAlerts.TokenExpiring, () => _detectedAlerts.AddRange(_tokenExpiryAlerts.DetectAlerts()));
         RunCheck("workers", WorkerQuarantined, CheckQuarantinedWorkers);
         RunCheck("namespaces", NamespaceFull, CheckFullNamespaces);
         RunCheck("skipped runs", RunsSkipped, CheckSkippedRuns);
@@ -98,7 +102,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
         // If a check threw an exception, keep its firing alerts from resolving, because their conditions were not
         // evaluated.
-        _detectedAlerts.AddRange(node.Host.Read(engine => engine.Cluster.FiringAlerts.Where(open => _kindsWithFailedCheck.Contains(open.Key.Kind))
+        _detectedAlerts.AddRange(node.Host.Read(engine => engine.Cluster.FiringAlerts
+            .Where(open => _kindsWithFailedCheck.Contains(open.Key.Kind))
             .Select(static open => new DetectedAlert(open.Key, 0) { OnlyKeepsFiring = true }).ToArray()));
         return LimitAlertsPerKind();
     }
@@ -115,7 +120,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         foreach (var worker in node.Host.Read(static engine => engine.Sessions.QuarantinedSessions))
         {
             var name = worker.WorkerName is { Length: > 0 } known ? known : "(no name)";
-            _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(worker.NamespaceNumber), WorkerQuarantined, name), 0)
+            _detectedAlerts.Add(new DetectedAlert(
+                new AlertKey(GetNamespaceName(worker.NamespaceNumber), WorkerQuarantined, name), 0)
             {
                 OnlyKeepsFiring = worker.QueueNumbers.Any(_queuesWithAlert.Contains),
             });
@@ -124,24 +130,25 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     private void CheckFullNamespaces()
     {
-        foreach (var space in node.Host.Read(static engine => engine.Namespaces.NamesAtQuota))
+        foreach (var ns in node.Host.Read(static engine => engine.Namespaces.NamesAtQuota))
         {
-            _detectedAlerts.Add(new DetectedAlert(new AlertKey(space, NamespaceFull, ""), 0));
+            _detectedAlerts.Add(new DetectedAlert(new AlertKey(ns, NamespaceFull, ""), 0));
         }
     }
 
     // The alert's object is the quota's name, as in the option --max-NAME.
     private void CheckSkippedRuns() => _detectedAlerts.AddRange(node.Host.Read(static engine => engine.Namespaces
         .ListWithQuotaSkippedRuns(SkippedRunsAlertMs)
-        .Select(static space => new DetectedAlert(
-            new AlertKey(space.Name, RunsSkipped, space.Quota == ResultCode.JobQuota ? "jobs" : "bytes"), 0))
+        .Select(static ns => new DetectedAlert(
+            new AlertKey(ns.Name, RunsSkipped, ns.Quota == ResultCode.JobQuota ? "jobs" : "bytes"), 0))
         .ToArray()));
 
     private void CheckExpiringCalendars() => _detectedAlerts.AddRange(node.Host.Read(static engine =>
     {
         var today = (engine.EpochUnixMs + engine.Clock.NowMs) / TimeSpan.MillisecondsPerDay;
         return engine.Calendars.List()
-            .Where(calendar => calendar.LastListedUnixDay > 0 && calendar.LastListedUnixDay - today < CalendarExpiryWarningDays
+            .Where(calendar => calendar.LastListedUnixDay > 0
+                && calendar.LastListedUnixDay - today < CalendarExpiryWarningDays
                 && engine.Calendars.GetSchedulesUsing(calendar.Namespace, calendar.Name, 0).Count > 0)
             .Select(static each => new DetectedAlert(new AlertKey(each.Namespace, CalendarExpiring, each.Name), 0))
             .ToArray();
@@ -155,12 +162,12 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     {
         var hidden = _detectedAlerts.Where(static alert => alert.OnlyKeepsFiring).ToArray();
         _detectedAlerts.RemoveAll(static alert => alert.OnlyKeepsFiring);
-        var listedMax = MaxAlertsPerKind;
-        var listed = LimitAlertsPerKind(listedMax).ToList();
-        while (listed.Count > Limits.MaxFiringAlerts && listedMax > 0)
+        var maxListed = MaxAlertsPerKind;
+        var listed = LimitAlertsPerKind(maxListed).ToList();
+        while (listed.Count > Limits.MaxFiringAlerts && maxListed > 0)
         {
-            listedMax /= 2;
-            listed = LimitAlertsPerKind(listedMax).ToList();
+            maxListed /= 2;
+            listed = LimitAlertsPerKind(maxListed).ToList();
         }
 
         // An alert that is only counted keeps firing if it has fired before.
@@ -168,15 +175,15 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         return [.. listed, .. hidden, .. counted.Select(static alert => alert with { OnlyKeepsFiring = true })];
     }
 
-    private IEnumerable<DetectedAlert> LimitAlertsPerKind(int listedMax)
+    private IEnumerable<DetectedAlert> LimitAlertsPerKind(int maxListed)
     {
         foreach (var kind in _detectedAlerts.GroupBy(static alert => alert.Key with { SubjectName = "" }))
         {
             // Two checks can report the same schedule. Keep the alert that has a start time.
             DetectedAlert[] all = [.. kind.GroupBy(static alert => alert.Key).Select(
                 static same => same.MaxBy(static alert => alert.SinceMs)!)];
-            var unlistedCount = Math.Max(0, all.Length - listedMax) + _unlistedAlertCounts.GetValueOrDefault(kind.Key);
-            foreach (var alert in all.Take(listedMax))
+            var unlistedCount = Math.Max(0, all.Length - maxListed) + _unlistedAlertCounts.GetValueOrDefault(kind.Key);
+            foreach (var alert in all.Take(maxListed))
             {
                 yield return alert;
             }
@@ -226,7 +233,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         {
             // This queue tracks an external job that reports by ping. It has no workers or retries, so alert on the
             // schedule as soon as a run fails.
-            if (node.Host.Read(engine => engine.Schedules.Find(queue.NamespaceNumber, Encoding.UTF8.GetBytes(pingSchedule)))
+            if (node.Host.Read(
+                    engine => engine.Schedules.Find(queue.NamespaceNumber, Encoding.UTF8.GetBytes(pingSchedule)))
                 is { HasLastRunFailed: true } schedule && schedule.QueueNumber == queue.Number)
             {
                 AddLateScheduleAlert(GetNamespaceName(queue.NamespaceNumber), pingSchedule, sinceMs: 0);
@@ -236,7 +244,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         {
             // Keep an existing QUEUE_FAILING alert firing, because without workers there is no evidence that the queue
             // has recovered.
-            _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(queue.NamespaceNumber), QueueFailing, queue.Name), 0)
+            _detectedAlerts.Add(new DetectedAlert(
+                new AlertKey(GetNamespaceName(queue.NamespaceNumber), QueueFailing, queue.Name), 0)
             {
                 OnlyKeepsFiring = true,
             });
@@ -258,17 +267,17 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     // If all failed jobs are runs of one schedule, alerts on the schedule instead of the queue.
     private async Task AddFailingQueueAlertAsync(QueueView queue, bool isExamined)
     {
-        var space = GetNamespaceName(queue.NamespaceNumber);
-        var sample = isExamined ? await _failedJobSampler.SampleQueueAsync(space, queue.Name) : [];
+        var ns = GetNamespaceName(queue.NamespaceNumber);
+        var sample = isExamined ? await _failedJobSampler.SampleQueueAsync(ns, queue.Name) : [];
         string[] schedules = [.. sample.Select(static job => GetScheduleName(job.Job)).Distinct()];
         if (schedules is [{ Length: > 0 } schedule])
         {
-            AddLateScheduleAlert(space, schedule, sinceMs: 0);
+            AddLateScheduleAlert(ns, schedule, sinceMs: 0);
         }
         else
         {
             AddQueueAlert(queue, QueueFailing, queue.FailedCount, () => _failedJobSampler.FindFailureCauseAsync(
-                space, new JobFilter { Queue = queue.Name }));
+                ns, new JobFilter { Queue = queue.Name }));
         }
     }
 
@@ -283,8 +292,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     /// <summary>Whether the queue has leased jobs, but none has finished for a long time.</summary>
     private bool IsQueueStuck(QueueView queue)
     {
-        var ended = queue.SucceededCount + queue.DeadCount + queue.CancelledCount + queue.ExpiredCount + queue.UnknownCount
-            + queue.ConsecutiveFailures;
+        var ended = queue.SucceededCount + queue.DeadCount + queue.CancelledCount + queue.ExpiredCount
+            + queue.UnknownCount + queue.ConsecutiveFailures;
         var nowMs = node.Runtime.NowMs;
         if (queue is not { ReadyCount: > 0, LeasedCount: > 0 }
             || !_progressByQueue.TryGetValue(queue.Number, out var last) || last.Ended != ended)
@@ -295,7 +304,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
         var typicalRunMs =
             node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, queue.Number).MeanRunUs) / 1_000;
-        return nowMs - last.SinceMs > Math.Max((long)MinStuckDuration.TotalMilliseconds, StuckRunTimeMultiplier * typicalRunMs);
+        return nowMs - last.SinceMs
+            > Math.Max((long)MinStuckDuration.TotalMilliseconds, StuckRunTimeMultiplier * typicalRunMs);
     }
 
     /// <summary>Finds jobs that fail repeatedly in queues where other jobs succeed.</summary>
@@ -306,26 +316,27 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         var isOpen = node.Host.Read(static engine => engine.Cluster.FiringAlerts.Any(
             static alert => alert.Key.Kind == JobsFailing));
         var runs = ListRepeatedlyFailingJobs()
-            .Where(run => (isOpen || !_queuesWithAlert.Contains(run.Queue)) && IsFailureRelevant(run.Queue, run.FailedMs))
+            .Where(run => (isOpen || !_queuesWithAlert.Contains(run.Queue))
+                && IsFailureRelevant(run.Queue, run.FailedMs))
             .OrderBy(run => _queuesWithAlert.Contains(run.Queue)).Take(MaxJobRecordsRead)
             .ToDictionary(static run => run.Seq, run => !_queuesWithAlert.Contains(run.Queue));
         var jobs = runs.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. runs.Keys]);
         foreach (var group in jobs.Where(static job => job.Seq > 0).GroupBy(static job => (
             job.NamespaceId, Schedule: GetScheduleName(job), Type: JobBody.Read(job.Spec.Body).Type)))
         {
-            var (space, type) = (GetNamespaceName(group.Key.NamespaceId), group.Key.Type);
+            var (ns, type) = (GetNamespaceName(group.Key.NamespaceId), group.Key.Type);
             var failingCount = group.Count(job => runs[job.Seq]);
             if (group.Key.Schedule.Length == 0 && group.Count() >= MinFailingJobsPerType)
             {
-                _detectedAlerts.Add(new DetectedAlert(new AlertKey(space, JobsFailing, type), failingCount)
+                _detectedAlerts.Add(new DetectedAlert(new AlertKey(ns, JobsFailing, type), failingCount)
                 {
                     OnlyKeepsFiring = failingCount < MinFailingJobsPerType,
-                    LookUpCause = () => _failedJobSampler.FindFailureCauseAsync(space, new JobFilter { Type = type }),
+                    LookUpCause = () => _failedJobSampler.FindFailureCauseAsync(ns, new JobFilter { Type = type }),
                 });
             }
             else if (group.Key.Schedule.Length > 0 && failingCount > 0)
             {
-                AddLateScheduleAlert(space, group.Key.Schedule, sinceMs: 0);
+                AddLateScheduleAlert(ns, group.Key.Schedule, sinceMs: 0);
             }
         }
     }
@@ -345,7 +356,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             {
                 var view = node.Host.Read(engine => engine.Queues.GetView(queue.Key));
                 _unsupportedJobTypes.Add((queue.Key, type));
-                _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(view.NamespaceNumber), NoHandler, type), 0)
+                _detectedAlerts.Add(new DetectedAlert(
+                    new AlertKey(GetNamespaceName(view.NamespaceNumber), NoHandler, type), 0)
                 {
                     OnlyKeepsFiring = _queuesWithAlert.Contains(queue.Key),
                     LookUpCause = () => Task.FromResult(new AlertCause(view.Name)),
@@ -359,14 +371,16 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     {
         var failingRuns = ListRepeatedlyFailingJobs();
         return node.Host.Read(engine => failingRuns.Select(static run => run.Seq)
-            .Where(run => engine.Runs.FindStarted(run) is { LostWorkerCount: >= AlertFormatter.MinLostWorkersForPoison }).Take(MaxJobRecordsRead)
-            .ToArray());
+            .Where(run => engine.Runs.FindStarted(run)
+                is { LostWorkerCount: >= AlertFormatter.MinLostWorkersForPoison })
+            .Take(MaxJobRecordsRead).ToArray());
     }
 
     private List<(long Seq, uint Queue, long FailedMs)> ListRepeatedlyFailingJobs()
     {
         var failingRuns = new List<(long Seq, uint Queue, long FailedMs)>();
-        node.Host.RunLocked(engine => engine.Runs.ListRepeatedlyFailing(MinFailedAttempts, MaxFailingRunsScanned, failingRuns));
+        node.Host.RunLocked(
+            engine => engine.Runs.ListRepeatedlyFailing(MinFailedAttempts, MaxFailingRunsScanned, failingRuns));
 
         // Only the first runs are read, so namespaces take turns.
         return node.Host.Read(engine => failingRuns.GroupBy(run => engine.Queues.GetView(run.Queue).NamespaceNumber)
@@ -414,7 +428,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
                 && !HasUnsupportedJobType(pair.First.QueueNumber, in pair.Second)))
             {
                 AddLateScheduleAlert(
-                    GetNamespaceName(schedule.NamespaceNumber), Encoding.UTF8.GetString(revision.Id.Span), schedule.SuccessExpectedSinceMs);
+                    GetNamespaceName(schedule.NamespaceNumber), Encoding.UTF8.GetString(revision.Id.Span),
+                    schedule.SuccessExpectedSinceMs);
             }
 
             await Task.Yield();
@@ -428,7 +443,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             var others = listed[schedule.NamespaceNumber] - MaxAlertsPerKind;
             if (others > 0)
             {
-                _unlistedAlertCounts[new AlertKey(GetNamespaceName(schedule.NamespaceNumber), ScheduleLate, "")] = others;
+                _unlistedAlertCounts[new AlertKey(GetNamespaceName(schedule.NamespaceNumber), ScheduleLate, "")] =
+                    others;
             }
 
             return others <= 0;
@@ -437,13 +453,14 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     // Keeps each firing SCHEDULE_LATE alert from resolving while its schedule is still late, even if the scan did not
     // list that schedule.
-    private void KeepLateScheduleAlertsFiring() => _detectedAlerts.AddRange(node.Host.Read(engine => engine.Cluster.FiringAlerts
-        .Where(alert => alert.Key.Kind == ScheduleLate
-            && engine.Namespaces.TryGetNumber(alert.Key.Namespace, out var space)
-            && engine.Schedules.Find(space, Encoding.UTF8.GetBytes(alert.Key.SubjectName)) is { } schedule
-            && (schedule.LateSinceMs is not null
-                || (schedule.HasLastRunFailed && _queuesWithAlert.Contains(schedule.QueueNumber))))
-        .Select(static alert => new DetectedAlert(alert.Key, 0) { OnlyKeepsFiring = true }).ToArray()));
+    private void KeepLateScheduleAlertsFiring() =>
+        _detectedAlerts.AddRange(node.Host.Read(engine => engine.Cluster.FiringAlerts
+            .Where(alert => alert.Key.Kind == ScheduleLate
+                && engine.Namespaces.TryGetNumber(alert.Key.Namespace, out var ns)
+                && engine.Schedules.Find(ns, Encoding.UTF8.GetBytes(alert.Key.SubjectName)) is { } schedule
+                && (schedule.LateSinceMs is not null
+                    || (schedule.HasLastRunFailed && _queuesWithAlert.Contains(schedule.QueueNumber))))
+            .Select(static alert => new DetectedAlert(alert.Key, 0) { OnlyKeepsFiring = true }).ToArray()));
 
     private bool HasUnsupportedJobType(uint queue, in JobRecord revision) =>
         _unsupportedJobTypes.Count > 0 && _unsupportedJobTypes.Contains((queue, JobBody.Read(revision.Spec.Body).Type));
@@ -469,23 +486,24 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             + _tokenExpiryAlerts.DescribeExpiredWorkerToken(GetNamespaceName(queue.NamespaceNumber), queue.Name));
     }
 
-    private void AddLateScheduleAlert(string space, string schedule, long sinceMs) =>
-        _detectedAlerts.Add(new DetectedAlert(new AlertKey(space, ScheduleLate, schedule), 0)
+    private void AddLateScheduleAlert(string ns, string schedule, long sinceMs) =>
+        _detectedAlerts.Add(new DetectedAlert(new AlertKey(ns, ScheduleLate, schedule), 0)
         {
             SinceMs = sinceMs,
-            LookUpCause = () => _failedJobSampler.FindLateScheduleCauseAsync(space, schedule),
+            LookUpCause = () => _failedJobSampler.FindLateScheduleCauseAsync(ns, schedule),
         });
 
     private void AddQueueAlert(QueueView queue, string name, long count, Func<Task<AlertCause>> explain)
     {
         _queuesWithAlert.Add(queue.Number);
-        _detectedAlerts.Add(new DetectedAlert(new AlertKey(GetNamespaceName(queue.NamespaceNumber), name, queue.Name), count)
+        _detectedAlerts.Add(new DetectedAlert(
+            new AlertKey(GetNamespaceName(queue.NamespaceNumber), name, queue.Name), count)
         {
             LookUpCause = explain,
         });
     }
 
-    private string GetNamespaceName(uint space) => node.Host.Read(engine => engine.Namespaces.GetName(space));
+    private string GetNamespaceName(uint ns) => node.Host.Read(engine => engine.Namespaces.GetName(ns));
 
     private static string GetScheduleName(in JobRecord job) => JobMapper.GetScheduleName(in job);
 }

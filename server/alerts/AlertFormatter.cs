@@ -50,105 +50,115 @@ internal sealed class AlertFormatter(RelativeTimes times)
         };
     }
 
-    private (string Text, string Unaffected, string Command) FormatReturnedJobs(Alert alert, string space, string subject)
+    private (string Text, string Unaffected, string Command) FormatReturnedJobs(Alert alert, string ns, string subject)
     {
         var (text, unaffected) = alert.Key.Kind switch
         {
             PoisonJob => (
-                $"{FormatJobCount(alert.Count)} of type '{subject}' ran on at least {MinLostWorkersForPoison} workers that disappeared.",
+                $"{FormatJobCount(alert.Count)} of type '{subject}' ran on at least "
+                    + $"{MinLostWorkersForPoison} workers that disappeared.",
                 "The job may be crashing them, for example by running out of memory. It now runs in isolation."),
             JobsReleased => (
                 $"Workers keep releasing jobs of type '{subject}'.{alert.Cause}",
                 "These jobs are offered again every minute. This does not count as an attempt."),
             _ => (
-                $"The handler for type '{subject}' has been snoozing jobs for {times.FormatElapsed(alert.FiringSinceMs)}.{alert.Cause}",
+                $"The handler for type '{subject}' has been snoozing jobs for "
+                    + $"{times.FormatElapsed(alert.FiringSinceMs)}.{alert.Cause}",
                 "Snoozing does not count as an attempt, so it can continue indefinitely."),
         };
-        return (text, unaffected, ShellCommand.Of(space, "job list --unfinished", ("--type", subject)));
+        return (text, unaffected, ShellCommand.Of(ns, "job list --unfinished", ("--type", subject)));
     }
 
-    private (string Text, string Unaffected, string Command) Format(Alert alert, string space, string subject) =>
+    private (string Text, string Unaffected, string Command) Format(Alert alert, string ns, string subject) =>
         alert.Key.Kind switch
         {
             QueueFailing => (
                 $"All jobs in queue '{subject}' are failing. {FormatJobCount(alert.Count)} failed: {alert.Cause}",
                 DescribeRetries(alert),
-                ShellCommand.Of(space, "job requeue --failed", ("--queue", subject)) + GetSpreadOverOption(alert)),
+                ShellCommand.Of(ns, "job requeue --failed", ("--queue", subject)) + GetSpreadOverOption(alert)),
             QueueWithoutWorkers => (
                 $"{WaitReasons.NoWorker(subject)} {FormatJobCount(alert.Count)} waiting.{alert.Cause}",
                 "Jobs start as soon as a worker connects.",
-                ShellCommand.Of(space, "job list --state ready", ("--queue", subject))),
-            QueueStuck => FormatStuckQueue(alert, space, subject),
-            KeyBlocked => FormatBlockedKeys(alert, space, subject),
+                ShellCommand.Of(ns, "job list --state ready", ("--queue", subject))),
+            QueueStuck => FormatStuckQueue(alert, ns, subject),
+            KeyBlocked => FormatBlockedKeys(alert, ns, subject),
             QueueFlooded => (
-                $"Queue '{subject}' received {FormatJobCount(alert.Count)} within ten minutes, ten times as many as in any "
-                + $"hour of the last week.{alert.Cause}",
+                $"Queue '{subject}' received {FormatJobCount(alert.Count)} within ten minutes, ten "
+                    + $"times as many as in any hour of the last week.{alert.Cause}",
                 "They run normally. If they were submitted by mistake, pause the queue first.",
-                ShellCommand.For(subject, space, "queue pause")),
+                ShellCommand.For(subject, ns, "queue pause")),
             JobsFailing => (
                 $"{FormatJobCount(alert.Count)} of type '{subject}' failed repeatedly: {alert.Cause}",
                 $"{DescribeRetries(alert)} Jobs of other types succeed.",
-                ShellCommand.Of(space, "job requeue --failed", ("--type", subject)) + GetSpreadOverOption(alert)),
+                ShellCommand.Of(ns, "job requeue --failed", ("--type", subject)) + GetSpreadOverOption(alert)),
             NoHandler => (
                 WaitReasons.NoHandler(alert.Cause, subject),
                 "These jobs are offered again every minute.",
-                ShellCommand.Of(space, "worker list", ("--queue", alert.Cause))),
-            PoisonJob or JobsReleased or JobsSnoozedTooLong => FormatReturnedJobs(alert, space, subject),
+                ShellCommand.Of(ns, "worker list", ("--queue", alert.Cause))),
+            PoisonJob or JobsReleased or JobsSnoozedTooLong => FormatReturnedJobs(alert, ns, subject),
             ScheduleLate => (
-                $"Schedule '{subject}' was due {times.FormatElapsed(alert.FiringSinceMs)} ago, and has not succeeded. {alert.Cause}",
-                alert.RetriesEndAtMs > times.NowMs ? $"Its run will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}." : "",
-                ShellCommand.For(subject, space, "schedule runs")),
+                $"Schedule '{subject}' was due {times.FormatElapsed(alert.FiringSinceMs)} ago, "
+                    + $"and has not succeeded. {alert.Cause}",
+                alert.RetriesEndAtMs > times.NowMs
+                    ? $"Its run will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}."
+                    : "",
+                ShellCommand.For(subject, ns, "schedule runs")),
             CalendarExpiring => (
-                $"Calendar '{subject}' has no date {AlertEvaluator.CalendarExpiryWarningDays} or more days ahead. Add holidays.",
+                $"Calendar '{subject}' has no date {AlertEvaluator.CalendarExpiryWarningDays} or more "
+                    + "days ahead. Add holidays.",
                 "Its schedules keep running, but treat later holidays as business days.",
-                ShellCommand.For(subject, space, "calendar get")),
+                ShellCommand.For(subject, ns, "calendar get")),
             BatchOpen => (
-                $"Batch '{subject}' has been open for {times.FormatElapsed(alert.FiringSinceMs)} since its last job.{alert.Cause}",
+                $"Batch '{subject}' has been open for {times.FormatElapsed(alert.FiringSinceMs)} "
+                    + $"since its last job.{alert.Cause}",
                 "Its jobs run normally, but its follow-up jobs do not start until it is closed.",
-                ShellCommand.For(subject, space, "batch close")),
+                ShellCommand.For(subject, ns, "batch close")),
             BatchFailed => (
                 $"Batch '{subject}' has failed: {alert.Cause}",
                 "Its on_success job is withheld until then.",
                 alert.Count > 0
-                    ? ShellCommand.Of(space, "job requeue --failed", ("--batch", subject))
-                    : ShellCommand.For(subject, space, "batch accept")),
+                    ? ShellCommand.Of(ns, "job requeue --failed", ("--batch", subject))
+                    : ShellCommand.For(subject, ns, "batch accept")),
             FollowUpRejected => (
                 $"The follow-up of job '{subject}' was rejected: {alert.Cause}",
                 "It will not be retried.",
-                ShellCommand.For(subject, space, "job get")),
+                ShellCommand.For(subject, ns, "job get")),
             QueuePaused => (
                 $"Queue '{subject}' is paused, which blocks the next runs of its schedules.{alert.Cause}",
                 "Its jobs are retained.",
-                ShellCommand.For(subject, space, "queue resume")),
+                ShellCommand.For(subject, ns, "queue resume")),
             NamespaceFull => (
-                $"Namespace '{space}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
+                $"Namespace '{ns}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
                 "Existing jobs run normally, and so do schedules up to twice the quota.",
-                ShellCommand.Of(space, "queue list")),
+                ShellCommand.Of(ns, "queue list")),
             RunsSkipped => (
-                $"Schedule runs were skipped because namespace '{space}' was above twice its quota of {subject}. Start "
-                + $"workers, cancel jobs, or run: schedctl namespace put {space} --max-{subject} NUMBER.",
+                $"Schedule runs were skipped because namespace '{ns}' was above twice its quota of {subject}. Start "
+                + $"workers, cancel jobs, or run: schedctl namespace put {ns} --max-{subject} NUMBER.",
                 "Existing jobs and their follow-ups run normally. Schedules continue when usage falls.",
-                ShellCommand.Of(space, "schedule list")),
+                ShellCommand.Of(ns, "schedule list")),
             WorkerQuarantined => (
                 $"Worker '{subject}' is failing jobs while other workers succeed.",
                 "It is quarantined and receives one job at a time. Other workers handle the rest.",
-                ShellCommand.For(subject, space, "worker drain")),
+                ShellCommand.For(subject, ns, "worker drain")),
             _ => (alert.Cause, "", ""),
         };
 
     // The alert has a cause only if all waiting jobs are behind other jobs of their keys.
-    private static (string Text, string Unaffected, string Command) FormatStuckQueue(Alert alert, string space, string subject) => (
+    private static (string Text, string Unaffected, string Command) FormatStuckQueue(
+        Alert alert, string ns, string subject) => (
         alert.Cause.Length > 0
             ? $"{alert.Cause} {FormatJobCount(alert.Count)} waiting for an earlier job with the same key."
-            : $"All workers on queue '{subject}' are busy with jobs that are not finishing. {FormatJobCount(alert.Count)} waiting.",
+            : $"All workers on queue '{subject}' are busy with jobs that are not finishing. "
+                + $"{FormatJobCount(alert.Count)} waiting.",
         "The waiting jobs are not lost.",
-        ShellCommand.Of(space, "worker list --running", ("--queue", subject)));
+        ShellCommand.Of(ns, "worker list --running", ("--queue", subject)));
 
-    private static (string Text, string Unaffected, string Command) FormatBlockedKeys(Alert alert, string space, string subject) =>
+    private static (string Text, string Unaffected, string Command) FormatBlockedKeys(
+        Alert alert, string ns, string subject) =>
     (
         $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{subject}'.",
         "Other keys run normally. A blocking job is retained until it is requeued, cancelled or deleted.",
-        ShellCommand.Of(space, "job requeue --blocking", ("--queue", subject)) + GetSpreadOverOption(alert));
+        ShellCommand.Of(ns, "job requeue --blocking", ("--queue", subject)) + GetSpreadOverOption(alert));
 
     private static (string Text, string Unaffected, string Command) FormatOverflowSummary(Alert alert) =>
         ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Kind == ScheduleLate
@@ -159,8 +169,8 @@ internal sealed class AlertFormatter(RelativeTimes times)
     private static string GetSpreadOverOption(Alert alert) => alert.Count > 100 ? " --spread-over 10m" : "";
 
     private string DescribeRetries(Alert alert) => alert.RetriesEndAtMs > times.NowMs
-        ? $"Jobs with attempts left will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}. The rest are retained and can "
-            + "be requeued."
+        ? $"Jobs with attempts left will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}. "
+            + "The rest are retained and can be requeued."
         : "They are retained and can be requeued.";
 
     private static string FormatJobCount(long count) => NumberText.Count(count, "job");

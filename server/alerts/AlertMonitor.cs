@@ -97,8 +97,10 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
 
     private async Task UpdateAlertsAsync()
     {
-        var firing = node.Host.Read(static engine => engine.Cluster.FiringAlerts).ToDictionary(static alert => alert.Key);
-        DetectedAlert[] found = [.. await Evaluator.DetectAlertsAsync(), .. DetectNodeAlerts(), .. KeepUnreportedNodeAlerts(firing.Keys)];
+        var firing = node.Host.Read(static engine => engine.Cluster.FiringAlerts)
+            .ToDictionary(static alert => alert.Key);
+        DetectedAlert[] found =
+            [.. await Evaluator.DetectAlertsAsync(), .. DetectNodeAlerts(), .. KeepUnreportedNodeAlerts(firing.Keys)];
         var now = node.Time.GetTimestamp();
         var upserts = new List<Alert>();
         foreach (var firingAlert in found.Where(
@@ -110,14 +112,17 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
                 LastSeenTimestamp = now,
             };
             var isDue = firing.TryGetValue(firingAlert.Key, out var known)
-                ? observation.HasCauseLookupFailed || node.Time.GetElapsedTime(observation.LastWrittenTimestamp) >= MinAlertUpdateInterval
+                ? observation.HasCauseLookupFailed
+                    || node.Time.GetElapsedTime(observation.LastWrittenTimestamp) >= MinAlertUpdateInterval
                 : node.Time.GetElapsedTime(observation.FirstSeenTimestamp) >= FiringDelay;
             if (isDue && !firingAlert.OnlyKeepsFiring)
             {
                 // If the cause cannot be read, the alert fires without it.
                 var cause = new AlertCause(known?.Cause, known?.RetriesEndAtMs ?? 0);
-                var hasCause = await CheckRunner.TryRunCheckAsync("alert causes", async () => cause = await firingAlert.LookUpCause());
-                _observationsByAlert[firingAlert.Key] = observation with { LastWrittenTimestamp = now, HasCauseLookupFailed = !hasCause };
+                var hasCause = await CheckRunner.TryRunCheckAsync(
+                    "alert causes", async () => cause = await firingAlert.LookUpCause());
+                _observationsByAlert[firingAlert.Key] =
+                    observation with { LastWrittenTimestamp = now, HasCauseLookupFailed = !hasCause };
                 var next = CreateAlert(firingAlert, cause, observation.FirstSeenClusterMs);
                 if (known is null || (next.Count, next.Cause) != (known.Count, known.Cause))
                 {
@@ -132,14 +137,17 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
             _observationsByAlert.TryAdd(key, new AlertObservation(now, 0) { LastSeenTimestamp = now });
         }
 
-        foreach (var (key, _) in _resolvedAtByAlert.Where(each => node.Time.GetElapsedTime(each.Value) > FlappingWindow))
+        foreach (var (key, _) in _resolvedAtByAlert.Where(
+            each => node.Time.GetElapsedTime(each.Value) > FlappingWindow))
         {
             _resolvedAtByAlert.Remove(key);
         }
 
         // If a condition clears before its alert fires, reset its timer.
-        var cleared = _observationsByAlert.Where(pair => pair.Value.LastSeenTimestamp != now && (!firing.ContainsKey(pair.Key)
-            || node.Time.GetElapsedTime(pair.Value.LastSeenTimestamp) >= GetResolveDelay(pair.Key, pair.Value)))
+        var cleared = _observationsByAlert
+            .Where(pair => pair.Value.LastSeenTimestamp != now
+                && (!firing.ContainsKey(pair.Key)
+                    || node.Time.GetElapsedTime(pair.Value.LastSeenTimestamp) >= GetResolveDelay(pair.Key, pair.Value)))
             .Select(static pair => pair.Key).ToArray();
         var resolved = Array.FindAll(cleared, firing.ContainsKey);
         await CommitAlertChangesAsync(resolved, upserts, firing);
@@ -154,7 +162,8 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         }
     }
 
-    private async Task CommitAlertChangesAsync(AlertKey[] resolved, List<Alert> upserts, Dictionary<AlertKey, Alert> firing)
+    private async Task CommitAlertChangesAsync(
+        AlertKey[] resolved, List<Alert> upserts, Dictionary<AlertKey, Alert> firing)
     {
         // The engine would not store alerts beyond its limit, so they would look new and trigger a notification on
         // every check.
@@ -171,7 +180,8 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         foreach (var chunk in resolved.Chunk(perEntry))
         {
             var ended = Array.ConvertAll(chunk, key => firing[key]);
-            await ProposeAlertChangeAsync(new ChangeAlerts([], chunk) { Notifications = CreateNotifications(ended, isResolved: true, labelled) });
+            await ProposeAlertChangeAsync(
+                new ChangeAlerts([], chunk) { Notifications = CreateNotifications(ended, isResolved: true, labelled) });
         }
 
         // An evicted alert is not resolved, so no notification is sent.
@@ -184,7 +194,10 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         {
             var fired = Array.FindAll(chunk, alert => !firing.ContainsKey(alert.Key));
             await ProposeAlertChangeAsync(
-                new ChangeAlerts(chunk, []) { Notifications = CreateNotifications(fired, isResolved: false, labelled) });
+                new ChangeAlerts(chunk, [])
+                {
+                    Notifications = CreateNotifications(fired, isResolved: false, labelled),
+                });
         }
     }
 
@@ -195,7 +208,8 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         var code = (await node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, change)).Result.Code;
         if (code != ResultCode.Done)
         {
-            CheckRunner.ReportFailure("alert changes", new InvalidOperationException($"The changes were rejected: {code}."));
+            CheckRunner.ReportFailure(
+                "alert changes", new InvalidOperationException($"The changes were rejected: {code}."));
         }
     }
 
@@ -222,7 +236,9 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     {
         var lost = peers.PeerLinks.Where(static link => link.LastReport is null).Select(static link => link.Member.Name)
             .ToHashSet();
-        return firing.Where(key => key.Namespace.Length == 0 && !ClusterWideKinds.Contains(key.Kind) && lost.Contains(key.SubjectName))
+        return firing
+            .Where(key => key.Namespace.Length == 0 && !ClusterWideKinds.Contains(key.Kind)
+                && lost.Contains(key.SubjectName))
             .Select(static key => new DetectedAlert(key, 0) { OnlyKeepsFiring = true });
     }
 
@@ -241,9 +257,12 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
             .. from alert in alerts where !alert.IsSilenced
                let message = text.Format(alert)
                from target in targets
-               where NotificationChannels.IsSubscribed(target, message, labelled?.Contains((target.Name, alert.Key)) ?? true)
+               where NotificationChannels.IsSubscribed(
+                   target, message, labelled?.Contains((target.Name, alert.Key)) ?? true)
                select new NewNotification(
-                   target.Name, SerializeNotification(new V1.AlertNotification { Alert = message, IsResolved = isResolved, At = now })),
+                   target.Name,
+                   SerializeNotification(
+                       new V1.AlertNotification { Alert = message, IsResolved = isResolved, At = now })),
         ];
     }
 

@@ -17,7 +17,8 @@ internal sealed class BatchAlerts(Replica node)
         var (batches, rejected, steadyMs) = node.Host.Read(static engine => (
             engine.Batches.ListOpenOrFailed(), engine.History.RejectedFollowUps, engine.Clock.SteadyMs));
         var found = batches.SelectMany(DetectBatchAlerts).ToList();
-        foreach (var each in rejected.Where(each => steadyMs - each.RejectedAtMs < RejectionAlertDuration.TotalMilliseconds))
+        foreach (var each in rejected.Where(
+            each => steadyMs - each.RejectedAtMs < RejectionAlertDuration.TotalMilliseconds))
         {
             found.AddRange(await CreateFollowUpAlertAsync(each) is { } alert ? [alert] : []);
         }
@@ -27,10 +28,11 @@ internal sealed class BatchAlerts(Replica node)
 
     private IEnumerable<DetectedAlert> DetectBatchAlerts(BatchView batch)
     {
-        var (space, sinceMs) = (GetNamespaceName(batch.NamespaceNumber), Math.Max(batch.OpenedAtMs, batch.LastJobAddedAtMs));
+        var (ns, sinceMs) =
+            (GetNamespaceName(batch.NamespaceNumber), Math.Max(batch.OpenedAtMs, batch.LastJobAddedAtMs));
         if (batch.Stage == BatchStage.Open && node.Runtime.NowMs - sinceMs >= MaxBatchOpenDuration.TotalMilliseconds)
         {
-            yield return new DetectedAlert(new AlertKey(space, BatchOpen, batch.Name), 0)
+            yield return new DetectedAlert(new AlertKey(ns, BatchOpen, batch.Name), 0)
             {
                 SinceMs = sinceMs,
                 LookUpCause = () => Task.FromResult(new AlertCause($" {batch.OpenedBy} opened it.")),
@@ -40,7 +42,7 @@ internal sealed class BatchAlerts(Replica node)
         if (batch.HasFailed)
         {
             // The alert counts the batch's dead jobs, which can be requeued.
-            yield return new DetectedAlert(new AlertKey(space, BatchFailed, batch.Name), batch.DeadJobCount)
+            yield return new DetectedAlert(new AlertKey(ns, BatchFailed, batch.Name), batch.DeadJobCount)
             {
                 LookUpCause = () => Task.FromResult(
                     new AlertCause($"{BatchFailure.DescribeCauses(batch)}. {BatchFailure.DescribeRemedy(batch)}")),
@@ -57,15 +59,16 @@ internal sealed class BatchAlerts(Replica node)
             return null;
         }
 
-        var (space, id) = (GetNamespaceName(job.NamespaceId), job.FormatId());
+        var (ns, id) = (GetNamespaceName(job.NamespaceId), job.FormatId());
         var template = rejected.FollowUp.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead;
         var queue = template.IsEmpty ? "" : FollowUpTemplate.Read(template).Queue;
-        return new DetectedAlert(new AlertKey(space, FollowUpRejected, id), 0)
+        return new DetectedAlert(new AlertKey(ns, FollowUpRejected, id), 0)
         {
             LookUpCause = () => Task.FromResult(new AlertCause(
-                node.CreateNamespaceErrors(space).FromResultCode(rejected.Code, id, queue)?.Message ?? $"{rejected.Code}")),
+                node.CreateNamespaceErrors(ns).FromResultCode(rejected.Code, id, queue)?.Message
+                    ?? $"{rejected.Code}")),
         };
     }
 
-    private string GetNamespaceName(uint space) => node.Host.Read(engine => engine.Namespaces.GetName(space));
+    private string GetNamespaceName(uint ns) => node.Host.Read(engine => engine.Namespaces.GetName(ns));
 }

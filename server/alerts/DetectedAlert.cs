@@ -10,7 +10,8 @@ namespace Sched.Server.Alerts;
 internal sealed record DetectedAlert(AlertKey Key, long AffectedJobCount)
 {
     /// <summary>The key, with its object truncated to the length that the engine stores.</summary>
-    public AlertKey Key { get; } = Key with { SubjectName = ErrorFingerprinter.Truncate(Key.SubjectName, Limits.MaxJobIdChars) };
+    public AlertKey Key { get; } =
+        Key with { SubjectName = ErrorFingerprinter.Truncate(Key.SubjectName, Limits.MaxJobIdChars) };
 
     /// <summary>
     /// If true, this result keeps an existing alert firing but never fires a new one. Used, for example, when another

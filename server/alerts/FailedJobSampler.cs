@@ -16,28 +16,30 @@ internal sealed class FailedJobSampler(Replica node)
         [JobState.Scheduled, JobState.Ready, JobState.Leased, JobState.Dead, JobState.Unknown];
 
     /// <summary>The newest failed jobs of a queue.</summary>
-    public Task<List<FoundJob>> SampleQueueAsync(string space, string queue) =>
-        SearchJobsAsync(space, new JobFilter { Queue = queue, Failed = true, States = { SearchedStates } }, MaxSampledJobs);
+    public Task<List<FoundJob>> SampleQueueAsync(string ns, string queue) =>
+        SearchJobsAsync(
+            ns, new JobFilter { Queue = queue, Failed = true, States = { SearchedStates } }, MaxSampledJobs);
 
     /// <summary>
     /// Returns the error of the newest matching failed job, and the time at which that job's retries end.
     /// </summary>
-    public async Task<AlertCause> FindFailureCauseAsync(string space, JobFilter filter)
+    public async Task<AlertCause> FindFailureCauseAsync(string ns, JobFilter filter)
     {
         filter.Failed = true;
         filter.States.Add(SearchedStates);
-        var found = await SearchJobsAsync(space, filter, countMax: 1);
+        var found = await SearchJobsAsync(ns, filter, maxCount: 1);
         return found.Count == 0 ? default : CreateAlertCause(found[0]);
     }
 
     /// <summary>Why the newest run of a schedule has not succeeded.</summary>
-    public async Task<AlertCause> FindLateScheduleCauseAsync(string space, string schedule)
+    public async Task<AlertCause> FindLateScheduleCauseAsync(string ns, string schedule)
     {
-        var found = await SearchJobsAsync(space, new JobFilter { Schedule = schedule }, countMax: 1);
+        var found = await SearchJobsAsync(ns, new JobFilter { Schedule = schedule }, maxCount: 1);
         return found switch
         {
             [{ HasFailed: false, State: not RunState.Succeeded } run]
-                when PingQueue.ScheduleOf(node.Host.Read(engine => engine.Queues.GetView(run.UnfinishedRun.QueueNumber).Name))
+                when PingQueue.ScheduleOf(
+                    node.Host.Read(engine => engine.Queues.GetView(run.UnfinishedRun.QueueNumber).Name))
                     is not null =>
                 new AlertCause("Its external job has not reported completion."),
             [] or [{ State: RunState.Succeeded }] => new AlertCause("Its last run was skipped."),
@@ -54,20 +56,22 @@ internal sealed class FailedJobSampler(Replica node)
     {
         var untilMs = job.IsUnfinished
             ? node.Host.Read(engine => JobLookup.EstimateFinalAttemptMs(
-                engine, job.Job.Seq, job.UnfinishedRun, engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber)))
+                engine, job.Job.Seq, job.UnfinishedRun,
+                engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber)))
             : 0;
         return new AlertCause(ErrorFingerprinter.QuoteHeadline(job.ErrorOrResultText), untilMs);
     }
 
-    private async Task<List<FoundJob>> SearchJobsAsync(string space, JobFilter filter, int countMax)
+    private async Task<List<FoundJob>> SearchJobsAsync(string ns, JobFilter filter, int maxCount)
     {
-        var search = new JobSearch(node, node.Host.Read(engine => JobCondition.FromFilter(filter, space, engine)), default);
+        var search = new JobSearch(
+            node, node.Host.Read(engine => JobCondition.FromFilter(filter, ns, engine)), default);
         var found = new List<FoundJob>();
 
         // Finding enough jobs may take several steps, because unfinished and finished jobs are searched separately.
-        for (var steps = 0; steps < 3 && found.Count < countMax && search.Cursor is not null; steps++)
+        for (var steps = 0; steps < 3 && found.Count < maxCount && search.Cursor is not null; steps++)
         {
-            found.AddRange(await search.FindNextMatchesAsync(countMax - found.Count));
+            found.AddRange(await search.FindNextMatchesAsync(maxCount - found.Count));
         }
 
         return found;

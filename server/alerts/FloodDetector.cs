@@ -67,7 +67,10 @@ internal sealed class FloodDetector(Replica node)
             var isOpen = open.Count > 0 && open.Contains(CreateAlertKey(queue));
             if (jobs >= MinFloodJobs && jobs >= await GetFloodThresholdAsync(queue.QueueNumber))
             {
-                found.Add(new DetectedAlert(CreateAlertKey(queue), jobs) { LookUpCause = () => FindTopSubmitterAsync(queue) });
+                found.Add(new DetectedAlert(CreateAlertKey(queue), jobs)
+                {
+                    LookUpCause = () => FindTopSubmitterAsync(queue),
+                });
             }
             else if (isOpen && queue.LiveJobCount >= MinFloodJobs)
             {
@@ -118,7 +121,8 @@ internal sealed class FloodDetector(Replica node)
     }
 
     private AlertKey CreateAlertKey(QueueLoad queue) => node.Host.Read(engine => new AlertKey(
-        engine.Namespaces.GetName(queue.NamespaceNumber), AlertKinds.QueueFlooded, engine.Queues.GetView(queue.QueueNumber).Name));
+        engine.Namespaces.GetName(queue.NamespaceNumber), AlertKinds.QueueFlooded,
+        engine.Queues.GetView(queue.QueueNumber).Name));
 
     private async Task<AlertCause> FindTopSubmitterAsync(QueueLoad queue)
     {
@@ -126,7 +130,8 @@ internal sealed class FloodDetector(Replica node)
         var filter = new JobFilter { Queue = key.SubjectName };
         var search = new JobSearch(
             node, node.Host.Read(engine => JobCondition.FromFilter(filter, key.Namespace, engine)), default);
-        var sender = (await search.FindNextMatchesAsync(SubmitterSampleSize)).GroupBy(job => _originReader.GetSubmitterName(job.Job))
+        var sender = (await search.FindNextMatchesAsync(SubmitterSampleSize))
+            .GroupBy(job => _originReader.GetSubmitterName(job.Job))
             .MaxBy(static jobs => jobs.Count())?.Key;
         return new AlertCause(string.IsNullOrEmpty(sender) ? "" : $" They were submitted by '{sender}'.");
     }

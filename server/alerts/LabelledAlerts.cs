@@ -32,7 +32,8 @@ internal static class LabelledAlerts
         {
             foreach (var channel in labelled.Where(channel => ScheduleSetRules.MatchesLabels(spec, channel.Labels)))
             {
-                found.UnionWith(GetScheduleAlertKeys(node, revision).Where(alerts.Contains).Select(key => (channel.Name, key)));
+                found.UnionWith(
+                    GetScheduleAlertKeys(node, revision).Where(alerts.Contains).Select(key => (channel.Name, key)));
             }
         }
 
@@ -42,18 +43,18 @@ internal static class LabelledAlerts
     // All alerts that can fire for a schedule, its queue and its job type.
     private static IEnumerable<AlertKey> GetScheduleAlertKeys(Replica node, JobRecord schedule)
     {
-        var (space, queue) = node.Host.Read(
+        var (ns, queue) = node.Host.Read(
             engine => (engine.Namespaces.GetName(schedule.NamespaceId), engine.Queues.GetView(schedule.QueueId).Name));
         var type = JobBody.Read(schedule.Spec.Body).Type;
         return
         [
-            new AlertKey(space, AlertKinds.ScheduleLate, Encoding.UTF8.GetString(schedule.Id.Span)),
-            .. AlertKinds.QueueKindNames.Select(name => new AlertKey(space, name, queue)),
-            new AlertKey(space, AlertKinds.JobsFailing, type),
-            new AlertKey(space, AlertKinds.NoHandler, type),
-            new AlertKey(space, AlertKinds.PoisonJob, type),
-            new AlertKey(space, AlertKinds.JobsReleased, type),
-            new AlertKey(space, AlertKinds.JobsSnoozedTooLong, type),
+            new AlertKey(ns, AlertKinds.ScheduleLate, Encoding.UTF8.GetString(schedule.Id.Span)),
+            .. AlertKinds.QueueKindNames.Select(name => new AlertKey(ns, name, queue)),
+            new AlertKey(ns, AlertKinds.JobsFailing, type),
+            new AlertKey(ns, AlertKinds.NoHandler, type),
+            new AlertKey(ns, AlertKinds.PoisonJob, type),
+            new AlertKey(ns, AlertKinds.JobsReleased, type),
+            new AlertKey(ns, AlertKinds.JobsSnoozedTooLong, type),
         ];
     }
 }

@@ -50,7 +50,8 @@ internal sealed class NoLeaderNotifier(
         SaveOutage();
     }
 
-    private void SaveOutage() => _isOutageSaved = _isOutageSaved || _leaderlessPeriod is null || _outageFile.TryWrite(_leaderlessPeriod);
+    private void SaveOutage() =>
+        _isOutageSaved = _isOutageSaved || _leaderlessPeriod is null || _outageFile.TryWrite(_leaderlessPeriod);
 
     private async Task CheckLeaderAsync(CancellationToken token)
     {
@@ -61,7 +62,8 @@ internal sealed class NoLeaderNotifier(
         }
 
         var error = route.CreateNoLeaderError();
-        if (route.ServingLeaderName is null && leaderlessFor >= (error.Reason == ErrorReason.DiskFull ? DiskFullNotifyDelay : NotifyDelay))
+        if (route.ServingLeaderName is null
+            && leaderlessFor >= (error.Reason == ErrorReason.DiskFull ? DiskFullNotifyDelay : NotifyDelay))
         {
             // The ID uses the last leader's term, so it is the same on all nodes.
             _leaderlessPeriod = _leaderlessPeriod is { OverAt: null } ? _leaderlessPeriod : new LeaderlessPeriod(

@@ -22,11 +22,16 @@ internal sealed class NotificationChannels(Replica node)
     [
         .. _encryptedSettings.ListDecrypted(ChannelSettingPrefix).Select(static setting => setting.Value is { } value
             ? NotificationChannel.Parser.ParseFrom(value)
-            : new NotificationChannel { Name = setting.Name[ChannelSettingPrefix.Length..], NeedsReconfiguration = true }),
+            : new NotificationChannel
+            {
+                Name = setting.Name[ChannelSettingPrefix.Length..],
+                NeedsReconfiguration = true,
+            }),
     ];
 
     /// <summary>The SMTP server settings; null if they are not set or cannot be decrypted.</summary>
-    public SmtpServer? SmtpServer => _encryptedSettings.FindDecrypted(SmtpSettingName) is { } value ? SmtpServer.Parser.ParseFrom(value) : null;
+    public SmtpServer? SmtpServer =>
+        _encryptedSettings.FindDecrypted(SmtpSettingName) is { } value ? SmtpServer.Parser.ParseFrom(value) : null;
 
     /// <summary>
     /// Identifies a channel's current definition. Read it before authorizing a change, so that the change cannot apply
@@ -76,7 +81,8 @@ internal sealed class NotificationChannels(Replica node)
                 ?? $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SigningKeyBytes))}";
         }
 
-        return _encryptedSettings.PutAsync(caller, $"{ChannelSettingPrefix}{channel.Name}", channel.ToByteArray(), expectedHash);
+        return _encryptedSettings.PutAsync(
+            caller, $"{ChannelSettingPrefix}{channel.Name}", channel.ToByteArray(), expectedHash);
     }
 
     public Task<ResultCode> DeleteAsync(string caller, string name, ulong expectedHash) =>

@@ -39,10 +39,12 @@ internal sealed partial class NotificationDispatcher(
 
         try
         {
-            var (notices, nowMs) = node.Host.Read(static engine => (engine.Cluster.PendingNotifications, engine.Clock.NowMs));
+            var (notices, nowMs) =
+                node.Host.Read(static engine => (engine.Cluster.PendingNotifications, engine.Clock.NowMs));
             var targets = channels.All.ToDictionary(static channel => channel.Name);
             await AckNotificationsAsync([.. notices.Where(notification =>
-                !targets.ContainsKey(notification.ChannelName) || nowMs - notification.CreatedAtMs > MaxNotificationAgeMs)]);
+                !targets.ContainsKey(notification.ChannelName)
+                || nowMs - notification.CreatedAtMs > MaxNotificationAgeMs)]);
             foreach (var removed in _stateByChannel.Keys.Except(targets.Keys).ToArray())
             {
                 _stateByChannel.Remove(removed);
@@ -63,8 +65,10 @@ internal sealed partial class NotificationDispatcher(
 
     private async Task DeliverToChannelAsync(NotificationChannel channel, CancellationToken token)
     {
-        var state = _stateByChannel.GetValueOrDefault(channel.Name) ?? (_stateByChannel[channel.Name] = new ChannelState(node.Time));
-        if (channel.NeedsReconfiguration || state.IsSending || node.Time.GetElapsedTime(state.LastAttemptTimestamp) < state.NextAttemptDelay)
+        var state = _stateByChannel.GetValueOrDefault(channel.Name)
+            ?? (_stateByChannel[channel.Name] = new ChannelState(node.Time));
+        if (channel.NeedsReconfiguration || state.IsSending
+            || node.Time.GetElapsedTime(state.LastAttemptTimestamp) < state.NextAttemptDelay)
         {
             return;
         }
@@ -80,11 +84,13 @@ internal sealed partial class NotificationDispatcher(
         }
     }
 
-    private async Task DeliverToChannelAsync(NotificationChannel channel, ChannelState channelState, CancellationToken token)
+    private async Task DeliverToChannelAsync(
+        NotificationChannel channel, ChannelState channelState, CancellationToken token)
     {
         if (channel.ToCase == NotificationChannel.ToOneofCase.Heartbeat)
         {
-            (channelState.LastAttemptTimestamp, channelState.NextAttemptDelay) = (node.Time.GetTimestamp(), HeartbeatInterval);
+            (channelState.LastAttemptTimestamp, channelState.NextAttemptDelay) =
+                (node.Time.GetTimestamp(), HeartbeatInterval);
             await sender.SendAsync(channel, "", new NotificationMessage("", "", ""), token);
             return;
         }

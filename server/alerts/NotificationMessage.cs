@@ -46,15 +46,17 @@ internal sealed record NotificationMessage(string Title, string Text, string Jso
     }
 
     /// <summary>Builds one summary for the notifications that exceed the rate limit.</summary>
-    public static NotificationMessage CreateSummary(string cluster, string dashboardUrl, IReadOnlyList<AlertNotification> notices)
+    public static NotificationMessage CreateSummary(
+        string cluster, string dashboardUrl, IReadOnlyList<AlertNotification> notices)
     {
         var resolvedCount = notices.Count(static notice => notice.IsResolved);
         var text =
-            $"{NumberText.Count(notices.Count - resolvedCount, "more alert")} fired, and {NumberText.Count(resolvedCount)} "
-            + "resolved.";
+            $"{NumberText.Count(notices.Count - resolvedCount, "more alert")} fired, and "
+            + $"{NumberText.Count(resolvedCount)} resolved.";
         return new NotificationMessage(
             $"[{cluster}] {text}",
-            $"{text} Notifications were rate limited. To list current alerts:\n\nschedctl status\n{dashboardUrl}".TrimEnd(),
+            $"{text} Notifications were rate limited. To list current alerts:\n\nschedctl status\n{dashboardUrl}"
+                .TrimEnd(),
             $$"""{"firing":{{notices.Count - resolvedCount}},"resolved":{{resolvedCount}}}""");
     }
 

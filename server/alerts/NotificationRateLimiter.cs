@@ -21,7 +21,8 @@ internal sealed class NotificationRateLimiter(TimeProvider time)
     public Notification[] SelectNextBatch(IEnumerable<Notification> waiting)
     {
         _recentSends.RemoveAll(sent => time.GetElapsedTime(sent.At) >= Window);
-        foreach (var severityGroup in waiting.GroupBy(GetSeverity).OrderByDescending(static severityGroup => severityGroup.Key))
+        foreach (var severityGroup in waiting.GroupBy(GetSeverity)
+            .OrderByDescending(static severityGroup => severityGroup.Key))
         {
             var left = MaxMessagesPerHour - _recentSends.Count(sent => sent.Severity >= severityGroup.Key);
             if (left > 0)

@@ -111,7 +111,8 @@ internal sealed class NotificationSender(NotificationChannels channels, SchedCli
         }
     }
 
-    private async Task SendEmailAsync(string address, string id, NotificationMessage notification, CancellationToken token)
+    private async Task SendEmailAsync(
+        string address, string id, NotificationMessage notification, CancellationToken token)
     {
         var server = channels.SmtpServer
             ?? throw new InvalidOperationException("No SMTP server is configured. Run: schedctl notify smtp-server.");
@@ -127,7 +128,8 @@ internal sealed class NotificationSender(NotificationChannels channels, SchedCli
         {
             Timeout = (int)RequestTimeout.TotalMilliseconds,
             CheckCertificateRevocation = false,
-            ServerCertificateValidationCallback = (_, presented, presentedChain, errors) => IsSmtpCertificateTrusted(server, presented, presentedChain, errors),
+            ServerCertificateValidationCallback = (_, presented, presentedChain, errors) =>
+                IsSmtpCertificateTrusted(server, presented, presentedChain, errors),
         };
         var at = new Uri($"smtp://{server.Address}");
         await smtp.ConnectAsync(at.Host, at.Port, SecureSocketOptions.Auto, token);

@@ -34,17 +34,20 @@ internal sealed class TokenExpiryAlerts(Replica node)
     /// <summary>
     /// Describes the expired token that probably disconnected a queue's workers; empty if there is none.
     /// </summary>
-    public string DescribeExpiredWorkerToken(string space, string queue)
+    public string DescribeExpiredWorkerToken(string ns, string queue)
     {
         var now = GetClusterTime();
-        return GetLastExpiringTokens().Where(token => GetExpiry(token) <= now && now - GetExpiry(token) < OneDay && token.Grants.Any(
-                grant => grant.Namespace == space && grant.Role is (V1.Role.Work or V1.Role.App)
-                    && (grant.Queues.Count == 0 || grant.Queues.Contains(queue))))
+        return GetLastExpiringTokens()
+            .Where(token => GetExpiry(token) <= now && now - GetExpiry(token) < OneDay
+                && token.Grants.Any(
+                    grant => grant.Namespace == ns && grant.Role is (V1.Role.Work or V1.Role.App)
+                        && (grant.Queues.Count == 0 || grant.Queues.Contains(queue))))
             .MaxBy(GetExpiry) is { } ended ? $" {FormatExpiredMessage(ended)}" : "";
     }
 
     // For each name, returns the token that expires last. Skips logins, and names with a token that never expires.
-    private IEnumerable<V1.Token> GetLastExpiringTokens() => _tokenLookup.AllTokens.Where(static token => !token.IsLogin)
+    private IEnumerable<V1.Token> GetLastExpiringTokens() => _tokenLookup.AllTokens
+        .Where(static token => !token.IsLogin)
         .GroupBy(static token => token.Name).Select(static tokens => tokens.MaxBy(GetExpiry)!)
         .Where(static token => token.ExpiresAt is not null);
 
@@ -55,7 +58,8 @@ internal sealed class TokenExpiryAlerts(Replica node)
         // Clients renew certificates shortly before expiry, so alert on a certificate only in the last quarter of its
         // lifetime.
         return lifetime >= MinTokenLifetime && (!token.IsCertificate || left < lifetime / 4)
-            && Array.Exists(WarningDaysBeforeExpiry, days => left < days * OneDay && left > (days - (days == 1 ? 2 : 1)) * OneDay
+            && Array.Exists(WarningDaysBeforeExpiry, days =>
+                left < days * OneDay && left > (days - (days == 1 ? 2 : 1)) * OneDay
                 && (days == 1 || lifetime > 2 * days * OneDay));
     }
 
@@ -64,11 +68,12 @@ internal sealed class TokenExpiryAlerts(Replica node)
         var days = (int)Math.Ceiling((GetExpiry(token) - now) / OneDay);
         var when = days == 1 ? "within a day" : $"in {days} days";
         return days <= 0 ? $"{FormatExpiredMessage(token)} Clients that use it can no longer authenticate."
-            : $"API token '{token.Name}' expires {when}, at {FormatExpiryTime(token)}. Clients that use it will stop working. A "
-                + "name can have two tokens: create the second one now and deploy it.";
+            : $"API token '{token.Name}' expires {when}, at {FormatExpiryTime(token)}. Clients that use it "
+                + "will stop working. A name can have two tokens: create the second one now and deploy it.";
     }
 
-    private static string FormatExpiredMessage(V1.Token token) => $"API token '{token.Name}' expired at {FormatExpiryTime(token)}.";
+    private static string FormatExpiredMessage(V1.Token token) =>
+        $"API token '{token.Name}' expired at {FormatExpiryTime(token)}.";
 
     private static string FormatExpiryTime(V1.Token token) =>
         GetExpiry(token).ToString("yyyy-MM-dd HH:mm'Z'", CultureInfo.InvariantCulture);

@@ -29,8 +29,8 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             ThrowIf(Validate(request) ?? CheckLoginIsRecent(context));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             ThrowIf(request.Grants.Select(static grant => grant.Namespace)
-                .Where(space => space.Length > 0 && node.Host.Read(engine => engine.Namespaces.Find(space)) is null)
-                .Select(static space => ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, space)).FirstOrDefault());
+                .Where(ns => ns.Length > 0 && node.Host.Read(engine => engine.Namespaces.Find(ns)) is null)
+                .Select(static ns => ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, ns)).FirstOrDefault());
             await Logins.RevokeExpiredAsync(token => token.Name == request.Name);
             await Logins.RevokeSsoLoginsByNameAsync(request.Name);
             var now = node.Time.GetUtcNow();
@@ -111,7 +111,10 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
                 ?? settings.Oidc?.Rules.Select(static rule => ValidateGrants(rule.Grants))
                     .FirstOrDefault(static error => error is not null));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var put = _dashboardSettings.CreatePutCommand(settings, Caller.FromContext(context).Principal) with { Restrictions = RequireUnrevokedToken(context) };
+            var put = _dashboardSettings.CreatePutCommand(settings, Caller.FromContext(context).Principal) with
+            {
+                Restrictions = RequireUnrevokedToken(context),
+            };
             var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, "dashboard"));
             return DashboardSettingsStore.RedactClientSecret(_dashboardSettings.GetSettings());
@@ -174,9 +177,10 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             ? InvalidField("name", $"it is longer than {MaxTokenNameChars} characters, or contains a parenthesis.")
             : null);
 
-    private static ApiError? ValidateGrants(RepeatedField<RoleBinding> grants) => grants.Count is 0 or > MaxGrantsPerToken
-        ? InvalidField("grants", $"it must have 1 to {MaxGrantsPerToken} roles.")
-        : grants.Select(Validate).FirstOrDefault(static error => error is not null);
+    private static ApiError? ValidateGrants(RepeatedField<RoleBinding> grants) =>
+        grants.Count is 0 or > MaxGrantsPerToken
+            ? InvalidField("grants", $"it must have 1 to {MaxGrantsPerToken} roles.")
+            : grants.Select(Validate).FirstOrDefault(static error => error is not null);
 
     private static ApiError? ValidateHash(ByteString hash) => hash.Length == Engine.Token.HashBytes
         ? null

@@ -25,7 +25,8 @@ internal sealed partial class AuthFailureTracker(TimeProvider time, ILogger logg
     {
         lock (_countLock)
         {
-            return !_failuresByAddress.TryGetValue(address, out var failures) || failures.Count < MaxLeaderLookupsPerInterval;
+            return !_failuresByAddress.TryGetValue(address, out var failures)
+                || failures.Count < MaxLeaderLookupsPerInterval;
         }
     }
 
@@ -52,7 +53,8 @@ internal sealed partial class AuthFailureTracker(TimeProvider time, ILogger logg
 
             var count = failures.Count;
             (failures.Count, failures.LoggedAt) = (0, time.GetTimestamp());
-            if (_recentReportTimestamps.Count == MaxReportsPerInterval && time.GetElapsedTime(_recentReportTimestamps.Peek()) < ReportInterval)
+            if (_recentReportTimestamps.Count == MaxReportsPerInterval
+                && time.GetElapsedTime(_recentReportTimestamps.Peek()) < ReportInterval)
             {
                 return false;
             }

@@ -24,7 +24,10 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             ? AuthenticateForwarded(context, CallerHeaders.GetForwardedTokenId(context))
             : await AuthenticateAsync(context.GetHttpContext());
         var caller =
-            new Caller(principal, CallerHeaders.FormatDisplayName(context, principal)) { RequestNumber = CallerHeaders.GetRequestNumber(context) };
+            new Caller(principal, CallerHeaders.FormatDisplayName(context, principal))
+            {
+                RequestNumber = CallerHeaders.GetRequestNumber(context),
+            };
         context.GetHttpContext().Features.Set(caller);
         return caller;
     }
@@ -133,7 +136,8 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
     // Asks the leader about an unknown token, which may be so new that this node has not applied its entry yet.
     private async Task<Principal?> FindTokenOnLeaderAsync(byte[] hash, HttpContext http)
     {
-        if (route.IsLocalLeader || !failures.IsBelowFailureLimit(CallerHeaders.GetNetworkKey(http.Connection.RemoteIpAddress)))
+        if (route.IsLocalLeader
+            || !failures.IsBelowFailureLimit(CallerHeaders.GetNetworkKey(http.Connection.RemoteIpAddress)))
         {
             return null;
         }

@@ -52,7 +52,9 @@ internal sealed class DashboardSettingsStore(Replica node)
 
     /// <summary>The settings, including the client secret.</summary>
     public DashboardSettings GetSettings() =>
-        _encryptedSettings.FindDecrypted(SettingName) is { } data ? DashboardSettings.Parser.ParseFrom(data) : new DashboardSettings();
+        _encryptedSettings.FindDecrypted(SettingName) is { } data
+            ? DashboardSettings.Parser.ParseFrom(data)
+            : new DashboardSettings();
 
     /// <summary>
     /// Returns a command that saves the settings, keeping the existing client secret if none is given for the same
@@ -80,17 +82,17 @@ internal sealed class DashboardSettingsStore(Replica node)
     /// Returns a command that removes the namespace's role bindings from the single sign-on rules; null if there are
     /// none.
     /// </summary>
-    public PutSetting? CreateRevokeNamespaceCommand(string space)
+    public PutSetting? CreateRevokeNamespaceCommand(string ns)
     {
         var settings = GetSettings();
-        if (settings.Oidc?.Rules.Any(rule => rule.Grants.Any(grant => grant.Namespace == space)) != true)
+        if (settings.Oidc?.Rules.Any(rule => rule.Grants.Any(grant => grant.Namespace == ns)) != true)
         {
             return null;
         }
 
         foreach (var rule in settings.Oidc.Rules)
         {
-            RoleBinding[] others = [.. rule.Grants.Where(grant => grant.Namespace != space)];
+            RoleBinding[] others = [.. rule.Grants.Where(grant => grant.Namespace != ns)];
             rule.Grants.Clear();
             rule.Grants.Add(others);
         }

@@ -29,13 +29,15 @@ internal sealed class EncryptedSettings(Replica node)
             .Select(setting => (setting.Key, node.Encryptor.Decrypt(setting.Value)));
 
     /// <summary>Identifies a setting's current value: see <see cref="PutSetting.Replaces"/>.</summary>
-    public ulong GetValueHash(string name) => PutSetting.HashOf(node.Host.Read(engine => engine.Cluster.FindSetting(name)));
+    public ulong GetValueHash(string name) =>
+        PutSetting.HashOf(node.Host.Read(engine => engine.Cluster.FindSetting(name)));
 
     /// <summary>Changes a setting, or removes it. Call this on the leader's scheduler.</summary>
     /// <param name="replaces">See <see cref="PutSetting.Replaces"/>.</param>
     public async Task<ResultCode> PutAsync(string caller, string name, byte[]? value, ulong? replaces = null)
     {
-        var applied = await node.Runtime.ProposeAsync(caller, CreatePutCommand(name, value) with { Replaces = replaces });
+        var applied =
+            await node.Runtime.ProposeAsync(caller, CreatePutCommand(name, value) with { Replaces = replaces });
         return applied.Result.Code;
     }
 
@@ -48,5 +50,6 @@ internal sealed class EncryptedSettings(Replica node)
     }
 
     private static bool IsEncryptedSetting(string name) =>
-        name is DashboardSettingName or SmtpSettingName || name.StartsWith(ChannelSettingPrefix, StringComparison.Ordinal);
+        name is DashboardSettingName or SmtpSettingName
+        || name.StartsWith(ChannelSettingPrefix, StringComparison.Ordinal);
 }

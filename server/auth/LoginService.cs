@@ -24,13 +24,16 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
         var callerToken = caller.Principal.Token;
 
         // A login token cannot create another login token, or a stolen one could be renewed indefinitely.
-        ApiErrors.ThrowIf(callerToken.IsLogin && (!callerToken.IsLink || request.IsLink) ? AuthErrors.LoginCannotCreateLogin() : null);
+        ApiErrors.ThrowIf(callerToken.IsLogin && (!callerToken.IsLink || request.IsLink)
+            ? AuthErrors.LoginCannotCreateLogin()
+            : null);
         var parentTokenId = callerToken.IsLink ? FindToken(callerToken.Id)?.LoginParentTokenId ?? 0 : callerToken.Id;
         if (callerToken.IsLink)
         {
             // Revoke the login link to make it single-use. If several requests use it concurrently, only one revocation
             // succeeds.
-            var revoked = await node.Runtime.ProposeAsync(caller.DisplayName, new RevokeTokens(callerToken.Name, callerToken.Id));
+            var revoked = await node.Runtime.ProposeAsync(
+                caller.DisplayName, new RevokeTokens(callerToken.Name, callerToken.Id));
             ApiErrors.ThrowIf(revoked.Result.Code == ResultCode.Done ? null : AuthErrors.UnknownToken());
         }
 
@@ -38,12 +41,14 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
         var token = new V1.Token { Grants = { callerToken.Grants }, IsLink = request.IsLink };
         token.DerivedFrom.Add(callerToken.DerivedFrom);
         return await CreateLoginAsync(
-            caller.DisplayName, callerToken.Name.Length == 0 ? AdminSocketUserName : callerToken.Name, token, request.Hash.Memory, parentTokenId, maxExpiry);
+            caller.DisplayName, callerToken.Name.Length == 0 ? AdminSocketUserName : callerToken.Name, token,
+            request.Hash.Memory, parentTokenId, maxExpiry);
     }
 
     /// <summary>Creates a login for a user authenticated by the identity provider.</summary>
     /// <param name="derivedFrom">See <see cref="DashboardSettings.DerivedFrom"/>.</param>
-    public Task<V1.Token> CreateSsoLoginAsync(Caller caller, CreateLoginRequest request, IEnumerable<string> derivedFrom)
+    public Task<V1.Token> CreateSsoLoginAsync(
+        Caller caller, CreateLoginRequest request, IEnumerable<string> derivedFrom)
     {
         // Job ownership is tied to the token name, so a user must not log in under the name of an application's API
         // token.
@@ -51,7 +56,8 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
             .Any(token => token.Name == request.Name && token.LoginParentTokenId is null);
         ApiErrors.ThrowIf(isTaken ? AuthErrors.UserNameUsedByToken(request.Name) : null);
         var token = new V1.Token { Grants = { request.Grants }, DerivedFrom = { derivedFrom } };
-        return CreateLoginAsync(caller.DisplayName, request.Name, token, request.Hash.Memory, parentTokenId: 0, maxExpiry: null);
+        return CreateLoginAsync(
+            caller.DisplayName, request.Name, token, request.Hash.Memory, parentTokenId: 0, maxExpiry: null);
     }
 
     /// <summary>Creates a login.</summary>
@@ -69,7 +75,8 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
         var latest = (now + (token.IsLink ? LoginLinkLifetime : LoginLifetime)).ToTimestamp();
         (token.CreatedAt, token.CreatedBy) = (now.ToTimestamp(), caller);
         token.ExpiresAt = maxExpiry is not null && maxExpiry < latest ? maxExpiry : latest;
-        return await ProposeTokenAsync(caller, new CreateToken(name, hash, token.ToByteArray()) { OpenedBy = parentTokenId });
+        return await ProposeTokenAsync(
+            caller, new CreateToken(name, hash, token.ToByteArray()) { OpenedBy = parentTokenId });
     }
 
     /// <summary>Creates a token. A retried request returns the existing token.</summary>
@@ -81,7 +88,10 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
         // The token may already have been evicted by newer logins with the same name.
         var number = applied.Result.ReturnValue;
         var token = FindToken(number)
-            ?? new Engine.Token(number, create.Name, create.Hash, create.Grants) { LoginParentTokenId = create.OpenedBy };
+            ?? new Engine.Token(number, create.Name, create.Hash, create.Grants)
+            {
+                LoginParentTokenId = create.OpenedBy,
+            };
         return (token.Name, token.LoginParentTokenId) == (create.Name, create.OpenedBy)
             ? TokenIndex.ToApiToken(token)
             : throw AuthErrors.SecretAlreadyInUse().ToException();

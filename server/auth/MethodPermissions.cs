@@ -11,9 +11,11 @@ internal static class MethodPermissions
 
     private static readonly string PeerServicePrefix = $"/{PeerService.Descriptor.FullName}/";
 
-    public static V1.Access SubmitJobAccess { get; } = GetRequiredAccess($"/{JobService.Descriptor.FullName}/SubmitJob")!;
+    public static V1.Access SubmitJobAccess { get; } =
+        GetRequiredAccess($"/{JobService.Descriptor.FullName}/SubmitJob")!;
 
-    public static V1.Access WorkerStreamAccess { get; } = GetRequiredAccess($"/{WorkerService.Descriptor.FullName}/Work")!;
+    public static V1.Access WorkerStreamAccess { get; } =
+        GetRequiredAccess($"/{WorkerService.Descriptor.FullName}/Work")!;
 
     /// <summary>Whether the path is exactly that of a method that clients may call.</summary>
     public static bool IsPublic(string method) =>
@@ -57,24 +59,24 @@ internal static class MethodPermissions
     /// <summary>Authorizes a request.</summary>
     /// <param name="access">The method's requirements.</param>
     /// <param name="principal">The caller's token.</param>
-    /// <param name="space">The request's namespace; null for a cluster-scoped request.</param>
-    public static ApiError? Authorize(V1.Access access, Principal principal, string? space)
+    /// <param name="ns">The request's namespace; null for a cluster-scoped request.</param>
+    public static ApiError? Authorize(V1.Access access, Principal principal, string? ns)
     {
-        if (space is null)
+        if (ns is null)
         {
             return access.RequiredRole == Role.Unspecified || principal.HasRoleAnywhere(access.RequiredRole)
                 ? null
                 : AuthErrors.PermissionDenied(principal, access.RequiredRole, "");
         }
 
-        if (!principal.CanSeeNamespace(space))
+        if (!principal.CanSeeNamespace(ns))
         {
-            return AuthErrors.UnknownNamespace(principal, space);
+            return AuthErrors.UnknownNamespace(principal, ns);
         }
 
-        return principal.HasRole(access.RequiredRole, space)
-            || (access.OwnerRole != Role.Unspecified && principal.HasRole(access.OwnerRole, space))
+        return principal.HasRole(access.RequiredRole, ns)
+            || (access.OwnerRole != Role.Unspecified && principal.HasRole(access.OwnerRole, ns))
             ? null
-            : AuthErrors.PermissionDenied(principal, access.RequiredRole, space);
+            : AuthErrors.PermissionDenied(principal, access.RequiredRole, ns);
     }
 }

@@ -56,7 +56,8 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
             Nonce = state.Nonce,
             Parameters =
             {
-                ["code_challenge"] = Base64UrlEncoder.Encode(SHA256.HashData(Encoding.ASCII.GetBytes(state.PkceVerifier))),
+                ["code_challenge"] =
+                    Base64UrlEncoder.Encode(SHA256.HashData(Encoding.ASCII.GetBytes(state.PkceVerifier))),
                 ["code_challenge_method"] = "S256",
             },
         }.CreateAuthenticationRequestUrl();
@@ -151,7 +152,8 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
     private (string Name, RoleBinding[] Grants) MapClaimsToUser(List<Claim> claims)
     {
         var isEmailVerified = GetClaimValue(claims, "email_verified") is "true" or "True";
-        var name = UserNameClaims.Where(claim => claim != "email" || isEmailVerified).Select(claim => GetClaimValue(claims, claim))
+        var name = UserNameClaims.Where(claim => claim != "email" || isEmailVerified)
+            .Select(claim => GetClaimValue(claims, claim))
             .First(static name => name is { Length: > 0 })!;
         var values = claims.Where(claim => claim.Type == GroupsClaim).Select(static claim => claim.Value).ToHashSet();
         RoleBinding[] grants = [.. settings.Rules.Where(rule => values.Contains(rule.Value))
@@ -187,7 +189,8 @@ internal sealed record OidcFlowState(string State, string Nonce, string PkceVeri
     // Serializes the state as dot-separated fields. URL escaping leaves dots unchanged, so dots in the return URL are
     // escaped explicitly.
     public override string ToString() =>
-        $"{State}.{Nonce}.{PkceVerifier}.{Uri.EscapeDataString(ReturnUrl).Replace(".", "%2E", StringComparison.Ordinal)}";
+        $"{State}.{Nonce}.{PkceVerifier}."
+        + $"{Uri.EscapeDataString(ReturnUrl).Replace(".", "%2E", StringComparison.Ordinal)}";
 
     private static string GenerateSecret() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
 }

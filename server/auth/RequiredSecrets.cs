@@ -14,7 +14,8 @@ internal static class RequiredSecrets
         string[] needs =
         [
             .. from setting in settings
-               group GetSettingDisplayName(setting.Key) by SecretEncryptor.GetKeyFingerprint(setting.Value.Span) into names
+               group GetSettingDisplayName(setting.Key)
+                   by SecretEncryptor.GetKeyFingerprint(setting.Value.Span) into names
                where names.Key is not null
                select $"The cluster secret with fingerprint {names.Key} is required for {FormatNameList([.. names])}.",
         ];

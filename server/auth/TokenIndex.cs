@@ -20,7 +20,8 @@ internal sealed class TokenIndex
         foreach (var token in tokens)
         {
             var principal = new Principal(ToApiToken(token));
-            if (principal.Token.Grants.Count > 0 && _principalsByHash.TryAdd(ToHashKey(token.SecretHash.Span), principal))
+            if (principal.Token.Grants.Count > 0
+                && _principalsByHash.TryAdd(ToHashKey(token.SecretHash.Span), principal))
             {
                 _principalsById[token.Number] = principal;
             }

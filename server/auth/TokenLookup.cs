@@ -24,7 +24,8 @@ internal sealed class TokenLookup(Replica node)
     public bool IsAuthRequired => GetCachedTokens().IsAuthRequired;
 
     /// <summary>All tokens, including expired ones.</summary>
-    public IEnumerable<V1.Token> AllTokens => GetCachedTokens().Index.Principals.Select(static principal => principal.Token);
+    public IEnumerable<V1.Token> AllTokens =>
+        GetCachedTokens().Index.Principals.Select(static principal => principal.Token);
 
     /// <summary>Returns null if the token is unknown or has expired.</summary>
     public Principal? Find(ReadOnlySpan<byte> hash)
@@ -86,7 +87,8 @@ internal sealed class TokenLookup(Replica node)
     /// clock can be set back; neither may prolong a token.
     /// </summary>
     public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(
-        ReportedClusterTime.ToUnixMs(node.Runtime.CurrentClusterTime, node.Time), node.Time.GetUtcNow().ToUnixTimeMilliseconds()));
+        ReportedClusterTime.ToUnixMs(node.Runtime.CurrentClusterTime, node.Time),
+        node.Time.GetUtcNow().ToUnixTimeMilliseconds()));
 
     /// <summary>Keeps the alert and the readiness current while no requests arrive.</summary>
     public PeriodicTask CreatePeriodicTask(ILogger logger) => new(
@@ -152,7 +154,8 @@ internal sealed class TokenLookup(Replica node)
 
     private void ReportUnreadableTokens(TokenIndex index, bool isAuthRequired)
     {
-        node.Status.CannotAuthenticate = isAuthRequired && index is { UnreadableTokens.Count: > 0, Principals.Count: 0 };
+        node.Status.CannotAuthenticate =
+            isAuthRequired && index is { UnreadableTokens.Count: > 0, Principals.Count: 0 };
         node.Status.Alerts.RaiseOrResolve(NodeAlerts.TokenUnreadable, index.UnreadableTokens is [var first, ..]
             ? $"This node cannot read {NumberText.Count(index.UnreadableTokens.Count, "API token")}, starting with ID "
                 + $"{first.Number}, and rejects their requests."

@@ -40,7 +40,9 @@ internal sealed class AuditLogReader(Replica node)
         string ns, SearchCursor cursor, int pageSize)
     {
         var isStart = cursor == default;
-        var from = isStart ? ChangeCursor.Newest : new ChangeCursor(cursor.PrimaryPosition, cursor.PrimaryPosition, cursor.TableSlot);
+        var from = isStart
+            ? ChangeCursor.Newest
+            : new ChangeCursor(cursor.PrimaryPosition, cursor.PrimaryPosition, cursor.TableSlot);
         var before = isStart ? long.MaxValue : cursor.SecondaryPosition;
 
         // Fetch one extra to find where the next page starts.
@@ -91,7 +93,8 @@ internal sealed class AuditLogReader(Replica node)
             Names = { row.ObjectNames },
             Jobs = row.ChangedJobCount,
         };
-        change.Before.Add(row.OldSettings.ToDictionary(static setting => setting.Name, static setting => setting.Value));
+        change.Before.Add(
+            row.OldSettings.ToDictionary(static setting => setting.Name, static setting => setting.Value));
         change.After.Add(row.NewSettings.ToDictionary(static setting => setting.Name, static setting => setting.Value));
         return change;
     }

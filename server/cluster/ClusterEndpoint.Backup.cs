@@ -62,7 +62,8 @@ internal sealed partial class ClusterEndpoint
     {
         try
         {
-            CheckedFile.WriteAtomically(Path.Combine(node.Settings.DataDirectory, DataDirectory.BackupMarkerFileName), []);
+            CheckedFile.WriteAtomically(
+                Path.Combine(node.Settings.DataDirectory, DataDirectory.BackupMarkerFileName), []);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

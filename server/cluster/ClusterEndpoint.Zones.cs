@@ -16,7 +16,8 @@ internal sealed partial class ClusterEndpoint
     private readonly ScheduleLookup _scheduleLookup = new(node);
 
     public override Task<TimeZoneData> GetTimeZoneData(GetTimeZoneDataRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(async () => CreateTimeZoneResponse(await node.Runtime.ReadBarrierAsync(context.CancellationToken)));
+        node.Scheduler.RunAsync(
+            async () => CreateTimeZoneResponse(await node.Runtime.ReadBarrierAsync(context.CancellationToken)));
 
     public override Task<TimeZoneData> InstallTimeZoneData(
         InstallTimeZoneDataRequest request, ServerCallContext context) =>
@@ -28,7 +29,8 @@ internal sealed partial class ClusterEndpoint
             var data = request.Data.IsEmpty
                 ? ZoneData.Embedded
                 : await node.CalendarScheduler.Factory.StartNew(() => ParseTimeZoneData(request.Data.ToByteArray()));
-            ThrowIf(await TimeZoneDataValidator.ValidateAsync(data, node.TimeZones, _scheduleLookup.FindTimeZonesInUseAsync));
+            ThrowIf(await TimeZoneDataValidator.ValidateAsync(
+                data, node.TimeZones, _scheduleLookup.FindTimeZonesInUseAsync));
             var install = request.Data.IsEmpty
                 ? InstalledTimeZones.InstallEmbeddedCommand
                 : new InstallTimeZoneData(data.Version, request.Data.ToByteArray());

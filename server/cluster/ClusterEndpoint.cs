@@ -46,9 +46,11 @@ internal sealed partial class ClusterEndpoint(
         // A node that is not in a cluster has nothing to report. The caller can try other nodes.
         ThrowIf(status.IsWaitingToJoin ? WaitingToJoin(node.Settings.Name) : null);
         var leader = await route.FindServingLeaderAsync(context.CancellationToken);
-        var (isBootstrapped, id, epoch, clock, unfinishedJobs, sessions, level, next) = node.Host.Read(static engine => (
-            engine.IsBootstrapped, engine.ClusterId, engine.EpochUnixMs, engine.Clock.NowMs, engine.Runs.LiveCount,
-            engine.Sessions.OpenSessionNumbers.Count, engine.FeatureLevel, FeatureLevelMonitor.GetPendingLevel(engine)));
+        var (isBootstrapped, id, epoch, clock, unfinishedJobs, sessions, level, next) =
+            node.Host.Read(static engine => (
+                engine.IsBootstrapped, engine.ClusterId, engine.EpochUnixMs, engine.Clock.NowMs, engine.Runs.LiveCount,
+                engine.Sessions.OpenSessionNumbers.Count, engine.FeatureLevel,
+                FeatureLevelMonitor.GetPendingLevel(engine)));
         var own = reports.Build();
         var cluster = new V1.Cluster
         {
@@ -65,10 +67,13 @@ internal sealed partial class ClusterEndpoint(
             NextFeatureLevelAt = next?.AtMs is { } atMs ? Times.ToTimestamp(epoch, atMs) : null,
         };
         cluster.WaitingNodes.Add(
-            memberChanges.NodesWaitingToJoin.Select(static waiting => waiting.Address.Name).Order(StringComparer.Ordinal));
+            memberChanges.NodesWaitingToJoin.Select(static waiting => waiting.Address.Name)
+                .Order(StringComparer.Ordinal));
         foreach (var member in peers.Members)
         {
-            var row = member.Name == node.Settings.Name ? ToMemberMessage(own) : ToMemberMessage(peers.FindLink(member.Name));
+            var row = member.Name == node.Settings.Name
+                ? ToMemberMessage(own)
+                : ToMemberMessage(peers.FindLink(member.Name));
             row.Name = member.Name;
             row.RaftAddress = member.RaftEndPoint.ToString();
             row.PeerAddress = member.PeerEndPoint.ToString();
@@ -125,7 +130,8 @@ internal sealed partial class ClusterEndpoint(
             var agreed = ClockMonitor.GetMajorityTime(node.Time, peers) ?? throw NoClockQuorum("").ToException();
             var agreedMs = ReportedClusterTime.ToUnixMs(agreed.OffsetTicks, node.Time) - epoch;
             var (isPaused, clockMs, leased, overdue) = node.Host.Read(engine => (
-                engine.IsPaused, engine.Clock.NowMs, engine.Sessions.LeasedCount, engine.DueRuns.CountReadyOrDueBy(agreedMs)));
+                engine.IsPaused, engine.Clock.NowMs, engine.Sessions.LeasedCount,
+                engine.DueRuns.CountReadyOrDueBy(agreedMs)));
             var response = new ResumeClusterResponse
             {
                 IsPaused = isPaused,
@@ -172,7 +178,8 @@ internal sealed partial class ClusterEndpoint(
         node.Scheduler.RunAsync(() =>
         {
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
-            return memberChanges.RemoveMemberAsync(request.Name, Caller.FromContext(context).DisplayName, context.CancellationToken);
+            return memberChanges.RemoveMemberAsync(
+                request.Name, Caller.FromContext(context).DisplayName, context.CancellationToken);
         });
 
     public override Task<TransferLeadershipResponse> TransferLeadership(
@@ -193,11 +200,14 @@ internal sealed partial class ClusterEndpoint(
 
             // Write the audit event first: after the transfer, this node can no longer propose it.
             await node.Runtime.ProposeAsync(
-                Caller.FromContext(context).DisplayName, new RecordAuditEvent(Engine.AuditAction.TransferLeadership, name));
-            var leader = await leadershipTransfer.TransferAsync(name.Length == 0 ? null : name, context.CancellationToken);
+                Caller.FromContext(context).DisplayName,
+                new RecordAuditEvent(Engine.AuditAction.TransferLeadership, name));
+            var leader =
+                await leadershipTransfer.TransferAsync(name.Length == 0 ? null : name, context.CancellationToken);
             return new TransferLeadershipResponse
             {
-                Leader = leader ?? throw CannotTransferLeadership(name.Length == 0 ? "another member" : name).ToException(),
+                Leader = leader
+                    ?? throw CannotTransferLeadership(name.Length == 0 ? "another member" : name).ToException(),
             };
         });
 
@@ -206,7 +216,8 @@ internal sealed partial class ClusterEndpoint(
         node.Scheduler.RunAsync(async () =>
         {
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var (level, revision) = await _featureLevelMonitor.FinalizeUpgradeAsync(Caller.FromContext(context).DisplayName);
+            var (level, revision) =
+                await _featureLevelMonitor.FinalizeUpgradeAsync(Caller.FromContext(context).DisplayName);
             return new FinalizeUpgradeResponse { FeatureLevel = level, Revision = revision };
         });
 
@@ -223,13 +234,14 @@ internal sealed partial class ClusterEndpoint(
                 ? null
                 : CommitUnknown());
             var auditEvent = new RecordAuditEvent(Engine.AuditAction.SkipEntry, $"{failed.Index}");
-            await node.Scheduler.RunAsync(() => node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, auditEvent));
+            await node.Scheduler.RunAsync(
+                () => node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, auditEvent));
         }
 
         return new SkipEntryResponse
         {
-            Loss = $"Entry {failed.Index} contains {failed.CommandKind} from {failed.Caller}, and possibly commands from "
-                + "other callers: job submissions, acks or changes. These may already have been "
+            Loss = $"Entry {failed.Index} contains {failed.CommandKind} from {failed.Caller}, and possibly "
+                + "commands from other callers: job submissions, acks or changes. These may already have been "
                 + "acknowledged. Replace any node that has applied the entry if it requests replacement.",
         };
     }
@@ -237,13 +249,17 @@ internal sealed partial class ClusterEndpoint(
     public override Task<ListAuditResponse> ListAudit(ListAuditRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            ThrowIf(request.Namespace.Length == 0 ? null : FieldValidator.ValidateNamespace("namespace", request.Namespace));
+            ThrowIf(request.Namespace.Length == 0
+                ? null
+                : FieldValidator.ValidateNamespace("namespace", request.Namespace));
             ThrowIf(FieldValidator.ValidateTime("since", request.Since));
             var (pageSize, cursor) =
-                (RequestDefaults.PageSizeOrDefault(request.PageSize), RequestDefaults.ParsePageToken(request.PageToken));
+                (RequestDefaults.PageSizeOrDefault(request.PageSize),
+                RequestDefaults.ParsePageToken(request.PageToken));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            return await _auditReader.ListEventsAsync(request, cursor, pageSize, epoch, Caller.FromContext(context).Principal);
+            return await _auditReader.ListEventsAsync(
+                request, cursor, pageSize, epoch, Caller.FromContext(context).Principal);
         });
 
     private static void ThrowIfConfirmedTimeDiffers(Timestamp confirmed, long agreedUnixMs) => ThrowIf(
@@ -260,7 +276,8 @@ internal sealed partial class ClusterEndpoint(
             return;
         }
 
-        var alert = peers.PeerLinks.Where(static link => link.IsReachable).SelectMany(static link => link.LastReport!.Alerts)
+        var alert = peers.PeerLinks.Where(static link => link.IsReachable)
+            .SelectMany(static link => link.LastReport!.Alerts)
             .FirstOrDefault(static alert => alert.Kind == NodeAlerts.OldClusterRunning);
         ThrowIf(alert is null ? null : CannotResumeCluster(alert.Message));
         if (OldClusterDetector is not null && await OldClusterDetector.FindRunningNodeAsync(token) is { } old)

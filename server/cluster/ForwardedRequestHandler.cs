@@ -60,9 +60,10 @@ internal sealed class ForwardedRequestHandler(
             // Check leadership here, because these submissions bypass ForwardingInterceptor.
             ApiErrors.ThrowIf(route.IsLocalLeader ? null : route.CreateNoLeaderError());
             var caller = new Caller(
-                authenticator.AuthenticateForwarded(context, submit.Token), CallerHeaders.AppendForwardingMember(context, submit.Caller));
-            var space = MethodPermissions.ResolveNamespace(submit.Request, caller.Principal);
-            ApiErrors.ThrowIf(MethodPermissions.Authorize(MethodPermissions.SubmitJobAccess, caller.Principal, space));
+                authenticator.AuthenticateForwarded(context, submit.Token),
+                CallerHeaders.AppendForwardingMember(context, submit.Caller));
+            var ns = MethodPermissions.ResolveNamespace(submit.Request, caller.Principal);
+            ApiErrors.ThrowIf(MethodPermissions.Authorize(MethodPermissions.SubmitJobAccess, caller.Principal, ns));
             await tokens.ThrowIfRevokedAsync(caller.Principal, context.CancellationToken);
             response.Response = await jobs.SubmitAsCallerAsync(submit.Request, caller, context.CancellationToken);
         }

@@ -36,12 +36,19 @@ internal sealed class NodeMetrics : IDisposable
         var disk = status.Disk;
         AddGauge("sched.raft.log.size", "By", "Size of the log's files.", () => disk.LogBytes);
         AddGauge("sched.disk.free", "By", "Free space on the disk of the data directory.", () => disk.FreeBytes);
-        AddGauge("sched.checkpoint.age", "s", "Time since this node's last checkpoint.", () => Age(disk.LastCheckpointAt));
-        AddGauge("sched.backup.age", "s", "Time since this node last sent a complete backup.", () => Age(disk.LastBackupAt));
-        AddGauge("sched.memory.usage", "By", "Memory in use that cannot be reclaimed.", () => Known(status.Memory)?.UsedBytes);
-        AddGauge("sched.memory.limit", "By", "The cgroup's or machine's limit.", () => Known(status.Memory)?.LimitBytes);
+        AddGauge(
+            "sched.checkpoint.age", "s", "Time since this node's last checkpoint.", () => Age(disk.LastCheckpointAt));
+        AddGauge(
+            "sched.backup.age", "s", "Time since this node last sent a complete backup.", () => Age(disk.LastBackupAt));
+        AddGauge(
+            "sched.memory.usage", "By", "Memory in use that cannot be reclaimed.",
+            () => Known(status.Memory)?.UsedBytes);
+        AddGauge(
+            "sched.memory.limit", "By", "The cgroup's or machine's limit.", () => Known(status.Memory)?.LimitBytes);
         AddGauge("sched.worker.connections", "{connection}", "Open worker streams.", () => workers.ConnectionCount);
-        AddGauge("sched.waiters", "{request}", "Open waits and watches for jobs and batches.", () => status.OpenWaitRequestCount);
+        AddGauge(
+            "sched.waiters", "{request}", "Open waits and watches for jobs and batches.",
+            () => status.OpenWaitRequestCount);
         _meter.CreateObservableCounter(
             "sched.lost_leases", () => status.LostLeaseCount, "{lease}", "Acks rejected because the lease was lost.");
 

@@ -21,7 +21,8 @@ internal sealed class PeerEndpoint(
     {
         ThrowIfCertificateMismatch(request, context);
         await member.AcceptPeerReportAsync(
-            request, context.GetHttpContext().Connection.RemoteIpAddress, PeerConnectionTag.GetPeerCertificate(context));
+            request, context.GetHttpContext().Connection.RemoteIpAddress,
+            PeerConnectionTag.GetPeerCertificate(context));
         return reports.Build();
     }
 
@@ -59,7 +60,8 @@ internal sealed class PeerEndpoint(
 
     public override Task<BarrierResponse> Barrier(BarrierRequest request, ServerCallContext context)
     {
-        var caller = request.BackupBy.Length == 0 ? "" : CallerHeaders.AppendForwardingMember(context, request.BackupBy);
+        var caller =
+            request.BackupBy.Length == 0 ? "" : CallerHeaders.AppendForwardingMember(context, request.BackupBy);
         return node.Scheduler.RunAsync(async () => new BarrierResponse
         {
             Index = await ClusterEndpoint.AppendBarrierAsync(node, caller, context.CancellationToken),

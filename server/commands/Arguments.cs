@@ -33,7 +33,8 @@ internal static partial class Arguments
         var completed = args.SelectMany<string, string>((argument, i) => argument switch
         {
             // Only the last occurrence of a switch counts. The library would read "--switch=" as true.
-            _ when switches.Contains(GetOptionName(argument)) && args[(i + 1)..].Select(GetOptionName).Contains(GetOptionName(argument))
+            _ when switches.Contains(GetOptionName(argument))
+                && args[(i + 1)..].Select(GetOptionName).Contains(GetOptionName(argument))
                 => [],
             [.. var name, '=' or ':'] when switches.Contains(name) => [name, MissingValueMarker],
 
@@ -64,7 +65,8 @@ internal static partial class Arguments
         .ToDictionary();
 
     /// <summary>The last value of an option, or null if the option was not given.</summary>
-    public static string? GetLastValue(ParseResult parsed, string name) => GetOptionValues(parsed).GetValueOrDefault(name)?[^1];
+    public static string? GetLastValue(ParseResult parsed, string name) =>
+        GetOptionValues(parsed).GetValueOrDefault(name)?[^1];
 
     public static List<string> GetUsageErrors(ParseResult parsed)
     {

@@ -20,7 +20,8 @@ internal sealed partial class ConfigFileMonitor(RawSettings startupSettings, Act
     private string _lastLoggedRestartSettings = "";
 
     // Shutdown does not wait for a read from a hung disk.
-    public PeriodicTask CreatePeriodicTask() => new(PollInterval, token => Task.Run(CheckForChanges, token).WaitAsync(token), logger);
+    public PeriodicTask CreatePeriodicTask() =>
+        new(PollInterval, token => Task.Run(CheckForChanges, token).WaitAsync(token), logger);
 
     public void CheckForChanges()
     {
@@ -44,7 +45,8 @@ internal sealed partial class ConfigFileMonitor(RawSettings startupSettings, Act
         }
 
         var changed = SettingKeys.All.Select(static key => key.Name)
-            .Where(name => name != SettingKeys.LogLevel && !raw.GetValues(name).SequenceEqual(startupSettings.GetValues(name)));
+            .Where(name => name != SettingKeys.LogLevel
+                && !raw.GetValues(name).SequenceEqual(startupSettings.GetValues(name)));
         if (UpdateLastLogged(ref _lastLoggedRestartSettings, string.Join(", ", changed)))
         {
             Log.RestartNeeded(logger, _lastLoggedRestartSettings);

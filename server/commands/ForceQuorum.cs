@@ -37,8 +37,8 @@ internal static class ForceQuorum
 
     // Success would tell the operator to empty the directories of all other nodes, including the real survivor's.
     private static DataDirectoryException CreateNoDataException(DataDirectory directory) => new(
-        $"The node in '{directory.Path}' has no data of a cluster. Run 'schedd {CommandName}' on a member that has kept its "
-        + "data directory. If there is none, restore a backup: schedd restore.");
+        $"The node in '{directory.Path}' has no data of a cluster. Run 'schedd {CommandName}' on a member that "
+        + "has kept its data directory. If there is none, restore a backup: schedd restore.");
 
     private static async Task<int> PrintRiskWarningAsync(DataDirectory directory, TextWriter output)
     {
@@ -89,7 +89,8 @@ internal static class ForceQuorum
     }
 
     // Starts the node standalone so that it applies its whole log, then takes a checkpoint.
-    private static async Task<(byte[] Manifest, DateTimeOffset Last)> ReplayLogAndCheckpointAsync(DataDirectory directory)
+    private static async Task<(byte[] Manifest, DateTimeOffset Last)> ReplayLogAndCheckpointAsync(
+        DataDirectory directory)
     {
         using var host = new EngineHost(new UnopenedStore());
         using var store = new StoreCheckpointPart(directory.Path, new JobStoreOptions(), host, static _ => { });
@@ -110,7 +111,8 @@ internal static class ForceQuorum
         {
             if (raft.FailedEntry is { } failed)
             {
-                throw new InvalidDataException($"Entry {failed.Index} of the log cannot be applied: {failed.ErrorText}");
+                throw new InvalidDataException(
+                    $"Entry {failed.Index} of the log cannot be applied: {failed.ErrorText}");
             }
         }
 

@@ -34,9 +34,12 @@ internal static class NodeCommand
             Arguments.CreateSwitch(SettingKeys.Dev, "Runs one node on loopback in a temporary directory. --api "
                 + "127.0.0.1:PORT sets its port, and --data-dir DIR keeps its data."),
             Arguments.CreateSwitch(SettingKeys.ExitOnStdinClose, "Stops the node when standard input closes."),
-            Arguments.CreateOption(SettingKeys.ConfigFile, "FILE", "A JSON file with settings, named like these options."),
-            Arguments.CreateSwitch(SettingKeys.CheckConfig, "Checks the settings and the files that they name, and exits "
-                + "with 0 or 2. It changes nothing, so the node may be running."),
+            Arguments.CreateOption(
+                SettingKeys.ConfigFile, "FILE", "A JSON file with settings, named like these options."),
+            Arguments.CreateSwitch(
+                SettingKeys.CheckConfig,
+                "Checks the settings and the files that they name, and exits with 0 or 2. It changes nothing, "
+                    + "so the node may be running."),
         };
         foreach (var key in SettingKeys.All)
         {
@@ -101,7 +104,8 @@ internal static class NodeCommand
         if (!raw.IsDev)
         {
             var settings = new SettingsValidator(raw).Validate();
-            return settings is null || !raw.IsSwitchOn(SettingKeys.CheckConfig) || OwnsDataDirectory(settings, raw.Errors)
+            return settings is null || !raw.IsSwitchOn(SettingKeys.CheckConfig)
+                || OwnsDataDirectory(settings, raw.Errors)
                 ? settings
                 : null;
         }

@@ -25,7 +25,8 @@ internal static class NodeRunner
         using var log = new NodeLog(settings);
         using var traces = OtlpSettings.IsSignalEnabled("TRACES") ? OtlpExport.StartTraceExport(settings) : null;
         await using var config =
-            new ConfigFileMonitor(raw, log.SetLevel, log.Loggers.CreateLogger<ConfigFileMonitor>()).CreatePeriodicTask();
+            new ConfigFileMonitor(raw, log.SetLevel, log.Loggers.CreateLogger<ConfigFileMonitor>())
+                .CreatePeriodicTask();
         if (raw.GetValue(SettingKeys.ConfigFile) is not null)
         {
             config.Start();
@@ -70,7 +71,8 @@ internal static class NodeRunner
 
                 if (settings.IsDev)
                 {
-                    await Console.Out.WriteLineAsync(parentExited.CanBeCanceled ? FormatDevStartupLine(settings) : FormatDevBanner(settings));
+                    await Console.Out.WriteLineAsync(
+                        parentExited.CanBeCanceled ? FormatDevStartupLine(settings) : FormatDevBanner(settings));
                 }
 
                 await node.WaitForRestartAsync(stop.Token);

@@ -65,7 +65,8 @@ internal static class RestoreCommand
             var now = TimeProvider.System.GetUtcNow();
             string? secrets = null;
             var (summary, tokens) = BackupFile.Restore(
-                file, directory, now, engine => secrets = RequiredSecrets.Describe(EncryptedSettings.ListEncrypted(engine)),
+                file, directory, now,
+                engine => secrets = RequiredSecrets.Describe(EncryptedSettings.ListEncrypted(engine)),
                 disableAuth);
             await terminal.Output.WriteLineAsync(summary);
             await terminal.Output.WriteAsync(secrets is null || disableAuth ? "" : $"{secrets}\n");

@@ -13,7 +13,9 @@ internal static class ScheddCommand
         var parsed = Parse(args, terminal);
 
         // The root command reports its usage errors itself, together with the errors in its settings.
-        var errors = SetupCommand.CheckNoSecretInArguments(parsed) is { } secret ? [secret] : Arguments.GetUsageErrors(parsed);
+        var errors = SetupCommand.CheckNoSecretInArguments(parsed) is { } secret
+            ? [secret]
+            : Arguments.GetUsageErrors(parsed);
         var isSubcommand = parsed.CommandResult != parsed.RootCommandResult;
         if (parsed.Action is not HelpAction && errors.Count > 0 && (isSubcommand || parsed.Errors.Count > 0))
         {

@@ -34,14 +34,17 @@ internal static class StoppedNodeCommand
     {
         var command = new Command(name, description)
         {
-            Arguments.CreateOption(SettingKeys.DataDir, "DIR", "The data directory of a stopped node.", isRequired: true),
+            Arguments.CreateOption(
+                SettingKeys.DataDir, "DIR", "The data directory of a stopped node.", isRequired: true),
         };
         command.SetAction((parsed, _) => RunOnDataDirectoryAsync(
-            Arguments.GetLastValue(parsed, SettingKeys.DataDir)!, directory => work(directory, parsed), terminal.Error));
+            Arguments.GetLastValue(parsed, SettingKeys.DataDir)!, directory => work(directory, parsed),
+            terminal.Error));
         return command;
     }
 
-    private static async Task<int> RunOnDataDirectoryAsync(string path, Func<DataDirectory, Task<int>> work, TextWriter error)
+    private static async Task<int> RunOnDataDirectoryAsync(
+        string path, Func<DataDirectory, Task<int>> work, TextWriter error)
     {
         try
         {
@@ -97,7 +100,8 @@ internal static class StoppedNodeCommand
     }
 
     /// <summary>The options for running a node standalone.</summary>
-    public static RaftOptions CreateRaftOptions(DataDirectory directory, EngineHost host, ICheckpointPart[] parts) => new()
+    public static RaftOptions CreateRaftOptions(
+        DataDirectory directory, EngineHost host, ICheckpointPart[] parts) => new()
     {
         DataDirectory = directory.Path,
         Self = new ClusterMember("alone", directory.NodeId, PlaceholderEndPoint, PlaceholderEndPoint),

@@ -61,7 +61,8 @@ internal sealed partial class AlertChecks(NodeAlerts alerts, ILogger logger)
     public void ReportFailure(string name, Exception error)
     {
         // These are expected when the node loses leadership or shuts down.
-        if (error is NotLeaderException or CommitUnknownException or OperationCanceledException || !_failedThisRound.Add(name))
+        if (error is NotLeaderException or CommitUnknownException or OperationCanceledException
+            || !_failedThisRound.Add(name))
         {
             return;
         }

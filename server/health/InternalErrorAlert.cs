@@ -28,7 +28,8 @@ internal sealed class InternalErrorAlert(NodeAlerts alerts, TimeProvider time)
             _lastFailureTimestamp = time.GetTimestamp();
             alerts.RaiseOrResolve(
                 NodeAlerts.InternalError,
-                $"Failed with an internal error: {string.Join(", ", _failedComponents)}. The node's log has the exception.");
+                $"Failed with an internal error: {string.Join(", ", _failedComponents)}. "
+                    + "The node's log has the exception.");
         }
     }
 

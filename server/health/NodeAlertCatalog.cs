@@ -13,7 +13,8 @@ internal static class NodeAlertCatalog
 
     private static readonly (string Name, AlertSeverity Severity, string Unaffected, string Command)[] GuidanceByKind =
     [
-        (NoLeader, Critical, $"{NoJobsLostNote} Workers stop their jobs when their sessions expire.", ClusterStatusCommand),
+        (NoLeader, Critical, $"{NoJobsLostNote} Workers stop their jobs when their sessions expire.",
+            ClusterStatusCommand),
         (ClusterPaused, Critical, "No jobs are lost; they remain queued.", "schedctl cluster resume"),
         (OldClusterRunning, Critical, "", ClusterStatusCommand),
         (ApplyFailed, Critical, NoJobsLostNote, ClusterStatusCommand),
@@ -28,7 +29,8 @@ internal static class NodeAlertCatalog
         (NodeRestarting, Warning, NoJobsLostNote, ClusterStatusCommand),
         (RedundancyLow, Warning, "The cluster works while all its members do.", ClusterStatusCommand),
         (DiskHung, Warning, OtherNodesTakeOverNote, ClusterStatusCommand),
-        (MemberUnreachable, Warning, $"{OtherNodesTakeOverNote} Start it, or replace it if its machine is lost.", ClusterStatusCommand),
+        (MemberUnreachable, Warning, $"{OtherNodesTakeOverNote} Start it, or replace it if its machine is lost.",
+            ClusterStatusCommand),
         (MemberDataLost, Warning, OtherNodesTakeOverNote, "schedctl cluster replace NAME"),
         (StateDiverged, Warning, "", ClusterStatusCommand),
         (DuplicateNodeId, Warning, "The original node keeps working.", ClusterStatusCommand),

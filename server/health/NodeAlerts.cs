@@ -294,15 +294,18 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
 
     private sealed record RaisedAlert(string Text, DateTimeOffset Since, ApiError? SubmitRejection, string NodeName);
 
-    public InternalErrorAlert InternalErrorTracker => LazyInitializer.EnsureInitialized(ref field, () => new(this, time));
+    public InternalErrorAlert InternalErrorTracker =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(this, time));
 
     /// <summary>Why submissions are currently rejected; null if they are accepted.</summary>
-    public ApiError? SubmitRejection => _firingByKind.Values.Select(static raised => raised.SubmitRejection).FirstOrDefault(
-        static rejection => rejection is not null);
+    public ApiError? SubmitRejection =>
+        _firingByKind.Values.Select(static raised => raised.SubmitRejection)
+            .FirstOrDefault(static rejection => rejection is not null);
 
     // The dictionary's own ToArray is atomic. The copy that OrderBy makes throws if an alert is raised meanwhile.
-    public IEnumerable<Alert> FiringAlerts => _firingByKind.ToArray().OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(
-        pair => NodeAlertCatalog.AddGuidance(new Alert
+    public IEnumerable<Alert> FiringAlerts => _firingByKind.ToArray()
+        .OrderBy(static pair => pair.Key, StringComparer.Ordinal)
+        .Select(pair => NodeAlertCatalog.AddGuidance(new Alert
         {
             Kind = pair.Key,
             Object = pair.Value.NodeName,

@@ -46,7 +46,8 @@ internal sealed class CleartextProtocolSelector : ITlsApplicationProtocolFeature
         timeoutSource.CancelAfter(timeout);
         try
         {
-            var first = (await connection.Transport.Input.ReadAtLeastAsync(Http2PrefaceStart.Length, timeoutSource.Token)).Buffer;
+            var first = (await connection.Transport.Input.ReadAtLeastAsync(
+                Http2PrefaceStart.Length, timeoutSource.Token)).Buffer;
             if (new SequenceReader<byte>(first).IsNext(Http2PrefaceStart))
             {
                 var negotiated = new CleartextProtocolSelector();

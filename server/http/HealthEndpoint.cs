@@ -18,7 +18,8 @@ internal sealed class HealthEndpoint(
     private static readonly TimeSpan WatchPollInterval = TimeSpan.FromMilliseconds(500);
 
     // Watching requires no token, so the streams' memory is limited. With ample memory, a client gets 1,024 streams.
-    private readonly PerClientQuota _watchMemoryQuota = new(budget.ScaleToLimit(4 * 1_024 * RequestMemoryGuard.SmallRequestBytes));
+    private readonly PerClientQuota _watchMemoryQuota =
+        new(budget.ScaleToLimit(4 * 1_024 * RequestMemoryGuard.SmallRequestBytes));
 
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
         IsKnownService(request.Service)
@@ -36,9 +37,10 @@ internal sealed class HealthEndpoint(
         var bytes = new HealthCheckRequest { Service = request.Service }.CalculateSize()
             + RequestMemoryEstimate.EstimateUnknownFieldBytes(request);
         using var reservation = new MemoryReservation();
-        ApiErrors.ThrowIf(reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.SmallRequestBytes + bytes)
-            ? null
-            : ApiErrors.MemoryQuotaExceeded(client, _watchMemoryQuota.MaxPerClient));
+        ApiErrors.ThrowIf(
+            reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.SmallRequestBytes + bytes)
+                ? null
+                : ApiErrors.MemoryQuotaExceeded(client, _watchMemoryQuota.MaxPerClient));
 
         using var timer = new PeriodicTimer(WatchPollInterval, time);
         ServingStatus? sent = null;

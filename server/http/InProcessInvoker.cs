@@ -28,15 +28,16 @@ internal sealed class InProcessInvoker : ServiceBinderBase
     private readonly Dictionary<string, Func<IMessage, ServerCallContext, Task<IMessage>>> _untypedUnaryHandlers =
         new(StringComparer.Ordinal);
 
-    private readonly Dictionary<string, Func<IMessage, Func<IMessage, Task>, ServerCallContext, Task>> _streamingHandlers =
-        new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Func<IMessage, Func<IMessage, Task>, ServerCallContext, Task>>
+        _streamingHandlers = new(StringComparer.Ordinal);
 
     private readonly Interceptor[] _interceptors;
 
     public InProcessInvoker(IServiceProvider services)
     {
         // Innermost first, because each step wraps the previous one.
-        _interceptors = [.. AdmissionPipeline.InterceptorTypes.Reverse().Select(services.GetRequiredService).Cast<Interceptor>()];
+        _interceptors =
+            [.. AdmissionPipeline.InterceptorTypes.Reverse().Select(services.GetRequiredService).Cast<Interceptor>()];
         JobService.BindService(this, services.GetRequiredService<JobEndpoint>());
         ScheduleService.BindService(this, services.GetRequiredService<ScheduleEndpoint>());
         QueueService.BindService(this, services.GetRequiredService<QueueEndpoint>());
@@ -80,11 +81,13 @@ internal sealed class InProcessInvoker : ServiceBinderBase
     /// <param name="http">The client's HTTP request, which identifies the caller.</param>
     /// <exception cref="RpcException">The call is rejected.</exception>
     public Task<IMessage> InvokeUnaryAsync(string method, IMessage request, HttpContext http) =>
-        _untypedUnaryHandlers[method](request, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
+        _untypedUnaryHandlers[method](
+            request, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
 
     /// <summary>Like <see cref="InvokeUnaryAsync"/>, for a server-streaming RPC.</summary>
     public Task InvokeStreamingAsync(string method, IMessage request, HttpContext http, Func<IMessage, Task> write) =>
-        _streamingHandlers[method](request, write, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
+        _streamingHandlers[method](
+            request, write, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
 
     /// <summary>Returns an invoker whose calls appear to come from the given address.</summary>
     /// <param name="address">The client's address, for the audit log.</param>

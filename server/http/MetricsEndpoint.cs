@@ -22,10 +22,12 @@ internal sealed class MetricsEndpoint(
         using var timeout = new CancellationTokenSource(ResponseTimeout, node.Time);
         var writer = new PrometheusWriter(
             context.Response.BodyWriter,
-            [new("sched_cluster", node.Settings.ClusterName), new("sched_cluster_id", peers.GetClusterId())], timeout.Token);
+            [new("sched_cluster", node.Settings.ClusterName), new("sched_cluster_id", peers.GetClusterId())],
+            timeout.Token);
         instruments.WriteTo(writer);
 
         // ListenerFilter has already authenticated the caller.
-        await cluster.WriteMetricsAsync(writer, context.Features.Get<Principal>() ?? Principal.Nobody, context.RequestAborted);
+        await cluster.WriteMetricsAsync(
+            writer, context.Features.Get<Principal>() ?? Principal.Nobody, context.RequestAborted);
     }
 }

@@ -41,14 +41,15 @@ internal sealed class PingHandler(
         var address = context.Connection.RemoteIpAddress;
         using var client = calls.CreateAdminClient("ping", address);
         var recorder = new PingRecorder(
-            async poll => (PollJobsResponse)await calls.InvokeUnaryAsync(WorkerServicePrefix + "PollJobs", poll, context),
+            async poll =>
+                (PollJobsResponse)await calls.InvokeUnaryAsync(WorkerServicePrefix + "PollJobs", poll, context),
             request => calls.InvokeUnaryAsync(WorkerServicePrefix + "AckLease", request, context),
             client,
             time);
         var runId = context.Request.Query["run"].ToString();
         await recorder.RecordAsync(
-            PingRecorder.CreatePollRequest(grant.Namespace, queue, hash, runId, CallerHeaders.FormatAddress(address)), ack,
-            context.RequestAborted);
+            PingRecorder.CreatePollRequest(grant.Namespace, queue, hash, runId, CallerHeaders.FormatAddress(address)),
+            ack, context.RequestAborted);
 
         // Send no response body: cron would email it.
     }
@@ -64,7 +65,10 @@ internal sealed class PingHandler(
         {
             var read = await reader.ReadAsync(context.RequestAborted);
             tail = Utf8Text.End(
-                (byte[])[.. tail.Span, .. read.Buffer.Slice(Math.Max(0, read.Buffer.Length - MaxOutputBytes)).ToArray()],
+                (byte[])[
+                    .. tail.Span,
+                    .. read.Buffer.Slice(Math.Max(0, read.Buffer.Length - MaxOutputBytes)).ToArray()
+                ],
                 MaxOutputBytes);
             reader.AdvanceTo(read.Buffer.End);
             if (read.IsCompleted)
@@ -76,8 +80,8 @@ internal sealed class PingHandler(
     }
 
     private static void ThrowIfInvalidStatus(string status) => ApiErrors.ThrowIf(
-        status is "start" or "fail" || (int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var code)
-            && code <= MaxExitCode)
+        status is "start" or "fail"
+        || (int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var code) && code <= MaxExitCode)
             ? null
             : ApiErrors.InvalidField(
                 "path", "the secret must be followed by 'start', 'fail', an exit code or nothing."));

@@ -23,10 +23,11 @@ internal sealed class PingRecorder(
     /// Returns the poll for a ping. The same secret and run ID always map to the same session, so the final ping finds
     /// the run that the start ping leased.
     /// </summary>
-    public static PollJobsRequest CreatePollRequest(string space, string queue, byte[] secretHash, string runId, string worker) =>
+    public static PollJobsRequest CreatePollRequest(
+        string ns, string queue, byte[] secretHash, string runId, string worker) =>
         new()
         {
-            Namespace = space,
+            Namespace = ns,
             Queue = queue,
             Session = Convert.ToHexStringLower(
                 SHA256.HashData([.. secretHash, .. Encoding.UTF8.GetBytes(runId)]).AsSpan(0, 16)),

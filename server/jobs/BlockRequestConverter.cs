@@ -77,7 +77,8 @@ internal static class BlockRequestConverter
         // Split the block if it has per-job offsets and its due time was clamped to 0 (the cluster's epoch), because
         // the offsets are relative to the original time.
         var isInSeries = JobIds.IsInSeries(common.Id.Span, out var high, out var low);
-        var maxPayloadBytes = Math.Min(MaxPayloadBytes, Limits.MaxPayloadBytes - JobRequestConverter.GetTotalPayloadBytes(block.Common));
+        var maxPayloadBytes =
+            Math.Min(MaxPayloadBytes, Limits.MaxPayloadBytes - JobRequestConverter.GetTotalPayloadBytes(block.Common));
         if (!isInSeries || common.Spec.Unique is not null || common.DueMs > Limits.MaxDueMs
             || (common.DueMs == 0 && block.DueOffsetsMs.Any(static ms => ms > 0))
             || block.Lengths.Any(length => length > maxPayloadBytes))
@@ -90,7 +91,8 @@ internal static class BlockRequestConverter
         var dueOffsets = new byte[block.DueOffsetsMs.Count * JobBlock.BytesPerDueOffset];
         for (var i = 0; i < block.DueOffsetsMs.Count; i++)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(dueOffsets.AsSpan(i * JobBlock.BytesPerDueOffset), block.DueOffsetsMs[i]);
+            BinaryPrimitives.WriteInt32LittleEndian(
+                dueOffsets.AsSpan(i * JobBlock.BytesPerDueOffset), block.DueOffsetsMs[i]);
         }
 
         return JobBlockBuilder.AcceptIfWithinLimits(new JobBlock
@@ -107,7 +109,8 @@ internal static class BlockRequestConverter
         });
     }
 
-    private static long GetDueOffsetMs(V1.JobBlock block, int i) => block.DueOffsetsMs.Count == 0 ? 0 : block.DueOffsetsMs[i];
+    private static long GetDueOffsetMs(V1.JobBlock block, int i) =>
+        block.DueOffsetsMs.Count == 0 ? 0 : block.DueOffsetsMs[i];
 
     private static (byte[] Hashes, byte[] Lengths, ReadOnlyMemory<byte> Bodies) BuildColumns(
         V1.JobBlock block, in NewJob common, JobRequestConverter requests)
@@ -128,7 +131,8 @@ internal static class BlockRequestConverter
             JobBody.WritePayload(body, payload, owner: 0);
             BinaryPrimitives.WriteUInt64LittleEndian(
                 hashes.AsSpan(i * JobBlock.BytesPerHash),
-                ContentHash.MixInOwner(requests.ContentHashOwnerId, hash(common.DueMs + GetDueOffsetMs(block, i), body.WrittenSpan)));
+                ContentHash.MixInOwner(
+                    requests.ContentHashOwnerId, hash(common.DueMs + GetDueOffsetMs(block, i), body.WrittenSpan)));
 
             var before = bodies.WrittenCount;
             JobBody.WritePayload(bodies, payload, requests.OwnerId);

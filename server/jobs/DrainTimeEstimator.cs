@@ -43,7 +43,9 @@ internal sealed class DrainTimeEstimator(QueueView queue, long slots, long runUs
 
     /// <summary>Estimates the time until the last of the given number of jobs starts; null if unknown.</summary>
     public TimeSpan? EstimateTimeToLastStart(long jobs) =>
-        EstimateDrainTime(jobs) is { } all && EstimateDrainTime(1) is { } one ? (all > one ? all - one : TimeSpan.Zero) : null;
+        EstimateDrainTime(jobs) is { } all && EstimateDrainTime(1) is { } one
+            ? (all > one ? all - one : TimeSpan.Zero)
+            : null;
 
     /// <summary>The typical job duration in the queue; null if no job has succeeded.</summary>
     public static Duration? ToTypicalDuration(long runUs) =>

@@ -18,32 +18,32 @@ internal sealed class JobAuthorizer(Replica node)
     /// restrictions that the command must carry, which keep it from applying to a job that does not exist yet.
     /// </summary>
     /// <param name="caller">The caller.</param>
-    /// <param name="space">The jobs' namespace.</param>
+    /// <param name="ns">The jobs' namespace.</param>
     /// <param name="ids">The job IDs, which need not exist.</param>
     /// <param name="canRunJobs">Whether the request can cause the jobs to run.</param>
     /// <param name="token">Cancels the wait for the read barrier.</param>
     public async Task<(ApiError?[] Errors, Restrictions Restrictions)> AuthorizeChangesAsync(
-        Caller caller, string space, IReadOnlyList<string> ids, bool canRunJobs, CancellationToken token)
+        Caller caller, string ns, IReadOnlyList<string> ids, bool canRunJobs, CancellationToken token)
     {
         await node.Runtime.ReadBarrierAsync(token);
-        var restrictions = caller.GetRestrictions(space, node.LastJobSeq);
+        var restrictions = caller.GetRestrictions(ns, node.LastJobSeq);
         var errors = new List<ApiError?>(ids.Count);
         foreach (var chunk in ids.Chunk(MaxConcurrentLookups))
         {
-            errors.AddRange(await Task.WhenAll(chunk.Select(id => AuthorizeJobAsync(caller, space, id, canRunJobs))));
+            errors.AddRange(await Task.WhenAll(chunk.Select(id => AuthorizeJobAsync(caller, ns, id, canRunJobs))));
         }
 
         return ([.. errors], restrictions);
     }
 
-    private async Task<ApiError?> AuthorizeJobAsync(Caller caller, string space, string id, bool canRunJobs)
+    private async Task<ApiError?> AuthorizeJobAsync(Caller caller, string ns, string id, bool canRunJobs)
     {
         try
         {
-            var job = await _jobLookup.FindAndVerifyRecordAsync(space, id);
+            var job = await _jobLookup.FindAndVerifyRecordAsync(ns, id);
             return job.Seq == 0 ? null
                 : !caller.CanSeeJob(in job) ? ApiErrors.FromResultCode(ResultCode.JobNotFound, id)
-                : canRunJobs ? caller.CheckCommandRole(ShellJobDetector.HasCommand(job.Spec), space)
+                : canRunJobs ? caller.CheckCommandRole(ShellJobDetector.HasCommand(job.Spec), ns)
                 : null;
         }
         catch (CorruptRecordException error)

@@ -17,7 +17,8 @@ internal static class JobBlockBuilder
     /// <summary>Returns the block if it meets the engine's size and alignment requirements, otherwise null.</summary>
     public static JobBlock? AcceptIfWithinLimits(JobBlock jobs)
     {
-        if (jobs.Count < MinJobsPerBlock || jobs.FirstIdSeriesPosition % JobBlock.JobsPerPart != 0 || !jobs.IsWellFormed())
+        if (jobs.Count < MinJobsPerBlock || jobs.FirstIdSeriesPosition % JobBlock.JobsPerPart != 0
+            || !jobs.IsWellFormed())
         {
             return null;
         }
@@ -63,11 +64,13 @@ internal static class JobBlockBuilder
         return BuildBlock(jobs, jobs[0].Spec with { Body = common }, bytes, (high, low));
     }
 
-    private static JobBlock? BuildBlock(ReadOnlySpan<NewJob> jobs, JobSpec common, int bytes, (ulong High, ulong Low) id)
+    private static JobBlock? BuildBlock(
+        ReadOnlySpan<NewJob> jobs, JobSpec common, int bytes, (ulong High, ulong Low) id)
     {
         var (hashes, dueOffsets) =
             (new byte[jobs.Length * JobBlock.BytesPerHash], new byte[jobs.Length * JobBlock.BytesPerDueOffset]);
-        var (lengths, bodies) = (new byte[jobs.Length * JobBlock.BytesPerLength], new ArrayBufferWriter<byte>(bytes + 1));
+        var (lengths, bodies) =
+            (new byte[jobs.Length * JobBlock.BytesPerLength], new ArrayBufferWriter<byte>(bytes + 1));
         var hasDueOffsets = false;
         for (var i = 0; i < jobs.Length; i++)
         {
@@ -80,7 +83,8 @@ internal static class JobBlockBuilder
 
             hasDueOffsets |= dueOffsetMs > 0;
             BinaryPrimitives.WriteUInt64LittleEndian(hashes.AsSpan(i * JobBlock.BytesPerHash), jobs[i].ContentHash);
-            BinaryPrimitives.WriteUInt32LittleEndian(dueOffsets.AsSpan(i * JobBlock.BytesPerDueOffset), (uint)dueOffsetMs);
+            BinaryPrimitives.WriteUInt32LittleEndian(
+                dueOffsets.AsSpan(i * JobBlock.BytesPerDueOffset), (uint)dueOffsetMs);
             BinaryPrimitives.WriteUInt16LittleEndian(lengths.AsSpan(i * JobBlock.BytesPerLength), (ushort)body.Length);
             bodies.Write(body);
         }
@@ -102,7 +106,10 @@ internal static class JobBlockBuilder
     private static bool HasSameSharedFields(in NewJob job, in NewJob first) =>
         job.QueueIndex == first.QueueIndex
         && job.DueIsDelay == first.DueIsDelay
-        && job is { Spec.Unique: null, SourceFollowUp: null, TriggeredScheduleName.IsEmpty: true, BatchName.IsEmpty: true }
+        && job is
+        {
+            Spec.Unique: null, SourceFollowUp: null, TriggeredScheduleName.IsEmpty: true, BatchName.IsEmpty: true
+        }
         && job.Spec.Priority == first.Spec.Priority
         && job.Spec.Policy == first.Spec.Policy
         && job.Spec.StartDeadlineMs == first.Spec.StartDeadlineMs

@@ -19,7 +19,7 @@ internal sealed partial class JobEndpoint
     public override Task<Batch> OpenBatch(OpenBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var (space, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
+            var (ns, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
             ThrowIf(FieldValidator.ValidateName("name", request.Name) | (request.Name.Length > MaxBatchNameChars
                 ? InvalidField("name", $"it has {request.Name.Length} characters; the limit is {MaxBatchNameChars}.")
                 : request.Name.Contains('/', StringComparison.Ordinal)
@@ -37,39 +37,39 @@ internal sealed partial class JobEndpoint
 
             // An operator may continue any batch. Other callers get one error for all batches that are not theirs.
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var requests = new JobRequestConverter(epoch, caller, space) { ContentHashOwnerId = 0 };
+            var requests = new JobRequestConverter(epoch, caller, ns) { ContentHashOwnerId = 0 };
             ThrowIf(requests.ValidateAndConvert(job, "batch", out var spec));
-            ThrowIf(await _jobLookup.GetOpenBatchRejectionAsync(space, request.Name, context.CancellationToken));
-            var open = new OpenBatch(space, spec with { QueueIndex = 0 })
+            ThrowIf(await _jobLookup.GetOpenBatchRejectionAsync(ns, request.Name, context.CancellationToken));
+            var open = new OpenBatch(ns, spec with { QueueIndex = 0 })
             {
                 HasCommand = ShellJobDetector.HasCommandFollowUp(spec.Spec),
             };
-            var opened = await ProposeBatchChangeAsync(open, space, request.Name, context);
-            ThrowIf(FindBatchOrNull(space, request.Name) is { } batch && !await CanUseBatchAsync(batch, space, caller)
+            var opened = await ProposeBatchChangeAsync(open, ns, request.Name, context);
+            ThrowIf(FindBatchOrNull(ns, request.Name) is { } batch && !await CanUseBatchAsync(batch, ns, caller)
                 ? BatchExists(request.Name)
                 : null);
             return opened;
         });
 
     public override Task<Batch> CloseBatch(CloseBatchRequest request, ServerCallContext context) =>
-        CloseOrAcceptBatchAsync(request.Namespace, request.Name, space => new CloseBatch(space, request.Name), context);
+        CloseOrAcceptBatchAsync(request.Namespace, request.Name, ns => new CloseBatch(ns, request.Name), context);
 
     public override Task<Batch> CancelBatch(CancelBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var batch = await GetAuthorizedBatchAsync(space, request.Name, Caller.FromContext(context));
-            var close = new CloseBatch(space, request.Name)
+            var batch = await GetAuthorizedBatchAsync(ns, request.Name, Caller.FromContext(context));
+            var close = new CloseBatch(ns, request.Name)
             {
-                Cancel = Engine.StartBulkOperation.ForBatchCancellation(space, batch),
+                Cancel = Engine.StartBulkOperation.ForBatchCancellation(ns, batch),
                 Restrictions = new() { MaxAuthorizedSeq = batch.Number },
             };
-            return await ProposeBatchChangeAsync(close, space, request.Name, context);
+            return await ProposeBatchChangeAsync(close, ns, request.Name, context);
         });
 
     public override Task<Batch> AcceptBatch(AcceptBatchRequest request, ServerCallContext context) =>
-        CloseOrAcceptBatchAsync(request.Namespace, request.Name, space => new AcceptBatch(space, request.Name), context);
+        CloseOrAcceptBatchAsync(request.Namespace, request.Name, ns => new AcceptBatch(ns, request.Name), context);
 
     public override Task<Batch> GetBatch(GetBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
@@ -79,22 +79,25 @@ internal sealed partial class JobEndpoint
                 return await WaitForBatchAsync(request, context);
             }
 
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            return ToMessageWithRate(await GetAuthorizedBatchAsync(space, request.Name, Caller.FromContext(context), isRead: true), space, epoch);
+            return ToMessageWithRate(
+                await GetAuthorizedBatchAsync(ns, request.Name, Caller.FromContext(context), isRead: true), ns, epoch);
         });
 
     public override Task<ListBatchesResponse> ListBatches(ListBatchesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var (space, cursor) =
-                (RequestDefaults.NamespaceOrDefault(request.Namespace), RequestDefaults.ParsePageToken(request.PageToken));
+            var (ns, cursor) = (
+                RequestDefaults.NamespaceOrDefault(request.Namespace),
+                RequestDefaults.ParsePageToken(request.PageToken));
             var size = RequestDefaults.PageSizeOrDefault(request.PageSize);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var found = node.Host.Read(engine => engine.Batches.List(
-                RequestDefaults.GetNamespaceId(engine, space), cursor.PrimaryPosition == 0 ? long.MaxValue : cursor.PrimaryPosition, size));
+                RequestDefaults.GetNamespaceId(engine, ns),
+                cursor.PrimaryPosition == 0 ? long.MaxValue : cursor.PrimaryPosition, size));
             var caller = Caller.FromContext(context);
             var isVisible = caller.IsLimitedToOwnJobs
                 ? await node.RecordReader.SelectJobsAsync(
@@ -104,7 +107,8 @@ internal sealed partial class JobEndpoint
             {
                 Batches =
                 {
-                    found.Where(batch => isVisible?[batch.Number] ?? true).Select(batch => ToMessageWithRate(batch, space, epoch)),
+                    found.Where(batch => isVisible?[batch.Number] ?? true)
+                        .Select(batch => ToMessageWithRate(batch, ns, epoch)),
                 },
                 NextPageToken = found.Count < size ? "" : new SearchCursor(0, found[^1].Number).ToPageToken(),
             };
@@ -118,33 +122,34 @@ internal sealed partial class JobEndpoint
         string requestedNamespace, string name, Func<string, Command> command, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(requestedNamespace);
+            var ns = RequestDefaults.NamespaceOrDefault(requestedNamespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var batch = await GetAuthorizedBatchAsync(space, name, Caller.FromContext(context));
-            ThrowIf(Caller.FromContext(context).CheckCommandRole(batch.HasCommandFollowUp, space));
-            var change = command(space) with { Restrictions = new() { MaxAuthorizedSeq = batch.Number } };
-            return await ProposeBatchChangeAsync(change, space, name, context);
+            var batch = await GetAuthorizedBatchAsync(ns, name, Caller.FromContext(context));
+            ThrowIf(Caller.FromContext(context).CheckCommandRole(batch.HasCommandFollowUp, ns));
+            var change = command(ns) with { Restrictions = new() { MaxAuthorizedSeq = batch.Number } };
+            return await ProposeBatchChangeAsync(change, ns, name, context);
         });
 
-    private async Task<Batch> ProposeBatchChangeAsync(Command change, string space, string name, ServerCallContext context)
+    private async Task<Batch> ProposeBatchChangeAsync(Command change, string ns, string name, ServerCallContext context)
     {
         var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, change);
         ThrowIf(applied.Result.Code switch
         {
             ResultCode.Duplicate => null,
             ResultCode.AlreadyFinished => BatchAlreadySucceeded(name),
-            ResultCode.InvalidState => CannotAcceptBatch(name, FindBatchOrNull(space, name) switch
+            ResultCode.InvalidState => CannotAcceptBatch(name, FindBatchOrNull(ns, name) switch
             {
                 { Stage: BatchStage.Cancelled } => "it was cancelled",
                 { Stage: BatchStage.Open, BelongsToScheduleRun: false } => "it is open. Close it first",
-                { LiveJobCount: > 0 and var live } => $"{live:N0} of its jobs have not finished. Wait for them, or cancel them",
+                { LiveJobCount: > 0 and var live } =>
+                    $"{live:N0} of its jobs have not finished. Wait for them, or cancel them",
                 _ => "the schedule run that owns it has not succeeded. Requeue that job, or trigger the schedule",
             }),
-            var code => node.CreateNamespaceErrors(space).FromResultCode(code, name, ""),
+            var code => node.CreateNamespaceErrors(ns).FromResultCode(code, name, ""),
         });
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         return node.Host.Read(engine => engine.Batches.Find(applied.Result.ReturnValue)) is { } batch
-            ? ToMessage(batch, space, epoch)
+            ? ToMessage(batch, ns, epoch)
             : throw ApiErrors.FromResultCode(ResultCode.BatchNotFound, name)!.ToException();
     }
 
@@ -153,28 +158,29 @@ internal sealed partial class JobEndpoint
     /// schedule run's batch on first use.
     /// </summary>
     private async ValueTask<Restrictions> AuthorizeBatchesAsync(
-        string space, IEnumerable<string> batches, Caller caller, CancellationToken token)
+        string ns, IEnumerable<string> batches, Caller caller, CancellationToken token)
     {
         string[] names = [.. batches.Where(static name => name.Length > 0).Distinct()];
-        if (names.Any(name => FindBatchOrNull(space, name) is null))
+        if (names.Any(name => FindBatchOrNull(ns, name) is null))
         {
             await node.Runtime.ReadBarrierAsync(token);
         }
 
-        var restrictions = caller.GetRestrictions(space, names.Length == 0 ? null : node.LastJobSeq);
+        var restrictions = caller.GetRestrictions(ns, names.Length == 0 ? null : node.LastJobSeq);
         foreach (var name in names)
         {
-            if ((FindBatchOrNull(space, name) ?? await OpenScheduleRunBatchAsync(space, name, caller, token)) is not { } batch)
+            if ((FindBatchOrNull(ns, name) ?? await OpenScheduleRunBatchAsync(ns, name, caller, token))
+                is not { } batch)
             {
                 continue;
             }
 
-            var mayAdd = IsWorkerForBatch(batch, space, caller) || await CanUseBatchAsync(batch, space, caller);
+            var mayAdd = IsWorkerForBatch(batch, ns, caller) || await CanUseBatchAsync(batch, ns, caller);
             ThrowIf(mayAdd ? null : BatchNotFound(name));
 
             // The first job sets the default queue for the batch's follow-up jobs, so its submitter must be authorized
             // to run those follow-ups.
-            ThrowIf(caller.CheckCommandRole(batch is { FirstJobSeq: 0, HasCommandFollowUp: true }, space));
+            ThrowIf(caller.CheckCommandRole(batch is { FirstJobSeq: 0, HasCommandFollowUp: true }, ns));
         }
 
         return restrictions;
@@ -184,62 +190,66 @@ internal sealed partial class JobEndpoint
     /// Opens a schedule run's batch, which is named after the run's job ID. If there is no such run, only looks up the
     /// batch and returns null if it does not exist.
     /// </summary>
-    private async Task<BatchView?> OpenScheduleRunBatchAsync(string space, string name, Caller caller, CancellationToken token)
+    private async Task<BatchView?> OpenScheduleRunBatchAsync(
+        string ns, string name, Caller caller, CancellationToken token)
     {
-        var run = await _jobLookup.FindRecordAsync(space, name);
+        var run = await _jobLookup.FindRecordAsync(ns, name);
         if (run.Occurrence is not null)
         {
             // The batch will have the run's sequence number, so the engine could not tell that it is new.
-            var mayOpen = IsOwnerOrOperator(in run, space, caller)
-                || caller.Principal.CanLeaseFromQueue(space, node.Host.Read(engine => engine.Queues.GetView(run.QueueId).Name));
-            ThrowIf(mayOpen ? await _jobLookup.GetOpenBatchRejectionAsync(space, name, token) : BatchNotFound(name));
-            var open = new OpenBatch(space, new NewJob { Id = Encoding.UTF8.GetBytes(name) })
+            var mayOpen = IsOwnerOrOperator(in run, ns, caller)
+                || caller.Principal.CanLeaseFromQueue(
+                    ns, node.Host.Read(engine => engine.Queues.GetView(run.QueueId).Name));
+            ThrowIf(mayOpen ? await _jobLookup.GetOpenBatchRejectionAsync(ns, name, token) : BatchNotFound(name));
+            var open = new OpenBatch(ns, new NewJob { Id = Encoding.UTF8.GetBytes(name) })
             {
                 Run = run.Seq,
                 HasCommand = ShellJobDetector.HasCommandFollowUp(run.Spec),
             };
             var code = (await node.Runtime.ProposeAsync(caller.DisplayName, open)).Result.Code;
-            ThrowIf(code is ResultCode.BatchDone or ResultCode.TooManyBatches ? ApiErrors.FromResultCode(code, name) : null);
+            ThrowIf(code is ResultCode.BatchDone or ResultCode.TooManyBatches
+                ? ApiErrors.FromResultCode(code, name)
+                : null);
         }
 
-        return FindBatchOrNull(space, name);
+        return FindBatchOrNull(ns, name);
     }
 
-    private BatchView? FindBatchOrNull(string space, string name) => node.Host.Read(engine =>
-        engine.Namespaces.TryGetNumber(space, out var number) ? engine.Batches.Find(number, name) : null);
+    private BatchView? FindBatchOrNull(string ns, string name) => node.Host.Read(engine =>
+        engine.Namespaces.TryGetNumber(ns, out var number) ? engine.Batches.Find(number, name) : null);
 
     // Whether the caller is a worker for the batch, meaning that it may lease from the first job's queue. Such a worker
     // may read the batch and add jobs, but not otherwise change it.
-    private static bool IsWorkerForBatch(BatchView batch, string space, Caller caller) =>
-        batch.FirstJobSeq != 0 && caller.Principal.CanLeaseFromQueue(space, batch.FirstJobQueueName);
+    private static bool IsWorkerForBatch(BatchView batch, string ns, Caller caller) =>
+        batch.FirstJobSeq != 0 && caller.Principal.CanLeaseFromQueue(ns, batch.FirstJobQueueName);
 
-    private static bool IsOwnerOrOperator(in JobRecord record, string space, Caller caller) =>
-        caller.HasOperateRole(space) || caller.IsOwner(JobBody.Read(record.Spec.Body).Owner);
+    private static bool IsOwnerOrOperator(in JobRecord record, string ns, Caller caller) =>
+        caller.HasOperateRole(ns) || caller.IsOwner(JobBody.Read(record.Spec.Body).Owner);
 
-    private async Task<bool> CanUseBatchAsync(BatchView batch, string space, Caller caller) =>
-        caller.HasOperateRole(space) || IsOwnerOrOperator(await node.RecordReader.ReadJobAsync(batch.Number), space, caller);
+    private async Task<bool> CanUseBatchAsync(BatchView batch, string ns, Caller caller) =>
+        caller.HasOperateRole(ns) || IsOwnerOrOperator(await node.RecordReader.ReadJobAsync(batch.Number), ns, caller);
 
-    private async Task<BatchView> GetAuthorizedBatchAsync(string space, string name, Caller caller, bool isRead = false)
+    private async Task<BatchView> GetAuthorizedBatchAsync(string ns, string name, Caller caller, bool isRead = false)
     {
-        var found = node.Host.Read(engine => engine.Batches.Find(RequestDefaults.GetNamespaceId(engine, space), name));
+        var found = node.Host.Read(engine => engine.Batches.Find(RequestDefaults.GetNamespaceId(engine, ns), name));
 
         // Callers that may only access their own jobs get "not found" for another caller's batch.
-        return found is not null && (!caller.IsLimitedToOwnJobs || (isRead && IsWorkerForBatch(found, space, caller))
-            || await CanUseBatchAsync(found, space, caller))
+        return found is not null && (!caller.IsLimitedToOwnJobs || (isRead && IsWorkerForBatch(found, ns, caller))
+            || await CanUseBatchAsync(found, ns, caller))
             ? found
             : throw ApiErrors.FromResultCode(ResultCode.BatchNotFound, name)!.ToException();
     }
 
-    private Batch ToMessageWithRate(BatchView batch, string space, long epochUnixMs)
+    private Batch ToMessageWithRate(BatchView batch, string ns, long epochUnixMs)
     {
-        var message = ToMessage(batch, space, epochUnixMs);
+        var message = ToMessage(batch, ns, epochUnixMs);
         message.Rate = _batchRates.MeasureRate(batch, node.Runtime.NowMs, epochUnixMs);
         return message;
     }
 
-    private static Batch ToMessage(BatchView batch, string space, long epochUnixMs) => new()
+    private static Batch ToMessage(BatchView batch, string ns, long epochUnixMs) => new()
     {
-        Namespace = space,
+        Namespace = ns,
         Name = batch.Name,
         State = (BatchState)batch.Stage,
         Queue = batch.FirstJobQueueName,
@@ -259,11 +269,13 @@ internal sealed partial class JobEndpoint
         FinishedAt = batch.CompletedAtMs == 0 ? null : Times.ToTimestamp(epochUnixMs, batch.CompletedAtMs),
         WaitReason = batch switch
         {
-            { Stage: BatchStage.Open, BelongsToScheduleRun: true } => "Its first job has not finished and can still add jobs.",
+            { Stage: BatchStage.Open, BelongsToScheduleRun: true } =>
+                "Its first job has not finished and can still add jobs.",
             { Stage: BatchStage.Open, LiveJobCount: 0, JobCount: > 0 } =>
                 "All its jobs have finished. Follow-up jobs do not start until it is closed.",
             { Stage: BatchStage.Open } => "It is open: more jobs can be added.",
-            { HasFailed: true } => $"It has failed: {BatchFailure.DescribeCauses(batch)}. {BatchFailure.DescribeRemedy(batch)}",
+            { HasFailed: true } =>
+                $"It has failed: {BatchFailure.DescribeCauses(batch)}. {BatchFailure.DescribeRemedy(batch)}",
             _ => "",
         },
     };

@@ -16,17 +16,20 @@ internal sealed partial class JobEndpoint
         StartBulkOperationRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             const string Reserved = Engine.StartBulkOperation.BatchCancellationPrefix;
-            ThrowIf(FieldValidator.ValidateId("id", request.Id) | (request.Id.StartsWith(Reserved, StringComparison.Ordinal)
-                ? InvalidField("id", $"the prefix '{Reserved}' is reserved for batch cancellations. Choose another ID.")
-                : null));
+            ThrowIf(FieldValidator.ValidateId("id", request.Id)
+                | (request.Id.StartsWith(Reserved, StringComparison.Ordinal)
+                    ? InvalidField(
+                        "id", $"the prefix '{Reserved}' is reserved for batch cancellations. Choose another ID.")
+                    : null));
             var action = ParseBulkAction(request);
             var filter = BulkFilter.ToJobFilter(action.Kind, request.Filter);
-            filter.WithoutCommands |= !Caller.FromContext(context).Principal.HasRole(Role.Command, space);
+            filter.WithoutCommands |= !Caller.FromContext(context).Principal.HasRole(Role.Command, ns);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var condition = node.Host.Read(
-                engine => JobCondition.FromFilter(BulkFilter.RestrictToChangeableStates(action.Kind, filter), space, engine));
+                engine => JobCondition.FromFilter(
+                    BulkFilter.RestrictToChangeableStates(action.Kind, filter), ns, engine));
             if (action.Kind == BulkKind.Move && !node.Host.Read(
                 engine => engine.Queues.CanSubmitTo(condition.NamespaceId, action.Queue)))
             {
@@ -37,13 +40,14 @@ internal sealed partial class JobEndpoint
             // started.
             var isOfFailed = filter.Failed || (action.Kind == BulkKind.Cancel && condition.RequiresFailedAttempt);
             var scope = new BulkScope(filter.Queue, (ushort)condition.StateMask, isOfFailed);
-            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, new StartBulkOperation(
-                space, request.Id, action, scope, filter.ToByteArray())
-            {
-                Total = await _searchRunner.CountQuicklyAsync(condition, context),
-            });
+            var applied = await node.Runtime.ProposeAsync(
+                Caller.FromContext(context).DisplayName,
+                new StartBulkOperation(ns, request.Id, action, scope, filter.ToByteArray())
+                {
+                    Total = await _searchRunner.CountQuicklyAsync(condition, context),
+                });
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
-            return await ReadBulkOperationAsync(space, request.Id, context);
+            return await ReadBulkOperationAsync(ns, request.Id, context);
         });
 
     public override Task<BulkOperation> GetBulkOperation(GetBulkOperationRequest request, ServerCallContext context) =>
@@ -51,18 +55,19 @@ internal sealed partial class JobEndpoint
         {
             ThrowIf(FieldValidator.ValidateId("id", request.Id));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            return await ReadBulkOperationAsync(RequestDefaults.NamespaceOrDefault(request.Namespace), request.Id, context);
+            return await ReadBulkOperationAsync(
+                RequestDefaults.NamespaceOrDefault(request.Namespace), request.Id, context);
         });
 
     public override Task<ListBulkOperationsResponse> ListBulkOperations(
         ListBulkOperationsRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
         {
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var response = new ListBulkOperationsResponse();
             var bytes = 0;
-            response.Operations.Add(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space)).Reverse()
+            response.Operations.Add(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(ns)).Reverse()
                 .Select(change => ToMessage(change, epoch))
                 .TakeWhile(change => (bytes += change.CalculateSize()) < MaxBulkListBytes));
             return response;
@@ -72,12 +77,12 @@ internal sealed partial class JobEndpoint
         StopBulkOperationRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateId("id", request.Id));
             var applied = await node.Runtime.ProposeAsync(
-                Caller.FromContext(context).DisplayName, new StopBulkOperation(space, request.Id));
+                Caller.FromContext(context).DisplayName, new StopBulkOperation(ns, request.Id));
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
-            return await ReadBulkOperationAsync(space, request.Id, context);
+            return await ReadBulkOperationAsync(ns, request.Id, context);
         });
 
     private static BulkAction ParseBulkAction(StartBulkOperationRequest request)
@@ -103,10 +108,10 @@ internal sealed partial class JobEndpoint
         }
     }
 
-    private async Task<BulkOperation> ReadBulkOperationAsync(string space, string id, ServerCallContext context)
+    private async Task<BulkOperation> ReadBulkOperationAsync(string ns, string id, ServerCallContext context)
     {
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var found = node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space))
+        var found = node.Host.Read(engine => engine.BulkOperations.ListInNamespace(ns))
             .LastOrDefault(change => change.StartCommand.Id == id);
         return found is null
             ? throw BulkOperationNotFound(id).ToException()

@@ -13,7 +13,7 @@ internal sealed partial class JobEndpoint
     public override Task<ChangeJobsResponse> RequeueJobs(RequeueJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => ChangeJobsAsync(
             request.Namespace, request.Ids, context,
-            (space, jobs) => new RequeueJobs(space, jobs, request.AllowDuplicateRun)));
+            (ns, jobs) => new RequeueJobs(ns, jobs, request.AllowDuplicateRun)));
 
     public override Task<ChangeJobsResponse> RescheduleJobs(RescheduleJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
@@ -22,7 +22,7 @@ internal sealed partial class JobEndpoint
             var (dueMs, isDelay) = ParseDueTime(request, epoch);
             return await ChangeJobsAsync(
                 request.Namespace, request.Ids, context,
-                (space, jobs) => new RescheduleJobs(space, jobs, dueMs, isDelay, request.AllowDuplicateRun)
+                (ns, jobs) => new RescheduleJobs(ns, jobs, dueMs, isDelay, request.AllowDuplicateRun)
                 {
                     IsByOwner = Caller.FromContext(context).IsLimitedToOwnJobs,
                 });
@@ -33,12 +33,12 @@ internal sealed partial class JobEndpoint
         {
             ThrowIf(FieldValidator.ValidateName("queue", request.Queue));
             return ChangeJobsAsync(
-                request.Namespace, request.Ids, context, (space, jobs) => new MoveJobs(space, jobs, request.Queue));
+                request.Namespace, request.Ids, context, (ns, jobs) => new MoveJobs(ns, jobs, request.Queue));
         });
 
     public override Task<ChangeJobsResponse> DeleteJobs(DeleteJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => ChangeJobsAsync(
-            request.Namespace, request.Ids, context, static (space, jobs) => new DeleteJobs(space, jobs), canRunJobs: false));
+            request.Namespace, request.Ids, context, static (ns, jobs) => new DeleteJobs(ns, jobs), canRunJobs: false));
 
     // Returns the requested due time or delay. A time in the past is treated as now, as it is when submitting a job.
     private static (long DueMs, bool IsDelay) ParseDueTime(RescheduleJobsRequest request, long epochUnixMs)
@@ -57,28 +57,29 @@ internal sealed partial class JobEndpoint
     }
 
     private async Task<ChangeJobsResponse> ChangeJobsAsync(
-        string requestedNamespace, RepeatedField<string> ids, ServerCallContext context, Func<string, JobRef[], Command> command,
-        bool canRunJobs = true)
+        string requestedNamespace, RepeatedField<string> ids, ServerCallContext context,
+        Func<string, JobRef[], Command> command, bool canRunJobs = true)
     {
-        var space = RequestDefaults.NamespaceOrDefault(requestedNamespace);
+        var ns = RequestDefaults.NamespaceOrDefault(requestedNamespace);
         RequestDefaults.ValidateItemCount("ids", ids.Count);
         var (authErrors, restrictions) =
-            await _authorizer.AuthorizeChangesAsync(Caller.FromContext(context), space, ids, canRunJobs, context.CancellationToken);
+            await _authorizer.AuthorizeChangesAsync(
+                Caller.FromContext(context), ns, ids, canRunJobs, context.CancellationToken);
         var errors = ids.Select((id, i) => FieldValidator.ValidateId($"ids[{i}]", id) ?? authErrors[i]).ToArray();
         string[] validIds = [.. ids.Where((_, i) => errors[i] is null)];
         var (itemResults, queue) = (new Queue<ItemResult>(), "");
         if (validIds.Length > 0)
         {
-            var proposed = command(space, [.. validIds.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
+            var proposed = command(ns, [.. validIds.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
             var applied = await node.Runtime.ProposeAsync(
                 Caller.FromContext(context).DisplayName, proposed with { Restrictions = restrictions });
-            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
             queue = (proposed as MoveJobs)?.Queue ?? "";
             itemResults = new Queue<ItemResult>(applied.Result.Items);
         }
 
         var response = new ChangeJobsResponse();
-        var namespaceErrors = node.CreateNamespaceErrors(space);
+        var namespaceErrors = node.CreateNamespaceErrors(ns);
         for (var i = 0; i < errors.Length; i++)
         {
             response.Results.Add(ToJobResult(ids[i], errors[i], itemResults, namespaceErrors, queue));

@@ -28,22 +28,24 @@ internal sealed partial class JobEndpoint
         });
 
     public override Task<CancelByKeyResponse> CancelByKey(CancelByKeyRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => CancelByKeyAsync(request, Caller.FromContext(context), context.CancellationToken));
+        node.Scheduler.RunAsync(
+            () => CancelByKeyAsync(request, Caller.FromContext(context), context.CancellationToken));
 
     private async Task<CancelByKeyResponse> CancelByKeyAsync(
         CancelByKeyRequest request, Caller caller, CancellationToken token)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-        ThrowIf(FieldValidator.ValidateName("key", request.Key) | PolicyValidator.ValidateVersion("version", request.Version));
-        var cancel = new CancelByKey(space, Encoding.UTF8.GetBytes(request.Key))
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        ThrowIf(FieldValidator.ValidateName("key", request.Key)
+            | PolicyValidator.ValidateVersion("version", request.Version));
+        var cancel = new CancelByKey(ns, Encoding.UTF8.GetBytes(request.Key))
         {
             Version = request.Version,
-            Owner = caller.GetUniqueKeyOwner(space),
-            Restrictions = caller.GetRestrictions(space),
+            Owner = caller.GetUniqueKeyOwner(ns),
+            Restrictions = caller.GetRestrictions(ns),
         };
         ThrowIf(await _jobLookup.GetCancelRejectionAsync(cancel, token));
         var result = (await node.Runtime.ProposeAsync(caller.DisplayName, cancel)).Result;
-        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(result.Code, request.Key, queue: ""));
+        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(result.Code, request.Key, queue: ""));
         var response = new CancelByKeyResponse { Superseded = result.Code == ResultCode.Superseded };
         foreach (var item in result.Items)
         {

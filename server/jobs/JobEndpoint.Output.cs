@@ -11,12 +11,12 @@ internal sealed partial class JobEndpoint
     public override Task<GetOutputResponse> GetOutput(GetOutputRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateId("id", request.Id)
                 ?? (request.Offset < 0 ? InvalidField("offset", "it must not be negative.") : null));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var lease = await _jobLookup.FindLeaseAsync(
-                space, request.Id, new FencingToken(request.FencingToken), context)
+                ns, request.Id, new FencingToken(request.FencingToken), context)
                 ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
             return lease.Token.IsNone
                 ? new GetOutputResponse { Offset = request.Offset }

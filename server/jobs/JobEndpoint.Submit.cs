@@ -15,34 +15,36 @@ internal sealed partial class JobEndpoint
     private static readonly Dictionary<long, KnownJob?> NoExistingJobs = [];
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
-    public Task<SubmitJobResponse> SubmitAsCallerAsync(SubmitJobRequest request, Caller caller, CancellationToken token) =>
+    public Task<SubmitJobResponse> SubmitAsCallerAsync(
+        SubmitJobRequest request, Caller caller, CancellationToken token) =>
         node.Scheduler.RunAsync(() => SubmitOneAsync(request, caller, token));
 
     private async Task<SubmitJobResponse> SubmitOneAsync(
         SubmitJobRequest request, Caller caller, CancellationToken token)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         var epoch = await node.GetEpochUnixMsAsync(token);
-        var requests = new JobRequestConverter(epoch, caller, space);
+        var requests = new JobRequestConverter(epoch, caller, ns);
         ThrowIf(requests.ValidateAndConvert(request.Job, "job", out var spec));
-        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(space, [spec], token))[0]);
-        var restrictions = await AuthorizeBatchesAsync(space, [request.Job.Batch], caller, token);
-        var applied = await ProposeSubmitAsync(space, requests.QueueNames, [spec], caller.DisplayName, restrictions);
+        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(ns, [spec], token))[0]);
+        var restrictions = await AuthorizeBatchesAsync(ns, [request.Job.Batch], caller, token);
+        var applied = await ProposeSubmitAsync(ns, requests.QueueNames, [spec], caller.DisplayName, restrictions);
         var existing = await ReadExistingJobsAsync(applied);
-        var result = ToJobResult(request.Job, applied, 0, existing, epoch, node.CreateNamespaceErrors(space), out var error);
+        var result = ToJobResult(
+            request.Job, applied, 0, existing, epoch, node.CreateNamespaceErrors(ns), out var error);
         ThrowIf(error);
         return result!;
     }
 
     private async Task<SubmitJobsResponse> SubmitManyAsync(SubmitJobsRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         RequestDefaults.ValidateSubmitSize(request.CalculateSize());
         if (request.Block is { } block)
         {
             BlockRequestConverter.ThrowIfInvalid(block);
             ThrowIf(request.Jobs.Count > 0 ? InvalidField("jobs", "set either jobs or block, not both.") : null);
-            if (await TrySubmitBlockAsync(space, block, context) is { } response)
+            if (await TrySubmitBlockAsync(ns, block, context) is { } response)
             {
                 return response;
             }
@@ -52,14 +54,14 @@ internal sealed partial class JobEndpoint
 
         RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var requests = new JobRequestConverter(epoch, Caller.FromContext(context), space);
+        var requests = new JobRequestConverter(epoch, Caller.FromContext(context), ns);
         var results = new SubmitResult[request.Jobs.Count];
         var (specs, positions) = await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsPerYield
             ? _expensiveCallLimiter.RunLimitedAsync(context, () => ValidateJobsAsync(request, requests, results))
             : ValidateJobsAsync(request, requests, results));
         var restrictions = await AuthorizeBatchesAsync(
-            space, request.Jobs.Select(static job => job.Batch), Caller.FromContext(context), context.CancellationToken);
-        var rejections = await _jobLookup.GetSubmitRejectionsAsync(space, specs, context.CancellationToken);
+            ns, request.Jobs.Select(static job => job.Batch), Caller.FromContext(context), context.CancellationToken);
+        var rejections = await _jobLookup.GetSubmitRejectionsAsync(ns, specs, context.CancellationToken);
         ThrowIf(rejections.Length > 0 && Array.TrueForAll(rejections, static rejection => rejection is not null)
             ? rejections[0]
             : null);
@@ -77,9 +79,10 @@ internal sealed partial class JobEndpoint
 
         if (specs.Length > 0)
         {
-            var applied = await ProposeSubmitAsync(space, requests.QueueNames, specs, Caller.FromContext(context).DisplayName, restrictions);
+            var applied = await ProposeSubmitAsync(
+                ns, requests.QueueNames, specs, Caller.FromContext(context).DisplayName, restrictions);
             var existing = await ReadExistingJobsAsync(applied);
-            var errors = node.CreateNamespaceErrors(space);
+            var errors = node.CreateNamespaceErrors(ns);
             for (var i = 0; i < specs.Length; i++)
             {
                 results[positions[i]] = ToJobResult(request.Jobs[positions[i]], applied, i, existing, epoch, errors);
@@ -120,28 +123,28 @@ internal sealed partial class JobEndpoint
     // Submits a block of jobs as a single command. Returns null if the jobs must instead be validated and submitted
     // individually.
     private async Task<SubmitJobsResponse?> TrySubmitBlockAsync(
-        string space, V1.JobBlock block, ServerCallContext context)
+        string ns, V1.JobBlock block, ServerCallContext context)
     {
         var (caller, epoch) = (Caller.FromContext(context), await node.GetEpochUnixMsAsync(context.CancellationToken));
-        var requests = new JobRequestConverter(epoch, caller, space);
+        var requests = new JobRequestConverter(epoch, caller, ns);
 
         // Check for rejections with the job ID cleared. A job whose ID already exists skips those checks, so a
         // duplicate first job would let the whole block through.
         if (requests.ValidateAndConvert(block.Common, "job", out var common) is not null
             || node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt
             || BlockRequestConverter.TryConvertToEngineBlock(block, in common, requests) is not { } jobs
-            || (await _jobLookup.GetSubmitRejectionsAsync(space, [common with { Id = default }], context.CancellationToken))[0]
-                is not null)
+            || (await _jobLookup.GetSubmitRejectionsAsync(
+                ns, [common with { Id = default }], context.CancellationToken))[0] is not null)
         {
             return null;
         }
 
-        var submit = new SubmitBlock(space, requests.QueueNames[common.QueueIndex], jobs)
+        var submit = new SubmitBlock(ns, requests.QueueNames[common.QueueIndex], jobs)
         {
-            Restrictions = await AuthorizeBatchesAsync(space, [block.Common.Batch], caller, context.CancellationToken),
+            Restrictions = await AuthorizeBatchesAsync(ns, [block.Common.Batch], caller, context.CancellationToken),
         };
-        var applied = await ProposeSubmitAsync(submit, space, jobs.Count, caller.DisplayName);
-        var (itemResults, errors) = (applied.Result.Items, node.CreateNamespaceErrors(space));
+        var applied = await ProposeSubmitAsync(submit, ns, jobs.Count, caller.DisplayName);
+        var (itemResults, errors) = (applied.Result.Items, node.CreateNamespaceErrors(ns));
 
         // Return one result for the whole block only if all jobs were created in the same state and kept their relative
         // due times. These can shift if the block was split across log entries.
@@ -157,7 +160,8 @@ internal sealed partial class JobEndpoint
         {
             Results =
             {
-                BlockRequestConverter.SplitIntoJobs(block).Select((job, i) => ToJobResult(job, applied, i, existing, epoch, errors)),
+                BlockRequestConverter.SplitIntoJobs(block)
+                    .Select((job, i) => ToJobResult(job, applied, i, existing, epoch, errors)),
             },
         };
     }
@@ -165,20 +169,20 @@ internal sealed partial class JobEndpoint
     // Proposes the jobs as a block if possible. Once a log entry has failed to apply, uses a plain list instead, so
     // that only the offending job is rejected.
     private Task<AppliedCommand> ProposeSubmitAsync(
-        string space, string[] queues, NewJob[] specs, string caller, Restrictions restrictions) => ProposeSubmitAsync(
+        string ns, string[] queues, NewJob[] specs, string caller, Restrictions restrictions) => ProposeSubmitAsync(
         node.Runtime.FailedRequestHashes().Count == 0 && JobBlockBuilder.TryBuild(specs) is { } block
-            ? new SubmitBlock(space, queues[specs[0].QueueIndex], block) { Restrictions = restrictions }
-            : new SubmitJobs(space, queues, specs) { Restrictions = restrictions },
-        space, specs.Length, caller);
+            ? new SubmitBlock(ns, queues[specs[0].QueueIndex], block) { Restrictions = restrictions }
+            : new SubmitJobs(ns, queues, specs) { Restrictions = restrictions },
+        ns, specs.Length, caller);
 
-    private async Task<AppliedCommand> ProposeSubmitAsync(Command submit, string space, int jobs, string caller)
+    private async Task<AppliedCommand> ProposeSubmitAsync(Command submit, string ns, int jobs, string caller)
     {
         using var span = NodeTracing.StartChildSpan("commit")?.SetTag("messaging.batch.message_count", jobs);
         var applied = await node.Runtime.ProposeAsync(caller, submit);
         span?.SetTag("sched.log.index", applied.LogIndex);
         if (applied.Result.Items.Length != jobs)
         {
-            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
         }
 
         return applied;
@@ -191,7 +195,8 @@ internal sealed partial class JobEndpoint
         return !Array.Exists(itemResults, static result => RefersToExistingJob(result.Code))
             ? NoExistingJobs
             : await node.RecordReader.SelectJobsAsync(
-                itemResults.Where(static result => RefersToExistingJob(result.Code)).Select(static result => result.RunSeq),
+                itemResults.Where(static result => RefersToExistingJob(result.Code))
+                    .Select(static result => result.RunSeq),
                 static job => job.Seq > 0 ? new KnownJob(job.FormatId(), job.DueMs) : null);
     }
 
@@ -199,8 +204,8 @@ internal sealed partial class JobEndpoint
         code is ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.UniqueConflict;
 
     private static SubmitResult ToJobResult(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs, long epochUnixMs,
-        NamespaceErrors errors)
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs,
+        long epochUnixMs, NamespaceErrors errors)
     {
         var submitted = ToJobResult(job, applied, position, existingJobs, epochUnixMs, errors, out var error);
         return error is null
@@ -209,8 +214,8 @@ internal sealed partial class JobEndpoint
     }
 
     private static SubmitJobResponse? ToJobResult(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs, long epochUnixMs,
-        NamespaceErrors errors, out ApiError? error)
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs,
+        long epochUnixMs, NamespaceErrors errors, out ApiError? error)
     {
         var result = applied.Result.Items[position];
         var existing = RefersToExistingJob(result.Code) ? existingJobs[result.RunSeq] : null;
@@ -220,7 +225,8 @@ internal sealed partial class JobEndpoint
             ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
                 ApiErrors.FromResultCode(result.Code, job.Batch),
             ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
-            ResultCode.NotYourKey or ResultCode.CommandRoleRequired => ApiErrors.FromResultCode(result.Code, job.Unique.Key),
+            ResultCode.NotYourKey or ResultCode.CommandRoleRequired =>
+                ApiErrors.FromResultCode(result.Code, job.Unique.Key),
             _ => errors.FromResultCode(result.Code, id, RequestDefaults.QueueOrDefault(job.Queue)),
         };
         if (error is not null)

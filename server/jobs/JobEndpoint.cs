@@ -27,7 +27,9 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     public override Task<Job> GetJob(GetJobRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var job = await (request.Wait is null ? GetJobNowAsync(request, context) : WaitForJobAsync(request, context));
+            var job = await (request.Wait is null
+                ? GetJobNowAsync(request, context)
+                : WaitForJobAsync(request, context));
             if (request.WithChain)
             {
                 var mapper = new JobMapper(await node.GetEpochUnixMsAsync(context.CancellationToken), job.Namespace);
@@ -49,11 +51,11 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
     private async Task<Job> GetJobNowAsync(GetJobRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         ThrowIf(FieldValidator.ValidateId("id", request.Id));
         var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var job = await _jobLookup.FindJobAsync(space, request.Id, epoch, context)
+        var job = await _jobLookup.FindJobAsync(ns, request.Id, epoch, context)
             ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
         job.Revision = index;
         return job;
@@ -62,25 +64,27 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     public override Task<ListAttemptsResponse> ListAttempts(ListAttemptsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var (space, cursor) =
-                (RequestDefaults.NamespaceOrDefault(request.Namespace), RequestDefaults.ParsePageToken(request.PageToken));
+            var (ns, cursor) = (
+                RequestDefaults.NamespaceOrDefault(request.Namespace),
+                RequestDefaults.ParsePageToken(request.PageToken));
             ThrowIf(FieldValidator.ValidateId("id", request.Id));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             return await _jobLookup.ListAttemptsAsync(
-                space, request.Id, new FencingToken(cursor.PrimaryPosition), epoch, Caller.FromContext(context))
+                ns, request.Id, new FencingToken(cursor.PrimaryPosition), epoch, Caller.FromContext(context))
                 ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
         });
 
     private async Task<ListJobsResponse> ListMatchingJobsAsync(ListJobsRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-        var (pageSize, cursor) = (RequestDefaults.PageSizeOrDefault(request.PageSize), RequestDefaults.ParsePageToken(request.PageToken));
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var (pageSize, cursor) = (
+            RequestDefaults.PageSizeOrDefault(request.PageSize), RequestDefaults.ParsePageToken(request.PageToken));
         var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var condition = CreateCondition(request.Filter, space, Caller.FromContext(context));
+        var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
         await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
-        var mapper = new JobMapper(epoch, space);
+        var mapper = new JobMapper(epoch, ns);
         var page = await _searchRunner.ListJobsAsync(condition, cursor, pageSize, mapper, context);
         page.Revision = index;
         return page;
@@ -88,34 +92,35 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
     private async Task<CountJobsResponse> CountMatchingJobsAsync(CountJobsRequest request, ServerCallContext context)
     {
-        var (space, cursor) = (RequestDefaults.NamespaceOrDefault(request.Namespace), RequestDefaults.ParsePageToken(request.PageToken));
+        var (ns, cursor) = (
+            RequestDefaults.NamespaceOrDefault(request.Namespace), RequestDefaults.ParsePageToken(request.PageToken));
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var condition = CreateCondition(request.Filter, space, Caller.FromContext(context));
+        var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
         await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
         return await _searchRunner.CountJobsAsync(condition, cursor, request.WithErrors, epoch, context);
     }
 
     // Only callers who may read payloads may search them, because a substring search leaks their contents.
-    private JobCondition CreateCondition(JobFilter? filter, string space, Caller caller)
+    private JobCondition CreateCondition(JobFilter? filter, string ns, Caller caller)
     {
-        var seesContents = caller.HasOperateRole(space) && !StaleRead.IsAllowed;
+        var seesContents = caller.HasOperateRole(ns) && !StaleRead.IsAllowed;
         ThrowIf(seesContents || filter is null or { Payload.Length: 0 }
             ? null
-            : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space));
-        return node.Host.Read(engine => JobCondition.FromFilter(filter, space, engine, seesContents));
+            : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns));
+        return node.Host.Read(engine => JobCondition.FromFilter(filter, ns, engine, seesContents));
     }
 
     private async Task<CancelJobsResponse> CancelJobsByIdAsync(CancelJobsRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         RequestDefaults.ValidateItemCount("ids", request.Ids.Count);
         var results = new CancelResult[request.Ids.Count];
         var positions = new List<int>();
         var jobs = new List<JobRef>();
         var caller = Caller.FromContext(context);
         var (rejections, restrictions) = await _authorizer.AuthorizeChangesAsync(
-            caller, space, request.Ids, canRunJobs: false, context.CancellationToken);
+            caller, ns, request.Ids, canRunJobs: false, context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {
             if ((FieldValidator.ValidateId($"ids[{i}]", request.Ids[i]) ?? rejections[i]) is { } error)
@@ -130,12 +135,14 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
         if (jobs.Count > 0)
         {
-            var applied = await node.Runtime.ProposeAsync(caller.DisplayName, new CancelJobs(space, [.. jobs], request.Force)
-            {
-                IsByOwner = caller.IsLimitedToOwnJobs,
-                Restrictions = restrictions,
-            });
-            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
+            var applied = await node.Runtime.ProposeAsync(
+                caller.DisplayName,
+                new CancelJobs(ns, [.. jobs], request.Force)
+                {
+                    IsByOwner = caller.IsLimitedToOwnJobs,
+                    Restrictions = restrictions,
+                });
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
             for (var i = 0; i < jobs.Count; i++)
             {
                 results[positions[i]] = ToJobResult(request.Ids[positions[i]], applied.Result.Items[i]);

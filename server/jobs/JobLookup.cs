@@ -28,28 +28,28 @@ internal sealed class JobLookup(Replica node)
             ? ApiErrors.CannotResumeDevRestore()
             : node.NewWorkRejection;
 
-    public async Task<Job?> FindJobAsync(string space, string id, long epochUnixMs, ServerCallContext context)
+    public async Task<Job?> FindJobAsync(string ns, string id, long epochUnixMs, ServerCallContext context)
     {
-        var job = await FindRecordAsync(space, id);
+        var job = await FindRecordAsync(ns, id);
         if (job.Seq == 0 || !Caller.FromContext(context).CanSeeJob(in job))
         {
             return null;
         }
 
         ResponseRedaction.DisableForOwner(context, in job);
-        return await BuildJobMessageAsync(job, new JobMapper(epochUnixMs, space));
+        return await BuildJobMessageAsync(job, new JobMapper(epochUnixMs, ns));
     }
 
     /// <summary>Returns a page of the job's earlier attempts, newest first; null if there is no such job.</summary>
-    /// <param name="space">The job's namespace.</param>
+    /// <param name="ns">The job's namespace.</param>
     /// <param name="id">The job's ID.</param>
     /// <param name="after">The last attempt on the previous page; none for the first page.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
     /// <param name="caller">The caller.</param>
     public async Task<ListAttemptsResponse?> ListAttemptsAsync(
-        string space, string id, FencingToken after, long epochUnixMs, Caller caller)
+        string ns, string id, FencingToken after, long epochUnixMs, Caller caller)
     {
-        if (await FindJobWithStateAsync(space, id, caller) is not var (job, run, outcome))
+        if (await FindJobWithStateAsync(ns, id, caller) is not var (job, run, outcome))
         {
             return null;
         }
@@ -64,7 +64,7 @@ internal sealed class JobLookup(Replica node)
         var next = after.IsNone ? (run.State == RunState.None ? outcome.LastAttemptToken : run.LastAttemptToken)
             : last.RunSeq == job.Seq ? last.PreviousToken
             : default;
-        var (page, mapper) = (new ListAttemptsResponse(), new JobMapper(epochUnixMs, space));
+        var (page, mapper) = (new ListAttemptsResponse(), new JobMapper(epochUnixMs, ns));
         await foreach (var attempt in node.RecordReader.ReadAttemptsAsync(next, AttemptsPerPage))
         {
             page.Attempts.Add(mapper.ToMessage(attempt, await GetWorkerNameAsync(node, attempt.Session)));
@@ -80,14 +80,14 @@ internal sealed class JobLookup(Replica node)
     /// Finds a lease of the job and whether it is still active. The returned token is FencingToken.None if the job was
     /// never leased or has been deleted. Returns null if the job or the requested lease does not exist.
     /// </summary>
-    /// <param name="space">The job's namespace.</param>
+    /// <param name="ns">The job's namespace.</param>
     /// <param name="id">The job's ID.</param>
     /// <param name="token">The lease's fencing token; none for the latest lease.</param>
     /// <param name="context">The request.</param>
     public async Task<(FencingToken Token, bool IsRunning)?> FindLeaseAsync(
-        string space, string id, FencingToken token, ServerCallContext context)
+        string ns, string id, FencingToken token, ServerCallContext context)
     {
-        if (await FindJobWithStateAsync(space, id, Caller.FromContext(context)) is not var (job, run, outcome))
+        if (await FindJobWithStateAsync(ns, id, Caller.FromContext(context)) is not var (job, run, outcome))
         {
             return null;
         }
@@ -110,9 +110,9 @@ internal sealed class JobLookup(Replica node)
     }
 
     /// <summary>Finds a job's record. Its sequence number is 0 if there is no such job.</summary>
-    public Task<JobRecord> FindRecordAsync(string space, string id)
+    public Task<JobRecord> FindRecordAsync(string ns, string id)
     {
-        var (number, hashKey) = FindNamespace(space);
+        var (number, hashKey) = FindNamespace(ns);
         return FindRecordAsync(number, hashKey, Encoding.UTF8.GetBytes(id));
     }
 
@@ -121,9 +121,9 @@ internal sealed class JobLookup(Replica node)
     /// Corruption must be caught before proposing the change, because hitting it during apply would stop the node.
     /// </summary>
     /// <exception cref="CorruptRecordException">One of the records is corrupt.</exception>
-    public async Task<JobRecord> FindAndVerifyRecordAsync(string space, string id)
+    public async Task<JobRecord> FindAndVerifyRecordAsync(string ns, string id)
     {
-        var (number, hashKey) = FindNamespace(space);
+        var (number, hashKey) = FindNamespace(ns);
         var job = await FindRecordAsync(number, hashKey, Encoding.UTF8.GetBytes(id));
         if (job.Seq > 0)
         {
@@ -138,14 +138,15 @@ internal sealed class JobLookup(Replica node)
     /// Returns an error for each job that must be rejected, and null for the others. A job that already exists is not
     /// rejected for lack of capacity, because a retried submission must get the original response.
     /// </summary>
-    public async Task<ApiError?[]> GetSubmitRejectionsAsync(string space, IReadOnlyList<NewJob> jobs, CancellationToken token)
+    public async Task<ApiError?[]> GetSubmitRejectionsAsync(
+        string ns, IReadOnlyList<NewJob> jobs, CancellationToken token)
     {
         var rejections = new ApiError?[jobs.Count];
         if (node.Runtime.FailedRequestHashes() is { Count: > 0 } failed)
         {
             for (var i = 0; i < rejections.Length; i++)
             {
-                rejections[i] = failed.Contains(RequestFingerprint.Compute(space, jobs[i]))
+                rejections[i] = failed.Contains(RequestFingerprint.Compute(ns, jobs[i]))
                     ? ApiErrors.RequestSkipped(Encoding.UTF8.GetString(jobs[i].Id.Span))
                     : null;
             }
@@ -153,7 +154,7 @@ internal sealed class JobLookup(Replica node)
 
         for (var i = 0; i < rejections.Length && node.IsStoreCorrupt; i++)
         {
-            rejections[i] ??= await CheckForCorruptionAsync(space, jobs[i]);
+            rejections[i] ??= await CheckForCorruptionAsync(ns, jobs[i]);
         }
 
         if (SubmitRejection is not { } rejection)
@@ -162,7 +163,7 @@ internal sealed class JobLookup(Replica node)
         }
 
         await node.Runtime.ReadBarrierAsync(token);
-        var (number, hashKey) = FindNamespace(space);
+        var (number, hashKey) = FindNamespace(ns);
         for (var i = 0; i < rejections.Length; i++)
         {
             rejections[i] ??= await IsDuplicateSubmitAsync(number, hashKey, jobs[i]) ? null : rejection;
@@ -195,7 +196,7 @@ internal sealed class JobLookup(Replica node)
     /// <summary>
     /// Returns an error if the batch cannot be opened now; otherwise null. Opening an existing batch is always allowed.
     /// </summary>
-    public async Task<ApiError?> GetOpenBatchRejectionAsync(string space, string name, CancellationToken token)
+    public async Task<ApiError?> GetOpenBatchRejectionAsync(string ns, string name, CancellationToken token)
     {
         if (SubmitRejection is not { } rejection)
         {
@@ -203,7 +204,7 @@ internal sealed class JobLookup(Replica node)
         }
 
         await node.Runtime.ReadBarrierAsync(token);
-        var (number, _) = FindNamespace(space);
+        var (number, _) = FindNamespace(ns);
         return node.Host.Read(engine => engine.Batches.Find(number, name)) is null ? rejection : null;
     }
 
@@ -254,10 +255,10 @@ internal sealed class JobLookup(Replica node)
 
     // Returns an error if the submission would read a corrupt record. The check doubles the cost of a submission, so it
     // runs only when the store is known to be corrupt.
-    private async Task<ApiError?> CheckForCorruptionAsync(string space, NewJob job)
+    private async Task<ApiError?> CheckForCorruptionAsync(string ns, NewJob job)
     {
         var (number, hashKey) = node.Host.Read(
-            engine => (engine.Namespaces.TryGetNumber(space, out var found) ? found : 0, engine.HashKey));
+            engine => (engine.Namespaces.TryGetNumber(ns, out var found) ? found : 0, engine.HashKey));
         try
         {
             await VerifyIndexedRecordsAsync(JobIds.ComputeIdKey(hashKey, number, job.Id.Span));
@@ -270,8 +271,10 @@ internal sealed class JobLookup(Replica node)
         }
     }
 
-    private Task VerifyUniqueKeyAsync(uint space, HashKey hashKey, UniqueRule? unique) =>
-        unique is { } rule ? VerifyIndexedRecordsAsync(JobIds.HashUniqueKey(hashKey, space, rule.Key.Span)) : Task.CompletedTask;
+    private Task VerifyUniqueKeyAsync(uint ns, HashKey hashKey, UniqueRule? unique) =>
+        unique is { } rule
+            ? VerifyIndexedRecordsAsync(JobIds.HashUniqueKey(hashKey, ns, rule.Key.Span))
+            : Task.CompletedTask;
 
     // Returns the sequence number of the job that the name refers to; 0 for none.
     private async Task<long> VerifyIndexedRecordsAsync(NameKey key)
@@ -286,9 +289,9 @@ internal sealed class JobLookup(Replica node)
         return seq;
     }
 
-    private async Task<bool> IsDuplicateSubmitAsync(uint space, HashKey hashKey, NewJob job)
+    private async Task<bool> IsDuplicateSubmitAsync(uint ns, HashKey hashKey, NewJob job)
     {
-        var name = job.Id.IsEmpty ? default : await FindIdIndexRecordAsync(space, hashKey, job.Id);
+        var name = job.Id.IsEmpty ? default : await FindIdIndexRecordAsync(ns, hashKey, job.Id);
         if (name.JobSeq == 0 || name.ContentHash != job.ContentHash)
         {
             return false;
@@ -303,34 +306,34 @@ internal sealed class JobLookup(Replica node)
         return node.Host.Read(engine => engine.History.MustKeepFinishedJob(outcome));
     }
 
-    private (uint Number, HashKey HashKey) FindNamespace(string space) =>
-        node.Host.Read(engine => (RequestDefaults.GetNamespaceId(engine, space), engine.HashKey));
+    private (uint Number, HashKey HashKey) FindNamespace(string ns) =>
+        node.Host.Read(engine => (RequestDefaults.GetNamespaceId(engine, ns), engine.HashKey));
 
     private async Task<string> ReadJobIdAsync(long seq) =>
         await node.RecordReader.ReadJobsAsync([seq]) is [{ Seq: > 0 } job] ? job.FormatId() : "";
 
     private static string FormatJobReference(string id) => id.Length == 0 ? "another job" : $"job '{id}'";
 
-    private async Task<JobRecord> FindRecordAsync(uint space, HashKey hashKey, byte[] id)
+    private async Task<JobRecord> FindRecordAsync(uint ns, HashKey hashKey, byte[] id)
     {
         if (JobIds.TryGetSeq(id, out var seq))
         {
             // The ID has the form of a server-generated ID, which encodes a sequence number. Check that the job with
             // that number has no explicit ID and is in this namespace.
             var generated = await node.RecordReader.ReadJobAsync(seq);
-            return generated.HasGeneratedIdIn(space) ? generated : default;
+            return generated.HasGeneratedIdIn(ns) ? generated : default;
         }
 
-        var name = await FindIdIndexRecordAsync(space, hashKey, id);
+        var name = await FindIdIndexRecordAsync(ns, hashKey, id);
         return name.JobSeq == 0 ? default : await node.RecordReader.ReadJobAsync(name.JobSeq);
     }
 
     // Finds a job with its run or, once finished, its outcome. Returns null if it is missing or not visible to the
     // caller.
     private async Task<(JobRecord Job, RunView Run, OutcomeRecord End)?> FindJobWithStateAsync(
-        string space, string id, Caller caller)
+        string ns, string id, Caller caller)
     {
-        var job = await FindRecordAsync(space, id);
+        var job = await FindRecordAsync(ns, id);
         if (job.Seq == 0 || !caller.CanSeeJob(in job))
         {
             return null;
@@ -343,13 +346,15 @@ internal sealed class JobLookup(Replica node)
         }
 
         var outcome = await node.RecordReader.ReadOutcomeAsync(job.Seq);
-        return outcome.IsDeleted || node.Host.Read(engine => engine.History.IsRetained(outcome)) ? (job, run, outcome) : null;
+        return outcome.IsDeleted || node.Host.Read(engine => engine.History.IsRetained(outcome))
+            ? (job, run, outcome)
+            : null;
     }
 
     // Finds an ID's index record. Its sequence number is 0 if there is no such ID.
-    private async Task<NameRecord> FindIdIndexRecordAsync(uint space, HashKey hashKey, ReadOnlyMemory<byte> id)
+    private async Task<NameRecord> FindIdIndexRecordAsync(uint ns, HashKey hashKey, ReadOnlyMemory<byte> id)
     {
-        var name = await node.RecordReader.ReadNameAsync(JobIds.ComputeIdKey(hashKey, space, id.Span));
+        var name = await node.RecordReader.ReadNameAsync(JobIds.ComputeIdKey(hashKey, ns, id.Span));
         return name.FullJobId.IsEmpty || name.FullJobId.Span.SequenceEqual(id.Span) ? name : default;
     }
 
@@ -367,7 +372,8 @@ internal sealed class JobLookup(Replica node)
 
         var outcome = await node.RecordReader.ReadOutcomeAsync(job.Seq);
         var (exists, batch) =
-            node.Host.Read(engine => (engine.History.IsRetained(outcome), engine.Batches.GetBatchNameOfRun(outcome.Seq)));
+            node.Host.Read(
+                engine => (engine.History.IsRetained(outcome), engine.Batches.GetBatchNameOfRun(outcome.Seq)));
         if (!exists)
         {
             return batch.Length == 0 ? null : mapper.MapExpiredBatchJob(in job, in outcome, batch);
@@ -412,12 +418,16 @@ internal sealed class JobLookup(Replica node)
             : default;
         message.Behind = blocker.BlockingRunSeq > 0 ? await ReadJobIdAsync(blocker.BlockingRunSeq) : "";
         message.WaitReason = run.BlockedByRunSeq > 0
-            ? $"It is waiting for {FormatJobReference(await ReadJobIdAsync(run.BlockedByRunSeq))}, which has the same unique key, to finish."
+            ? $"It is waiting for {FormatJobReference(await ReadJobIdAsync(run.BlockedByRunSeq))}, "
+                + "which has the same unique key, to finish."
             : blocker.Reason == BlockReason.KeyBlocked
-                ? $"Its key is blocked by {FormatJobReference(message.Behind)}, which is dead or unknown. Requeue or cancel it."
-            : blocker.Reason == BlockReason.KeyOrder ? $"It is behind {FormatJobReference(message.Behind)}, which has the same key."
+                ? $"Its key is blocked by {FormatJobReference(message.Behind)}, which is dead or unknown. "
+                    + "Requeue or cancel it."
+            : blocker.Reason == BlockReason.KeyOrder
+                ? $"It is behind {FormatJobReference(message.Behind)}, which has the same key."
             : _waitReason.Explain(message, job.Seq, in run, rules, mapper.EpochUnixMs);
-        message.Progress = JobMapper.ToMessage(node.Runtime.GetLeaseProgress(run.SessionNumber, run.LeaseToken), mapper.EpochUnixMs);
+        message.Progress = JobMapper.ToMessage(
+            node.Runtime.GetLeaseProgress(run.SessionNumber, run.LeaseToken), mapper.EpochUnixMs);
         return message;
     }
 

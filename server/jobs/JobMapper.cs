@@ -17,12 +17,12 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         job.Occurrence is { } occurrence ? Encoding.UTF8.GetString(occurrence.ScheduleName.Span) : "";
 
     /// <summary>The execution ID, which is the same for all attempts.</summary>
-    public static string GetExecutionId(string space, in JobRecord job, long epochUnixMs)
+    public static string GetExecutionId(string ns, in JobRecord job, long epochUnixMs)
     {
         // Identify a manually triggered run by its job ID, because its fire time may not be unique.
         if (job.Occurrence is not { } occurrence || !job.Id.IsEmpty)
         {
-            return $"{space}/{job.FormatId()}";
+            return $"{ns}/{job.FormatId()}";
         }
 
         // Include the schedule's internal ID, because a schedule that is deleted and recreated under the same name is a
@@ -30,7 +30,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         var fireTime = DateTimeOffset.FromUnixTimeMilliseconds(epochUnixMs + occurrence.FireTimeMs);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{space}/{GetScheduleName(in job)}/{occurrence.ScheduleId}/{fireTime:yyyy-MM-dd'T'HH:mm:ss.FFF'Z'}");
+            $"{ns}/{GetScheduleName(in job)}/{occurrence.ScheduleId}/{fireTime:yyyy-MM-dd'T'HH:mm:ss.FFF'Z'}");
     }
 
     public Job MapUnfinishedJob(in JobRecord job, string queue, in RunView run)
@@ -107,7 +107,8 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
 
     /// <summary>The worker's message for the last attempt, or else a description of the outcome.</summary>
     public static string GetOutcomeText(in OutcomeRecord outcome) =>
-        outcome is not { State: RunState.Expired, ResultOrError.IsEmpty: true } ? GetOutcomeText(outcome.ResultOrError, outcome.AttemptOutcome)
+        outcome is not { State: RunState.Expired, ResultOrError.IsEmpty: true }
+            ? GetOutcomeText(outcome.ResultOrError, outcome.AttemptOutcome)
         : outcome.AttemptCount == 0 ? "Never started: no worker picked it up before its start deadline."
         : "Not started again: no worker picked it up before its start deadline.";
 

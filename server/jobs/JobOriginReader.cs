@@ -55,7 +55,8 @@ internal sealed class JobOriginReader(Replica node)
     private Duration? GetTypicalDuration(in JobRecord job, uint queue)
     {
         var schedule = job.Occurrence?.ScheduleId ?? 0;
-        var typicalMs = schedule == 0 ? 0 : node.Host.Read(engine => engine.Schedules.Find(schedule))?.TypicalRunMs ?? 0;
+        var typicalMs =
+            schedule == 0 ? 0 : node.Host.Read(engine => engine.Schedules.Find(schedule))?.TypicalRunMs ?? 0;
         return typicalMs > 0
             ? Times.ToDuration(typicalMs)
             : DrainTimeEstimator.ToTypicalDuration(

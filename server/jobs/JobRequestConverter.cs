@@ -11,8 +11,8 @@ namespace Sched.Server.Jobs;
 /// <summary>Validates submitted jobs and converts them for the engine.</summary>
 /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
 /// <param name="caller">The submitter.</param>
-/// <param name="space">The jobs' namespace.</param>
-internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, string space)
+/// <param name="ns">The jobs' namespace.</param>
+internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, string ns)
 {
     private readonly List<string> _queueNames = [];
     private readonly Dictionary<string, int> _queueIndexByName = new(StringComparer.Ordinal);
@@ -24,12 +24,13 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     public long OwnerId { get; init; } = caller.Principal.OwnerId;
 
     /// <summary>See <see cref="ContentHash.MixInOwner"/>.</summary>
-    public long ContentHashOwnerId { get; init; } = caller.GetUniqueKeyOwner(space);
+    public long ContentHashOwnerId { get; init; } = caller.GetUniqueKeyOwner(ns);
 
     /// <summary>Validates one job. If there is no error, <paramref name="spec"/> is the job to propose.</summary>
     /// <param name="timeZone">See <see cref="JobBody.TimeZone"/>.</param>
     /// <param name="owner">Overrides <see cref="OwnerId"/>.</param>
-    public ApiError? ValidateAndConvert(WireSpec? job, string field, out NewJob spec, string timeZone = "", long? owner = null)
+    public ApiError? ValidateAndConvert(
+        WireSpec? job, string field, out NewJob spec, string timeZone = "", long? owner = null)
     {
         spec = default;
         if (job is null)
@@ -47,14 +48,16 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             return error;
         }
 
-        if ((FindTooDistantDueField(job.OnSuccess, "on_success") ?? FindTooDistantDueField(job.OnDead, "on_dead")) is { } lateField)
+        if ((FindTooDistantDueField(job.OnSuccess, "on_success") ?? FindTooDistantDueField(job.OnDead, "on_dead"))
+            is { } lateField)
         {
             return ApiErrors.InvalidField(
                 $"{field}.{lateField}", "it is too far in the future. The limit is 33 years after cluster creation.");
         }
 
         spec = ToNewJob(job, queue, timeZone, owner ?? OwnerId);
-        var nonPayloadBytes = spec.Spec.OnSuccess.Length + spec.Spec.OnDead.Length - (GetTotalPayloadBytes(job) - job.Payload.Length);
+        var nonPayloadBytes =
+            spec.Spec.OnSuccess.Length + spec.Spec.OnDead.Length - (GetTotalPayloadBytes(job) - job.Payload.Length);
         return nonPayloadBytes > Limits.MaxFollowUpMetadataBytes
             ? ApiErrors.InvalidField(
                 job.OnSuccess is null ? $"{field}.on_dead" : $"{field}.on_success",
@@ -75,7 +78,8 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             | ValidateFollowUpFields(JoinFieldPath(field, "on_success"), job.OnSuccess)
             | ValidateFollowUpFields(JoinFieldPath(field, "on_dead"), job.OnDead));
 
-    private static string JoinFieldPath(string field, string followUp) => field.Length == 0 ? "" : $"{field}.{followUp}";
+    private static string JoinFieldPath(string field, string followUp) =>
+        field.Length == 0 ? "" : $"{field}.{followUp}";
 
     // The limits on a job together with all its follow-ups.
     private static ApiError? ValidateTotalSize(WireSpec job, string field) => Nesting.IsTooDeep(job)
@@ -126,14 +130,15 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     public static ApiError? ValidateFollowUpCount(string field, WireSpec job)
     {
         var count = CountFollowUps(job);
-        return count <= Nesting.TotalFollowUpsMax ? null : ApiErrors.InvalidField(
+        return count <= Nesting.MaxTotalFollowUps ? null : ApiErrors.InvalidField(
             job.OnSuccess is null ? $"{field}.on_dead" : $"{field}.on_success",
-            $"the job has {count} follow-ups; the limit is {Nesting.TotalFollowUpsMax}. Let a job submit the rest.");
+            $"the job has {count} follow-ups; the limit is {Nesting.MaxTotalFollowUps}. Let a job submit the rest.");
     }
 
     /// <summary>The number of a job's direct and indirect follow-ups.</summary>
     public static int CountFollowUps(WireSpec job) =>
-        (job.OnSuccess is { } next ? 1 + CountFollowUps(next) : 0) + (job.OnDead is { } dead ? 1 + CountFollowUps(dead) : 0);
+        (job.OnSuccess is { } next ? 1 + CountFollowUps(next) : 0)
+        + (job.OnDead is { } dead ? 1 + CountFollowUps(dead) : 0);
 
     /// <summary>The total payload size of a job and all its follow-ups, in bytes.</summary>
     public static int GetTotalPayloadBytes(WireSpec? job) =>
@@ -150,14 +155,16 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
 
         return GetDueOrDelayMs(next) > Limits.MaxDueMs
             ? $"{field}.{(next.WhenCase == WireSpec.WhenOneofCase.Due ? "due" : "delay")}"
-            : FindTooDistantDueField(next.OnSuccess, $"{field}.on_success") ?? FindTooDistantDueField(next.OnDead, $"{field}.on_dead");
+            : FindTooDistantDueField(next.OnSuccess, $"{field}.on_success")
+                ?? FindTooDistantDueField(next.OnDead, $"{field}.on_dead");
     }
 
     private ApiError? AuthorizeShellCommands(WireSpec job) => caller.CheckCommandRole(
-        HasShellCommand(job), space);
+        HasShellCommand(job), ns);
 
     private static bool HasShellCommand(WireSpec? job) => job is not null
-        && (ShellJobDetector.HasCommand(job.Type, job.ContentType) || HasShellCommand(job.OnSuccess) || HasShellCommand(job.OnDead));
+        && (ShellJobDetector.HasCommand(job.Type, job.ContentType)
+            || HasShellCommand(job.OnSuccess) || HasShellCommand(job.OnDead));
 
     private static ApiError? ValidateDue(WireSpec job, string field) => job.WhenCase switch
     {
@@ -183,7 +190,8 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
         var hash = job.Batch.Length == 0
             ? ContentHash.MixInOwner(
                 ContentHashOwnerId,
-                ContentHash.CreateJobHasher(in spec, queue)(spec.DueMs, JobBody.WithoutTraceContext(spec.Spec.Body).Span))
+                ContentHash.CreateJobHasher(in spec, queue)(
+                    spec.DueMs, JobBody.WithoutTraceContext(spec.Spec.Body).Span))
             : ContentHash.ComputeForBatchJob(job.Type, queue);
         JobBody.WriteOwner(body, owner);
         return spec with { ContentHash = hash, Spec = spec.Spec with { Body = body.WrittenMemory } };
@@ -202,7 +210,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             Policy = PolicyMapper.ToRunPolicy(job),
             Key = Encoding.UTF8.GetBytes(job.Key),
             StartDeadlineMs = job.StartDeadline is null ? 0 : Times.ToMsRoundedUp(job.StartDeadline),
-            Unique = job.Unique is null ? null : PolicyMapper.ToUniqueRule(job.Unique, caller.GetUniqueKeyOwner(space)),
+            Unique = job.Unique is null ? null : PolicyMapper.ToUniqueRule(job.Unique, caller.GetUniqueKeyOwner(ns)),
             OnSuccess = EncodeFollowUpTemplate(job.OnSuccess),
             OnDead = EncodeFollowUpTemplate(job.OnDead),
             Body = body.WrittenMemory,

@@ -46,8 +46,8 @@ internal sealed class JobWaitReason(Replica node)
         return last?.Outcome switch
         {
             V1.AttemptOutcome.Unsupported when last.Error.Length > 0 =>
-                $"{FormatWorkerName(last.Worker)} released it: {ErrorFingerprinter.QuoteHeadline(last.Error)} It will be offered again "
-                + $"{when}.",
+                $"{FormatWorkerName(last.Worker)} released it: {ErrorFingerprinter.QuoteHeadline(last.Error)} "
+                    + $"It will be offered again {when}.",
             V1.AttemptOutcome.Unsupported => ExplainUnsupportedType(job, last.Worker, run.QueueNumber, when),
             V1.AttemptOutcome.Snoozed => $"Its handler snoozed it. It runs again {when}. {runNow}",
             V1.AttemptOutcome.Failed or V1.AttemptOutcome.WorkerLost
@@ -71,7 +71,8 @@ internal sealed class JobWaitReason(Replica node)
         var others = workers.Any(each => each.JobTypes.Contains(type)) ? $"Another worker on queue '{name}' has one."
             : known.Length == 0 ? $"Start a worker with a handler for it."
             : $"The workers on queue '{name}' have handlers for {FormatTypeList(known)}. Start a worker for '{type}'.";
-        return $"{FormatWorkerName(worker)} has no handler for the type '{type}'. {others} It will be offered again {when}.";
+        return $"{FormatWorkerName(worker)} has no handler for the type '{type}'. {others} "
+            + $"It will be offered again {when}.";
     }
 
     private string ExplainReady(Job job, long seq, uint queue, RelativeTimes times)
@@ -122,8 +123,8 @@ internal sealed class JobWaitReason(Replica node)
                 : policy.IsAtMostOnce || (hasStarted && policy.EffectiveMaxAttempts == 1) ? "the job becomes UNKNOWN"
                 : hasStarted ? "this attempt fails"
                 : "another worker gets the job";
-            return $"{name} has the job, but has been unresponsive for {times.FormatElapsed(unresponsiveMs)}. Unless it recovers, "
-                + $"{consequence} {times.FormatTimeUntil(worker.ExpiresMs)}.";
+            return $"{name} has the job, but has been unresponsive for {times.FormatElapsed(unresponsiveMs)}. "
+                + $"Unless it recovers, {consequence} {times.FormatTimeUntil(worker.ExpiresMs)}.";
         }
 
         return run.IsCancelling

@@ -46,11 +46,14 @@ internal static class PolicyMapper
         var hasBackoff = retry.Backoff is not null || retry.BackoffMax is not null;
         return new RunPolicy(
             retry.MaxAttempts == 0 ? Limits.DefaultMaxAttempts : retry.MaxAttempts,
-            retry.Backoff is not null ? Times.ToMsOrMinusOne(retry.Backoff) : hasBackoff ? Limits.DefaultInitialBackoffMs : 0,
+            retry.Backoff is not null ? Times.ToMsOrMinusOne(retry.Backoff)
+                : hasBackoff ? Limits.DefaultInitialBackoffMs : 0,
             retry.BackoffMax is not null ? Times.ToMsOrMinusOne(retry.BackoffMax)
                 : hasBackoff ? Limits.DefaultMaxBackoffMs : 0)
         {
-            Delays = retry.Delays.Count == 0 ? default : new RetryDelays([.. retry.Delays.Select(Times.ToMsOrMinusOne)]),
+            Delays = retry.Delays.Count == 0
+                ? default
+                : new RetryDelays([.. retry.Delays.Select(Times.ToMsOrMinusOne)]),
             MaxAgeMs = retry.MaxAge is null ? 0 : Times.ToMsOrMinusOne(retry.MaxAge),
         };
     }
@@ -60,7 +63,8 @@ internal static class PolicyMapper
     /// </summary>
     public static long ComputeRetryWindowMs(RunPolicy policy)
     {
-        var delaysMs = Enumerable.Range(1, policy.EffectiveMaxAttempts - 1).Sum(attempt => RunBackoff.ComputeMeanDelayMs(attempt, policy));
+        var delaysMs = Enumerable.Range(1, policy.EffectiveMaxAttempts - 1)
+            .Sum(attempt => RunBackoff.ComputeMeanDelayMs(attempt, policy));
         return policy.MaxAgeMs == 0 ? delaysMs : Math.Min(delaysMs, policy.MaxAgeMs);
     }
 

@@ -71,7 +71,8 @@ internal static class PolicyValidator
 
     public static ApiError? ValidateRetention(string field, V1.RetentionPolicy? retention) => retention is null
         ? null
-        : ValidateWholeHours($"{field}.succeeded", retention.Succeeded) | ValidateWholeHours($"{field}.failed", retention.Failed);
+        : ValidateWholeHours($"{field}.succeeded", retention.Succeeded)
+            | ValidateWholeHours($"{field}.failed", retention.Failed);
 
     public static ApiError? ValidateAging(string field, Duration? aging) =>
         ValidateDuration(field, aging, SecondMs, Limits.MaxPriorityAgingMs, "1 s to 7 days");
@@ -134,7 +135,8 @@ internal static class PolicyValidator
 
         if (retry.Delays.Count > Limits.MaxRetryDelayCount)
         {
-            return ApiErrors.InvalidField($"{field}.delays", $"the limit is {Limits.MaxRetryDelayCount}; the last one repeats.");
+            return ApiErrors.InvalidField(
+                $"{field}.delays", $"the limit is {Limits.MaxRetryDelayCount}; the last one repeats.");
         }
 
         return retry.Delays
@@ -158,9 +160,10 @@ internal static class PolicyValidator
                 : null);
     }
 
-    private static ApiError? ValidateConcurrency(string field, int concurrency) => concurrency is < 0 or > MaxConcurrencyLimit
-        ? ApiErrors.InvalidField(field, $"it must be between 1 and {MaxConcurrencyLimit}, or 0 for no limit.")
-        : null;
+    private static ApiError? ValidateConcurrency(string field, int concurrency) =>
+        concurrency is < 0 or > MaxConcurrencyLimit
+            ? ApiErrors.InvalidField(field, $"it must be between 1 and {MaxConcurrencyLimit}, or 0 for no limit.")
+            : null;
 
     private static ApiError? ValidateRate(string field, V1.Rate? rate)
     {
@@ -172,7 +175,8 @@ internal static class PolicyValidator
         if (rate.Count is < 1 or > Limits.MaxJobsPerRatePeriod)
         {
             return ApiErrors.InvalidField(
-                $"{field}.count", $"it must be between 1 and {Limits.MaxJobsPerRatePeriod}. For no limit, omit the rate.");
+                $"{field}.count",
+                $"it must be between 1 and {Limits.MaxJobsPerRatePeriod}. For no limit, omit the rate.");
         }
 
         if (rate.Burst is < 0 or > Limits.MaxJobsPerRatePeriod)

@@ -7,7 +7,8 @@ namespace Sched.Server.Jobs;
 internal static class PrefetchedJobs
 {
     public static bool IsPrefetched(Replica node, in RunView run) =>
-        run.State == RunState.Leased && node.Runtime.FindWorker(run.SessionNumber)?.IsPrefetched(run.LeaseToken) == true;
+        run.State == RunState.Leased
+        && node.Runtime.FindWorker(run.SessionNumber)?.IsPrefetched(run.LeaseToken) == true;
 
     public static Dictionary<uint, IdleLeases> CountIdleLeasesByQueue(Replica node) =>
         CountIdleLeasesBy(node, static (_, lease) => lease.QueueNumber);

@@ -33,12 +33,13 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
         if (keys.ReadyJobCount == 0)
         {
             var limits = FormatLimits(limit, limit.MaxConcurrency > 0, limit.Rate.IsSet);
-            return ExplainWorkerWait(counts, contentType: "", limits.Length == 0 ? "" : $"Each key has {limits}. ") ?? "";
+            return ExplainWorkerWait(counts, contentType: "", limits.Length == 0 ? "" : $"Each key has {limits}. ")
+                ?? "";
         }
 
         var keysReason = queue.BlockedKeyCount == 0 ? ExplainThrottledKeys(keys, limit)
-            : $"{ExplainThrottledKeys(keys, limit)} Dead or unknown jobs block {Count(queue.BlockedKeyCount, "key")} until they are "
-                + "requeued or cancelled.";
+            : $"{ExplainThrottledKeys(keys, limit)} Dead or unknown jobs block "
+                + $"{Count(queue.BlockedKeyCount, "key")} until they are requeued or cancelled.";
         return keys.ReadyJobCount < queue.ReadyCount && ExplainWorkerWait(counts, contentType: "", "") is { } workers
             ? $"{keysReason} The other jobs are waiting for a worker. {workers}"
             : $"{keysReason} More workers would not start them sooner. {GetChangeLimitHint(keys)}".TrimEnd();
@@ -48,12 +49,13 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
     public string? ExplainKeyBlock(string key, in BlockedRun blocker, RunLimit limit) => blocker.Reason switch
     {
         BlockReason.MaxConcurrencyPerKey =>
-            $"Key '{key}' is at its concurrency limit: {blocker.LeasedCount} of {limit.MaxConcurrency} jobs are leased. "
-            + "The next job starts when one finishes. To change the limit, use 'schedctl queue put' with "
-            + "--key-max-concurrency.",
+            $"Key '{key}' is at its concurrency limit: {blocker.LeasedCount} of {limit.MaxConcurrency} "
+            + "jobs are leased. The next job starts when one finishes. To change the limit, use "
+            + "'schedctl queue put' with --key-max-concurrency.",
         BlockReason.KeyRate =>
             $"Key '{key}' is at its rate limit of {FormatRate(limit.Rate)}. The next job with this key may start "
-            + $"{TimeFormatter.FormatTimeUntil(blocker.RateLimitedUntilMs)}. To change the limit, use 'schedctl queue put' with --key-rate.",
+            + $"{TimeFormatter.FormatTimeUntil(blocker.RateLimitedUntilMs)}. "
+            + "To change the limit, use 'schedctl queue put' with --key-rate.",
         BlockReason.KeyOrder =>
             $"Key '{key}' runs one job at a time, in order. The next job starts when the current job has finished, "
             + "including its retries.",
@@ -71,12 +73,13 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
         BlockReason.Paused =>
             $"Queue '{QueueName}' is paused. To resume it: {ShellCommand.For(QueueName, Namespace, "queue resume")}",
         BlockReason.QueueConcurrency =>
-            $"Queue '{QueueName}' is at its concurrency limit: {blocker.LeasedCount} of {limit.MaxConcurrency} jobs are leased. "
-            + "The next job starts when one finishes. To change the limit, use 'schedctl queue put' with "
-            + "--max-concurrency.",
+            $"Queue '{QueueName}' is at its concurrency limit: {blocker.LeasedCount} of {limit.MaxConcurrency} "
+            + "jobs are leased. The next job starts when one finishes. To change the limit, use "
+            + "'schedctl queue put' with --max-concurrency.",
         BlockReason.QueueRate =>
-            $"Queue '{QueueName}' is at its rate limit. The next job may start {TimeFormatter.FormatTimeUntil(blocker.RateLimitedUntilMs)}. To change "
-            + "the limit, use 'schedctl queue put' with --rate.",
+            $"Queue '{QueueName}' is at its rate limit. The next job may start "
+            + $"{TimeFormatter.FormatTimeUntil(blocker.RateLimitedUntilMs)}. "
+            + "To change the limit, use 'schedctl queue put' with --rate.",
         _ => null,
     };
 
@@ -91,13 +94,16 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
         {
             _ when PingQueue.ScheduleOf(QueueName) is not null =>
                 "The job runs externally and has not reported completion yet.",
-            { WorkerCount: 0 } => $"{WaitReasons.NoWorker(QueueName)} Start one, for example: {GetStartWorkerCommand(contentType)}",
-            { AcceptingWorkerCount: 0 } => $"Queue '{QueueName}' has {Count(counts.WorkerCount, "worker")}, but none is accepting jobs: all "
-                + $"are unresponsive or shutting down. To see them: {list}",
+            { WorkerCount: 0 } =>
+                $"{WaitReasons.NoWorker(QueueName)} Start one, for example: {GetStartWorkerCommand(contentType)}",
+            { AcceptingWorkerCount: 0 } =>
+                $"Queue '{QueueName}' has {Count(counts.WorkerCount, "worker")}, but none is accepting "
+                + $"jobs: all are unresponsive or shutting down. To see them: {list}",
             { HasQuarantinedWorker: true } =>
                 $"{ahead}A worker on queue '{QueueName}' is failing while others succeed, so it is quarantined and "
                 + $"gets one job at a time. To see it: {list}",
-            { HasFreeSlot: false } => $"All workers on queue '{QueueName}' are busy: {Count(counts.AcceptingWorkerCount, "worker")} with "
+            { HasFreeSlot: false } =>
+                $"All workers on queue '{QueueName}' are busy: {Count(counts.AcceptingWorkerCount, "worker")} with "
                 + $"{Count(counts.AcceptingSlotCount, "slot")}. {ahead}Start another worker, or give them more slots.",
             _ => null,
         };
@@ -110,8 +116,10 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
             : $": {string.Join(", ", keys.LargestKeyNames.Select(static key => $"'{key}'"))}"
                 + (others > 0 ? $" and {(keys.IsPartialScan ? "at least " : "")}{Count(others, "other key")}" : "");
         var limits = FormatLimits(limit, keys.IsAnyAtConcurrencyLimit, keys.IsAnyAtRateLimit);
-        var cause = !keys.HasStrictKeyOrder ? limits : limits.Length == 0 ? "strict order" : $"strict order and {limits}";
-        return $"{Count(keys.ReadyJobCount, "job")} {(keys.ReadyJobCount == 1 ? "is" : "are")} held back by {cause} for each key{which}.";
+        var cause =
+            !keys.HasStrictKeyOrder ? limits : limits.Length == 0 ? "strict order" : $"strict order and {limits}";
+        return $"{Count(keys.ReadyJobCount, "job")} {(keys.ReadyJobCount == 1 ? "is" : "are")} "
+            + $"held back by {cause} for each key{which}.";
     }
 
     private static string FormatLimits(RunLimit limit, bool hasConcurrency, bool hasRate) => string.Join(" and ", new[]
@@ -123,11 +131,12 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
     private static string FormatRate(Engine.Rate rate) =>
         $"{Count(rate.Count, "job")} in {DurationFormat.Of(TimeSpan.FromMilliseconds(rate.PeriodMs))}";
 
-    private static string GetChangeLimitHint(ThrottledKeys keys) => !keys.IsAnyAtConcurrencyLimit && !keys.IsAnyAtRateLimit
-        ? ""
-        : "To change the limit, use 'schedctl queue put' with " + (!keys.IsAnyAtRateLimit ? "--key-max-concurrency."
-            : keys.IsAnyAtConcurrencyLimit ? "--key-max-concurrency or --key-rate."
-            : "--key-rate.");
+    private static string GetChangeLimitHint(ThrottledKeys keys) =>
+        !keys.IsAnyAtConcurrencyLimit && !keys.IsAnyAtRateLimit
+            ? ""
+            : "To change the limit, use 'schedctl queue put' with " + (!keys.IsAnyAtRateLimit ? "--key-max-concurrency."
+                : keys.IsAnyAtConcurrencyLimit ? "--key-max-concurrency or --key-rate."
+                : "--key-rate.");
 
     private string GetStartWorkerCommand(string contentType) => contentType == ShellJobDetector.KubernetesContentType
         ? ShellCommand.Of(Namespace, "worker kubernetes", ("--queue", QueueName))

@@ -40,7 +40,8 @@ internal sealed class SubmitForwarder
     /// <summary>True once the stream is broken. Create a new instance to reconnect.</summary>
     public bool IsStreamBroken { get; private set; }
 
-    public async Task<SubmitJobResponse> ForwardSubmitAsync(SubmitJobRequest request, Caller caller, CancellationToken token)
+    public async Task<SubmitJobResponse> ForwardSubmitAsync(
+        SubmitJobRequest request, Caller caller, CancellationToken token)
     {
         // The stream may already have ended if the connection was refused.
         if (IsStreamBroken)

@@ -74,7 +74,9 @@ internal sealed partial class Bootstrapper(
 
             // A node whose settings name no other member cannot announce itself, so the commands need its address.
             var own = node.Settings.LocalAddress;
-            var target = node.Settings.Members.Count == 1 ? $"{own.Name}={own.RaftEndPoint}:{own.PeerEndPoint.Port}" : own.Name;
+            var target = node.Settings.Members.Count == 1
+                ? $"{own.Name}={own.RaftEndPoint}:{own.PeerEndPoint.Port}"
+                : own.Name;
             Log.WaitingToJoin(_logger, directory.Path, target, $"{own.Name} {target}", next);
         }
 
@@ -94,7 +96,9 @@ internal sealed partial class Bootstrapper(
         }
 
         await EnterClusterAsync(
-            () => GetJoinRejectionReason(request, clusterId) is { } reason ? ApiErrors.CannotJoin(request.Name, reason) : null,
+            () => GetJoinRejectionReason(request, clusterId) is { } reason
+                ? ApiErrors.CannotJoin(request.Name, reason)
+                : null,
             () => JoinCluster(clusterId),
             start);
     }
@@ -108,7 +112,9 @@ internal sealed partial class Bootstrapper(
     {
         var unconfirmed = await discovery.FindNonWaitingMembersAsync();
         return await EnterClusterAsync(
-            () => GetInitRejectionReason(unconfirmed) is { } reason ? ApiErrors.CannotInitializeCluster(node.Settings.Name, reason) : null,
+            () => GetInitRejectionReason(unconfirmed) is { } reason
+                ? ApiErrors.CannotInitializeCluster(node.Settings.Name, reason)
+                : null,
             () => FormCluster([node.Settings.LocalAddress.ToMember(directory.NodeId)]),
             start);
     }
@@ -206,7 +212,8 @@ internal sealed partial class Bootstrapper(
         : directory.HasFoundCluster || Announcer.HasFoundCluster
             ? "it has found an existing cluster. Add it to that cluster, or stop that cluster and empty this node's "
                 + "directory"
-        : node.Settings.Name != FirstMemberName ? $"only the first member by name can. Run the command on '{FirstMemberName}'"
+        : node.Settings.Name != FirstMemberName
+            ? $"only the first member by name can. Run the command on '{FirstMemberName}'"
         : unconfirmed.Length > 0
             ? $"these members are unreachable or not empty: {string.Join(", ", unconfirmed)}. They may have a "
                 + "cluster's data. Start them, and try again"
@@ -219,8 +226,8 @@ internal sealed partial class Bootstrapper(
         if (request.Cluster != settings.ClusterName || request.Name != settings.Name
             || request.RaftAddress != settings.RaftEndPoint.ToString())
         {
-            return $"the node at its address is '{settings.Name}' of cluster '{settings.ClusterName}', whose raft address "
-                + $"is {settings.RaftEndPoint}. Check name and addresses";
+            return $"the node at its address is '{settings.Name}' of cluster '{settings.ClusterName}', whose raft "
+                + $"address is {settings.RaftEndPoint}. Check name and addresses";
         }
 
         return directory.ClusterId is { } own && own != clusterId
@@ -246,7 +253,8 @@ internal sealed partial class Bootstrapper(
     // it.
     private void ThrowIfAddressesMissing(ClusterMember own)
     {
-        if (node.Settings.IsSingleNode && raft.Members.Count > 1 && !own.RaftEndPoint.Equals(node.Settings.RaftEndPoint))
+        if (node.Settings.IsSingleNode && raft.Members.Count > 1
+            && !own.RaftEndPoint.Equals(node.Settings.RaftEndPoint))
         {
             throw new DataDirectoryException(
                 $"This node belongs to a cluster of {raft.Members.Count} nodes, but its peer addresses "

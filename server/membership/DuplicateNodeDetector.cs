@@ -80,14 +80,18 @@ internal sealed class DuplicateNodeDetector(
     public async Task<string?> FindDuplicateOfSelfAsync(ClusterMember before, CancellationToken token)
     {
         var (previous, current) = (MemberAddress.From(before), node.Settings.LocalAddress);
-        MemberAddress[] addresses = previous.PeerEndPoint.Equals(current.PeerEndPoint) ? [previous] : [previous, current];
+        MemberAddress[] addresses =
+            previous.PeerEndPoint.Equals(current.PeerEndPoint) ? [previous] : [previous, current];
         var probes = await Task.WhenAll(addresses.Select(address => discovery.ProbeAddressAsync(address, token)));
         UnverifiedAddress = probes[0].IsTimedOut ? previous : null;
         foreach (var (address, probe) in addresses.Zip(probes))
         {
             if (HasKnownProcessPriority(probe.Node, node.NodeId, node.ProcessId))
             {
-                return ReportDuplicate(current.Name, address, address.RaftEndPoint.Equals(current.RaftEndPoint) ? "here" : $"at {current.RaftEndPoint}");
+                return ReportDuplicate(
+                    current.Name,
+                    address,
+                    address.RaftEndPoint.Equals(current.RaftEndPoint) ? "here" : $"at {current.RaftEndPoint}");
             }
         }
 
@@ -116,7 +120,10 @@ internal sealed class DuplicateNodeDetector(
         if (HasKnownProcessPriority(
             (await discovery.ProbeAddressAsync(known, CancellationToken.None)).Node, report.NodeId, report.Process))
         {
-            return ReportDuplicate(report.Name, known, reported.RaftEndPoint.Equals(known.RaftEndPoint) ? $"at {from}" : $"at {reported.RaftEndPoint}");
+            return ReportDuplicate(
+                report.Name,
+                known,
+                reported.RaftEndPoint.Equals(known.RaftEndPoint) ? $"at {from}" : $"at {reported.RaftEndPoint}");
         }
 
         // The node has moved. Record that now instead of waiting for discovery.
@@ -132,9 +139,8 @@ internal sealed class DuplicateNodeDetector(
 
     private string ReportDuplicate(string name, MemberAddress known, string other)
     {
-        var text = $"Two processes are using copies of the data directory of '{name}': one at {known.RaftEndPoint}, one "
-            + $"{other}. The second stays inactive until the first stops. Stop one, and empty its "
-            + "directory.";
+        var text = $"Two processes are using copies of the data directory of '{name}': one at {known.RaftEndPoint}, "
+            + $"one {other}. The second stays inactive until the first stops. Stop one, and empty its directory.";
         FireAlert(text);
         return text;
     }

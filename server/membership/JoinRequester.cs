@@ -53,7 +53,8 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
     // Returns why the cluster has not added this node yet; empty while the join is in progress.
     private async Task<string> RequestJoinAsync(string join, CancellationToken token)
     {
-        if (await MemberAddress.ResolveEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is not { } address)
+        if (await MemberAddress.ResolveEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token)
+            is not { } address)
         {
             return $"The host of {join} cannot be resolved.";
         }
@@ -73,7 +74,12 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
             using var link = peers.OpenLink(new MemberAddress(
                 leader.Name, IPEndPoint.Parse(leader.RaftAddress), IPEndPoint.Parse(leader.PeerAddress)));
             await CreateClient(link).JoinAsync(
-                new AddMemberRequest { Name = own.Name, RaftAddress = $"{own.RaftEndPoint}", PeerAddress = $"{own.PeerEndPoint}" },
+                new AddMemberRequest
+                {
+                    Name = own.Name,
+                    RaftAddress = $"{own.RaftEndPoint}",
+                    PeerAddress = $"{own.PeerEndPoint}",
+                },
                 options);
             return "";
         }

@@ -30,7 +30,8 @@ internal sealed class LeaderRouter : IDisposable
     public LeaderRouter(Replica node, NodeStatus status, PeerTable peers, IClusterView raft)
     {
         (_node, _status, _peers, _raft) = (node, status, peers, raft);
-        _pollTimer = node.Time.CreateTimer(_ => PollForLeaderChange(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _pollTimer = node.Time.CreateTimer(
+            _ => PollForLeaderChange(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>
@@ -147,7 +148,9 @@ internal sealed class LeaderRouter : IDisposable
     /// After a leader returns NO_LEADER, as it does during a leadership transfer, waits briefly for the route to
     /// change. Otherwise the caller would use up its retries on the same node.
     /// </summary>
-    /// <param name="routeChanged">The token from <see cref="ResolveRemoteLeader"/>, cancelled when the route changes.</param>
+    /// <param name="routeChanged">
+    /// The token from <see cref="ResolveRemoteLeader"/>, cancelled when the route changes.
+    /// </param>
     public async Task WaitForLeaderChangeAsync(CancellationToken routeChanged) =>
         await Task.Delay(LeaderWaitTimeout, _node.Time, routeChanged)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -187,7 +190,8 @@ internal sealed class LeaderRouter : IDisposable
     }
 
     /// <summary>The error that redirects a worker to the leader, or the no-leader error if there is none.</summary>
-    public ApiError CreateNotLeaderError() => _peers.GetApiAddress(LeaderName) is { } leader ? ApiErrors.NotLeader(leader) : CreateNoLeaderError();
+    public ApiError CreateNotLeaderError() =>
+        _peers.GetApiAddress(LeaderName) is { } leader ? ApiErrors.NotLeader(leader) : CreateNoLeaderError();
 
     public void Dispose()
     {
@@ -209,7 +213,8 @@ internal sealed class LeaderRouter : IDisposable
             || (_node.Host.AppliedTerm == term && _node.Host.AppliedIndex > (report?.AppliedIndex ?? 0));
     }
 
-    private bool CanStopWaiting((PeerLink, CancellationToken)? route) => route is not null || IsLocalLeader || _status.IsStopping;
+    private bool CanStopWaiting((PeerLink, CancellationToken)? route) =>
+        route is not null || IsLocalLeader || _status.IsStopping;
 
     // Returns a task, shared by all callers, that polls for a leader. It is shared because thousands of workers may be
     // waiting when the leader is lost.

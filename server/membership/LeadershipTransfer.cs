@@ -157,7 +157,8 @@ internal sealed partial class LeadershipTransfer(
         try
         {
             await new PeerService.PeerServiceClient(link.Invoker).SuspendCandidacyAsync(
-                new SuspendCandidacyRequest { ForMs = (long)duration.TotalMilliseconds }, cancellationToken: timeout.Token);
+                new SuspendCandidacyRequest { ForMs = (long)duration.TotalMilliseconds },
+                cancellationToken: timeout.Token);
         }
         catch (RpcException e)
         {

@@ -122,7 +122,8 @@ internal sealed class LocalMember(
             IsListed = raft.Members.Any(member => member.NodeId == nodeId),
             IsRemoved = raft.IsNodeRemoved(nodeId),
         };
-        var adopters = (IsInMemberList ? 1 : 0) + peers.PeerLinks.Count(link => link.LastReport?.MembersVersion >= version);
+        var adopters =
+            (IsInMemberList ? 1 : 0) + peers.PeerLinks.Count(link => link.LastReport?.MembersVersion >= version);
         response.IsListSettled = adopters > peers.Members.Count / 2 && raft.MembersVersion == version;
         return response;
     }

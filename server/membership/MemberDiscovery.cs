@@ -36,7 +36,8 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
     /// <returns>
     /// The node, or null. If <c>IsTimedOut</c> is true, the result is inconclusive: a node may be running there.
     /// </returns>
-    public async Task<(NodeIdentity? Node, bool IsTimedOut)> ProbeAddressAsync(MemberAddress address, CancellationToken token)
+    public async Task<(NodeIdentity? Node, bool IsTimedOut)> ProbeAddressAsync(
+        MemberAddress address, CancellationToken token)
     {
         foreach (var timeout in ProbeTimeouts)
         {
@@ -74,7 +75,8 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
         var names = await Task.WhenAll((await ResolveMembersAsync())
             .Where(member => member.Name != node.Settings.Name)
             .Select(async member =>
-                member.IsResolved && (await IdentifyNodeAsync(member, CancellationToken.None))?.PendingName == member.Name
+                member.IsResolved
+                    && (await IdentifyNodeAsync(member, CancellationToken.None))?.PendingName == member.Name
                     ? null
                     : member.Name));
         return [.. names.OfType<string>()];
@@ -112,7 +114,8 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
     public Task SaveAddressAsync(MemberAddress address) =>
         disk.IsHung ? Task.CompletedTask : raft.UpdateMemberAddressAsync(address.ToMember(address.NodeId));
 
-    private async Task<NodeIdentity?> IdentifyNodeAsync(MemberAddress address, TimeSpan timeout, CancellationToken token)
+    private async Task<NodeIdentity?> IdentifyNodeAsync(
+        MemberAddress address, TimeSpan timeout, CancellationToken token)
     {
         using var link = peers.OpenLink(address);
         using var deadline = new CallTimeout(timeout, node.Time, token);

@@ -45,7 +45,8 @@ internal sealed partial class MembershipChanger(
     private (string Name, string ReplacedNodeId)? _pendingReplacement;
 
     /// <summary>The name of the node that is being added; null if there is none. Use this on the scheduler.</summary>
-    public string? JoiningMemberName => _joinProgress is { Completion.IsCompleted: false } joining ? joining.Member.Name : null;
+    public string? JoiningMemberName =>
+        _joinProgress is { Completion.IsCompleted: false } joining ? joining.Member.Name : null;
 
     private string? ChangingMemberName => JoiningMemberName ?? _leavingMemberName;
 
@@ -53,7 +54,9 @@ internal sealed partial class MembershipChanger(
     public IEnumerable<WaitingNodes.Entry> NodesWaitingToJoin =>
         peers.NodesWaitingToJoin.Where(waiting => !raft.IsNodeRemoved(waiting.Address.NodeId));
 
-    /// <summary>Like <see cref="AddMemberAsync"/>, at the address that the waiting node of this name has reported.</summary>
+    /// <summary>
+    /// Like <see cref="AddMemberAsync"/>, at the address that the waiting node of this name has reported.
+    /// </summary>
     public async Task<MemberChange> AddWaitingNodeAsync(
         string name, string replaces, string caller, CancellationToken token)
     {
@@ -191,7 +194,8 @@ internal sealed partial class MembershipChanger(
         // A newly added member briefly has no known node ID.
         if (known.NodeId.Length > 0
             && peers.FindLink(member.Name) is { } link
-            && await link.IdentifyNodeAsync(SlowMemberTimeout, _stopping.Token) is { } found && found.NodeId != known.NodeId)
+            && await link.IdentifyNodeAsync(SlowMemberTimeout, _stopping.Token) is { } found
+            && found.NodeId != known.NodeId)
         {
             throw ApiErrors.MemberDataLost(member.Name).ToException();
         }
@@ -238,7 +242,9 @@ internal sealed partial class MembershipChanger(
     {
         Log.Adding(_logger, member.Name);
         var outgoing = raft.Members.FirstOrDefault(old => old.Name == replaces
-            && (old.Name == member.Name || old.RaftEndPoint.Equals(member.RaftEndPoint) || old.PeerEndPoint.Equals(member.PeerEndPoint)));
+            && (old.Name == member.Name
+                || old.RaftEndPoint.Equals(member.RaftEndPoint)
+                || old.PeerEndPoint.Equals(member.PeerEndPoint)));
         var joining = new JoinProgress(member);
         joining.Completion = RunAsync();
         return joining;
@@ -318,7 +324,8 @@ internal sealed partial class MembershipChanger(
             throw ApiErrors.CannotJoin(
                 joining.Member.Name,
                 $"it has made no progress for {JoinProgressTimeout.TotalMinutes} minutes. Check its log, and that the "
-                    + $"leader can reach its Raft port, {joining.Member.RaftEndPoint}. Then add it again").ToException();
+                    + $"leader can reach its Raft port, {joining.Member.RaftEndPoint}. Then add it again")
+                .ToException();
         }
     }
 

@@ -70,8 +70,10 @@ internal sealed partial class NodeAnnouncer(
             return;
         }
 
-        var responses = await AnnounceAsync((await FindTargetsAsync(token)).DistinctBy(static it => it.PeerEndPoint), token);
-        var members = GetReportedMembers(responses.Select(static it => it.Report).MaxBy(static it => it?.MembersVersion));
+        var responses = await AnnounceAsync(
+            (await FindTargetsAsync(token)).DistinctBy(static it => it.PeerEndPoint), token);
+        var members = GetReportedMembers(
+            responses.Select(static it => it.Report).MaxBy(static it => it?.MembersVersion));
         _hasFoundCluster = members.Count > 0;
         peers.ReportedMembers = _hasFoundCluster ? [.. members.Select(MemberAddress.From)] : peers.ReportedMembers;
         var rejection = responses.Select(static it => it.Rejection).FirstOrDefault(static it => it is not null);
@@ -92,7 +94,8 @@ internal sealed partial class NodeAnnouncer(
         }
 
         if (node.Settings.JoinAddress is { } join
-            && await MemberAddress.ResolveEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is { } address)
+            && await MemberAddress.ResolveEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token)
+                is { } address)
         {
             targets.Add(new MemberAddress("", address, address));
         }
@@ -110,7 +113,8 @@ internal sealed partial class NodeAnnouncer(
             : Task.FromResult(new Response(target, null, null))));
     }
 
-    private async Task<Response> SendAnnouncementAsync(MemberAddress target, PeerLink link, NodeReport ownReport, CancellationToken token)
+    private async Task<Response> SendAnnouncementAsync(
+        MemberAddress target, PeerLink link, NodeReport ownReport, CancellationToken token)
     {
         using var timeout = new CallTimeout(AnnounceTimeout, node.Time, token);
         try
@@ -128,7 +132,9 @@ internal sealed partial class NodeAnnouncer(
     }
 
     private PeerLink GetOrOpenLink(MemberAddress target) =>
-        _linksByAddress.TryGetValue(target.PeerEndPoint, out var link) ? link : _linksByAddress[target.PeerEndPoint] = peers.OpenLink(target);
+        _linksByAddress.TryGetValue(target.PeerEndPoint, out var link)
+            ? link
+            : _linksByAddress[target.PeerEndPoint] = peers.OpenLink(target);
 
     private void CloseLinksExcept(IEnumerable<IPEndPoint> kept)
     {

@@ -20,8 +20,8 @@ internal sealed class OldClusterDetector(
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
     public static string FormatAlertMessage(MemberAddress old) =>
-        $"'{old.Name}' at {old.PeerEndPoint} runs in the old cluster, so jobs could run in both. Stop all old nodes and empty "
-        + "their directories.";
+        $"'{old.Name}' at {old.PeerEndPoint} runs in the old cluster, so jobs could run in both. Stop all old nodes "
+        + "and empty their directories.";
 
     /// <summary>
     /// Returns a node that runs in another cluster, or null. Asks the old cluster's members, the configured members,
@@ -47,7 +47,8 @@ internal sealed class OldClusterDetector(
     private async Task<MemberAddress?> FindRunningNodeAsync(
         IEnumerable<MemberAddress> configured, Func<string, bool> isOld, CancellationToken token)
     {
-        MemberAddress?[] candidates = [.. directory.PreviousClusterMembers, .. configured, peers.LastForeignClusterCaller];
+        MemberAddress?[] candidates =
+            [.. directory.PreviousClusterMembers, .. configured, peers.LastForeignClusterCaller];
         var found = await Task.WhenAll(candidates.OfType<MemberAddress>()
             .Where(member => member.IsResolved && !member.PeerEndPoint.Equals(node.Settings.LocalAddress.PeerEndPoint))
             .DistinctBy(static member => member.PeerEndPoint)

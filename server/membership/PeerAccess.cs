@@ -15,7 +15,9 @@ internal sealed class PeerAccess(LocalNode self, PeerTable peers, IClusterLog ra
     public MemberAddress? FindMember(PeerCertificate certificate) =>
         raft.Members.FirstOrDefault(member => certificate.BelongsToNode(member.NodeId, member.Name)) is { } listed
             ? MemberAddress.From(listed)
-            : peers.JoiningNode is { } joining && certificate.BelongsToNode(joining.NodeId, joining.Name) ? joining : null;
+            : peers.JoiningNode is { } joining && certificate.BelongsToNode(joining.NodeId, joining.Name)
+            ? joining
+            : null;
 
     /// <summary>
     /// Whether the holder may tell this node who the members are. A node that is joining, or was down while the members

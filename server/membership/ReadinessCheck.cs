@@ -22,7 +22,8 @@ internal sealed class ReadinessCheck(
         { RunningOldMemberName: { } name } => $"this node was restored, but {name} is still running in another cluster",
         _ when node.IsLeading => GetLaggingReason(raft.AppliedIndex),
         _ when route.ServingLeaderName is not null
-            && route.ResolveRemoteLeader() is { Leader: { IsReachable: true, LastReport: { } report } } => GetFollowerNotReadyReason(report),
+            && route.ResolveRemoteLeader() is { Leader: { IsReachable: true, LastReport: { } report } } =>
+                GetFollowerNotReadyReason(report),
         _ => route.CreateNoLeaderError().Message,
     };
 

@@ -47,7 +47,8 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public string DashboardUrl { get; init; } = "";
 
     /// <summary>The time zone data that the cluster uses now. Call this on the scheduler.</summary>
-    public ZoneData TimeZones => _installedTimeZones.GetZoneData(Host.Read(static engine => engine.SchedulePlanning.TimeZoneData));
+    public ZoneData TimeZones =>
+        _installedTimeZones.GetZoneData(Host.Read(static engine => engine.SchedulePlanning.TimeZoneData));
 
     /// <summary>True when this node is the leader and its disk is responsive.</summary>
     public bool IsLeading => Runtime.IsLeading && !status.Disk.IsHung;
@@ -61,7 +62,9 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     /// <summary>Jobs that workers keep releasing or snoozing.</summary>
     public ReleasedJobTracker ReleasedJobs => field ??= new ReleasedJobTracker(Host, Time);
 
-    /// <summary>Read this before authorizing a change: see <see cref="Engine.Restrictions.MaxAuthorizedSeq"/>.</summary>
+    /// <summary>
+    /// Read this before authorizing a change: see <see cref="Engine.Restrictions.MaxAuthorizedSeq"/>.
+    /// </summary>
     public long LastJobSeq => Host.Read(static engine => engine.Runs.LastSeq);
 
     public NamespaceErrors CreateNamespaceErrors(string ns) =>

@@ -34,7 +34,8 @@ internal sealed partial class AutoReplaceMonitor(
     public async Task ReplaceNextMemberAsync(CancellationToken token)
     {
         // Take the node whose last failure is oldest, so that one that always fails cannot starve the others.
-        var name = FindInterruptedAdditions().Concat(peers.GetMembersWithDataLoss()).MinBy(it => _lastFailureByNode.GetValueOrDefault(it).Number);
+        var name = FindInterruptedAdditions().Concat(peers.GetMembersWithDataLoss())
+            .MinBy(it => _lastFailureByNode.GetValueOrDefault(it).Number);
         if (changes.JoiningMemberName is not null || name is null)
         {
             return;

@@ -35,7 +35,10 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
 
     /// <summary>The time on which a majority of the members' clocks agrees; null when there is none.</summary>
     public static ClockReading? GetMajorityTime(TimeProvider time, PeerTable peers) => ClockVote.FindMajorityReading(
-        [ClockReading.ReadLocal(time), .. peers.PeerLinks.Select(static link => link.ClockEstimator.OffsetWithUncertainty)]);
+        [
+            ClockReading.ReadLocal(time),
+            .. peers.PeerLinks.Select(static link => link.ClockEstimator.OffsetWithUncertainty),
+        ]);
 
     public void CheckClocks()
     {
@@ -53,11 +56,13 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
         ClockSample[] clocks =
         [
             new(node.Settings.Name, own),
-            .. peers.PeerLinks.Select(static link => new ClockSample(link.Member.Name, link.ClockEstimator.OffsetWithUncertainty)),
+            .. peers.PeerLinks.Select(
+                static link => new ClockSample(link.Member.Name, link.ClockEstimator.OffsetWithUncertainty)),
         ];
         var measured = ClockVote.FindMajorityReading([.. clocks.Select(static clock => clock.Reading)]);
         var agreed = measured?.OffsetTicks;
-        var trusted = agreed is { } offset && IsOffsetTrusted(offset, own.OffsetTicks, clocks.Length == 1) ? measured : null;
+        var trusted =
+            agreed is { } offset && IsOffsetTrusted(offset, own.OffsetTicks, clocks.Length == 1) ? measured : null;
         var mayRewind = HaveClocksAgreedLongEnough(clocks, agreed);
         node.Scheduler.Post(() => node.Runtime.SteerClock(trusted, mayRewind));
         ReportSkew(clocks, agreed);
@@ -68,7 +73,8 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
     {
         var now = node.Time.BootTicks();
         var isNew = _allClocksAgreeSince is null || _stableSinceTicks > _allClocksAgreeSince;
-        _allClocksAgreeSince = agreed is not { } agreedOffset || Array.Exists(clocks, clock => ExceedsSkewTolerance(clock.OffsetTicks ?? agreedOffset, agreedOffset))
+        _allClocksAgreeSince = agreed is not { } agreedOffset
+            || Array.Exists(clocks, clock => ExceedsSkewTolerance(clock.OffsetTicks ?? agreedOffset, agreedOffset))
             ? null
             : isNew ? now : _allClocksAgreeSince;
         return now - _allClocksAgreeSince >= RewindAgreementPeriod.Ticks;
@@ -85,7 +91,8 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
         var jump = node.Runtime.IsClusterPaused
             ? TimeSpan.Zero
             : new TimeSpan(agreedOffset - (node.Runtime.CurrentClusterTime?.OffsetTicks ?? agreedOffset));
-        _outvotedLocalOffsetTicks = isAlone ? _outvotedLocalOffsetTicks : ExceedsSkewTolerance(agreedOffset, own) ? own : null;
+        _outvotedLocalOffsetTicks = isAlone ? _outvotedLocalOffsetTicks
+            : ExceedsSkewTolerance(agreedOffset, own) ? own : null;
         var wasOutvoted = isAlone && _outvotedLocalOffsetTicks is { } wrong && !ExceedsSkewTolerance(wrong, own);
         status.UntrustedClockJump = jump > MaxTrustedJump || (wasOutvoted && jump > ClusterTime.SkewTolerance)
             ? jump
@@ -103,13 +110,16 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
             && (isStable || jump <= (isAlone ? TimeSpan.Zero : ClusterTime.MaxImmediateJump));
     }
 
-    private static bool ExceedsSkewTolerance(long one, long other) => Math.Abs(one - other) > ClusterTime.SkewTolerance.Ticks;
+    private static bool ExceedsSkewTolerance(long one, long other) =>
+        Math.Abs(one - other) > ClusterTime.SkewTolerance.Ticks;
 
     private void ReportSkew(ClockSample[] clocks, long? agreedOffset)
     {
         var wrong = Array.FindAll(
             clocks, clock => Math.Abs((clock.OffsetTicks - agreedOffset) ?? 0) > ClusterTime.SkewTolerance.Ticks);
-        var names = string.Join(", ", wrong.Select(clock => DescribeSkew(clock.MemberName, clock.OffsetTicks!.Value - agreedOffset!.Value)));
+        var names = string.Join(
+            ", ",
+            wrong.Select(clock => DescribeSkew(clock.MemberName, clock.OffsetTicks!.Value - agreedOffset!.Value)));
         status.Alerts.RaiseOrResolve(
             NodeAlerts.ClockSkew,
             names.Length == 0 ? null : $"The members' clocks differ: {names} the others'. Synchronize it with NTP.",

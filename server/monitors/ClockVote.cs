@@ -31,8 +31,8 @@ internal static class ClockVote
     }
 
     /// <summary>
-    /// Like <see cref="FindMajorityOffset"/>, but also returns the uncertainty of the agreed time. The upper bound is the lowest
-    /// one among the clocks at or ahead of that time.
+    /// Like <see cref="FindMajorityOffset"/>, but also returns the uncertainty of the agreed time. The upper bound is
+    /// the lowest one among the clocks at or ahead of that time.
     /// </summary>
     public static ClockReading? FindMajorityReading(IReadOnlyCollection<ClockReading?> clocks) =>
         FindMajorityOffset([.. clocks.Select(static clock => clock?.OffsetTicks)]) is { } agreed

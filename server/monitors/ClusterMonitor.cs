@@ -8,8 +8,8 @@ namespace Sched.Server.Monitors;
 
 /// <summary>Monitors slowly developing problems: unreachable or lagging members, and an oversized log.</summary>
 internal sealed partial class ClusterMonitor(
-    Replica node, NodeStatus status, PeerTable peers, IClusterView raft, LeaderRouter route, MembershipChanger memberChanges,
-    ReadinessCheck readiness, ILoggerFactory loggers) : IMonitor
+    Replica node, NodeStatus status, PeerTable peers, IClusterView raft, LeaderRouter route,
+    MembershipChanger memberChanges, ReadinessCheck readiness, ILoggerFactory loggers) : IMonitor
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
@@ -71,8 +71,11 @@ internal sealed partial class ClusterMonitor(
     private void CheckMembers()
     {
         var isLeading = node.Runtime.IsLeading;
-        status.Alerts.RaiseOrResolve(NodeAlerts.ClusterPaused, node.Runtime.IsClusterPaused ? ApiErrors.ClusterPaused().Message : null);
-        var unreachable = isLeading ? string.Join(", ", peers.GetUnreachableNames().Except(peers.GetMembersWithDataLoss())) : "";
+        status.Alerts.RaiseOrResolve(
+            NodeAlerts.ClusterPaused, node.Runtime.IsClusterPaused ? ApiErrors.ClusterPaused().Message : null);
+        var unreachable = isLeading
+            ? string.Join(", ", peers.GetUnreachableNames().Except(peers.GetMembersWithDataLoss()))
+            : "";
         status.Alerts.RaiseOrResolve(NodeAlerts.MemberUnreachable, unreachable.Length == 0
             ? null
             : $"{unreachable} is unreachable.", about: unreachable);

@@ -13,7 +13,8 @@ internal sealed class CorruptionMonitor(
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
-    public PeriodicTask CreatePeriodicTask() => new(CheckInterval, StepDownIfCorruptAsync, loggers.CreateLogger<CorruptionMonitor>());
+    public PeriodicTask CreatePeriodicTask() =>
+        new(CheckInterval, StepDownIfCorruptAsync, loggers.CreateLogger<CorruptionMonitor>());
 
     private Task StepDownIfCorruptAsync(CancellationToken token) =>
         node is { IsStoreCorrupt: true, Runtime.IsLeading: true } && !status.IsStopping

@@ -29,7 +29,8 @@ internal sealed partial class DigestMonitor(
             case DigestComparison.Equal:
                 _lastMatchingIndex = Math.Max(_lastMatchingIndex, index);
                 break;
-            case DigestComparison.DiffersFromMajority when reports.Any(static report => report.Build != EngineHost.BuildId):
+            case DigestComparison.DiffersFromMajority
+                when reports.Any(static report => report.Build != EngineHost.BuildId):
                 Log.Diverged(_logger, index, _lastMatchingIndex);
                 exit.RevertAndExitForUpgrade(
                     $"This node's state differs from that of the other nodes, which run a different build: {where}. "
@@ -80,7 +81,9 @@ internal sealed partial class DigestMonitor(
             return DigestComparison.Equal;
         }
 
-        return others.Distinct().Count() < others.Length ? DigestComparison.DiffersFromMajority : DigestComparison.MismatchWithoutMajority;
+        return others.Distinct().Count() < others.Length
+            ? DigestComparison.DiffersFromMajority
+            : DigestComparison.MismatchWithoutMajority;
     }
 
     private static partial class Log

@@ -25,7 +25,8 @@ internal sealed partial class DiskMonitor(
     private readonly LowDiskSpaceDetector _lowSpaceDetector = new(node.Settings.DiskReserveBytes, node.Time);
 
     // Completes when the node needs a restart. The result is true if it must first wait for free disk space.
-    private readonly TaskCompletionSource<bool> _restartSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _restartSignal =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public PeriodicTask CreatePeriodicTask() => new(CheckInterval, CheckFreeSpaceAsync, _logger);
 

@@ -34,9 +34,11 @@ internal sealed partial class FailedEntryMonitor(
         }
 
         var own = reports.Build();
-        var responses = await Task.WhenAll(peers.PeerLinks.Select(link => link.ExchangeReportsAsync(own, CheckInterval, token)));
+        var responses = await Task.WhenAll(
+            peers.PeerLinks.Select(link => link.ExchangeReportsAsync(own, CheckInterval, token)));
         var info = raft.GetFailedEntryInfo(
-            FailedEntryMapper.ToMemberStatus(own), [.. responses.OfType<NodeReport>().Select(FailedEntryMapper.ToMemberStatus)]);
+            FailedEntryMapper.ToMemberStatus(own),
+            [.. responses.OfType<NodeReport>().Select(FailedEntryMapper.ToMemberStatus)]);
         var decision = FailedEntryPolicy.DecideNextStep(info);
         ReportStall(info.OwnStatus.FailedEntry!, decision);
         node.Runtime.IsHalted = decision.NextStep == FailedEntryStep.StayReadOnly && info.IsSafeToRead;
@@ -47,7 +49,8 @@ internal sealed partial class FailedEntryMonitor(
     {
         switch (decision.NextStep)
         {
-            case FailedEntryStep.SkipEntry when await InitialClusterTime.DetermineAsync(node, peers, reports) is { } offset:
+            case FailedEntryStep.SkipEntry
+                when await InitialClusterTime.DetermineAsync(node, peers, reports) is { } offset:
                 await raft.SkipEntryAsync(ReportedClusterTime.ToUnixMs(offset, node.Time), isForced: false, token);
                 break;
             case FailedEntryStep.LetLead when raft.LeaderTerm >= 0:
@@ -66,8 +69,8 @@ internal sealed partial class FailedEntryMonitor(
     {
         try
         {
-            var response = await new PeerService.PeerServiceClient(peers.FindLink(member)!.Invoker).OfferCheckpointAsync(
-                new OfferCheckpointRequest { Index = index }, cancellationToken: token);
+            var response = await new PeerService.PeerServiceClient(peers.FindLink(member)!.Invoker)
+                .OfferCheckpointAsync(new OfferCheckpointRequest { Index = index }, cancellationToken: token);
             await raft.InstallCheckpointAsync(response.Offer.ToByteArray(), token);
         }
         catch (RpcException e)
@@ -83,7 +86,8 @@ internal sealed partial class FailedEntryMonitor(
         var what = failed.CommandKind.Length == 0
             ? "It cannot be decoded."
             : $"It is {failed.CommandKind} from {failed.Caller}.";
-        status.Alerts.RaiseOrResolve(NodeAlerts.ApplyFailed, $"{decision.Reason} {what} {failed.ErrorText.Split('\n')[0]}");
+        status.Alerts.RaiseOrResolve(
+            NodeAlerts.ApplyFailed, $"{decision.Reason} {what} {failed.ErrorText.Split('\n')[0]}");
         if (_lastLoggedReason != decision.Reason)
         {
             _lastLoggedReason = decision.Reason;

@@ -38,7 +38,8 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, Members
     /// The newest feature level that all members support, ignoring members that have not reported yet.
     /// </summary>
     public static int GetLevelSupportedByAll(PeerTable members) => members.PeerLinks
-        .Select(static link => link.LastReport?.NewestFeatureLevel ?? FeatureLevels.MaxSupported).Append(FeatureLevels.MaxSupported)
+        .Select(static link => link.LastReport?.NewestFeatureLevel ?? FeatureLevels.MaxSupported)
+        .Append(FeatureLevels.MaxSupported)
         .Min();
 
     public Task AdvanceLevelIfDueAsync() => node.Scheduler.RunAsync(async () =>
@@ -55,8 +56,10 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, Members
         var isManual = node.Settings.ManualFinalize || others.Any(static link => link.LastReport!.IsFinalizeManual);
         if (Math.Max(supported, level) != (next?.Level ?? level) || next?.AtMs.HasValue == isManual)
         {
-            var setting = EncodePendingLevel(supported, isManual ? NoDeadline : node.Runtime.NowMs + AutoFinalizeDelayMs);
-            await node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, new PutSetting(PendingLevelSettingName, setting));
+            var setting =
+                EncodePendingLevel(supported, isManual ? NoDeadline : node.Runtime.NowMs + AutoFinalizeDelayMs);
+            await node.Runtime.ProposeAsync(
+                EntryHeader.LeaderCallerName, new PutSetting(PendingLevelSettingName, setting));
         }
         else if (next?.AtMs <= node.Runtime.NowMs && others.All(static link => link.IsReachable)
             && memberChanges.JoiningMemberName is null)
@@ -74,7 +77,9 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, Members
         }
 
         var others = peers.PeerLinks;
-        var newest = others.Select(static link => link.LastReport?.NewestFeatureLevel ?? 0).Append(FeatureLevels.MaxSupported)
+        var newest = others
+            .Select(static link => link.LastReport?.NewestFeatureLevel ?? 0)
+            .Append(FeatureLevels.MaxSupported)
             .Max();
         string[] outdated =
         [

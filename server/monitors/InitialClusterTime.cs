@@ -39,14 +39,17 @@ internal static class InitialClusterTime
         if (newest.ClusterTerm > 0)
         {
             return newest == own ? node.Runtime.CurrentClusterTime : new ClusterTime(
-                newest.ClusterTerm, ReportedClusterTime.ToBootOffsetTicks(newest.ClusterMs, node.Time), newest.ClockRewinds);
+                newest.ClusterTerm,
+                ReportedClusterTime.ToBootOffsetTicks(newest.ClusterMs, node.Time),
+                newest.ClockRewinds);
         }
 
         // Read the wall clock again in case it was adjusted during the requests, and use the earlier time so that jobs
         // cannot start early.
         wall = Math.Min(wall, node.Time.WallOffsetTicks());
         var (isBootstrapped, lastMs, rewinds) = node.Host.Read(
-            static engine => (engine.IsBootstrapped, engine.EpochUnixMs + engine.Clock.NowMs, engine.Clock.RewindCount));
+            static engine =>
+                (engine.IsBootstrapped, engine.EpochUnixMs + engine.Clock.NowMs, engine.Clock.RewindCount));
         var offset = ChooseOffset(
             [wall, .. others.Select(static link => link.ClockEstimator.MinOffsetTicks)],
             isBootstrapped ? ReportedClusterTime.ToBootOffsetTicks(lastMs, node.Time) : null);
@@ -72,6 +75,7 @@ internal static class InitialClusterTime
         return time - logOffset > ClusterTime.MaxImmediateJump.Ticks ? logOffset : time;
     }
 
-    private static bool NeedsMoreClockReadings(Replica node, PeerTable peers) => ClockMonitor.GetMajorityTime(node.Time, peers) is null
+    private static bool NeedsMoreClockReadings(Replica node, PeerTable peers) =>
+        ClockMonitor.GetMajorityTime(node.Time, peers) is null
         && peers.PeerLinks.Any(static link => link.ClockEstimator.OffsetWithUncertainty is null);
 }

@@ -9,7 +9,8 @@ internal sealed class MemberClocks(Replica node, PeerTable peers, NodeReportBuil
 {
     public ClockReading? AgreedTime => ClockMonitor.GetMajorityTime(node.Time, peers);
 
-    public IEnumerable<long?> PeerOffsetTicks => peers.PeerLinks.Select(static link => link.ClockEstimator.MinOffsetTicks);
+    public IEnumerable<long?> PeerOffsetTicks =>
+        peers.PeerLinks.Select(static link => link.ClockEstimator.MinOffsetTicks);
 
     public Task<ClusterTime?> FindInitialTimeAsync() => InitialClusterTime.DetermineAsync(node, peers, reports);
 }

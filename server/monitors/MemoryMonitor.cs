@@ -38,8 +38,9 @@ internal sealed class MemoryMonitor(
         status.IsMemoryFull = pressure.Level == MemoryLevel.Full;
         status.Alerts.RaiseOrResolve(NodeAlerts.MemoryLow, pressure.Level == MemoryLevel.Normal ? null
             : $"{usage.UsedBytes / BytesPerMb} MB of memory is in use, {usage.UsedPercent}% of the limit of "
-                + $"{usage.LimitBytes / BytesPerMb} MB. Submissions are rejected from {MemoryPressure.FullMemoryUsagePercent}%. "
-                + "Add memory, or run waiting jobs and shorten the queues' retention.");
+                + $"{usage.LimitBytes / BytesPerMb} MB. Submissions are rejected from "
+                + $"{MemoryPressure.FullMemoryUsagePercent}%. Add memory, or run waiting jobs and shorten the "
+                + "queues' retention.");
 
         string[] full =
         [
@@ -47,7 +48,8 @@ internal sealed class MemoryMonitor(
             .. peers.PeerLinks.Where(static link => link.LastReport is { IsMemoryFull: true })
                 .Select(static link => link.Member.Name),
         ];
-        var hasQuorum = peers.PeerLinks.Count(PeerHasFreeMemory) + (status.IsMemoryFull ? 0 : 1) > peers.Members.Count / 2;
+        var hasQuorum =
+            peers.PeerLinks.Count(PeerHasFreeMemory) + (status.IsMemoryFull ? 0 : 1) > peers.Members.Count / 2;
         var rejection = node.Runtime.IsLeading && full.Length > 0 && (status.IsMemoryFull || !hasQuorum)
             ? ApiErrors.MemoryFull(string.Join(", ", full), MemoryPressure.FullMemoryUsagePercent)
             : null;
@@ -70,7 +72,8 @@ internal sealed class MemoryMonitor(
         }
     }
 
-    private static bool PeerHasFreeMemory(PeerLink link) => link is { IsReachable: true, LastReport.IsMemoryFull: false };
+    private static bool PeerHasFreeMemory(PeerLink link) =>
+        link is { IsReachable: true, LastReport.IsMemoryFull: false };
 
     private static long GetPeerUsagePercent(PeerLink link) =>
         new MemoryUsage(link.LastReport!.MemoryBytes, link.LastReport.MemoryLimitBytes).UsedPercent;
@@ -81,7 +84,8 @@ internal sealed class MemoryMonitor(
             .Where(static link => link is { IsReachable: true, LastReport.IsDiskLow: false }
                 && GetPeerUsagePercent(link) <= MaxTransfereeUsagePercent)
             .MinBy(GetPeerUsagePercent);
-        if (transferee is null || (_lastLeaderTransferAt is { } at && node.Time.GetElapsedTime(at) < MinLeaderTransferInterval))
+        if (transferee is null
+            || (_lastLeaderTransferAt is { } at && node.Time.GetElapsedTime(at) < MinLeaderTransferInterval))
         {
             return Task.CompletedTask;
         }

@@ -98,7 +98,8 @@ internal sealed partial class PeerExchange(
             var report = await client.ExchangeAsync(reports.Build(), cancellationToken: timeout.Token);
             if (peers.GetRejectionReason(report) is not null || report.Name != link.Member.Name)
             {
-                Log.UnexpectedNode(_logger, link.Member.PeerEndPoint.ToString(), link.Member.Name, report.Name, report.Cluster);
+                Log.UnexpectedNode(
+                    _logger, link.Member.PeerEndPoint.ToString(), link.Member.Name, report.Name, report.Cluster);
             }
             else if (link.IsReportFromMember(report))
             {

@@ -30,7 +30,8 @@ internal sealed class PreviousAddressMonitor(
         (_previousAddress, _startedAt) = (duplicates.UnverifiedAddress, node.Time.GetTimestamp());
         if (_previousAddress is not null)
         {
-            _loop = new PeriodicTask(ProbeInterval, ProbeForDuplicateAsync, node.Loggers.CreateLogger<PreviousAddressMonitor>());
+            _loop = new PeriodicTask(
+                ProbeInterval, ProbeForDuplicateAsync, node.Loggers.CreateLogger<PreviousAddressMonitor>());
             _loop.Start();
         }
     }
@@ -58,7 +59,8 @@ internal sealed class PreviousAddressMonitor(
     private async Task ReportDuplicateAsync(MemberAddress address)
     {
         var message = $"Two processes are serving from copies of the data directory of '{address.Name}': one at "
-            + $"{address.RaftEndPoint}, and this one at {node.Settings.RaftEndPoint}. Stop one of them and empty its data directory.";
+            + $"{address.RaftEndPoint}, and this one at {node.Settings.RaftEndPoint}. "
+            + "Stop one of them and empty its data directory.";
         duplicates.FireAlert(message);
         if (node.Time.GetElapsedTime(_startedAt) < ExitOnDuplicateWindow)
         {

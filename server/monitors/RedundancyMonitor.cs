@@ -34,7 +34,9 @@ internal sealed class RedundancyMonitor(Replica node, NodeAlerts alerts, PeerTab
         }
 
         var expected = Math.Max(_peakMemberCount, _oldClusterMemberCount);
-        _tooFewMembersSince = expected > 1 && members < MinRedundantMembers ? _tooFewMembersSince ?? node.Time.GetTimestamp() : null;
+        _tooFewMembersSince = expected > 1 && members < MinRedundantMembers
+            ? _tooFewMembersSince ?? node.Time.GetTimestamp()
+            : null;
         var grace = expected < MinRedundantMembers ? GrowthGracePeriod : ReplacementGracePeriod;
         alerts.RaiseOrResolve(
             NodeAlerts.RedundancyLow,

@@ -34,10 +34,11 @@ internal sealed class RestartMonitor(string directory, NodeAlerts alerts, TimePr
     public void RecordStart()
     {
         var (restarts, hasCrashed) = _historyFile.Read<History>() ?? new History([], IsRunning: false);
-        _restartUnixSeconds = [.. restarts.Concat(hasCrashed ? [time.GetUtcNow().ToUnixTimeSeconds()] : []).Where(IsRecent)];
+        _restartUnixSeconds =
+            [.. restarts.Concat(hasCrashed ? [time.GetUtcNow().ToUnixTimeSeconds()] : []).Where(IsRecent)];
         alerts.RaiseOrResolve(NodeAlerts.NodeRestarting, _restartUnixSeconds.Length < MinCrashesForAlert ? null
-            : $"The node has restarted {_restartUnixSeconds.Length} times within an hour without a clean shutdown. Check its "
-                + "log, and the kernel log for out-of-memory kills.");
+            : $"The node has restarted {_restartUnixSeconds.Length} times within an hour without a clean shutdown. "
+                + "Check its log, and the kernel log for out-of-memory kills.");
         _historyFile.TryWrite(new History(_restartUnixSeconds, IsRunning: true));
     }
 

@@ -30,7 +30,9 @@ internal sealed partial class StalledLeaderMonitor(
     public async Task StepDownIfStalledAsync(CancellationToken token)
     {
         var position = (raft.LeaderTerm, raft.AppliedIndex);
-        _stalledCheckCount = ShouldServe && !node.IsLeading && position == _lastTermAndAppliedIndex ? _stalledCheckCount + 1 : 0;
+        _stalledCheckCount = ShouldServe && !node.IsLeading && position == _lastTermAndAppliedIndex
+            ? _stalledCheckCount + 1
+            : 0;
         _lastTermAndAppliedIndex = position;
         if (_stalledCheckCount < MaxStalledChecks)
         {

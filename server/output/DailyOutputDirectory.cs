@@ -21,14 +21,15 @@ internal sealed class DailyOutputDirectory(string path, DateTime date)
     public string GetFilePath(string name) => System.IO.Path.Combine(path, name);
 
     /// <summary>Call this when the length of a file has changed.</summary>
-    public void RecordFileResize(long oldLength, long newLength) => Interlocked.Add(ref _usedBytes, RoundUpToBlocks(newLength) - RoundUpToBlocks(oldLength));
+    public void RecordFileResize(long oldLength, long newLength) =>
+        Interlocked.Add(ref _usedBytes, RoundUpToBlocks(newLength) - RoundUpToBlocks(oldLength));
 
     /// <summary>Deletes the oldest files until the rest fit in this many bytes.</summary>
-    public void DeleteOldestFiles(long bytesMax)
+    public void DeleteOldestFiles(long maxBytes)
     {
         foreach (var file in new DirectoryInfo(path).EnumerateFiles().OrderBy(static file => file.LastWriteTimeUtc))
         {
-            if (UsedBytes <= bytesMax)
+            if (UsedBytes <= maxBytes)
             {
                 return;
             }
@@ -48,9 +49,11 @@ internal sealed class DailyOutputDirectory(string path, DateTime date)
         {
             _isSizeMeasured = true;
             Interlocked.Exchange(
-                ref _usedBytes, new DirectoryInfo(path).EnumerateFiles().Sum(static file => RoundUpToBlocks(file.Length)));
+                ref _usedBytes,
+                new DirectoryInfo(path).EnumerateFiles().Sum(static file => RoundUpToBlocks(file.Length)));
         }
     }
 
-    private static long RoundUpToBlocks(long length) => (length + FileSystemBlockBytes - 1) / FileSystemBlockBytes * FileSystemBlockBytes;
+    private static long RoundUpToBlocks(long length) =>
+        (length + FileSystemBlockBytes - 1) / FileSystemBlockBytes * FileSystemBlockBytes;
 }

@@ -9,11 +9,11 @@ namespace Sched.Server.Output;
 /// </summary>
 /// <param name="days">The daily output directories.</param>
 /// <param name="host">Provides the job retention.</param>
-/// <param name="bytesMax">The maximum total size of the output.</param>
+/// <param name="maxBytes">The maximum total size of the output.</param>
 /// <param name="isDiskLow">Returns whether free disk space is below the reserve.</param>
 /// <param name="logger">Receives errors.</param>
 internal sealed class OutputBudget(
-    OutputDirectories days, EngineHost host, long bytesMax, Func<bool> isDiskLow, ILogger logger)
+    OutputDirectories days, EngineHost host, long maxBytes, Func<bool> isDiskLow, ILogger logger)
 {
     private const int DiskSizeDivisor = 20;
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(10);
@@ -49,7 +49,7 @@ internal sealed class OutputBudget(
             days.Delete(day);
         }
 
-        var budgetBytes = isDiskLow() ? 0 : bytesMax;
+        var budgetBytes = isDiskLow() ? 0 : maxBytes;
         while (days.All is [.., var oldest] && days.All.Sum(static day => day.UsedBytes) > budgetBytes)
         {
             if (days.All.Count == 1)
@@ -70,5 +70,6 @@ internal sealed class OutputBudget(
     }
 
     private bool IsWithinRetention(DateTime dayEnd) => host.Read(engine => !engine.IsBootstrapped
-        || engine.Sessions.MayHistoryReferToSession(new DateTimeOffset(dayEnd).ToUnixTimeMilliseconds() - engine.EpochUnixMs));
+        || engine.Sessions.MayHistoryReferToSession(
+            new DateTimeOffset(dayEnd).ToUnixTimeMilliseconds() - engine.EpochUnixMs));
 }

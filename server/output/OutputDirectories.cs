@@ -33,7 +33,8 @@ internal sealed class OutputDirectories
     public IReadOnlyList<DailyOutputDirectory> All => _dayDirectories;
 
     /// <summary>The directory that contains this file; null if there is none.</summary>
-    public DailyOutputDirectory? FindDayContaining(string name) => Array.Find(_dayDirectories, day => File.Exists(day.GetFilePath(name)));
+    public DailyOutputDirectory? FindDayContaining(string name) =>
+        Array.Find(_dayDirectories, day => File.Exists(day.GetFilePath(name)));
 
     /// <summary>The directory for new files.</summary>
     public DailyOutputDirectory GetOrCreateDay(DateTimeOffset now)

@@ -27,7 +27,9 @@ internal static class OutputFile
     {
         var (length, tailStart) = ReadHeader(file);
         var next = piece.Offset + piece.Data.Length;
-        if (next <= length || piece.Offset - piece.Skipped > length || (piece.Offset > length && length < HeadOrTailBytes))
+        if (next <= length
+            || piece.Offset - piece.Skipped > length
+            || (piece.Offset > length && length < HeadOrTailBytes))
         {
             return length;
         }
@@ -59,8 +61,11 @@ internal static class OutputFile
     {
         var (length, tailStart) = ReadHeader(file);
         var isFirstPart = from < Math.Min(length, HeadOrTailBytes);
-        var offset = isFirstPart ? from : Math.Max(from, Math.Max(length - HeadOrTailBytes, Math.Max(tailStart, HeadOrTailBytes)));
-        var data = new byte[Math.Clamp((isFirstPart ? Math.Min(length, HeadOrTailBytes) : length) - offset, 0, HeadOrTailBytes)];
+        var offset = isFirstPart
+            ? from
+            : Math.Max(from, Math.Max(length - HeadOrTailBytes, Math.Max(tailStart, HeadOrTailBytes)));
+        var data = new byte[
+            Math.Clamp((isFirstPart ? Math.Min(length, HeadOrTailBytes) : length) - offset, 0, HeadOrTailBytes)];
         for (var done = 0; done < data.Length;)
         {
             var (filePosition, capacity) = MapToFilePosition(offset + done);

@@ -52,7 +52,8 @@ internal sealed class OutputReplicator(OutputStore? localStore, PeerTable peers,
     /// <summary>Reads the output at or after an offset; empty if there is no more.</summary>
     public async Task<GetOutputResponse> ReadAsync(long token, long offset, CancellationToken cancelled)
     {
-        var piece = localStore is null ? new OutputPiece { Offset = offset } : await localStore.ReadAsync(token, offset);
+        var piece =
+            localStore is null ? new OutputPiece { Offset = offset } : await localStore.ReadAsync(token, offset);
         return localStore is null || !piece.Data.IsEmpty
             ? new GetOutputResponse { FencingToken = token, Offset = piece.Offset, Data = piece.Data }
             : await ReadFromPeersAsync(token, offset, cancelled);
@@ -104,7 +105,8 @@ internal sealed class OutputReplicator(OutputStore? localStore, PeerTable peers,
                 var response = await CreatePeerClient(link).CopyOutputAsync(request, cancellationToken: timeout.Token);
                 pieces =
                 [
-                    .. await FindMissingPiecesAsync(store, request.Pieces, response.Lengths), .. pieces.Skip(MaxPiecesPerRequest),
+                    .. await FindMissingPiecesAsync(store, request.Pieces, response.Lengths),
+                    .. pieces.Skip(MaxPiecesPerRequest),
                 ];
             }
 

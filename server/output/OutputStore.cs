@@ -30,7 +30,8 @@ internal sealed partial class OutputStore(
 
     /// <summary>Appends pieces. Returns, for each piece, how many bytes of its output this node has accepted.</summary>
     public Task<long[]> AppendAsync(IReadOnlyList<OutputPiece> pieces) => RunDiskOperationAsync(
-        () => isDiskLow() ? GetLengthsAsIfStored(pieces) : [.. pieces.Select(Append)], () => GetLengthsAsIfStored(pieces));
+        () => isDiskLow() ? GetLengthsAsIfStored(pieces) : [.. pieces.Select(Append)],
+        () => GetLengthsAsIfStored(pieces));
 
     /// <summary>Reads retained output at or after an offset; empty if there is no more.</summary>
     public Task<OutputPiece> ReadAsync(long fencingToken, long offset) => RunDiskOperationAsync(

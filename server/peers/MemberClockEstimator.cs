@@ -57,7 +57,8 @@ internal sealed class MemberClockEstimator(TimeProvider time)
         lock (_samplesLock)
         {
             // If two responses contradict each other, the clock was adjusted in between.
-            if (_samples.Any(old => Math.Abs(old.OffsetTicks - sample.OffsetTicks) > old.ErrorTicks + sample.ErrorTicks))
+            if (_samples.Any(
+                old => Math.Abs(old.OffsetTicks - sample.OffsetTicks) > old.ErrorTicks + sample.ErrorTicks))
             {
                 _samples.Clear();
             }
@@ -75,9 +76,11 @@ internal sealed class MemberClockEstimator(TimeProvider time)
         lock (_samplesLock)
         {
             var now = time.BootTicks();
-            return [.. _samples.Where(sample => now - sample.ReceivedAtTicks < MaxSampleAgeTicks && sample.ErrorTicks <= MaxSampleErrorTicks)];
+            return [.. _samples.Where(sample => now - sample.ReceivedAtTicks < MaxSampleAgeTicks
+                && sample.ErrorTicks <= MaxSampleErrorTicks)];
         }
     }
 
-    private sealed record ClockOffsetSample(long ReceivedAtTicks, long OffsetTicks, long ErrorTicks, long MinOffsetTicks, long MaxOffsetTicks);
+    private sealed record ClockOffsetSample(
+        long ReceivedAtTicks, long OffsetTicks, long ErrorTicks, long MinOffsetTicks, long MaxOffsetTicks);
 }

@@ -65,7 +65,8 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
         _waitingNodes.RecentEntries.Where(node => _members.All(member => member.NodeId != node.Address.NodeId));
 
     /// <summary>Records that a node is waiting to become a member.</summary>
-    public void RecordWaitingNode(MemberAddress address, bool isAdmitted) => _waitingNodes.RecordWaitingNode(address, isAdmitted);
+    public void RecordWaitingNode(MemberAddress address, bool isAdmitted) =>
+        _waitingNodes.RecordWaitingNode(address, isAdmitted);
 
     /// <summary>Replaces the list. Members that stay keep their connection and their last report.</summary>
     public void ReplaceMembers(IReadOnlyList<MemberAddress> members)
@@ -176,8 +177,8 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
         }
 
         return IsOtherCluster(report.ClusterId)
-            ? $"Node '{report.Name}' belongs to cluster {report.ClusterId}, and '{_settings.Name}' to {GetClusterId()}: "
-                + "one of their data directories is left over from another cluster."
+            ? $"Node '{report.Name}' belongs to cluster {report.ClusterId}, and '{_settings.Name}' to "
+                + $"{GetClusterId()}: one of their data directories is left over from another cluster."
             : null;
     }
 

@@ -15,7 +15,8 @@ internal sealed class FileChangeDetector(IReadOnlyList<string> files)
         return !CryptographicOperations.FixedTimeEquals(before, now);
     }
 
-    private static byte[] ComputeHash(IReadOnlyList<string> files) => SHA256.HashData([.. files.SelectMany(ComputeHash)]);
+    private static byte[] ComputeHash(IReadOnlyList<string> files) =>
+        SHA256.HashData([.. files.SelectMany(ComputeHash)]);
 
     // A file that cannot be read counts as empty.
     private static byte[] ComputeHash(string file)

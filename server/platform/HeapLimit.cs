@@ -27,5 +27,7 @@ internal static class HeapLimit
 
     /// <inheritdoc cref="GetEffectiveUsage"/>
     public static MemoryUsage PickCloserToLimit(MemoryUsage process, MemoryUsage heap) =>
-        heap.LimitBytes < process.LimitBytes / 100 * IgnoreAbovePercent && heap.UsedPercent >= process.UsedPercent ? heap : process;
+        heap.LimitBytes < process.LimitBytes / 100 * IgnoreAbovePercent && heap.UsedPercent >= process.UsedPercent
+            ? heap
+            : process;
 }

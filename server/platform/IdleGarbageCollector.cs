@@ -60,7 +60,8 @@ internal sealed partial class IdleGarbageCollector : IAsyncDisposable
         // Objects from a burst of work may still be live at the first idle check, so check again after 20, 40 and 80
         // idle seconds, and so on.
         if (BitOperations.IsPow2(_consecutiveIdleChecks)
-            && GC.GetTotalMemory(forceFullCollection: false) is var before && before - _smallestHeapBytes > MinHeapGrowthBytes)
+            && GC.GetTotalMemory(forceFullCollection: false) is var before
+            && before - _smallestHeapBytes > MinHeapGrowthBytes)
         {
             // Drop both generations of the job cache. This is cheap on an idle node, because few jobs will need
             // reloading from the store.

@@ -12,5 +12,7 @@ internal sealed class MemoryBudget(long limitBytes)
 
     /// <summary>Returns this node's size for a cache or buffer with the given full size.</summary>
     public long ScaleToLimit(long bytes) =>
-        limitBytes == 0 ? bytes : bytes * Math.Clamp(limitBytes, MinScaledLimitBytes, FullSizeLimitBytes) / FullSizeLimitBytes;
+        limitBytes == 0
+            ? bytes
+            : bytes * Math.Clamp(limitBytes, MinScaledLimitBytes, FullSizeLimitBytes) / FullSizeLimitBytes;
 }

@@ -54,8 +54,10 @@ internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, 
         (_lastGcTimestamp, _lastGcDuration) = (time.GetTimestamp(), time.GetElapsedTime(start));
         usage = measure();
         _percentAfterLastGc = usage.UsedPercent;
-        Level = usage.UsedPercent >= FullMemoryUsagePercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0) ? MemoryLevel.Full
-            : usage.UsedPercent >= LowMemoryUsagePercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent) ? MemoryLevel.LowOnMemory
+        Level = usage.UsedPercent >= FullMemoryUsagePercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0)
+                ? MemoryLevel.Full
+            : usage.UsedPercent >= LowMemoryUsagePercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent)
+                ? MemoryLevel.LowOnMemory
             : MemoryLevel.Normal;
         return usage;
     }

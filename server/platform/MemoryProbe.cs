@@ -35,7 +35,9 @@ internal sealed class MemoryProbe
         (_meminfoPath, _processStatusPath) = (Path.Join(root, "proc/meminfo"), Path.Join(root, "proc/self/status"));
 
         // Each line is "ID:CONTROLLERS:PATH". A system with both versions has the memory controller in v1.
-        var groups = ReadLinesOrEmpty(Path.Join(root, "proc/self/cgroup")).Select(static line => line.Split(':', 3)).ToArray();
+        var groups = ReadLinesOrEmpty(Path.Join(root, "proc/self/cgroup"))
+            .Select(static line => line.Split(':', 3))
+            .ToArray();
         var v1 = Array.Find(groups, static group => HasMemoryController(group[1]));
         if ((v1 ?? Array.Find(groups, static group => group[1].Length == 0)) is not [_, _, var own])
         {
@@ -74,7 +76,9 @@ internal sealed class MemoryProbe
     private MemoryUsage? ReadUsage(string cgroup, long machineBytes) =>
         ReadLinesOrEmpty(Path.Join(cgroup, _cgroupFiles.LimitFileName)) is [var text]
         && long.TryParse(text, CultureInfo.InvariantCulture, out var limit) && limit < machineBytes
-            ? new MemoryUsage(SumValues(ReadLinesOrEmpty(Path.Join(cgroup, "memory.stat")), _cgroupFiles.UnreclaimableStatKeys), limit)
+            ? new MemoryUsage(
+                SumValues(ReadLinesOrEmpty(Path.Join(cgroup, "memory.stat")), _cgroupFiles.UnreclaimableStatKeys),
+                limit)
             : null;
 
     private static bool HasMemoryController(string controllers) => controllers.Split(',').Contains("memory");

@@ -14,7 +14,8 @@ internal static class ServiceManager
         && new FileInfo("/proc/self/fd/1").LinkTarget == $"socket:[{inode}]";
 
     /// <summary>Gives each line the priority <c>err</c> if the output goes to the journal.</summary>
-    public static string AddJournalErrorPriority(string text) => IsStdoutJournal ? $"<3>{text.ReplaceLineEndings("\n<3>")}" : text;
+    public static string AddJournalErrorPriority(string text) =>
+        IsStdoutJournal ? $"<3>{text.ReplaceLineEndings("\n<3>")}" : text;
 
     /// <summary>Reports readiness for <c>Type=notify</c>. Does nothing unless systemd started the node.</summary>
     public static void NotifyReady()

@@ -16,7 +16,8 @@ internal sealed record AlertSeries(KeyValuePair<string, object?>[] Labels, long 
 
            // An alert with no object may be an "N more alerts" summary, which counts as N alerts.
            let count = alert.Key.SubjectName.Length > 0 ? 1 : Math.Max(1, alert.Count)
-           group count by GetObjectLabelName(alert.Key.Kind) is null ? alert.Key with { SubjectName = "" } : alert.Key into counts
+           group count by GetObjectLabelName(alert.Key.Kind) is null ? alert.Key with { SubjectName = "" } : alert.Key
+           into counts
            select new AlertSeries(GetLabels(counts.Key), counts.Sum()),
     ];
 

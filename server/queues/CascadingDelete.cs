@@ -13,10 +13,10 @@ namespace Sched.Server.Queues;
 /// bounded steps as a bulk operation. An interrupted deletion resumes when the request is retried.
 /// </summary>
 /// <param name="node">The leader.</param>
-/// <param name="space">The namespace.</param>
+/// <param name="ns">The namespace.</param>
 /// <param name="queue">The queue; empty to delete the namespace itself.</param>
 /// <param name="caller">The caller.</param>
-internal sealed class CascadingDelete(Replica node, string space, string queue, Caller caller)
+internal sealed class CascadingDelete(Replica node, string ns, string queue, Caller caller)
 {
     private const int MaxScheduleNamesListed = 10;
     private const int SchedulesPerCommand = 1_000;
@@ -32,9 +32,10 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         var (_, _, remaining) = CountRemaining();
         remaining.ScheduleNames.Add(remaining.Schedules == 0
             ? []
-            : (await FindScheduleNamesAsync(MaxScheduleNamesListed)).Select(static name => Encoding.UTF8.GetString(name.Span)));
+            : (await FindScheduleNamesAsync(MaxScheduleNamesListed))
+                .Select(static name => Encoding.UTF8.GetString(name.Span)));
         ThrowIf(remaining.Workers > 0 || (!isForced && remaining.Jobs + remaining.Schedules + remaining.Batches > 0)
-            ? QueueOrNamespaceNotEmpty(space, queue, remaining, isForced)
+            ? QueueOrNamespaceNotEmpty(ns, queue, remaining, isForced)
             : null);
         return remaining;
     }
@@ -65,7 +66,7 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
             return await CheckDeletableAsync(isForced);
         }
 
-        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(applied.Result.Code, queue, queue));
+        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, queue, queue));
         return new Deletion { IsDone = true, Revision = applied.LogIndex };
     }
 
@@ -73,14 +74,15 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
     {
         var (code, found) = node.Host.Read(engine =>
         {
-            if (engine.Namespaces.Find(space) is not { } view || !engine.Namespaces.TryGetNumber(space, out var number))
+            if (engine.Namespaces.Find(ns) is not { } view || !engine.Namespaces.TryGetNumber(ns, out var number))
             {
                 return (ResultCode.NamespaceNotFound, default);
             }
 
             if (queue.Length == 0)
             {
-                var blocking = engine.Queues.ListNumbersInNamespace(number).Sum(each => (long)engine.Queues.GetView(each).BlockedKeyCount);
+                var blocking = engine.Queues.ListNumbersInNamespace(number)
+                    .Sum(each => (long)engine.Queues.GetView(each).BlockedKeyCount);
                 return (ResultCode.Done, (number, 0U, new Deletion
                 {
                     Jobs = view.LiveJobCount + view.PendingFollowUpCount + blocking,
@@ -99,29 +101,30 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
             var counts = engine.Queues.GetView(known);
             return (ResultCode.Done, (number, known, new Deletion
             {
-                Jobs = counts.ScheduledCount + counts.ReadyCount + counts.LeasedCount + counts.PendingFollowUpCount + counts.BlockedKeyCount,
+                Jobs = counts.ScheduledCount + counts.ReadyCount + counts.LeasedCount
+                    + counts.PendingFollowUpCount + counts.BlockedKeyCount,
                 BlockingJobs = counts.BlockedKeyCount,
                 Schedules = counts.ScheduleCount,
                 Workers = counts.SessionCount,
             }));
         });
-        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(code, queue, queue));
+        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(code, queue, queue));
         return found;
     }
 
     // Deleting a namespace also removes its role grants, so that they do not apply to a new namespace with the same
     // name.
     private Command CreateDeleteCommand(bool isForced) => queue.Length > 0
-        ? new DeleteQueue(space, queue)
-        : new DeleteNamespace(space)
+        ? new DeleteQueue(ns, queue)
+        : new DeleteNamespace(ns)
         {
             Tokens =
             [
                 .. node.Host.Read(static engine => engine.Cluster.ApiTokens).Select(TokenIndex.ToApiToken)
-                    .Where(token => token.Grants.Any(grant => grant.Namespace == space))
+                    .Where(token => token.Grants.Any(grant => grant.Namespace == ns))
                     .Select(static token => token.Id),
             ],
-            Setting = new DashboardSettingsStore(node).CreateRevokeNamespaceCommand(space),
+            Setting = new DashboardSettingsStore(node).CreateRevokeNamespaceCommand(ns),
             EndsBatches = isForced,
         };
 
@@ -131,8 +134,9 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
             && await FindScheduleNamesAsync(SchedulesPerCommand) is { Length: > 0 } names)
         {
             // If a schedule has too many runs to cancel in one log entry, the next iteration continues with it.
-            var command = new ChangeSchedules(space, names, Engine.ScheduleChange.DeleteAndCancel);
-            ThrowIf(ApiErrors.FromResultCode((await node.Runtime.ProposeAsync(caller.DisplayName, command)).Result.Code, space));
+            var command = new ChangeSchedules(ns, names, Engine.ScheduleChange.DeleteAndCancel);
+            ThrowIf(ApiErrors.FromResultCode(
+                (await node.Runtime.ProposeAsync(caller.DisplayName, command)).Result.Code, ns));
         }
     }
 
@@ -145,7 +149,9 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
             var views = new List<ScheduleView>();
             position = node.Host.Read(
                 engine => engine.Schedules.List(number, ScheduleFilter.All, position, SchedulesScannedPerLock, views));
-            found.AddRange(views.Where(view => queueId == 0 || view.QueueNumber == queueId).Select(static view => view.Revision));
+            found.AddRange(views
+                .Where(view => queueId == 0 || view.QueueNumber == queueId)
+                .Select(static view => view.Revision));
             if (position == 0)
             {
                 break;
@@ -167,14 +173,14 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         {
             var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
             var start = new StartBulkOperation(
-                space, $"delete-{number}-{queueId}-{node.Host.AppliedIndex}",
+                ns, $"delete-{number}-{queueId}-{node.Host.AppliedIndex}",
                 new BulkAction(BulkKind.Cancel, IsForced: true),
                 new BulkScope(queue, (ushort)states, IsFailedOnly: false), filter.ToByteArray())
             {
-                Restrictions = caller.GetRestrictions(space),
+                Restrictions = caller.GetRestrictions(ns),
             };
             var result = (await node.Runtime.ProposeAsync(caller.DisplayName, start)).Result;
-            ThrowIf(ApiErrors.FromResultCode(result.Code, space));
+            ThrowIf(ApiErrors.FromResultCode(result.Code, ns));
             started = result.ReturnValue;
         }
 
@@ -184,14 +190,14 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         }
 
         const ResultCode Denied = ResultCode.CommandRoleRequired;
-        ThrowIf(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space)).Any(
+        ThrowIf(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(ns)).Any(
             command => command.Number == started && command.Rejections.Any(static each => each.Code == Denied))
             ? ApiErrors.FromResultCode(Denied, queue)
             : null);
     }
 
-    private BulkView? FindRunningBulkCancel() => node.Host.Read(engine => engine.BulkOperations.ListInNamespace(space)).LastOrDefault(
-        command => command.State == Engine.BulkState.Running
+    private BulkView? FindRunningBulkCancel() => node.Host.Read(engine => engine.BulkOperations.ListInNamespace(ns))
+        .LastOrDefault(command => command.State == Engine.BulkState.Running
             && command.StartCommand.Id.StartsWith("delete-", StringComparison.Ordinal)
             && command.StartCommand.Scope.QueueName == queue);
 }

@@ -25,19 +25,20 @@ internal sealed class KeyBacklogReader(Replica node)
     /// <param name="name">The name of the namespace.</param>
     /// <param name="request">The validated request.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
-    public async Task<GetKeyBacklogResponse> ReadBacklogAsync(string name, GetKeyBacklogRequest request, long epochUnixMs)
+    public async Task<GetKeyBacklogResponse> ReadBacklogAsync(
+        string name, GetKeyBacklogRequest request, long epochUnixMs)
     {
-        var (space, queue) = QueueIdResolver.Resolve(node, name, request.Queue);
+        var (ns, queue) = QueueIdResolver.Resolve(node, name, request.Queue);
         var maxKeys = request.MaxKeys == 0 ? DefaultKeysReturned : request.MaxKeys;
         var response = new GetKeyBacklogResponse();
         var largest = new PriorityQueue<KeyView, long>();
         if (request.Key.Length > 0)
         {
-            await FindKeyInQueuesAsync(space, queue, Encoding.UTF8.GetBytes(request.Key), KeepIfLargest);
+            await FindKeyInQueuesAsync(ns, queue, Encoding.UTF8.GetBytes(request.Key), KeepIfLargest);
         }
         else
         {
-            response.IsSample = !await ScanReadyKeysAsync(space, KeepIfLargest);
+            response.IsSample = !await ScanReadyKeysAsync(ns, KeepIfLargest);
         }
 
         if (largest.Count == 0)
@@ -49,7 +50,8 @@ internal sealed class KeyBacklogReader(Replica node)
             name,
             epochUnixMs,
             QueueWorkerCounts.CountForAllQueues(node),
-            PrefetchedJobs.CountIdleLeasesBy(node, static (engine, lease) => engine.Queues.GetFairnessKeyNumber(lease.Run.Seq)));
+            PrefetchedJobs.CountIdleLeasesBy(
+                node, static (engine, lease) => engine.Queues.GetFairnessKeyNumber(lease.Run.Seq)));
 
         // A key that is removed and added again during the scan can be seen twice.
         var keys = largest.UnorderedItems.Select(static item => item.Element).DistinctBy(static key => key.KeyHash);
@@ -87,10 +89,10 @@ internal sealed class KeyBacklogReader(Replica node)
     }
 
     /// <summary>Finds the keys that are at a per-key limit, for all queues of a namespace in one scan.</summary>
-    public async Task<Dictionary<uint, ThrottledKeys>> ReadThrottledKeysAsync(uint space)
+    public async Task<Dictionary<uint, ThrottledKeys>> ReadThrottledKeysAsync(uint ns)
     {
         var queues = new Dictionary<uint, ThrottledKeys>();
-        var isComplete = await ScanReadyKeysAsync(space, key =>
+        var isComplete = await ScanReadyKeysAsync(ns, key =>
         {
             if (key.ReachedLimit != BlockReason.None)
             {
@@ -116,21 +118,22 @@ internal sealed class KeyBacklogReader(Replica node)
         var names = new List<string>();
         foreach (var key in keys)
         {
-            names.Add(GetKeyName(await ReadHeadJobAsync(node.Host.Read(engine => engine.Queues.FindOldestRunOfKey(key)))));
+            names.Add(GetKeyName(
+                await ReadHeadJobAsync(node.Host.Read(engine => engine.Queues.FindOldestRunOfKey(key)))));
         }
 
         return [.. names.Where(static name => name.Length > 0)];
     }
 
     // Visits the keys that have ready jobs. Returns false if it stopped before the last key.
-    private async Task<bool> ScanReadyKeysAsync(uint space, Action<KeyView> visit)
+    private async Task<bool> ScanReadyKeysAsync(uint ns, Action<KeyView> visit)
     {
         var keys = new List<KeyView>();
         var next = 0;
         for (var step = 0; step < MaxScanSteps; step++)
         {
             keys.Clear();
-            next = node.Host.Read(engine => engine.Queues.ListFairnessKeys(space, next, KeysPerLock, keys));
+            next = node.Host.Read(engine => engine.Queues.ListFairnessKeys(ns, next, KeysPerLock, keys));
             keys.ForEach(visit);
             if (next < 0)
             {
@@ -144,20 +147,24 @@ internal sealed class KeyBacklogReader(Replica node)
     }
 
     // Looks up one key in one queue, or in every queue of the namespace if the queue is 0.
-    private async Task FindKeyInQueuesAsync(uint space, uint queue, byte[] name, Action<KeyView> visit)
+    private async Task FindKeyInQueuesAsync(uint ns, uint queue, byte[] name, Action<KeyView> visit)
     {
-        IReadOnlyList<uint> queues = queue == 0 ? node.Host.Read(engine => engine.Queues.ListNumbersInNamespace(space)) : [queue];
+        IReadOnlyList<uint> queues =
+            queue == 0 ? node.Host.Read(engine => engine.Queues.ListNumbersInNamespace(ns)) : [queue];
         foreach (var chunk in queues.Chunk(QueuesPerLock))
         {
-            node.Host.Read(engine => chunk.Select(each => engine.Queues.FindFairnessKey(each, name)).OfType<KeyView>().ToList())
+            node.Host.Read(
+                engine => chunk.Select(each => engine.Queues.FindFairnessKey(each, name)).OfType<KeyView>().ToList())
                 .ForEach(visit);
             await Task.Yield();
         }
     }
 
-    private async Task<KeyBacklog> BuildKeyBacklogAsync(KeyView key, OldestKeyRun head, string knownName, Context context)
+    private async Task<KeyBacklog> BuildKeyBacklogAsync(
+        KeyView key, OldestKeyRun head, string knownName, Context context)
     {
-        var (queue, blocker) = node.Host.Read(engine => (engine.Queues.GetView(key.QueueId), engine.Queues.GetKeyBlocker(key)));
+        var (queue, blocker) =
+            node.Host.Read(engine => (engine.Queues.GetView(key.QueueId), engine.Queues.GetKeyBlocker(key)));
         var job = await ReadHeadJobAsync(head);
         var idle = context.Idle.GetValueOrDefault(key.KeyHash);
         var workers = context.Workers.GetValueOrDefault(key.QueueId);

@@ -54,7 +54,8 @@ internal sealed partial class QueueEndpoint
                 if (node.Host.Read(engine => engine.Namespaces.Find(name)) is { } view)
                 {
                     var message = ToNamespaceMessage(view, alerts.GetValueOrDefault(name), epoch);
-                    var number = node.Host.Read(engine => engine.Namespaces.TryGetNumber(name, out var found) ? found : 0);
+                    var number = node.Host.Read(
+                        engine => engine.Namespaces.TryGetNumber(name, out var found) ? found : 0);
                     message.Workers = Math.Max(0, message.Workers - abandoned.GetValueOrDefault(number));
                     response.Namespaces.Add(message);
                 }
@@ -69,8 +70,8 @@ internal sealed partial class QueueEndpoint
         node.Scheduler.RunAsync(() =>
         {
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            return DeleteQueueOrNamespaceAsync(space, request.Name, request.Force, request.ValidateOnly, context);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            return DeleteQueueOrNamespaceAsync(ns, request.Name, request.Force, request.ValidateOnly, context);
         });
 
     public override Task<Deletion> DeleteNamespace(DeleteNamespaceRequest request, ServerCallContext context) =>
@@ -84,14 +85,16 @@ internal sealed partial class QueueEndpoint
         });
 
     private async Task<Deletion> DeleteQueueOrNamespaceAsync(
-        string space, string queue, bool isForced, bool validateOnly, ServerCallContext context)
+        string ns, string queue, bool isForced, bool validateOnly, ServerCallContext context)
     {
-        var delete = new CascadingDelete(node, space, queue, Caller.FromContext(context));
+        var delete = new CascadingDelete(node, ns, queue, Caller.FromContext(context));
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var notFound = GetReasonName(queue.Length > 0 ? ErrorReason.QueueNotFound : ErrorReason.NamespaceNotFound);
         try
         {
-            var deletion = validateOnly ? await delete.CheckDeletableAsync(isForced) : await delete.DeleteAsync(isForced);
+            var deletion = validateOnly
+                ? await delete.CheckDeletableAsync(isForced)
+                : await delete.DeleteAsync(isForced);
             deletion.Existed = true;
             return deletion;
         }

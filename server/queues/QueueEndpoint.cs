@@ -19,31 +19,32 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
     public override Task<ListQueuesResponse> ListQueues(ListQueuesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var cursor = RequestDefaults.ParsePageToken(request.PageToken);
             ThrowIf(FieldValidator.ValidateKey("contains", request.Contains));
             var pageSize = request.PageSize == 0 ? int.MaxValue : RequestDefaults.PageSizeOrDefault(request.PageSize);
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var (number, _) = QueueIdResolver.Resolve(node, space, "");
+            var (number, _) = QueueIdResolver.Resolve(node, ns, "");
 
             // A restricted caller does not see fairness keys, which may belong to another application's jobs.
             var response = await _queuePageReader.ReadPageAsync(
-                space, number, request.Contains, cursor, pageSize, epoch, includeKeyNames: !Caller.FromContext(context).IsLimitedToOwnJobs);
+                ns, number, request.Contains, cursor, pageSize, epoch,
+                includeKeyNames: !Caller.FromContext(context).IsLimitedToOwnJobs);
 
             // The response may include entries applied after the read barrier, so report the higher revision.
             response.Revision = Math.Max(index, response.Revision);
-            RedactForRestrictedCaller(Caller.FromContext(context), space, response);
+            RedactForRestrictedCaller(Caller.FromContext(context), ns, response);
             return response;
         });
 
     public override Task<GetQueueOrderingResponse> GetQueueOrdering(
         GetQueueOrderingRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var ordering = node.Host.Read(engine => engine.Namespaces.TryGetNumber(space, out var number)
+            var ordering = node.Host.Read(engine => engine.Namespaces.TryGetNumber(ns, out var number)
                 && engine.Queues.TryGetNumber(number, request.Name, out var queue)
                     ? engine.Queues.GetView(queue).Ordering
                     : KeyOrdering.None);
@@ -53,9 +54,9 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
     public override Task<PutQueueResponse> PutQueue(PutQueueRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            ThrowIf(QueueRequests.Validate(node, Caller.FromContext(context), space, request));
-            return await ProposeQueueChangeAsync(QueueRequests.ToCommand(space, request), space, request.Name, context);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(QueueRequests.Validate(node, Caller.FromContext(context), ns, request));
+            return await ProposeQueueChangeAsync(QueueRequests.ToCommand(ns, request), ns, request.Name, context);
         });
 
     public override Task<PutQueueResponse> PauseQueue(PauseQueueRequest request, ServerCallContext context) =>
@@ -87,7 +88,7 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 Revision = index,
             };
 
-            bool MaySee(string space) => principal.HasRole(Role.Read, space);
+            bool MaySee(string ns) => principal.HasRole(Role.Read, ns);
         });
 
     public override Task<GetStatsResponse> GetStats(GetStatsRequest request, ServerCallContext context) =>
@@ -102,9 +103,9 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 : InvalidField("period_count", $"it is {count}, but must be from 1 to {max} for this period."));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var (space, queue) = QueueIdResolver.Resolve(
+            var (ns, queue) = QueueIdResolver.Resolve(
                 node, RequestDefaults.NamespaceOrDefault(request.Namespace), request.Queue);
-            var (kind, owner) = queue == 0 ? (PeriodOwner.Namespace, space) : (PeriodOwner.Queue, queue);
+            var (kind, owner) = queue == 0 ? (PeriodOwner.Namespace, ns) : (PeriodOwner.Queue, queue);
             var response = periodMs < StatsHistory.QuarterHourMs
                 ? recent.ReadLatestPeriods(kind, owner, periodMs, count)
                 : await _statsHistory.ReadPeriodsAsync(kind, owner, periodMs, count, epoch);
@@ -119,41 +120,46 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 | (request.MaxKeys is >= 0 and <= KeyBacklogReader.MaxKeysReturned
                     ? null
                     : InvalidField(
-                        "max_keys", $"it is {request.MaxKeys}, but must be from 1 to {KeyBacklogReader.MaxKeysReturned}.")));
+                        "max_keys",
+                        $"it is {request.MaxKeys}, but must be from 1 to {KeyBacklogReader.MaxKeysReturned}.")));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var response = await _keyBacklogReader.ReadBacklogAsync(RequestDefaults.NamespaceOrDefault(request.Namespace), request, epoch);
+            var response = await _keyBacklogReader.ReadBacklogAsync(
+                RequestDefaults.NamespaceOrDefault(request.Namespace), request, epoch);
             response.Revision = index;
             return response;
         });
 
-    private Task<PutQueueResponse> SetPausedAsync(PauseQueueRequest request, bool isPaused, ServerCallContext context) =>
+    private Task<PutQueueResponse> SetPausedAsync(
+        PauseQueueRequest request, bool isPaused, ServerCallContext context) =>
         node.Scheduler.RunAsync(() =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            ThrowIf(FieldValidator.ValidateName("name", request.Name) ?? FieldValidator.ValidateNote("note", request.Note));
-            var pause = new PauseQueue(space, request.Name, isPaused) { Note = isPaused ? request.Note : "" };
-            return ProposeQueueChangeAsync(pause, space, request.Name, context);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateName("name", request.Name)
+                ?? FieldValidator.ValidateNote("note", request.Note));
+            var pause = new PauseQueue(ns, request.Name, isPaused) { Note = isPaused ? request.Note : "" };
+            return ProposeQueueChangeAsync(pause, ns, request.Name, context);
         });
 
     // Hides queues that a restricted caller cannot lease from. Also clears the last error, which may come from another
     // application's job.
-    private static void RedactForRestrictedCaller(Caller caller, string space, ListQueuesResponse response)
+    private static void RedactForRestrictedCaller(Caller caller, string ns, ListQueuesResponse response)
     {
         foreach (var queue in caller.IsLimitedToOwnJobs ? response.Queues.ToArray() : [])
         {
             queue.LastError = "";
-            if (!caller.Principal.CanLeaseFromQueue(space, queue.Name))
+            if (!caller.Principal.CanLeaseFromQueue(ns, queue.Name))
             {
                 response.Queues.Remove(queue);
             }
         }
     }
 
-    private async Task<PutQueueResponse> ProposeQueueChangeAsync(Command put, string space, string name, ServerCallContext context)
+    private async Task<PutQueueResponse> ProposeQueueChangeAsync(
+        Command put, string ns, string name, ServerCallContext context)
     {
         var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put);
-        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(applied.Result.Code, name, name));
+        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, name, name));
         return new PutQueueResponse { Revision = applied.LogIndex };
     }
 }

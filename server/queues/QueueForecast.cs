@@ -28,7 +28,9 @@ internal sealed class QueueForecast(Replica node)
                     engine.Queues.GetStats(PeriodOwner.Queue, queue.Number).MeanRunUs)).ToArray())
                 .Where(each => maySee(each.Space))
                 .Select(each => EstimateBacklog(
-                    each.Queue, each.Space, workerCounts.GetValueOrDefault(each.Queue.Number).AcceptingSlotCount, each.MeanRunUs)));
+                    each.Queue, each.Space,
+                    workerCounts.GetValueOrDefault(each.Queue.Number).AcceptingSlotCount,
+                    each.MeanRunUs)));
             await Task.Yield();
         }
 
@@ -37,18 +39,20 @@ internal sealed class QueueForecast(Replica node)
             .ThenByDescending(static backlog => backlog.Jobs).Take(MaxQueuesReturned);
     }
 
-    private static QueueBacklog EstimateBacklog(QueueView queue, string space, long slots, long runUs)
+    private static QueueBacklog EstimateBacklog(QueueView queue, string ns, long slots, long runUs)
     {
         var estimate = new DrainTimeEstimator(queue, slots, runUs);
         var jobs = queue.ScheduledCount + queue.ReadyCount;
         return new QueueBacklog
         {
-            Namespace = space,
+            Namespace = ns,
             Queue = queue.Name,
             Jobs = jobs,
             Slots = estimate.EffectiveConcurrency,
             TypicalDuration = DrainTimeEstimator.ToTypicalDuration(runUs),
-            DrainTime = estimate.EstimateDrainTime(jobs) is { } time ? Times.ToDuration((long)time.TotalMilliseconds) : null,
+            DrainTime = estimate.EstimateDrainTime(jobs) is { } time
+                ? Times.ToDuration((long)time.TotalMilliseconds)
+                : null,
         };
     }
 }

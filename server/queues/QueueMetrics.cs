@@ -8,10 +8,10 @@ namespace Sched.Server.Queues;
 
 /// <summary>The stats of the busiest queues.</summary>
 /// <remarks>
-/// These metrics cover the <see cref="ClusterMetrics.MaxExportedQueuesOrSchedules"/> busiest queues, with the labels <c>sched_namespace</c>
-/// and <c>queue</c>. <c>sched_jobs</c> adds <c>state</c>: <c>scheduled</c>, <c>ready</c> or <c>leased</c>. Counters and
-/// histograms are replicated totals, which the next leader continues: merge the nodes with <c>max</c> before taking a
-/// rate. <c>sched_queues_omitted</c> has no labels.
+/// These metrics cover the <see cref="ClusterMetrics.MaxExportedQueuesOrSchedules"/> busiest queues, with the labels
+/// <c>sched_namespace</c> and <c>queue</c>. <c>sched_jobs</c> adds <c>state</c>: <c>scheduled</c>, <c>ready</c> or
+/// <c>leased</c>. Counters and histograms are replicated totals, which the next leader continues: merge the nodes with
+/// <c>max</c> before taking a rate. <c>sched_queues_omitted</c> has no labels.
 /// </remarks>
 internal sealed class QueueMetrics
 {
@@ -25,7 +25,8 @@ internal sealed class QueueMetrics
     // The upper bound of each histogram bucket, in seconds.
     private static readonly string[] BucketBoundLabels =
     [
-        .. Histogram.BucketBoundsMs.ToArray().Select(static ms => (ms / MsPerSecond).ToString(CultureInfo.InvariantCulture)),
+        .. Histogram.BucketBoundsMs.ToArray()
+            .Select(static ms => (ms / MsPerSecond).ToString(CultureInfo.InvariantCulture)),
         "+Inf",
     ];
 
@@ -55,7 +56,8 @@ internal sealed class QueueMetrics
             _nowMs = node.Runtime.NowMs,
         };
         var prefetched = PrefetchedJobs.CountIdleLeasesByQueue(node);
-        var exported = all.OrderByDescending(static queue => queue.RecentJobCount).ThenBy(static queue => queue.QueueNumber);
+        var exported = all.OrderByDescending(static queue => queue.RecentJobCount)
+            .ThenBy(static queue => queue.QueueNumber);
         foreach (var chunk in exported.Take(ClusterMetrics.MaxExportedQueuesOrSchedules).Chunk(QueuesReadPerLock))
         {
             metrics._queueSnapshots.AddRange(node.Host.Read(engine => Array.ConvertAll(
@@ -86,7 +88,8 @@ internal sealed class QueueMetrics
             static counts => counts.FailedAttempts);
         WriteCounter(
             "sched_jobs_dead_total", "Jobs that failed and will not be retried.", static counts => counts.Dead);
-        WriteCounter("sched_jobs_expired_total", "Jobs that missed their start deadline.", static counts => counts.Expired);
+        WriteCounter(
+            "sched_jobs_expired_total", "Jobs that missed their start deadline.", static counts => counts.Expired);
         await writer.FlushAsync();
         writer.BeginMetric("sched_start_delay_seconds", "histogram", "Delay between a job's due time and its start.");
         _queueSnapshots.ForEach(row => WriteHistogram(writer, row.Labels, row.Total.StartDelays, MsPerSecond));
@@ -143,12 +146,12 @@ internal sealed class QueueMetrics
 
         public long Prefetched { get; init; }
 
-        public static Row Of(JobEngine engine, uint number, string space)
+        public static Row Of(JobEngine engine, uint number, string ns)
         {
             var queue = engine.Queues.GetView(number);
             return new Row(
-                [new(ClusterMetrics.NamespaceLabel, space), new("queue", queue.Name)], queue.ScheduledCount, queue.ReadyCount,
-                queue.LeasedCount)
+                [new(ClusterMetrics.NamespaceLabel, ns), new("queue", queue.Name)],
+                queue.ScheduledCount, queue.ReadyCount, queue.LeasedCount)
             {
                 Total = engine.Queues.GetStats(PeriodOwner.Queue, number).AllTime,
                 OldestReadyMs = engine.Queues.GetOldestReadyDueMs(number),

@@ -17,7 +17,7 @@ internal sealed class QueuePageReader(Replica node)
     private readonly JobLookup _jobLookup = new(node);
     private readonly KeyBacklogReader _keyBacklogReader = new(node);
 
-    /// <param name="space">The name of the namespace.</param>
+    /// <param name="ns">The name of the namespace.</param>
     /// <param name="number">The namespace's internal ID.</param>
     /// <param name="contains">Only queues whose names contain this string.</param>
     /// <param name="cursor">The cursor to start from.</param>
@@ -25,7 +25,8 @@ internal sealed class QueuePageReader(Replica node)
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
     /// <param name="includeKeyNames">Whether wait reasons may name fairness keys.</param>
     public async Task<ListQueuesResponse> ReadPageAsync(
-        string space, uint number, string contains, SearchCursor cursor, int maxCount, long epochUnixMs, bool includeKeyNames)
+        string ns, uint number, string contains, SearchCursor cursor, int maxCount, long epochUnixMs,
+        bool includeKeyNames)
     {
         var unsupportedTypes = await _jobLookup.ListUnsupportedTypesAsync();
         var workerCounts = QueueWorkerCounts.CountForAllQueues(node);
@@ -45,7 +46,8 @@ internal sealed class QueuePageReader(Replica node)
             }
 
             var chunk = Enumerable.Range((int)next, (int)Math.Min(QueuesPerLock, last - next + 1));
-            var states = node.Host.Read(engine => chunk.Where(queue => engine.Queues.GetNamespaceNumber((uint)queue) == number)
+            var states = node.Host.Read(engine => chunk
+                .Where(queue => engine.Queues.GetNamespaceNumber((uint)queue) == number)
                 .Select(queue => engine.Queues.GetView((uint)queue))
                 .Where(queue => !queue.IsDeleted && queue.Name.Contains(contains, StringComparison.OrdinalIgnoreCase))
                 .Take(capacity)
@@ -72,12 +74,13 @@ internal sealed class QueuePageReader(Replica node)
                     throttled ??= await _keyBacklogReader.ReadThrottledKeysAsync(number);
                     keys = throttled.GetValueOrDefault(queue.Number, keys);
                     keys.ReconcileWithQueueCounters(in queue);
-                    keys.LargestKeyNames = includeKeyNames ? await _keyBacklogReader.ReadKeyNamesAsync(keys.LargestKeys) : [];
+                    keys.LargestKeyNames =
+                        includeKeyNames ? await _keyBacklogReader.ReadKeyNamesAsync(keys.LargestKeys) : [];
                     message.Throttled = keys.ReadyJobCount;
                 }
 
                 message.WaitReason =
-                    new QueueWaitReason(space, queue.Name, times).Explain(in queue, state.Blocker, counts, keys);
+                    new QueueWaitReason(ns, queue.Name, times).Explain(in queue, state.Blocker, counts, keys);
                 message.LastError = queue.LastFailedRunSeq == 0 ? "" : await ReadLastErrorAsync(queue.LastFailedRunSeq);
                 response.Queues.Add(message);
                 bytes += message.CalculateSize();
@@ -104,11 +107,13 @@ internal sealed class QueuePageReader(Replica node)
         {
             var outcome = await node.RecordReader.ReadOutcomeAsync(run);
             return node.Host.Read(engine => engine.History.IsRetained(in outcome)) && !outcome.IsDeleted
-                ? ErrorFingerprinter.GetHeadline(JobMapper.GetOutcomeText(outcome.ResultOrError, outcome.AttemptOutcome))
+                ? ErrorFingerprinter.GetHeadline(
+                    JobMapper.GetOutcomeText(outcome.ResultOrError, outcome.AttemptOutcome))
                 : "";
         }
 
-        await foreach (var attempt in node.RecordReader.ReadAttemptsAsync(newest.Value, ErrorFingerprinter.MaxAttemptsScanned))
+        await foreach (var attempt in node.RecordReader.ReadAttemptsAsync(
+            newest.Value, ErrorFingerprinter.MaxAttemptsScanned))
         {
             if (ErrorFingerprinter.IsFailedOutcome(attempt.Outcome))
             {
@@ -157,5 +162,6 @@ internal sealed class QueuePageReader(Replica node)
     }
 
     /// <summary>A point-in-time view of a queue.</summary>
-    private readonly record struct QueueSnapshot(QueueView Queue, StatsView Stats, long OldestReadyDueMs, BlockedRun Blocker);
+    private readonly record struct QueueSnapshot(
+        QueueView Queue, StatsView Stats, long OldestReadyDueMs, BlockedRun Blocker);
 }

@@ -9,19 +9,19 @@ namespace Sched.Server.Queues;
 /// <summary>Validates and authorizes queue policies in requests, and converts them for the engine.</summary>
 internal static class QueueRequests
 {
-    public static ApiError? Validate(Replica node, Caller caller, string space, PutQueueRequest request) =>
+    public static ApiError? Validate(Replica node, Caller caller, string ns, PutQueueRequest request) =>
         ValidateFields(request)
-        ?? (caller.IsLimitedToOwnJobs && !MayDeclare(node, caller, space, request)
-            ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space)
+        ?? (caller.IsLimitedToOwnJobs && !MayDeclare(node, caller, ns, request)
+            ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns)
             : null);
 
-    public static PutQueue ToCommand(string space, PutQueueRequest request)
+    public static PutQueue ToCommand(string ns, PutQueueRequest request)
     {
         var defaults = (request.Retry is null ? RunPolicy.Unset : PolicyMapper.ToRunPolicy(request.Retry)) with
         {
             RunTimeoutMs = PolicyMapper.ToRunTimeoutMs(request.RunTimeout),
         };
-        return new PutQueue(space, request.Name, defaults)
+        return new PutQueue(ns, request.Name, defaults)
         {
             Limits = PolicyMapper.ToQueueLimits(request.Limits),
             History = PolicyMapper.ToRetentionPolicy(request.Retention),
@@ -48,7 +48,7 @@ internal static class QueueRequests
             ? InvalidField("reset_declared_limits", "it cannot be combined with set. Omit one of them.")
             : null);
 
-    private static bool MayDeclare(Replica node, Caller caller, string space, PutQueueRequest request) =>
-        caller.Principal.CanLeaseFromQueue(space, request.Name)
-        && caller.IsOwner(node.Host.Read(engine => engine.Schedules.GetSetOwnerId(space, request.Set)));
+    private static bool MayDeclare(Replica node, Caller caller, string ns, PutQueueRequest request) =>
+        caller.Principal.CanLeaseFromQueue(ns, request.Name)
+        && caller.IsOwner(node.Host.Read(engine => engine.Schedules.GetSetOwnerId(ns, request.Set)));
 }

@@ -103,7 +103,8 @@ internal sealed class RecentStats(Replica node)
             .Chunk(QueuesPerLock))
         {
             await Task.Yield();
-            node.Host.RunLocked(engine => Array.ForEach(chunk, queue => RecordCounters(engine, PeriodOwner.Queue, (uint)queue)));
+            node.Host.RunLocked(
+                engine => Array.ForEach(chunk, queue => RecordCounters(engine, PeriodOwner.Queue, (uint)queue)));
         }
     }
 
@@ -112,7 +113,8 @@ internal sealed class RecentStats(Replica node)
         var stats = engine.Queues.GetStats(kind, owner);
         var total = stats.AllTime.Counts;
         GetRing(kind).RecordCounters(owner, stats.FirstSampleMs, unchecked(new RingCounts(
-            (int)total.StartedAttempts, (int)total.Succeeded, (int)total.FailedAttempts, (int)total.Dead, (int)total.Expired)));
+            (int)total.StartedAttempts, (int)total.Succeeded, (int)total.FailedAttempts,
+            (int)total.Dead, (int)total.Expired)));
     }
 
     private StatsRing GetRing(PeriodOwner kind) => kind == PeriodOwner.Queue ? _queueRing : _namespaceRing;

@@ -6,8 +6,8 @@ namespace Sched.Server.Queues;
 
 /// <summary>Metrics for late schedules and for each schedule's last success.</summary>
 /// <remarks>
-/// These metrics cover <see cref="ClusterMetrics.MaxExportedQueuesOrSchedules"/> schedules, late schedules first, with the labels
-/// <c>sched_namespace</c> and <c>schedule</c>. A schedule that has never succeeded has no timestamp.
+/// These metrics cover <see cref="ClusterMetrics.MaxExportedQueuesOrSchedules"/> schedules, late schedules first, with
+/// the labels <c>sched_namespace</c> and <c>schedule</c>. A schedule that has never succeeded has no timestamp.
 /// <c>sched_schedules_omitted</c> has no labels.
 /// </remarks>
 internal sealed class ScheduleMetrics
@@ -43,15 +43,20 @@ internal sealed class ScheduleMetrics
         // gaps.
         all.RemoveAll(schedule => !spaces.ContainsKey(schedule.NamespaceNumber));
         LastSuccess[] exported =
-            [.. all.OrderByDescending(static schedule => schedule.IsScheduleLate).Take(ClusterMetrics.MaxExportedQueuesOrSchedules)];
-        var metrics = new ScheduleMetrics { _omittedScheduleCount = all.Count - exported.Length, _epochUnixMs = epochUnixMs };
+        [
+            .. all.OrderByDescending(static schedule => schedule.IsScheduleLate)
+                .Take(ClusterMetrics.MaxExportedQueuesOrSchedules),
+        ];
+        var metrics =
+            new ScheduleMetrics { _omittedScheduleCount = all.Count - exported.Length, _epochUnixMs = epochUnixMs };
         var found = await names.FindAsync(Array.ConvertAll(exported, static schedule => schedule.ScheduleRevision));
         foreach (var schedule in exported)
         {
             if (found.TryGetValue(schedule.ScheduleRevision, out var name))
             {
-                var space = spaces[schedule.NamespaceNumber];
-                metrics._exportedSchedules.Add(([new(ClusterMetrics.NamespaceLabel, space), new("schedule", name)], schedule));
+                var ns = spaces[schedule.NamespaceNumber];
+                metrics._exportedSchedules.Add(
+                    ([new(ClusterMetrics.NamespaceLabel, ns), new("schedule", name)], schedule));
             }
         }
 

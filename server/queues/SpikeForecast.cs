@@ -21,7 +21,8 @@ internal sealed class SpikeForecast(Replica node)
     private const int MaxSampledJobsPerMinute = 250_000;
     private const long MsPerMinute = 60_000;
 
-    private readonly Dictionary<uint, QueueWorkerCounts> _workerCountsByQueue = QueueWorkerCounts.CountForAllQueues(node);
+    private readonly Dictionary<uint, QueueWorkerCounts> _workerCountsByQueue =
+        QueueWorkerCounts.CountForAllQueues(node);
 
     // For each queue, the estimated cluster time at which its workers will have finished the backlog and all earlier
     // spikes in the forecast.
@@ -36,10 +37,13 @@ internal sealed class SpikeForecast(Replica node)
     {
         var spikes = new List<Spike>();
         foreach (var (minute, count) in due.Index().Where(static minute => minute.Item >= MinJobsPerSpike)
-            .OrderByDescending(static minute => minute.Item).Take(MaxMinutesExamined).OrderBy(static minute => minute.Index))
+            .OrderByDescending(static minute => minute.Item)
+            .Take(MaxMinutesExamined)
+            .OrderBy(static minute => minute.Index))
         {
             var dueMs = fromMs + (minute * MsPerMinute);
-            foreach (var (queue, jobs) in CountDueJobsByQueue(dueMs, count).Where(static queue => queue.Value >= MinJobsPerSpike))
+            foreach (var (queue, jobs) in CountDueJobsByQueue(dueMs, count)
+                .Where(static queue => queue.Value >= MinJobsPerSpike))
             {
                 var spike = EstimateSpike(queue, jobs, dueMs, epochUnixMs);
                 if (maySee(spike.Namespace))
@@ -58,7 +62,8 @@ internal sealed class SpikeForecast(Replica node)
     {
         var queues = new Dictionary<uint, long>();
         if (!node.Host.Read(engine => engine.DueRuns.TryVisitQueuesDueInMinute(
-            dueMs, MaxSampledJobsPerMinute, queue => CollectionsMarshal.GetValueRefOrAddDefault(queues, queue, out _)++)))
+            dueMs, MaxSampledJobsPerMinute,
+            queue => CollectionsMarshal.GetValueRefOrAddDefault(queues, queue, out _)++)))
         {
             // Extrapolate from the sample.
             var sampled = Math.Max(1, queues.Values.Sum());
@@ -73,13 +78,14 @@ internal sealed class SpikeForecast(Replica node)
 
     private Spike EstimateSpike(uint queue, long jobs, long dueMs, long epochUnixMs)
     {
-        var (view, space, runUs) = node.Host.Read(engine => (
+        var (view, ns, runUs) = node.Host.Read(engine => (
             engine.Queues.GetView(queue), engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue)),
             engine.Queues.GetStats(PeriodOwner.Queue, queue).MeanRunUs));
-        var estimate = new DrainTimeEstimator(view, _workerCountsByQueue.GetValueOrDefault(queue).AcceptingSlotCount, runUs);
+        var estimate = new DrainTimeEstimator(
+            view, _workerCountsByQueue.GetValueOrDefault(queue).AcceptingSlotCount, runUs);
         var spike = new Spike
         {
-            Namespace = space,
+            Namespace = ns,
             Queue = view.Name,
             Due = Times.ToTimestamp(epochUnixMs, dueMs),
             Jobs = jobs,

@@ -81,6 +81,7 @@ internal sealed class StatsHistory(Replica node)
         return closed.Where(static period => period.ExpiresMs > 0)
             .Append(newest)
             .ToDictionary(
-                static period => (long)period.Key.PeriodIndex, static period => PeriodStats.Decode(period.SerializedStats.Span));
+                static period => (long)period.Key.PeriodIndex,
+                static period => PeriodStats.Decode(period.SerializedStats.Span));
     }
 }

@@ -29,7 +29,8 @@ internal static class StatsMapper
     };
 
     /// <summary>Converts an optional time; 0 means never.</summary>
-    public static Timestamp? ToOptionalTimestamp(long epochUnixMs, long ms) => ms == 0 ? null : Times.ToTimestamp(epochUnixMs, ms);
+    public static Timestamp? ToOptionalTimestamp(long epochUnixMs, long ms) =>
+        ms == 0 ? null : Times.ToTimestamp(epochUnixMs, ms);
 
     private static DurationStats? ToDurationStats(in Histogram times, long unitsPerMs) =>
         times.SampleCount == 0 ? null : new DurationStats

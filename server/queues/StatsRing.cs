@@ -44,7 +44,8 @@ internal sealed class StatsRing(int maxSlots, int maxEntries)
         if (totals != last.Totals)
         {
             _openSlotCounts[owner] = _openSlotCounts.GetValueOrDefault(owner).AddGrowth(last.Totals, totals);
-            _lastReadingByOwner[owner] = new Reading(sinceMs, last == default ? OpenSlotNumber : last.FirstSlot, totals);
+            _lastReadingByOwner[owner] =
+                new Reading(sinceMs, last == default ? OpenSlotNumber : last.FirstSlot, totals);
         }
     }
 
@@ -54,7 +55,8 @@ internal sealed class StatsRing(int maxSlots, int maxEntries)
         // After a gap it is unknown when the counters grew, so their growth is discarded.
         if (slot == OpenSlotNumber + 1)
         {
-            _closedSlots.Enqueue(new Slot(OpenSlotNumber, [.. _openSlotCounts.Keys], [.. _openSlotCounts.Values], _isOpenSlotComplete));
+            _closedSlots.Enqueue(new Slot(
+                OpenSlotNumber, [.. _openSlotCounts.Keys], [.. _openSlotCounts.Values], _isOpenSlotComplete));
             _closedEntryCount += _openSlotCounts.Count;
         }
 

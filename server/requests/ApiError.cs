@@ -32,7 +32,8 @@ internal sealed record ApiError(
     /// </summary>
     public static ApiError? operator |(ApiError? one, ApiError? other) =>
         one is null ? other
-        : other is null or { FieldViolations.Length: 0 } || one.FieldViolations.Length is 0 or >= MaxFieldViolations ? one
+        : other is null or { FieldViolations.Length: 0 } || one.FieldViolations.Length is 0 or >= MaxFieldViolations
+            ? one
         : new ApiError(one.Code, one.Reason, [.. one.FieldViolations, .. other.FieldViolations], one.Details);
 
     public RpcException ToException() => new(
@@ -58,6 +59,6 @@ internal sealed record ApiError(
         return error;
     }
 
-    private static string Truncate(string text, int charsMax) =>
-        text.Length <= charsMax ? text : $"{ErrorFingerprinter.Truncate(text, charsMax)}...";
+    private static string Truncate(string text, int maxChars) =>
+        text.Length <= maxChars ? text : $"{ErrorFingerprinter.Truncate(text, maxChars)}...";
 }

@@ -33,7 +33,8 @@ internal static class ApiErrors
 
     public static ApiError PayloadTooLarge(string field, int bytes) => new(
         StatusCode.InvalidArgument, ErrorReason.PayloadTooLarge,
-        CreateViolations(field, $"{bytes} bytes; the limit is {Limits.MaxPayloadBytes}."), ("limit", $"{Limits.MaxPayloadBytes}"));
+        CreateViolations(field, $"{bytes} bytes; the limit is {Limits.MaxPayloadBytes}."),
+        ("limit", $"{Limits.MaxPayloadBytes}"));
 
     /// <param name="field">The list field that is too large.</param>
     /// <param name="size">The actual size.</param>
@@ -155,7 +156,9 @@ internal static class ApiErrors
         + $"directory. To finish an interrupted replacement, run: schedctl cluster remove {replaced}.",
         ("member", name));
 
-    /// <summary>Has the reason of <see cref="NodeNotWaitingToJoin"/>, so that callers wait for the node to start.</summary>
+    /// <summary>
+    /// Has the reason of <see cref="NodeNotWaitingToJoin"/>, so that callers wait for the node to start.
+    /// </summary>
     public static ApiError MemberIsDown(string name) => new(
         StatusCode.NotFound, ErrorReason.MemberNotFound,
         $"Node '{name}' is already a member, but is unreachable, and no node of that name is waiting to join. Start "
@@ -240,8 +243,9 @@ internal static class ApiErrors
 
     private static ApiError TooManyBatches() => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"The namespace has {Limits.MaxLiveBatchesPerNamespace:N0} unfinished batches, or {Limits.MaxRetainedBatchesPerNamespace:N0} "
-            + "that have failed or finished within the last hour. Close, cancel or accept some: schedctl batch list.",
+        $"The namespace has {Limits.MaxLiveBatchesPerNamespace:N0} unfinished batches, or "
+            + $"{Limits.MaxRetainedBatchesPerNamespace:N0} that have failed or finished within the last hour. "
+            + "Close, cancel or accept some: schedctl batch list.",
         ("limit", "batches"));
 
     private static ApiError BatchFull(string batch) => new(
@@ -356,11 +360,11 @@ internal static class ApiErrors
     /// <param name="remaining">What the queue or namespace still contains.</param>
     /// <param name="queue">The queue being deleted; empty if the namespace itself is being deleted.</param>
     /// <param name="isForced">Whether the delete is forced. Only workers can block a forced delete.</param>
-    public static ApiError QueueOrNamespaceNotEmpty(string space, string queue, Deletion remaining, bool isForced)
+    public static ApiError QueueOrNamespaceNotEmpty(string ns, string queue, Deletion remaining, bool isForced)
     {
         var (what, command) = queue.Length == 0
-            ? ($"Namespace '{space}'", $"namespace delete {space}")
-            : ($"Queue '{queue}'", $"queue delete {queue} --namespace {space}");
+            ? ($"Namespace '{ns}'", $"namespace delete {ns}")
+            : ($"Queue '{queue}'", $"queue delete {queue} --namespace {ns}");
         var more = remaining.Schedules > remaining.ScheduleNames.Count ? ", ..." : "";
         var names = $" ({string.Join(", ", remaining.ScheduleNames)}{more})";
         (long Count, string One, string Many)[] all =
@@ -379,7 +383,8 @@ internal static class ApiErrors
         return new ApiError(
             StatusCode.FailedPrecondition, ErrorReason.NotEmpty,
             $"{what} is not empty: {string.Join(", ", found)}.{workers}{force}",
-            ("jobs", $"{remaining.Jobs}"), ("schedules", $"{remaining.Schedules}"), ("workers", $"{remaining.Workers}"));
+            ("jobs", $"{remaining.Jobs}"), ("schedules", $"{remaining.Schedules}"),
+            ("workers", $"{remaining.Workers}"));
     }
 
     /// <summary>Maps an engine result code to an error. Returns null if the engine accepted the command.</summary>
@@ -412,7 +417,8 @@ internal static class ApiErrors
         ResultCode.TooManyQueues => LimitReached("queues", Limits.MaxQueues),
         ResultCode.TooManySessions => LimitReached("sessions", Limits.MaxSessions),
         ResultCode.TooManyPolicies => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-            $"The namespace has reached the limit of {Limits.MaxPoliciesPerNamespace} distinct job policies. Use fewer.",
+            $"The namespace has reached the limit of {Limits.MaxPoliciesPerNamespace} distinct job policies. "
+                + "Use fewer.",
             ("limit", "policies")),
         ResultCode.DueOutOfRange => new(StatusCode.OutOfRange, ErrorReason.DueOutOfRange,
             CreateViolations("due", "it is too far in the future. The limit is 33 years after cluster creation.")),
@@ -472,9 +478,10 @@ internal static class ApiErrors
     private static ApiError CalendarNotFound(string schedule) => new(StatusCode.NotFound, ErrorReason.CalendarNotFound,
         $"The calendar of schedule '{schedule}' does not exist. Create it first: schedctl calendar put");
 
-    private static ApiError TooManyScheduleSets(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"Cannot add schedule set '{name}': the limit is {Limits.MaxScheduleSetsPerNamespace:N0} per namespace. Use the same set "
-            + "name for all builds of an application, or another namespace.",
+    private static ApiError TooManyScheduleSets(string name) => new(
+        StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+        $"Cannot add schedule set '{name}': the limit is {Limits.MaxScheduleSetsPerNamespace:N0} per namespace. "
+            + "Use the same set name for all builds of an application, or another namespace.",
         ("limit", "schedule_sets"));
 
     private static ApiError TooManyCalendars(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,

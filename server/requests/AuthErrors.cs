@@ -32,31 +32,32 @@ internal static class AuthErrors
 
     /// <param name="principal">The rejected caller.</param>
     /// <param name="required">The role that the request requires.</param>
-    /// <param name="space">The request's namespace; empty for the whole cluster.</param>
-    public static ApiError PermissionDenied(Principal principal, Role required, string space)
+    /// <param name="ns">The request's namespace; empty for the whole cluster.</param>
+    public static ApiError PermissionDenied(Principal principal, Role required, string ns)
     {
-        var (role, where) = (GetRoleName(required), space.Length == 0 ? "" : $" in namespace '{space}'");
+        var (role, where) = (GetRoleName(required), ns.Length == 0 ? "" : $" in namespace '{ns}'");
         return new(
             StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
-            $"The token '{principal.Name}' does not have the role '{role}'{where}. {SuggestRemedy(principal, required, space)}",
-            [("role", role), .. space.Length == 0 ? ((string, string)[])[] : [("namespace", space)]]);
+            $"The token '{principal.Name}' does not have the role '{role}'{where}. "
+                + $"{SuggestRemedy(principal, required, ns)}",
+            [("role", role), .. ns.Length == 0 ? ((string, string)[])[] : [("namespace", ns)]]);
     }
 
     /// <summary>
     /// The message is the same whether or not the namespace exists, so that its existence is not leaked.
     /// </summary>
-    public static ApiError UnknownNamespace(Principal principal, string space) => new(
+    public static ApiError UnknownNamespace(Principal principal, string ns) => new(
         StatusCode.NotFound, ErrorReason.NamespaceNotFound,
-        $"The token '{principal.Name}' is for {string.Join(", ", principal.Namespaces)}, not for '{space}'. "
+        $"The token '{principal.Name}' is for {string.Join(", ", principal.Namespaces)}, not for '{ns}'. "
         + "Select the namespace with -n or in the application's configuration.",
-        ("namespace", space));
+        ("namespace", ns));
 
-    public static ApiError QueueNotPermitted(string name, string space, string queue) => new(
+    public static ApiError QueueNotPermitted(string name, string ns, string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
-        $"The token '{name}' cannot lease jobs from queue '{queue}' in namespace '{space}'. An administrator can "
+        $"The token '{name}' cannot lease jobs from queue '{queue}' in namespace '{ns}'. An administrator can "
         + $"create one that can: schedctl token create {ShellCommand.Quote(name)} --role work --namespace "
-        + $"{ShellCommand.Quote(space)} --queue {ShellCommand.Quote(queue)}.",
-        ("role", "work"), ("namespace", space), ("queue", queue));
+        + $"{ShellCommand.Quote(ns)} --queue {ShellCommand.Quote(queue)}.",
+        ("role", "work"), ("namespace", ns), ("queue", queue));
 
     public static ApiError ScheduleSetNotOwned(string set) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
@@ -132,16 +133,16 @@ internal static class AuthErrors
 
     // Suggests a command that creates a token with the missing role. The suggested token keeps the caller's current
     // roles, so that it can replace the old token.
-    private static string SuggestRemedy(Principal principal, Role required, string space)
+    private static string SuggestRemedy(Principal principal, Role required, string ns)
     {
         if (required is Role.Admin or Role.Backup)
         {
             return "Ask an administrator.";
         }
 
-        var roles = principal.Token.Grants.Where(grant => grant.Namespace == space).Select(static grant => grant.Role)
+        var roles = principal.Token.Grants.Where(grant => grant.Namespace == ns).Select(static grant => grant.Role)
             .Append(required).Distinct().Select(static role => $" --role {GetRoleName(role)}");
-        var option = space.Length == 0 ? "" : $" --namespace {ShellCommand.Quote(space)}";
+        var option = ns.Length == 0 ? "" : $" --namespace {ShellCommand.Quote(ns)}";
         return "An administrator can create one that does: "
             + $"schedctl token create {ShellCommand.Quote(principal.Name)}{string.Concat(roles)}{option}.";
     }

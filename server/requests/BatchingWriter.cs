@@ -49,7 +49,9 @@ internal sealed class BatchingWriter<T>(Func<IReadOnlyList<T>, Task> writeAsync)
     private List<T> DequeueBatch()
     {
         var group = new List<T>();
-        for (var bytes = 0; bytes < MaxBatchBytes && _pendingItems.TryDequeue(out var item); bytes += item.CalculateSize())
+        for (var bytes = 0;
+            bytes < MaxBatchBytes && _pendingItems.TryDequeue(out var item);
+            bytes += item.CalculateSize())
         {
             group.Add(item);
         }

@@ -33,22 +33,22 @@ internal sealed record Caller(Principal Principal, string DisplayName)
     public bool CanSeeJob(in JobRecord job) => !IsLimitedToOwnJobs || IsOwner(in job);
 
     /// <summary>Whether the caller may modify other callers' jobs.</summary>
-    public bool HasOperateRole(string space) => Principal.HasRole(Role.Operate, space);
+    public bool HasOperateRole(string ns) => Principal.HasRole(Role.Operate, ns);
 
     /// <summary>The caller's <see cref="UniqueRule.Owner"/> in a namespace.</summary>
-    public long GetUniqueKeyOwner(string space) => HasOperateRole(space) ? 0 : Principal.OwnerId;
+    public long GetUniqueKeyOwner(string ns) => HasOperateRole(ns) ? 0 : Principal.OwnerId;
 
     /// <summary>The restrictions for the caller's commands on jobs and batches.</summary>
-    /// <param name="space">The request's namespace.</param>
+    /// <param name="ns">The request's namespace.</param>
     /// <param name="checkedSeq">See <see cref="Restrictions.MaxAuthorizedSeq"/>.</param>
-    public Restrictions GetRestrictions(string space, long? checkedSeq = null) =>
-        new() { MaxAuthorizedSeq = checkedSeq, LacksCommandRole = !Principal.HasRole(Role.Command, space) };
+    public Restrictions GetRestrictions(string ns, long? checkedSeq = null) =>
+        new() { MaxAuthorizedSeq = checkedSeq, LacksCommandRole = !Principal.HasRole(Role.Command, ns) };
 
     /// <summary>Returns an error if the caller lacks permission to run the job; otherwise null.</summary>
     /// <param name="isCommand">Whether this is a command job; see <see cref="ShellJobDetector"/>.</param>
-    /// <param name="space">The job's namespace.</param>
-    public ApiError? CheckCommandRole(bool isCommand, string space) =>
-        !isCommand || Principal.HasRole(Role.Command, space)
+    /// <param name="ns">The job's namespace.</param>
+    public ApiError? CheckCommandRole(bool isCommand, string ns) =>
+        !isCommand || Principal.HasRole(Role.Command, ns)
             ? null
-            : AuthErrors.PermissionDenied(Principal, Role.Command, space);
+            : AuthErrors.PermissionDenied(Principal, Role.Command, ns);
 }

@@ -28,7 +28,8 @@ internal static class CallerHeaders
     {
         if (IsForwarded(context))
         {
-            return AppendForwardingMember(context, Uri.UnescapeDataString(context.RequestHeaders.GetValue(ForwardedCallerHeader)!));
+            return AppendForwardingMember(
+                context, Uri.UnescapeDataString(context.RequestHeaders.GetValue(ForwardedCallerHeader)!));
         }
 
         var address = FormatAddress(context.GetHttpContext().Connection.RemoteIpAddress);
@@ -57,7 +58,8 @@ internal static class CallerHeaders
     }
 
     /// <summary>The client-assigned request number; 0 for none.</summary>
-    public static long GetRequestNumber(ServerCallContext context) => ParseNumberHeader(context, RequestNumberHeader) ?? 0;
+    public static long GetRequestNumber(ServerCallContext context) =>
+        ParseNumberHeader(context, RequestNumberHeader) ?? 0;
 
     /// <summary>The API token ID of a forwarded request.</summary>
     public static long? GetForwardedTokenId(ServerCallContext context) => ParseNumberHeader(context, TokenIdHeader);
@@ -83,7 +85,8 @@ internal static class CallerHeaders
         PeerMember.FromContext(context) is { } member ? $"{caller} (via {member.Name})" : caller;
 
     /// <summary>The key for per-client limits: the token name, or else the client's address.</summary>
-    public static string GetQuotaKey(HttpContext context) => GetQuotaKey(context, context.Features.Get<Caller>()?.Principal);
+    public static string GetQuotaKey(HttpContext context) =>
+        GetQuotaKey(context, context.Features.Get<Caller>()?.Principal);
 
     /// <inheritdoc cref="GetQuotaKey(HttpContext)"/>
     /// <param name="principal">The caller, for a request that does not have its principal attached yet.</param>
@@ -109,7 +112,9 @@ internal static class CallerHeaders
     private static string DecodeClientName(string name)
     {
         var text = Uri.UnescapeDataString(name);
-        return text.EnumerateRunes().All(static rune => Rune.IsLetterOrDigit(rune) || IsSafeClientName($"{rune}")) ? text : name;
+        return text.EnumerateRunes().All(static rune => Rune.IsLetterOrDigit(rune) || IsSafeClientName($"{rune}"))
+            ? text
+            : name;
     }
 
     // Whether a client name consists only of printable ASCII. Parentheses are rejected because they would let a client

@@ -39,9 +39,9 @@ internal static class ErrorFingerprinter
     public static string QuoteHeadline(string error) => $"\"{GetHeadline(error).TrimEnd('.')}\".";
 
     /// <summary>Truncates a string without splitting a surrogate pair, which could not be encoded as UTF-8.</summary>
-    public static string Truncate(ReadOnlySpan<char> text, int charsMax) => text.Length <= charsMax
+    public static string Truncate(ReadOnlySpan<char> text, int maxChars) => text.Length <= maxChars
         ? text.ToString()
-        : text[..(char.IsHighSurrogate(text[charsMax - 1]) ? charsMax - 1 : charsMax)].ToString();
+        : text[..(char.IsHighSurrogate(text[maxChars - 1]) ? maxChars - 1 : maxChars)].ToString();
 
     /// <summary>A short hash that is equal for similar errors.</summary>
     public static string ComputeFingerprint(string type, string error)
@@ -53,7 +53,8 @@ internal static class ErrorFingerprinter
             text.Append(IsVariableData(word) ? "#" : word).Append(' ');
         }
 
-        var hash = ContentHash.HashBytes(Encoding.UTF8.GetBytes($"{type}\n{Truncate(text.ToString(), MaxHeadlineChars)}"));
+        var hash = ContentHash.HashBytes(
+            Encoding.UTF8.GetBytes($"{type}\n{Truncate(text.ToString(), MaxHeadlineChars)}"));
         return hash.ToString("x16", CultureInfo.InvariantCulture)[..FingerprintChars];
     }
 
@@ -113,7 +114,8 @@ internal static class ErrorFingerprinter
         return -1;
     }
 
-    private static bool IsLetterOrDigitAt(string line, int at) => at >= 0 && at < line.Length && char.IsLetterOrDigit(line[at]);
+    private static bool IsLetterOrDigitAt(string line, int at) =>
+        at >= 0 && at < line.Length && char.IsLetterOrDigit(line[at]);
 
     // Python prints bytes as b'value'.
     private static bool IsPythonBytesPrefix(string line, int at) => line[at] == 'b' && !IsLetterOrDigitAt(line, at - 1);

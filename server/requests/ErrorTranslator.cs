@@ -47,7 +47,8 @@ internal sealed partial class ErrorTranslator(
             return apiError.ToException();
         }
 
-        if (context.CancellationToken.IsCancellationRequested || error is OperationCanceledException || IsCallerDisconnect(error))
+        if (context.CancellationToken.IsCancellationRequested || error is OperationCanceledException
+            || IsCallerDisconnect(error))
         {
             return new RpcException(new Status(StatusCode.Cancelled, "The caller has closed the connection."));
         }
@@ -58,7 +59,8 @@ internal sealed partial class ErrorTranslator(
         }
 
         var now = time.GetTimestamp();
-        if (!_lastLoggedAtByMethod.TryGetValue(context.Method, out var last) || time.GetElapsedTime(last, now) >= MinLogInterval)
+        if (!_lastLoggedAtByMethod.TryGetValue(context.Method, out var last)
+            || time.GetElapsedTime(last, now) >= MinLogInterval)
         {
             _lastLoggedAtByMethod[context.Method] = now;
             Log.Failed(logger, context.Method, error);

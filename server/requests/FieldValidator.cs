@@ -40,7 +40,8 @@ internal static class FieldValidator
         return id.Length switch
         {
             0 => ApiErrors.InvalidField(field, "it is empty."),
-            > Limits.MaxJobIdChars => ApiErrors.InvalidField(field, $"it is longer than {Limits.MaxJobIdChars} characters."),
+            > Limits.MaxJobIdChars =>
+                ApiErrors.InvalidField(field, $"it is longer than {Limits.MaxJobIdChars} characters."),
             _ => RejectControlChars(field, id),
         };
     }

@@ -8,7 +8,7 @@ namespace Sched.Server.Requests;
 /// <summary>
 /// Maps one request's engine rejections to errors that name the missing object or the exceeded namespace limit.
 /// </summary>
-internal sealed class NamespaceErrors(string space, Func<NamespaceLimits> readLimits)
+internal sealed class NamespaceErrors(string ns, Func<NamespaceLimits> readLimits)
 {
     // The namespace's limits, cached because one request can have a thousand rejected jobs.
     private NamespaceLimits? _cachedLimits;
@@ -20,7 +20,7 @@ internal sealed class NamespaceErrors(string space, Func<NamespaceLimits> readLi
     /// <param name="queue">The queue specified in the request.</param>
     public ApiError? FromResultCode(ResultCode code, string what, string queue) => code switch
     {
-        ResultCode.NamespaceNotFound => ApiErrors.FromResultCode(code, space),
+        ResultCode.NamespaceNotFound => ApiErrors.FromResultCode(code, ns),
         ResultCode.QueueNotFound => ApiErrors.FromResultCode(code, queue),
         ResultCode.QueueQuota => QuotaExceeded(
             "queues", "queues (a deleted queue counts until its jobs are purged, at least an hour)", Quotas.Queues),
@@ -39,7 +39,7 @@ internal sealed class NamespaceErrors(string space, Func<NamespaceLimits> readLi
 
     private ApiError QuotaExceeded(string limit, string what, long number) => new(
         StatusCode.ResourceExhausted, ErrorReason.QuotaExceeded,
-        $"Namespace '{space}' has reached its limit of {number:N0} {what}. To raise it, run: schedctl "
-        + $"namespace put {space} --max-{limit} NUMBER.",
-        ("limit", limit), ("namespace", space));
+        $"Namespace '{ns}' has reached its limit of {number:N0} {what}. To raise it, run: schedctl "
+        + $"namespace put {ns} --max-{limit} NUMBER.",
+        ("limit", limit), ("namespace", ns));
 }

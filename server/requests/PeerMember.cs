@@ -8,5 +8,6 @@ namespace Sched.Server.Requests;
 internal sealed record PeerMember(string Name, CancellationToken RemovalToken)
 {
     /// <summary>Null for clients, for non-members, and if the nodes use no certificates.</summary>
-    public static PeerMember? FromContext(ServerCallContext context) => context.GetHttpContext().Features.Get<PeerMember>();
+    public static PeerMember? FromContext(ServerCallContext context) =>
+        context.GetHttpContext().Features.Get<PeerMember>();
 }

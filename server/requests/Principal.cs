@@ -42,18 +42,18 @@ internal sealed class Principal(Token token)
     public static long ComputeOwnerId(string name) =>
         name.Length == 0 ? 0 : BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 
-    public bool HasRole(Role role, string space) =>
-        _grants.Any(grant => CoversNamespace(grant, space) && RoleHierarchy.Contains(grant.Role, role));
+    public bool HasRole(Role role, string ns) =>
+        _grants.Any(grant => CoversNamespace(grant, ns) && RoleHierarchy.Contains(grant.Role, role));
 
     public bool HasRoleAnywhere(Role role) => _grants.Any(grant => RoleHierarchy.Contains(grant.Role, role));
 
-    public bool CanLeaseFromQueue(string space, string queue) => _grants.Any(grant =>
-        CoversNamespace(grant, space) && RoleHierarchy.Contains(grant.Role, Role.Work)
+    public bool CanLeaseFromQueue(string ns, string queue) => _grants.Any(grant =>
+        CoversNamespace(grant, ns) && RoleHierarchy.Contains(grant.Role, Role.Work)
         && (grant.Queues.Count == 0 || grant.Queues.Contains(queue)));
 
     /// <summary>Whether the namespace is visible to this caller.</summary>
-    public bool CanSeeNamespace(string space) => _grants.Any(grant => CoversNamespace(grant, space));
+    public bool CanSeeNamespace(string ns) => _grants.Any(grant => CoversNamespace(grant, ns));
 
-    private static bool CoversNamespace(RoleBinding grant, string space) =>
-        grant.Namespace.Length == 0 || grant.Namespace == space;
+    private static bool CoversNamespace(RoleBinding grant, string ns) =>
+        grant.Namespace.Length == 0 || grant.Namespace == ns;
 }

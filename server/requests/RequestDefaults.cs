@@ -18,9 +18,9 @@ internal static class RequestDefaults
     }
 
     /// <summary>Returns a namespace's internal ID. Throws if the namespace does not exist.</summary>
-    public static uint GetNamespaceId(JobEngine engine, string space) => engine.Namespaces.TryGetNumber(space, out var number)
+    public static uint GetNamespaceId(JobEngine engine, string ns) => engine.Namespaces.TryGetNumber(ns, out var number)
         ? number
-        : throw ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, space)!.ToException();
+        : throw ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, ns)!.ToException();
 
     public static string QueueOrDefault(string name) => name.Length == 0 ? "default" : name;
 

@@ -9,7 +9,8 @@ namespace Sched.Server.Requests;
 /// First, Second and Third depends on the list being searched.
 /// </summary>
 /// <param name="ListIndex">The list, in search order: 0 for unfinished jobs, 1 for finished jobs.</param>
-internal readonly record struct SearchCursor(int ListIndex, long PrimaryPosition = 0, long SecondaryPosition = 0, long TertiaryPosition = 0)
+internal readonly record struct SearchCursor(
+    int ListIndex, long PrimaryPosition = 0, long SecondaryPosition = 0, long TertiaryPosition = 0)
 {
     private const int EncodedBytes = 1 + (3 * sizeof(long));
 

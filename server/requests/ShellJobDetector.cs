@@ -28,7 +28,8 @@ internal static class ShellJobDetector
     }
 
     /// <summary>Whether any of the job's follow-ups is a command.</summary>
-    public static bool HasCommandFollowUp(JobSpec job) => HasCommandFollowUp(job.OnSuccess) || HasCommandFollowUp(job.OnDead);
+    public static bool HasCommandFollowUp(JobSpec job) =>
+        HasCommandFollowUp(job.OnSuccess) || HasCommandFollowUp(job.OnDead);
 
     private static bool HasCommandFollowUp(ReadOnlyMemory<byte> template) =>
         !template.IsEmpty && HasCommand(FollowUpTemplate.Read(template).Job);

@@ -27,10 +27,11 @@ internal sealed class WaitScope(CancellationToken aborted) : IDisposable
 
     /// <summary>Validates the <c>wait</c> field of a request.</summary>
     /// <exception cref="RpcException">The duration is out of range.</exception>
-    public static TimeSpan ParseWaitDuration(Duration wait) => Times.ToMsOrMinusOne(wait) is >= 0 and <= MaxWaitMs and var ms
-        ? TimeSpan.FromMilliseconds(ms)
-        : throw ApiErrors.InvalidField("wait", "it must be between 0s and 1m. Repeat the request to wait longer.")
-            .ToException();
+    public static TimeSpan ParseWaitDuration(Duration wait) =>
+        Times.ToMsOrMinusOne(wait) is >= 0 and <= MaxWaitMs and var ms
+            ? TimeSpan.FromMilliseconds(ms)
+            : throw ApiErrors.InvalidField("wait", "it must be between 0s and 1m. Repeat the request to wait longer.")
+                .ToException();
 
     /// <summary>Ends the wait with an error. Any thread may call this, also after the request has completed.</summary>
     public void Abort(ApiError error)

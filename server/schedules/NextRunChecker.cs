@@ -31,7 +31,8 @@ internal sealed class NextRunChecker(
 
     private readonly HumanizedTime _timeFormatter = new(localTimeOf(node.Runtime.NowMs));
     private readonly QueueView _queue = node.Host.Read(engine => engine.Queues.GetView(view.QueueNumber));
-    private readonly IReadOnlyList<WorkerView> _workers = node.Runtime.ListQueueWorkers(view.QueueNumber, MaxWorkersExamined);
+    private readonly IReadOnlyList<WorkerView> _workers =
+        node.Runtime.ListQueueWorkers(view.QueueNumber, MaxWorkersExamined);
 
     private bool IsFixedDelayAwaitingRun => view is { HasFixedDelay: true, IsExhausted: false, LiveRunSeqs.Count: > 0 };
 
@@ -40,8 +41,8 @@ internal sealed class NextRunChecker(
     {
         CheckResult[] parts =
         [
-            CheckCluster(), CheckScheduleState(nextMs), CheckQueue(nextMs), CheckWorkers(), CheckOverlap(nextMs), CheckLastRun(),
-            CheckJobsDueSameMinute(nextMs),
+            CheckCluster(), CheckScheduleState(nextMs), CheckQueue(nextMs), CheckWorkers(), CheckOverlap(nextMs),
+            CheckLastRun(), CheckJobsDueSameMinute(nextMs),
         ];
         var error = Array.Find(parts, static part => !part.Ok);
         return new ScheduleCheck
@@ -81,7 +82,8 @@ internal sealed class NextRunChecker(
                 ShellCommand.For(schedule.Spec.Name, schedule.Namespace, "schedule resume")),
             ScheduleState.Completed => FailResult("The schedule has no further runs."),
             _ when IsFixedDelayAwaitingRun || schedule.Spec.Times.Manual => PassResult("The schedule is active."),
-            _ when nextMs is null && view.LiveRunSeqs.Count + view.WaitingOccurrenceCount > 0 => FailResult("This is the schedule's last run."),
+            _ when nextMs is null && view.LiveRunSeqs.Count + view.WaitingOccurrenceCount > 0 =>
+                FailResult("This is the schedule's last run."),
             _ when nextMs is null => FailResult("The cluster is still computing the next fire time."),
             _ => PassResult("The schedule is active."),
         };
@@ -111,7 +113,8 @@ internal sealed class NextRunChecker(
         }
 
         return WarningResult(FormattableString.Invariant(
-            $"{_queue.ReadyCount:N0} jobs in queue {_queue.Name} are ahead and need about {DurationFormat.Short(time)}."));
+            $"{_queue.ReadyCount:N0} jobs in queue {_queue.Name} are ahead and need about {
+                DurationFormat.Short(time)}."));
     }
 
     private DrainTimeEstimator CreateDrainEstimate() => new(
@@ -136,7 +139,8 @@ internal sealed class NextRunChecker(
         WorkerView[] accepting =
             [.. _workers.Where(static worker => worker is { Slots: > 0, UnresponsiveSinceMs: null })];
         var capableCount = accepting.Count(worker => worker.JobTypes.Count == 0 || worker.JobTypes.Contains(type));
-        return accepting.Length == 0 ? FailResult($"All workers on queue {queue} are unresponsive or shutting down.", list)
+        return accepting.Length == 0
+            ? FailResult($"All workers on queue {queue} are unresponsive or shutting down.", list)
             : capableCount == 0 ? FailResult(WaitReasons.NoHandler(queue, type), list)
             : PassResult($"{NumberText.Count(capableCount, "worker")} can run it.");
     }
@@ -211,7 +215,9 @@ internal sealed class NextRunChecker(
             _ when run.QueueNumber != view.QueueNumber => null,
             _ => _queue.LeasedCount < _workers.Sum(static worker => (long)worker.Slots)
                 ? nowMs + typicalMs
-                : CreateDrainEstimate().EstimateDrainTime(_queue.ReadyCount) is { } time ? nowMs + (long)time.TotalMilliseconds : long.MaxValue,
+                : CreateDrainEstimate().EstimateDrainTime(_queue.ReadyCount) is { } time
+                    ? nowMs + (long)time.TotalMilliseconds
+                    : long.MaxValue,
         };
     }
 
@@ -255,5 +261,6 @@ internal sealed class NextRunChecker(
     // A warning that does not prevent the run.
     private static CheckResult WarningResult(string text) => new() { Ok = true, Warning = true, Message = text };
 
-    private static CheckResult FailResult(string text, string command = "") => new() { Message = text, Command = command };
+    private static CheckResult FailResult(string text, string command = "") =>
+        new() { Message = text, Command = command };
 }

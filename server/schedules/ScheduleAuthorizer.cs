@@ -15,28 +15,30 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
     /// <summary>Reads a schedule that the caller may access. The node's state must be up to date.</summary>
     /// <param name="caller">The caller.</param>
-    /// <param name="space">The schedule's namespace.</param>
+    /// <param name="ns">The schedule's namespace.</param>
     /// <param name="name">The schedule's name.</param>
     /// <param name="canRun">Whether the request can cause the schedule to run.</param>
     /// <exception cref="Grpc.Core.RpcException">There is no such schedule, or access is denied.</exception>
     public async Task<(ScheduleView View, JobRecord Revision, string Queue)> GetAuthorizedAsync(
-        Caller caller, string space, string name, bool canRun = false)
+        Caller caller, string ns, string name, bool canRun = false)
     {
-        var found = await _scheduleLookup.GetScheduleAsync(space, name);
-        ApiErrors.ThrowIf(GetAccessError(caller, space, name, in found.Revision, canRun));
+        var found = await _scheduleLookup.GetScheduleAsync(ns, name);
+        ApiErrors.ThrowIf(GetAccessError(caller, ns, name, in found.Revision, canRun));
         return found;
     }
 
     /// <summary>
     /// The restrictions for a command that changes schedules. Take them before calling <see cref="AuthorizeAsync"/>.
     /// </summary>
-    public Restrictions GetRestrictions(Caller caller, string space, bool canRun) =>
-        IsUnrestricted(caller, space, canRun) ? default : new() { MaxAuthorizedSeq = node.LastJobSeq };
+    public Restrictions GetRestrictions(Caller caller, string ns, bool canRun) =>
+        IsUnrestricted(caller, ns, canRun) ? default : new() { MaxAuthorizedSeq = node.LastJobSeq };
 
-    /// <summary>Like <see cref="GetAuthorizedAsync"/>, but returns the error. A nonexistent schedule passes the check.</summary>
-    public async Task<ApiError?> AuthorizeAsync(Caller caller, string space, string name, bool canRun) =>
-        !IsUnrestricted(caller, space, canRun) && await _scheduleLookup.FindScheduleAsync(space, name) is var (_, revision, _)
-            ? GetAccessError(caller, space, name, in revision, canRun)
+    /// <summary>
+    /// Like <see cref="GetAuthorizedAsync"/>, but returns the error. A nonexistent schedule passes the check.
+    /// </summary>
+    public async Task<ApiError?> AuthorizeAsync(Caller caller, string ns, string name, bool canRun) =>
+        !IsUnrestricted(caller, ns, canRun) && await _scheduleLookup.FindScheduleAsync(ns, name) is var (_, revision, _)
+            ? GetAccessError(caller, ns, name, in revision, canRun)
             : null;
 
     /// <summary>
@@ -44,7 +46,7 @@ internal sealed class ScheduleAuthorizer(Replica node)
     /// the node's state up to date for <see cref="ResolveOwnerForPutAsync"/> and <see cref="AuthorizeAsync"/>.
     /// </summary>
     public async Task AuthorizeSetsAsync(
-        Caller caller, string space, PutSchedule[] puts, ApiError?[] errors, CancellationToken token)
+        Caller caller, string ns, PutSchedule[] puts, ApiError?[] errors, CancellationToken token)
     {
         if (caller.IsLimitedToOwnJobs || Array.Exists(puts, IsEditWithEtag))
         {
@@ -58,10 +60,10 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
         for (var i = 0; i < puts.Length; i++)
         {
-            if (GetSetName(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set))
+            if (GetSetName(puts[i].Schedule) is { } set && !OwnsSet(caller, ns, set))
             {
-                errors[i] ??= await AuthorizeAsync(caller, space, puts[i].Schedule.Name, canRun: false)
-                    ?? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space);
+                errors[i] ??= await AuthorizeAsync(caller, ns, puts[i].Schedule.Name, canRun: false)
+                    ?? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
             }
         }
     }
@@ -70,20 +72,20 @@ internal sealed class ScheduleAuthorizer(Replica node)
     /// Authorizes the claim of a schedule set. An application may not make the first claim of a set that contains other
     /// callers' schedules, such as those of a YAML file, because it would own them. The engine checks later claims.
     /// </summary>
-    public async Task<ApiError?> AuthorizeSetClaimAsync(Caller caller, string space, string set, CancellationToken token)
+    public async Task<ApiError?> AuthorizeSetClaimAsync(Caller caller, string ns, string set, CancellationToken token)
     {
-        if (caller.HasOperateRole(space))
+        if (caller.HasOperateRole(ns))
         {
             return null;
         }
 
         await node.Runtime.ReadBarrierAsync(token);
-        if (node.Host.Read(engine => engine.Schedules.IsSetDeclaredInCode(space, set)))
+        if (node.Host.Read(engine => engine.Schedules.IsSetDeclaredInCode(ns, set)))
         {
             return null;
         }
 
-        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(space))
+        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(ns))
         {
             if (GetSetName(spec) == set && !caller.IsOwner(GetOwnerId(in revision)))
             {
@@ -100,51 +102,54 @@ internal sealed class ScheduleAuthorizer(Replica node)
     /// set, keeps the owner. Any other put takes the schedule over, so that an application cannot obtain an operator's
     /// payload by creating the name first. The owner of the schedule's set has access either way.
     /// </summary>
-    public async ValueTask<long> ResolveOwnerForPutAsync(Caller caller, string space, PutSchedule put)
+    public async ValueTask<long> ResolveOwnerForPutAsync(Caller caller, string ns, PutSchedule put)
     {
         if (caller.IsLimitedToOwnJobs)
         {
             return caller.Principal.OwnerId;
         }
 
-        if (!IsEditWithEtag(put) || _scheduleLookup.FindView(space, put.Schedule.Name) is not { } view)
+        if (!IsEditWithEtag(put) || _scheduleLookup.FindView(ns, put.Schedule.Name) is not { } view)
         {
             return 0;
         }
 
         // If the schedule changes in the meantime, the engine rejects the etag.
         var revision = await node.RecordReader.ReadJobAsync(view.Revision);
-        return revision.ScheduleTemplate is not null && GetSetName(in revision) == GetSetName(put.Schedule) ? GetOwnerId(in revision) : 0;
+        return revision.ScheduleTemplate is not null && GetSetName(in revision) == GetSetName(put.Schedule)
+            ? GetOwnerId(in revision)
+            : 0;
     }
 
     /// <summary>
     /// Whether a change is visible to the caller. A name's history may span several owners, so the caller must own each
     /// revision that the change shows.
     /// </summary>
-    public bool CanSee(Caller caller, string space, HistoricalChange change) =>
-        CanSee(caller, space, change.AffectedRevision) && (change.PreviousRevision.ScheduleTemplate is null || CanSee(caller, space, change.PreviousRevision));
+    public bool CanSee(Caller caller, string ns, HistoricalChange change) =>
+        CanSee(caller, ns, change.AffectedRevision)
+        && (change.PreviousRevision.ScheduleTemplate is null || CanSee(caller, ns, change.PreviousRevision));
 
     /// <summary>Whether a schedule is visible to the caller.</summary>
-    public bool CanSee(Caller caller, string space, in JobRecord revision) =>
-        !caller.IsLimitedToOwnJobs || (revision.ScheduleTemplate is not null && OwnsSchedule(caller, space, in revision));
+    public bool CanSee(Caller caller, string ns, in JobRecord revision) =>
+        !caller.IsLimitedToOwnJobs || (revision.ScheduleTemplate is not null && OwnsSchedule(caller, ns, in revision));
 
     /// <summary>Whether the caller created the schedule or owns its set.</summary>
-    public bool OwnsSchedule(Caller caller, string space, in JobRecord revision) =>
-        caller.IsOwner(GetOwnerId(in revision)) || (GetSetName(in revision) is { } set && OwnsSet(caller, space, set));
+    public bool OwnsSchedule(Caller caller, string ns, in JobRecord revision) =>
+        caller.IsOwner(GetOwnerId(in revision)) || (GetSetName(in revision) is { } set && OwnsSet(caller, ns, set));
 
     /// <summary>Whether the schedule set is owned by the caller, identified by token name.</summary>
-    public bool OwnsSet(Caller caller, string space, string set) =>
-        caller.IsOwner(node.Host.Read(engine => engine.Schedules.GetSetOwnerId(space, set)));
+    public bool OwnsSet(Caller caller, string ns, string set) =>
+        caller.IsOwner(node.Host.Read(engine => engine.Schedules.GetSetOwnerId(ns, set)));
 
     /// <summary>The application that a revision belongs to; 0 for none.</summary>
     public static long GetOwnerId(in JobRecord revision) => JobBody.Read(revision.Spec.Body).Owner;
 
-    private static bool IsUnrestricted(Caller caller, string space, bool canRun) =>
-        !caller.IsLimitedToOwnJobs && (!canRun || caller.Principal.HasRole(Role.Command, space));
+    private static bool IsUnrestricted(Caller caller, string ns, bool canRun) =>
+        !caller.IsLimitedToOwnJobs && (!canRun || caller.Principal.HasRole(Role.Command, ns));
 
-    private ApiError? GetAccessError(Caller caller, string space, string name, in JobRecord revision, bool canRun) =>
-        !CanSee(caller, space, in revision) ? ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name)
-        : caller.CheckCommandRole(canRun && ShellJobDetector.HasCommand(revision.Spec), space);
+    private ApiError? GetAccessError(Caller caller, string ns, string name, in JobRecord revision, bool canRun) =>
+        !CanSee(caller, ns, in revision) ? ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name)
+        : caller.CheckCommandRole(canRun && ShellJobDetector.HasCommand(revision.Spec), ns);
 
     private static bool IsEditWithEtag(PutSchedule put) =>
         put.Schedule is not null && ScheduleRequestConverter.TryParseChangeId(put.Etag, out _);
@@ -152,5 +157,6 @@ internal sealed class ScheduleAuthorizer(Replica node)
     private static string? GetSetName(in JobRecord revision) =>
         GetSetName(V1.ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span));
 
-    private static string? GetSetName(V1.ScheduleSpec? schedule) => schedule is { Set.Length: > 0 } ? schedule.Set : null;
+    private static string? GetSetName(V1.ScheduleSpec? schedule) =>
+        schedule is { Set.Length: > 0 } ? schedule.Set : null;
 }

@@ -53,7 +53,9 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         var schedule = _compiledSchedules.TryGetValue(("", times, holidays?.Revision ?? 0), out var known)
             ? known
             : Read(definition, times, holidays);
-        return IsExternalJob(definition) ? schedule with { LeadTimeMs = (long)PingQueue.Early.TotalMilliseconds } : schedule;
+        return IsExternalJob(definition)
+            ? schedule with { LeadTimeMs = (long)PingQueue.Early.TotalMilliseconds }
+            : schedule;
     }
 
     // Whether the schedule's job is external. Searches for the ping queue prefix first, to avoid parsing most
@@ -93,7 +95,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         var revision = holidays?.Revision ?? 0;
         if (!_compiledSchedules.TryGetValue((owner, times, revision), out var schedule))
         {
-            if (_compiledSchedules.Count == MaxCachedSchedules || _calendarsByRevision.Count > Engine.Limits.MaxCalendars)
+            if (_compiledSchedules.Count == MaxCachedSchedules
+                || _calendarsByRevision.Count > Engine.Limits.MaxCalendars)
             {
                 _compiledSchedules.Clear();
                 _calendarsByRevision.Clear();
@@ -105,7 +108,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
             }
 
             schedule = new Schedule(ScheduleTimesCompiler.Compile(
-                stored, SelectTimeZoneData(stored.Times.TimeZone), _stepBudget, _calendarsByRevision.GetValueOrDefault(revision)));
+                stored, SelectTimeZoneData(stored.Times.TimeZone), _stepBudget,
+                _calendarsByRevision.GetValueOrDefault(revision)));
 
             // Copy the key: a slice would keep the whole record in memory.
             _compiledSchedules.Add((owner, ByteString.CopyFrom(times.Span), revision), schedule);
@@ -117,7 +121,9 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
     // If the installed data lacks a zone that a schedule uses, fall back to the embedded data. Otherwise the schedule
     // would never fire.
     private ZoneData SelectTimeZoneData(string zone) =>
-        zone.Length > 0 && !_timeZoneData.HasZone(zone) && ZoneData.Embedded.HasZone(zone) ? ZoneData.Embedded : _timeZoneData;
+        zone.Length > 0 && !_timeZoneData.HasZone(zone) && ZoneData.Embedded.HasZone(zone)
+            ? ZoneData.Embedded
+            : _timeZoneData;
 
     private sealed record Schedule(CompiledSchedule Times) : ISchedule
     {
@@ -127,7 +133,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 
         public bool TryGetNext(long afterMs, out long fireTimeMs) => Times.TryGetNext(afterMs, out fireTimeMs);
 
-        public bool TryGetPrevious(long beforeMs, out long fireTimeMs) => Times.TryGetPrevious(beforeMs, out fireTimeMs);
+        public bool TryGetPrevious(long beforeMs, out long fireTimeMs) =>
+            Times.TryGetPrevious(beforeMs, out fireTimeMs);
 
         public long GetMovedTimeMs(long fireTimeMs) => Times.GetMovedTimeMs(fireTimeMs);
 

@@ -11,15 +11,16 @@ internal sealed partial class ScheduleEndpoint
     public override Task<ScheduleCheck> CheckSchedule(GetScheduleRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
 
             // Wait until a new schedule has its first fire time, which takes milliseconds.
             await node.Runtime.WhenNextBlockPlannedAsync();
-            var (view, revision, queue) = await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), space, request.Name);
-            var schedule = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs)
+            var (view, revision, queue) =
+                await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), ns, request.Name);
+            var schedule = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs)
                 .ToMessage(view, in revision, queue);
             schedule.Running.Add(await _scheduleLookup.ListUnfinishedRunIdsAsync(view));
             await _scheduleLookup.AddRecentRunErrorsAsync(schedule, view, maxCount: 1);

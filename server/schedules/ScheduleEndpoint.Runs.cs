@@ -21,11 +21,13 @@ internal sealed partial class ScheduleEndpoint
     private async Task<SubmitJobResponse> TriggerAsync(
         TriggerScheduleRequest request, ServerCallContext context, int attempt = 1)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-        ThrowIf(ScheduleRequestConverter.ValidateName("name", request.Name) ?? ValidateOperationId(request.OperationId));
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        ThrowIf(ScheduleRequestConverter.ValidateName("name", request.Name)
+            ?? ValidateOperationId(request.OperationId));
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var (_, revision, queue) = await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), space, request.Name, canRun: true);
+        var (_, revision, queue) =
+            await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), ns, request.Name, canRun: true);
         var id = $"{request.Name}/trigger-{request.OperationId}";
         var payload = request.HasPayload ? request.Payload.ToByteArray() : null;
         var job = new NewJob
@@ -34,13 +36,16 @@ internal sealed partial class ScheduleEndpoint
             ContentHash = ContentHash.ComputeForTrigger(payload),
             DueIsDelay = true,
             TriggeredScheduleName = Encoding.UTF8.GetBytes(request.Name),
-            Spec = payload is null ? revision.Spec : OverridePayload(revision.Spec, payload, Caller.FromContext(context), space),
+            Spec = payload is null
+                ? revision.Spec
+                : OverridePayload(revision.Spec, payload, Caller.FromContext(context), ns),
         };
-        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(space, [job], context.CancellationToken))[0]);
-        var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, new SubmitJobs(space, [queue], [job])
-        {
-            Restrictions = new() { MaxAuthorizedSeq = revision.Seq },
-        });
+        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(ns, [job], context.CancellationToken))[0]);
+        var applied = await node.Runtime.ProposeAsync(
+            Caller.FromContext(context).DisplayName, new SubmitJobs(ns, [queue], [job])
+            {
+                Restrictions = new() { MaxAuthorizedSeq = revision.Seq },
+            });
         var result = applied.Result.Items[0];
         if (result.Code == ResultCode.ChangedConcurrently && attempt < MaxProposalAttempts)
         {
@@ -53,7 +58,7 @@ internal sealed partial class ScheduleEndpoint
             throw MaxConcurrentRunsReached(request.Name, run.FormatId()).ToException();
         }
 
-        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(
+        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(
             result.Code, result.Code == ResultCode.ScheduleNotFound ? request.Name : id, queue));
         var isDuplicate = result.Code == ResultCode.Duplicate;
         var dueMs = isDuplicate ? (await node.RecordReader.ReadJobsAsync([result.RunSeq]))[0].DueMs : result.DueMs;
@@ -69,14 +74,15 @@ internal sealed partial class ScheduleEndpoint
     }
 
     // Whoever chooses the payload submits a job, and needs the roles for that.
-    private static Engine.JobSpec OverridePayload(Engine.JobSpec job, byte[] input, Caller caller, string space)
+    private static Engine.JobSpec OverridePayload(Engine.JobSpec job, byte[] input, Caller caller, string ns)
     {
-        ThrowIf(caller.Principal.HasRole(Role.Submit, space)
-            ? caller.CheckCommandRole(ShellJobDetector.HasCommand(job), space)
-            : AuthErrors.PermissionDenied(caller.Principal, Role.Submit, space));
+        ThrowIf(caller.Principal.HasRole(Role.Submit, ns)
+            ? caller.CheckCommandRole(ShellJobDetector.HasCommand(job), ns)
+            : AuthErrors.PermissionDenied(caller.Principal, Role.Submit, ns));
         var body = JobBody.Read(job.Body);
         var payload = ReplaceJobInput(input, body);
-        var bytes = JobRequestConverter.GetTotalPayloadBytes(JobMapper.ToSpecMessage(job, "")) - body.Payload.Length + payload.Length;
+        var bytes = JobRequestConverter.GetTotalPayloadBytes(JobMapper.ToSpecMessage(job, ""))
+            - body.Payload.Length + payload.Length;
         ThrowIf(bytes > Limits.MaxPayloadBytes ? PayloadTooLarge("payload", bytes) : null);
         var output = new ArrayBufferWriter<byte>();
         (body with { Payload = payload }).Write(output);
@@ -98,7 +104,7 @@ internal sealed partial class ScheduleEndpoint
     private async Task<BackfillScheduleResponse> BackfillAsync(
         BackfillScheduleRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         ThrowIf(ScheduleRequestConverter.ValidateName("name", request.Name) | ValidateOperationId(request.OperationId)
             | PolicyValidator.ValidateRange("max_concurrency", request.MaxConcurrency, Limits.MaxLiveRunsPerSchedule));
         if (request.From is null || request.To is null || !Times.IsValid(request.From) || !Times.IsValid(request.To)
@@ -116,20 +122,20 @@ internal sealed partial class ScheduleEndpoint
         }
 
         var caller = Caller.FromContext(context);
-        var (_, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, space, request.Name, canRun: true);
+        var (_, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, ns, request.Name, canRun: true);
         var name = $"{request.Name}/backfill-{request.OperationId}";
-        var requests = new ScheduleRequestConverter(epoch, space, node.TimeZones, caller);
+        var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller);
         var spec = requests.CreateBackfillSpec(in revision, name, request);
-        ThrowIf(_scheduleLookup.FindView(space, name)?.ContentHash == spec.Job.ContentHash ? null : node.NewWorkRejection);
-        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, new PutSchedules(space, [queue], [spec])
+        ThrowIf(_scheduleLookup.FindView(ns, name)?.ContentHash == spec.Job.ContentHash ? null : node.NewWorkRejection);
+        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, new PutSchedules(ns, [queue], [spec])
         {
             Call = caller.RequestNumber,
         });
-        ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
+        ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
         var code = applied.Result.Items[0].Code;
         ThrowIf(code == ResultCode.RevisionConflict
             ? BackfillIdReused(request.OperationId, name)
-            : node.CreateNamespaceErrors(space).FromResultCode(code, name, queue));
+            : node.CreateNamespaceErrors(ns).FromResultCode(code, name, queue));
         return new BackfillScheduleResponse { Name = name };
     }
 

@@ -13,17 +13,17 @@ internal sealed partial class ScheduleEndpoint
         ListScheduleGroupsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            return (await _scheduleLookup.Grouper.ReadGroupsAsync(space, epoch)).Summary;
+            return (await _scheduleLookup.Grouper.ReadGroupsAsync(ns, epoch)).Summary;
         });
 
     public override Task<ScheduleTimeline> GetScheduleTimeline(
         GetScheduleTimelineRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateTime("from", request.From) | FieldValidator.ValidateTime("to", request.To));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
@@ -32,8 +32,8 @@ internal sealed partial class ScheduleEndpoint
             ThrowIf(toMs - fromMs is > 0 and <= 24 * HourMs
                 ? null
                 : InvalidField("to", "it must be after 'from' and within one day of it."));
-            var groups = await _scheduleLookup.Grouper.ReadGroupsAsync(space, epoch);
-            var timeline = await new TimelineForecast(node, space, groups, fromMs, toMs)
+            var groups = await _scheduleLookup.Grouper.ReadGroupsAsync(ns, epoch);
+            var timeline = await new TimelineForecast(node, ns, groups, fromMs, toMs)
                 .BuildTimelineAsync(query => RunCalendarQueryAsync(context, query), epoch);
             timeline.Partial = groups.Summary.Partial;
             return timeline;

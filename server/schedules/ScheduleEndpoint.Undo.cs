@@ -21,7 +21,7 @@ internal sealed partial class ScheduleEndpoint
         ListScheduleChangesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var pageSize = RequestDefaults.PageSizeOrDefault(request.PageSize);
             var cursor = RequestDefaults.ParsePageToken(request.PageToken);
 
@@ -29,25 +29,26 @@ internal sealed partial class ScheduleEndpoint
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var caller = Caller.FromContext(context);
             ThrowIf(caller.IsLimitedToOwnJobs && request.Name.Length == 0
-                ? AuthErrors.PermissionDenied(caller.Principal, Role.Read, space)
+                ? AuthErrors.PermissionDenied(caller.Principal, Role.Read, ns)
                 : null);
             if (request.Name.Length > 0)
             {
-                var newest = await _changeHistory.ReadChangesAsync([.. _changeHistory.GetChangeSeqs(space, request.Name).Take(1)]);
-                ThrowIf(newest is [var past] && _authorizer.CanSee(caller, space, past.AffectedRevision)
+                var newest = await _changeHistory.ReadChangesAsync(
+                    [.. _changeHistory.GetChangeSeqs(ns, request.Name).Take(1)]);
+                ThrowIf(newest is [var past] && _authorizer.CanSee(caller, ns, past.AffectedRevision)
                     ? null
                     : ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, request.Name));
             }
 
             return await _changeHistory.ListChangesAsync(
-                space, request.Name, cursor, pageSize, epoch, past => _authorizer.CanSee(caller, space, past));
+                ns, request.Name, cursor, pageSize, epoch, past => _authorizer.CanSee(caller, ns, past));
         });
 
     public override Task<ChangeSchedulesResponse> RevertSchedules(
         RevertSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             RequestDefaults.ValidateItemCount("schedules", request.Schedules.Count);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var response = new ChangeSchedulesResponse();
@@ -59,11 +60,11 @@ internal sealed partial class ScheduleEndpoint
                 foreach (var revert in chunk)
                 {
                     plans.Add(names.Add(revert.Name)
-                        ? await PlanRevertAsync(space, revert)
+                        ? await PlanRevertAsync(ns, revert)
                         : RevertPlan.ForError(revert.Name, DuplicateNameError("schedules", revert.Name)));
                 }
 
-                response.Results.Add(await ApplyRevertPlansAsync(space, plans, context));
+                response.Results.Add(await ApplyRevertPlansAsync(ns, plans, context));
             }
 
             return response;
@@ -73,16 +74,17 @@ internal sealed partial class ScheduleEndpoint
         UndoScheduleChangesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             RequestDefaults.ValidateItemCount("changes", request.Changes.Count);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var results = new ScheduleResult[request.Changes.Count];
-            var undone = await FindUndoableChangesAsync(space, request.Changes, results);
+            var undone = await FindUndoableChangesAsync(ns, request.Changes, results);
 
             // Find changes that were followed by a pause or resume outside this undo request. Undoing them must not
             // override that pause or resume.
             var seqs = undone.Select(static change => change.Seq).ToHashSet();
-            var superseded = undone.Where(change => _changeHistory.WasPausedOrResumedAfter(space, change.ScheduleName, change.Seq, seqs))
+            var superseded = undone
+                .Where(change => _changeHistory.WasPausedOrResumedAfter(ns, change.ScheduleName, change.Seq, seqs))
                 .ToHashSet();
 
             // Multiple changes to one schedule are undone sequentially, newest first.
@@ -96,10 +98,10 @@ internal sealed partial class ScheduleEndpoint
                 var plans = new List<RevertPlan>();
                 foreach (var change in chunk)
                 {
-                    plans.Add(await PlanUndoAsync(space, change, superseded.Contains(change)));
+                    plans.Add(await PlanUndoAsync(ns, change, superseded.Contains(change)));
                 }
 
-                foreach (var (i, result) in (await ApplyRevertPlansAsync(space, plans, context)).Index())
+                foreach (var (i, result) in (await ApplyRevertPlansAsync(ns, plans, context)).Index())
                 {
                     results[chunk[i].RequestIndex] = result;
                 }
@@ -110,7 +112,7 @@ internal sealed partial class ScheduleEndpoint
 
     /// <summary>Finds the changes that can be undone, and fills in error results for the rest.</summary>
     private async Task<List<ChangeToUndo>> FindUndoableChangesAsync(
-        string space, IReadOnlyList<string> numbers, ScheduleResult[] results)
+        string ns, IReadOnlyList<string> numbers, ScheduleResult[] results)
     {
         var found = new List<ChangeToUndo>();
         var known = new HashSet<string>();
@@ -120,7 +122,7 @@ internal sealed partial class ScheduleEndpoint
             {
                 results[i] = new ScheduleResult { Error = DuplicateNameError("changes", number).ToItemError() };
             }
-            else if (await _changeHistory.FindChangesAsync(space, number) is { } past)
+            else if (await _changeHistory.FindChangesAsync(ns, number) is { } past)
             {
                 found.Add(new ChangeToUndo(i, number, past.ScheduleName, past.Record.Seq));
             }
@@ -133,15 +135,17 @@ internal sealed partial class ScheduleEndpoint
         return found;
     }
 
-    private async Task<RevertPlan> PlanRevertAsync(string space, RevertSchedule revert)
+    private async Task<RevertPlan> PlanRevertAsync(string ns, RevertSchedule revert)
     {
-        var known = _changeHistory.GetChangeSeqs(space, revert.Name);
+        var known = _changeHistory.GetChangeSeqs(ns, revert.Name);
         if (known.Length == 0)
         {
-            return RevertPlan.ForError(revert.Name, ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, revert.Name)!);
+            return RevertPlan.ForError(
+                revert.Name, ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, revert.Name)!);
         }
 
-        var isKnown = ScheduleRequestConverter.TryParseChangeId(revert.Revision, out var revision) && known.Contains(revision);
+        var isKnown = ScheduleRequestConverter.TryParseChangeId(revert.Revision, out var revision)
+            && known.Contains(revision);
         var changes = await _changeHistory.ReadChangesAsync(isKnown ? [known[0], revision] : []);
         if (changes is not [var newest, { Record.ScheduleTemplate: not null } wanted])
         {
@@ -155,14 +159,14 @@ internal sealed partial class ScheduleEndpoint
         return RevertPlan.ForPut(new PutSchedule { Schedule = spec }, ScheduleAuthorizer.GetOwnerId(wanted.Record));
     }
 
-    private async Task<RevertPlan> PlanUndoAsync(string space, ChangeToUndo change, bool isSuperseded)
+    private async Task<RevertPlan> PlanUndoAsync(string ns, ChangeToUndo change, bool isSuperseded)
     {
-        if (await _changeHistory.FindChangesAsync(space, change.ChangeId) is not { } past)
+        if (await _changeHistory.FindChangesAsync(ns, change.ChangeId) is not { } past)
         {
             return RevertPlan.ForError(change.ScheduleName, UnknownChangeError(change.ChangeId));
         }
 
-        var current = _scheduleLookup.FindView(space, past.ScheduleName);
+        var current = _scheduleLookup.FindView(ns, past.ScheduleName);
         if (past.Change.Kind is ScheduleChangeKind.Pause or ScheduleChangeKind.Resume)
         {
             var wasPaused = past.Change.Kind == ScheduleChangeKind.Resume;
@@ -173,7 +177,8 @@ internal sealed partial class ScheduleEndpoint
 
         if (past.Change.PreviousRevision == 0)
         {
-            return current is null || (!isSuperseded && await _changeHistory.MatchesCurrentDefinitionAsync(past, current))
+            return current is null
+                || (!isSuperseded && await _changeHistory.MatchesCurrentDefinitionAsync(past, current))
                 ? new RevertPlan(past.ScheduleName, ScheduleChange.Delete) { IsAlreadyReverted = current is null }
                 : RevertPlan.ForError(past.ScheduleName, ScheduleChangedSince(past.ScheduleName));
         }
@@ -181,18 +186,21 @@ internal sealed partial class ScheduleEndpoint
         var isDeleted = past.Change.Kind == ScheduleChangeKind.Delete;
         var spec = _changeHistory.GetRevisionSpec(past.PreviousRevision);
         spec.Paused = isDeleted && past.Change.WasPaused;
-        var isCurrent = current is not null && !isDeleted && await _changeHistory.MatchesCurrentDefinitionAsync(past, current);
+        var isCurrent =
+            current is not null && !isDeleted && await _changeHistory.MatchesCurrentDefinitionAsync(past, current);
         var etag = ScheduleRequestConverter.FormatEtag(isCurrent ? current!.Revision : past.Record.Seq);
         return RevertPlan.ForPut(
             new PutSchedule { Schedule = spec, Etag = isDeleted ? ScheduleRequestConverter.CreateOnlyEtag : etag },
             ScheduleAuthorizer.GetOwnerId(past.PreviousRevision));
     }
 
-    private async Task<ScheduleResult[]> ApplyRevertPlansAsync(string space, List<RevertPlan> plans, ServerCallContext context)
+    private async Task<ScheduleResult[]> ApplyRevertPlansAsync(
+        string ns, List<RevertPlan> plans, ServerCallContext context)
     {
         var results = plans.Select(static plan => plan.Error is { } error
             ? new ScheduleResult { Error = error.ToItemError() }
-            : new ScheduleResult { Changed = new ChangedSchedule { Name = plan.ScheduleName, Unchanged = true } }).ToArray();
+            : new ScheduleResult { Changed = new ChangedSchedule { Name = plan.ScheduleName, Unchanged = true } })
+            .ToArray();
 
         void StoreResults(List<int> positions, ChangeSchedulesResponse response)
         {
@@ -201,7 +209,8 @@ internal sealed partial class ScheduleEndpoint
                 results[i] = response.Results[index];
                 if (results[i].Error?.Reason == ApiErrors.GetReasonName(ErrorReason.EtagMismatch))
                 {
-                    results[i] = new ScheduleResult { Error = ScheduleChangedSince(plans[i].ScheduleName).ToItemError() };
+                    results[i] =
+                        new ScheduleResult { Error = ScheduleChangedSince(plans[i].ScheduleName).ToItemError() };
                 }
 
                 // Name the schedule in the error, because the client sent only a change ID.
@@ -214,16 +223,17 @@ internal sealed partial class ScheduleEndpoint
 
         if (FindPending(static plan => plan.RestoringPut is not null) is { Count: > 0 } puts)
         {
-            var request = new PutSchedulesRequest { Namespace = space };
+            var request = new PutSchedulesRequest { Namespace = ns };
             request.Schedules.Add(puts.Select(i => plans[i].RestoringPut));
-            StoreResults(puts, await SaveSchedulesAsync(request, context, [.. puts.Select(i => plans[i].RestoredOwnerId)]));
+            StoreResults(
+                puts, await SaveSchedulesAsync(request, context, [.. puts.Select(i => plans[i].RestoredOwnerId)]));
         }
 
         foreach (var change in new[] { ScheduleChange.Delete, ScheduleChange.Pause, ScheduleChange.Resume })
         {
             if (FindPending(plan => plan.StateChange == change) is { Count: > 0 } positions)
             {
-                var request = new ChangeSchedulesRequest { Namespace = space };
+                var request = new ChangeSchedulesRequest { Namespace = ns };
                 request.Names.Add(positions.Select(i => plans[i].ScheduleName));
                 StoreResults(positions, await ChangeSchedulesAsync(request, change, context));
             }
@@ -232,7 +242,8 @@ internal sealed partial class ScheduleEndpoint
         return results;
     }
 
-    private static ApiError DuplicateNameError(string field, string name) => InvalidField(field, $"'{name}' is listed twice.");
+    private static ApiError DuplicateNameError(string field, string name) =>
+        InvalidField(field, $"'{name}' is listed twice.");
 
     private static ApiError UnknownChangeError(string number) => InvalidField(
         "changes",

@@ -38,21 +38,23 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     public override Task<Schedule> GetSchedule(GetScheduleRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var caller = Caller.FromContext(context);
-            var (view, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, space, request.Name);
+            var (view, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, ns, request.Name);
 
             // An owner may put the schedule back, and would erase a payload that it had not received.
-            ResponseRedaction.Of(context).IsEnabled &= StaleRead.IsAllowed || !_authorizer.OwnsSchedule(caller, space, in revision);
-            var mapper = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs);
+            ResponseRedaction.Of(context).IsEnabled &=
+                StaleRead.IsAllowed || !_authorizer.OwnsSchedule(caller, ns, in revision);
+            var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
             var schedule = mapper.ToMessage(view, in revision, queue);
             schedule.Running.Add(await _scheduleLookup.ListUnfinishedRunIdsAsync(view));
             await _scheduleLookup.AddRecentRunErrorsAsync(schedule, view, ScheduleView.MaxRecentRuns);
             schedule.Days.Add((await _scheduleLookup.ListDailySummariesAsync(view)).Select(ScheduleMapper.ToMessage));
-            schedule.Next.Add(await RunCalendarQueryAsync(context, () => mapper.ListUpcomingOccurrences(view, revision)));
+            schedule.Next.Add(
+                await RunCalendarQueryAsync(context, () => mapper.ListUpcomingOccurrences(view, revision)));
             schedule.Revision = index;
             return schedule;
         });
@@ -61,24 +63,25 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         GetScheduleHealthRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            return await new ScheduleHealthQuery(node, _scheduleLookup, _changeHistory).BuildReportAsync(space, epoch);
+            return await new ScheduleHealthQuery(node, _scheduleLookup, _changeHistory).BuildReportAsync(ns, epoch);
         });
 
     public override Task<ListSchedulesResponse> ListSchedules(
         ListSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var pageSize = RequestDefaults.PageSizeOrDefault(request.PageSize);
             var from = RequestDefaults.ParsePageToken(request.PageToken);
             var caller = Caller.FromContext(context);
             var query = new ScheduleQuery(request)
             {
-                CanSeeSchedule = revision => _authorizer.CanSee(caller, space, in revision),
-                CanSeePayload = revision => caller.HasOperateRole(space) || _authorizer.OwnsSchedule(caller, space, in revision),
+                CanSeeSchedule = revision => _authorizer.CanSee(caller, ns, in revision),
+                CanSeePayload = revision =>
+                    caller.HasOperateRole(ns) || _authorizer.OwnsSchedule(caller, ns, in revision),
             };
 
             // A page can mix the caller's own schedules with others, so the query redacts them one by one.
@@ -86,9 +89,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var mapper = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs);
+            var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
             var page = await _scheduleLookup.ListPageAsync(
-                space, query, (int)Math.Min(from.PrimaryPosition, int.MaxValue), pageSize, mapper);
+                ns, query, (int)Math.Min(from.PrimaryPosition, int.MaxValue), pageSize, mapper);
             page.Revision = index;
             return page;
         });
@@ -139,20 +142,20 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         PutSchedulesRequest request, ServerCallContext context, long[]? owners = null, ApiError?[]? rejections = null,
         string build = "")
     {
-        var (space, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
+        var (ns, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
         RequestDefaults.ValidateItemCount("schedules", request.Schedules.Count);
         RequestDefaults.ValidateSubmitSize(request.CalculateSize());
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var (puts, errors) = await ApplyUpdateMasksAsync(request, space, epoch, context);
+        var (puts, errors) = await ApplyUpdateMasksAsync(request, ns, epoch, context);
         rejections?.CopyTo(errors, 0);
-        await _authorizer.AuthorizeSetsAsync(caller, space, puts, errors, context.CancellationToken);
-        var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(space));
-        var calendarOf = CreateCalendarLookup(space);
-        var requests = new ScheduleRequestConverter(epoch, space, node.TimeZones, caller, minIntervalMs, calendarOf)
+        await _authorizer.AuthorizeSetsAsync(caller, ns, puts, errors, context.CancellationToken);
+        var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(ns));
+        var calendarOf = CreateCalendarLookup(ns);
+        var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller, minIntervalMs, calendarOf)
         {
             Build = build,
         };
-        var specs = await ValidatePutsAsync(requests, space, puts, owners, errors, context);
+        var specs = await ValidatePutsAsync(requests, ns, puts, owners, errors, context);
         var results = errors.Select(static error => new ScheduleResult { Error = error?.ToItemError() }).ToArray();
 
         string NameOf(int i) => request.Schedules[i].Schedule.Name;
@@ -166,9 +169,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 // An unchanged existing schedule is accepted even while the cluster rejects new work, unless its
                 // version must be recorded.
                 var queue = requests.QueueNames[spec.Job.QueueIndex];
-                var predicted = await _authorizer.AuthorizeAsync(caller, space, NameOf(i), canRun: false) is { } denied
+                var predicted = await _authorizer.AuthorizeAsync(caller, ns, NameOf(i), canRun: false) is { } denied
                     ? new ScheduleResult { Error = denied.ToItemError() }
-                    : PredictPutResult(space, NameOf(i), queue, spec, created, ref addedBytes);
+                    : PredictPutResult(ns, NameOf(i), queue, spec, created, ref addedBytes);
                 created += predicted.Changed is { Created: true } ? 1 : 0;
                 var needsWrite = predicted.Changed is { Superseded: false } put && (!put.Unchanged || spec.Version > 0);
                 results[i] = rejection is null || !needsWrite
@@ -178,11 +181,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
             if (request.ValidateOnly && specs.Count <= MaxPreviewedSchedules)
             {
-                var mapper = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs);
+                var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
                 foreach (var (i, spec) in specs.Where(each => results[each.Key].Changed is not null))
                 {
                     var (next, description) = await RunCalendarQueryAsync(
-                        context, () => mapper.PreviewOccurrences(spec.Definition, calendarOf(spec.Rules.Calendar ?? "")));
+                        context,
+                        () => mapper.PreviewOccurrences(spec.Definition, calendarOf(spec.Rules.Calendar ?? "")));
                     results[i].Changed.Next.Add(next);
                     results[i].Changed.Description = description;
                 }
@@ -190,10 +194,10 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         }
         else
         {
-            var pending = await SkipAlreadyAppliedPutsAsync(results, specs, space, NameOf, caller.RequestNumber);
+            var pending = await SkipAlreadyAppliedPutsAsync(results, specs, ns, NameOf, caller.RequestNumber);
             await ProposeWithRetriesAsync(
-                results, pending, space, NameOf, context, canRun: false,
-                positions => new PutSchedules(space, requests.QueueNames, [.. positions.Select(i => specs[i])])
+                results, pending, ns, NameOf, context, canRun: false,
+                positions => new PutSchedules(ns, requests.QueueNames, [.. positions.Select(i => specs[i])])
                 {
                     Call = caller.RequestNumber,
                 });
@@ -208,16 +212,18 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// </summary>
     /// <returns>The indexes of the schedules that still need to be created or updated.</returns>
     private async Task<List<int>> SkipAlreadyAppliedPutsAsync(
-        ScheduleResult[] results, Dictionary<int, Engine.ScheduleSpec> specs, string space, Func<int, string> nameOf,
+        ScheduleResult[] results, Dictionary<int, Engine.ScheduleSpec> specs, string ns, Func<int, string> nameOf,
         long call)
     {
         var pending = new List<int>();
         foreach (var (i, spec) in specs)
         {
             // Read the history only if the put could create the schedule, because store reads are expensive.
-            var canCreate = spec.Revision < 0 || _scheduleLookup.FindView(space, nameOf(i)) is null;
+            var canCreate = spec.Revision < 0 || _scheduleLookup.FindView(ns, nameOf(i)) is null;
             long[] changes =
-                call != 0 && canCreate ? [.. _changeHistory.GetChangeSeqs(space, nameOf(i)).Take(MaxChangesSearchedOnRetry)] : [];
+                call != 0 && canCreate
+                    ? [.. _changeHistory.GetChangeSeqs(ns, nameOf(i)).Take(MaxChangesSearchedOnRetry)]
+                    : [];
             var own = changes.Length == 0 ? null : (await _changeHistory.ReadChangesAsync(changes)).FirstOrDefault(
                 past => past.Change.Kind == Engine.ScheduleChangeKind.Put && past.Change.Author.RequestId == call);
             if (own is null)
@@ -229,7 +235,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var etag = ScheduleRequestConverter.FormatEtag(own.Record.Seq);
             results[i] = new ScheduleResult
             {
-                Changed = new() { Name = nameOf(i), Etag = etag, Created = own.Change.PreviousRevision == 0, Change = etag },
+                Changed =
+                    new() { Name = nameOf(i), Etag = etag, Created = own.Change.PreviousRevision == 0, Change = etag },
             };
         }
 
@@ -237,7 +244,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     }
 
     private async Task<(PutSchedule[] Puts, ApiError?[] Faults)> ApplyUpdateMasksAsync(
-        PutSchedulesRequest request, string space, long epoch, ServerCallContext context)
+        PutSchedulesRequest request, string ns, long epoch, ServerCallContext context)
     {
         var puts = request.Schedules.ToArray();
         var errors = new ApiError?[puts.Length];
@@ -251,7 +258,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             errors[i] = ScheduleMask.ValidateUpdateMask(puts[i], $"schedules[{i}]");
             if (errors[i] is null)
             {
-                (puts[i], errors[i]) = await ApplyUpdateMasksAsync(puts[i], space, epoch, context);
+                (puts[i], errors[i]) = await ApplyUpdateMasksAsync(puts[i], ns, epoch, context);
             }
         }
 
@@ -259,14 +266,15 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     }
 
     private async Task<Dictionary<int, Engine.ScheduleSpec>> ValidatePutsAsync(
-        ScheduleRequestConverter requests, string space, PutSchedule[] puts, long[]? owners, ApiError?[] errors,
+        ScheduleRequestConverter requests, string ns, PutSchedule[] puts, long[]? owners, ApiError?[] errors,
         ServerCallContext context)
     {
         var specs = new Dictionary<int, Engine.ScheduleSpec>();
         for (var i = 0; i < puts.Length; i++)
         {
             var (index, spec) = (i, default(Engine.ScheduleSpec));
-            var owner = owners?[i] ?? await _authorizer.ResolveOwnerForPutAsync(Caller.FromContext(context), space, puts[i]);
+            var owner = owners?[i]
+                ?? await _authorizer.ResolveOwnerForPutAsync(Caller.FromContext(context), ns, puts[i]);
             errors[i] ??= await RunCalendarQueryAsync(
                 context, () => requests.ValidateAndConvert(puts[index], $"schedules[{index}]", out spec, owner));
             if (errors[i] is null)
@@ -281,32 +289,33 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// <summary>
     /// Runs one calendar query. A complex rule can be slow, so waiting clients are served round-robin.
     /// </summary>
-    private Task<T> RunCalendarQueryAsync<T>(ServerCallContext context, Func<T> query) => node.CalendarScheduler.RunAsync(
-        () => _calendarQueryLimiter.RunLimitedAsync(
-            context,
-            async () =>
-            {
-                // Yield so that other clients' queries can join the limiter's queue. Otherwise each query would finish
-                // synchronously and they would run in arrival order.
-                await Task.Yield();
-                return query();
-            }));
+    private Task<T> RunCalendarQueryAsync<T>(ServerCallContext context, Func<T> query) =>
+        node.CalendarScheduler.RunAsync(
+            () => _calendarQueryLimiter.RunLimitedAsync(
+                context,
+                async () =>
+                {
+                    // Yield so that other clients' queries can join the limiter's queue. Otherwise each query would
+                    // finish synchronously and they would run in arrival order.
+                    await Task.Yield();
+                    return query();
+                }));
 
     /// <summary>
     /// Merges the masked fields of the request into the current schedule. The request is rejected if the schedule is
     /// modified concurrently.
     /// </summary>
     private async Task<(PutSchedule Put, ApiError? Error)> ApplyUpdateMasksAsync(
-        PutSchedule put, string space, long epoch, ServerCallContext context)
+        PutSchedule put, string ns, long epoch, ServerCallContext context)
     {
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-        if (await _scheduleLookup.FindScheduleAsync(space, put.Schedule.Name) is not var (view, revision, queue)
-            || !_authorizer.CanSee(Caller.FromContext(context), space, in revision))
+        if (await _scheduleLookup.FindScheduleAsync(ns, put.Schedule.Name) is not var (view, revision, queue)
+            || !_authorizer.CanSee(Caller.FromContext(context), ns, in revision))
         {
             return (put, ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, put.Schedule.Name));
         }
 
-        var current = new ScheduleMapper(epoch, space, node.TimeZones, node.Runtime.NowMs)
+        var current = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs)
             .ToMessage(view, in revision, queue);
         ScheduleMask.MergeMaskedFields(put.UpdateMask, put.Schedule, current.Spec);
         return (new PutSchedule
@@ -318,12 +327,14 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     }
 
     private ScheduleResult PredictPutResult(
-        string space, string name, string queue, Engine.ScheduleSpec spec, int created, ref long addedBytes)
+        string ns, string name, string queue, Engine.ScheduleSpec spec, int created, ref long addedBytes)
     {
-        var (known, before) = (_scheduleLookup.FindView(space, name), addedBytes);
-        var (code, growth) = node.Host.Read(engine => engine.Schedules.ValidatePut(space, in spec, created, before));
-        code = code == ResultCode.Done && !_scheduleLookup.CanSubmitToQueue(space, queue) ? ResultCode.QueueNotFound : code;
-        if (node.CreateNamespaceErrors(space).FromResultCode(code, name, queue) is { } error)
+        var (known, before) = (_scheduleLookup.FindView(ns, name), addedBytes);
+        var (code, growth) = node.Host.Read(engine => engine.Schedules.ValidatePut(ns, in spec, created, before));
+        code = code == ResultCode.Done && !_scheduleLookup.CanSubmitToQueue(ns, queue)
+            ? ResultCode.QueueNotFound
+            : code;
+        if (node.CreateNamespaceErrors(ns).FromResultCode(code, name, queue) is { } error)
         {
             return new ScheduleResult { Error = error.ToItemError() };
         }
@@ -345,18 +356,19 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     private async Task<ChangeSchedulesResponse> ChangeSchedulesAsync(
         ChangeSchedulesRequest request, ScheduleChange change, ServerCallContext context)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         RequestDefaults.ValidateItemCount("names", request.Names.Count);
         ThrowIf(FieldValidator.ValidateNote("note", request.Note) | ValidateVersions(request, change));
-        var owner = Caller.FromContext(context).GetUniqueKeyOwner(space);
+        var owner = Caller.FromContext(context).GetUniqueKeyOwner(ns);
         var results = new ScheduleResult[request.Names.Count];
         var validIndexes = new List<int>();
-        var canRun = change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared;
+        var canRun =
+            change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared;
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {
             if ((FieldValidator.ValidateName($"names[{i}]", request.Names[i])
-                ?? GetDeleteRejection(space, request.Names[i], request.Versions.ElementAtOrDefault(i), owner))
+                ?? GetDeleteRejection(ns, request.Names[i], request.Versions.ElementAtOrDefault(i), owner))
                 is { } error)
             {
                 results[i] = new ScheduleResult { Error = error.ToItemError() };
@@ -367,8 +379,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             }
         }
 
-        await ProposeWithRetriesAsync(results, validIndexes, space, i => request.Names[i], context, canRun, positions =>
-            new ChangeSchedules(space, [.. positions.Select(i => Encoding.UTF8.GetBytes(request.Names[i]))], change)
+        await ProposeWithRetriesAsync(results, validIndexes, ns, i => request.Names[i], context, canRun, positions =>
+            new ChangeSchedules(ns, [.. positions.Select(i => Encoding.UTF8.GetBytes(request.Names[i]))], change)
             {
                 Call = Caller.FromContext(context).RequestNumber,
                 Note = change is ScheduleChange.Pause or ScheduleChange.PauseUndeclared ? request.Note : "",
@@ -387,9 +399,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         : PolicyValidator.ValidateVersion("versions", request.Versions.Min());
 
     // While the cluster rejects new work, it also rejects a delete that would only add a version.
-    private ApiError? GetDeleteRejection(string space, string name, long version, long owner) =>
-        version == 0 || _scheduleLookup.FindView(space, name) is not null
-        || node.Host.Read(engine => engine.Namespaces.HasScheduleVersion(space, Encoding.UTF8.GetBytes(name), owner))
+    private ApiError? GetDeleteRejection(string ns, string name, long version, long owner) =>
+        version == 0 || _scheduleLookup.FindView(ns, name) is not null
+        || node.Host.Read(engine => engine.Namespaces.HasScheduleVersion(ns, Encoding.UTF8.GetBytes(name), owner))
             ? null
             : node.NewWorkRejection;
 
@@ -399,15 +411,15 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// </summary>
     /// <param name="canRun">Whether the change can cause a schedule's current definition to run.</param>
     private async Task ProposeWithRetriesAsync(
-        ScheduleResult[] results, List<int> positions, string space, Func<int, string> nameOf,
+        ScheduleResult[] results, List<int> positions, string ns, Func<int, string> nameOf,
         ServerCallContext context, bool canRun, Func<List<int>, Command> command)
     {
         for (var attempt = 1; positions.Count > 0;)
         {
-            var restrictions = _authorizer.GetRestrictions(Caller.FromContext(context), space, canRun);
+            var restrictions = _authorizer.GetRestrictions(Caller.FromContext(context), ns, canRun);
             foreach (var i in positions.ToArray())
             {
-                if (await _authorizer.AuthorizeAsync(Caller.FromContext(context), space, nameOf(i), canRun) is { } denied)
+                if (await _authorizer.AuthorizeAsync(Caller.FromContext(context), ns, nameOf(i), canRun) is { } denied)
                 {
                     results[i] = new ScheduleResult { Error = denied.ToItemError() };
                     positions.Remove(i);
@@ -422,13 +434,13 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var isSettled = true;
             var proposed = command(positions) with { Restrictions = restrictions };
             var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, proposed);
-            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, space));
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
             var toRetry = new List<int>();
             for (var i = 0; i < positions.Count; i++)
             {
                 var result = applied.Result.Items[i];
                 var queue = proposed is PutSchedules put ? put.Queues[put.Schedules[i].Job.QueueIndex] : null;
-                results[positions[i]] = ToScheduleResult(nameOf(positions[i]), space, queue, in result);
+                results[positions[i]] = ToScheduleResult(nameOf(positions[i]), ns, queue, in result);
                 var needsDisk = result.Code == ResultCode.NotSettled
                     || (result.Code == ResultCode.Partial && proposed is PutSchedules);
                 if (needsDisk && node.NewWorkRejection is { } rejection)
@@ -437,7 +449,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                     results[positions[i]] = new ScheduleResult { Error = rejection.ToItemError() };
                 }
                 else if (result.Code == ResultCode.Partial
-                    || (result.Code is ResultCode.NotSettled or ResultCode.ChangedConcurrently && attempt < MaxProposalAttempts))
+                    || (result.Code is ResultCode.NotSettled or ResultCode.ChangedConcurrently
+                        && attempt < MaxProposalAttempts))
                 {
                     toRetry.Add(positions[i]);
                     isSettled &= result.Code == ResultCode.Partial;
@@ -452,20 +465,21 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             }
         }
 
-        await RestoreRetriedResultsAsync(results, space, nameOf, Caller.FromContext(context).RequestNumber);
+        await RestoreRetriedResultsAsync(results, ns, nameOf, Caller.FromContext(context).RequestNumber);
     }
 
     /// <summary>
     /// Makes retries idempotent. If an earlier attempt of this request already changed or deleted a schedule, returns
     /// that attempt's result instead of "unchanged" or "not found".
     /// </summary>
-    private async Task RestoreRetriedResultsAsync(ScheduleResult[] results, string space, Func<int, string> nameOf, long call)
+    private async Task RestoreRetriedResultsAsync(
+        ScheduleResult[] results, string ns, Func<int, string> nameOf, long call)
     {
         var notFound = ApiErrors.GetReasonName(ErrorReason.ScheduleNotFound);
         foreach (var i in Enumerable.Range(0, call == 0 ? 0 : results.Length).Where(
             i => results[i] is { Changed.Change: "" } || results[i].Error?.Reason == notFound))
         {
-            var newest = _changeHistory.GetChangeSeqs(space, nameOf(i)).Take(1).ToArray();
+            var newest = _changeHistory.GetChangeSeqs(ns, nameOf(i)).Take(1).ToArray();
             if (await _changeHistory.ReadChangesAsync(newest) is [var past] && past.Change.Author.RequestId == call)
             {
                 results[i] = new ScheduleResult
@@ -483,17 +497,17 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     }
 
     /// <param name="queue">The schedule's queue; null unless the change is a put.</param>
-    private ScheduleResult ToScheduleResult(string name, string space, string? queue, in ItemResult result)
+    private ScheduleResult ToScheduleResult(string name, string ns, string? queue, in ItemResult result)
     {
         var isPut = queue is not null;
-        if (node.CreateNamespaceErrors(space).FromResultCode(result.Code, name, queue ?? "") is { } error)
+        if (node.CreateNamespaceErrors(ns).FromResultCode(result.Code, name, queue ?? "") is { } error)
         {
             return new ScheduleResult { Error = error.ToItemError() };
         }
 
         // The engine returns the revision only for a put. For other changes, look up the current revision, which is 0
         // if the schedule was deleted.
-        var revision = isPut ? result.RunSeq : _scheduleLookup.FindView(space, name)?.Revision ?? 0;
+        var revision = isPut ? result.RunSeq : _scheduleLookup.FindView(ns, name)?.Revision ?? 0;
         return new ScheduleResult
         {
             Changed = new ChangedSchedule
@@ -504,7 +518,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 Superseded = result.Code == ResultCode.Superseded,
                 Created = isPut && result.Code == ResultCode.Done
                     && node.Host.Read(engine => engine.Schedules.Find(revision)?.Revision == revision),
-                Change = result.Code == ResultCode.Done && result.RunSeq != 0 ? ScheduleRequestConverter.FormatEtag(result.RunSeq) : "",
+                Change = result.Code == ResultCode.Done && result.RunSeq != 0
+                    ? ScheduleRequestConverter.FormatEtag(result.RunSeq)
+                    : "",
             },
         };
     }

@@ -8,7 +8,8 @@ namespace Sched.Server.Schedules;
 /// <summary>A namespace's schedule groups.</summary>
 /// <param name="Summary">The groups and their counts.</param>
 /// <param name="JobTypeByRevision">The job type of each schedule that is in a group, by its revision.</param>
-internal sealed record ScheduleGroups(ListScheduleGroupsResponse Summary, IReadOnlyDictionary<long, string> JobTypeByRevision);
+internal sealed record ScheduleGroups(
+    ListScheduleGroupsResponse Summary, IReadOnlyDictionary<long, string> JobTypeByRevision);
 
 /// <summary>
 /// Groups schedules by job type. The type is only in the store, so it is cached by revision, which never changes. Runs
@@ -36,7 +37,7 @@ internal sealed class ScheduleGrouper(Replica node)
     private readonly Dictionary<long, string> _jobTypeByRevision = [];
     private readonly HashSet<string> _internedTypeNames = new(StringComparer.Ordinal);
 
-    public async Task<ScheduleGroups> ReadGroupsAsync(string space, long epochUnixMs)
+    public async Task<ScheduleGroups> ReadGroupsAsync(string ns, long epochUnixMs)
     {
         var (all, types) = (new Dictionary<string, ScheduleGroup>(), new Dictionary<long, string>());
         var position = 0;
@@ -44,7 +45,7 @@ internal sealed class ScheduleGrouper(Replica node)
         {
             var views = new List<ScheduleView>();
             position = node.Host.Read(engine => engine.Schedules.List(
-                RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position, SchedulesPerLock, views));
+                RequestDefaults.GetNamespaceId(engine, ns), ScheduleFilter.All, position, SchedulesPerLock, views));
             foreach (var (view, type) in views.Zip(await GetJobTypesAsync(views)))
             {
                 types[view.Revision] = type;

@@ -29,20 +29,22 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
     private const int BadDayRankWeight = 1_000;
 
     // For each schedule group, the least healthy of its failing schedules and of its other schedules.
-    private readonly Dictionary<(string Type, bool IsFailing), (ScheduleView View, int Rank, int Count)> _worstByGroup = [];
+    private readonly Dictionary<(string Type, bool IsFailing), (ScheduleView View, int Rank, int Count)>
+        _worstByGroup = [];
 
-    public async Task<ScheduleHealthReport> BuildReportAsync(string space, long epochUnixMs)
+    public async Task<ScheduleHealthReport> BuildReportAsync(string ns, long epochUnixMs)
     {
-        var groups = await lookup.Grouper.ReadGroupsAsync(space, epochUnixMs);
+        var groups = await lookup.Grouper.ReadGroupsAsync(ns, epochUnixMs);
         var report = new ScheduleHealthReport { Partial = groups.Summary.Partial };
         var worst = new List<(ScheduleDay[] Days, ScheduleView View)>();
-        foreach (var view in await FindCandidatesAsync(space, groups, report))
+        foreach (var view in await FindCandidatesAsync(ns, groups, report))
         {
             worst.Add(([.. await lookup.ListDailySummariesAsync(view, ReportWindowDays)], view));
         }
 
         var shown = worst.Where(static each => each.Days.Length > 0 || each.View.HasLastRunFailed)
-            .OrderByDescending(static each => ComputeUnhealthyRank(each.View, each.Days)).Take(MaxReportedSchedules).ToArray();
+            .OrderByDescending(static each => ComputeUnhealthyRank(each.View, each.Days))
+            .Take(MaxReportedSchedules).ToArray();
         var records = await node.RecordReader.ReadJobsAsync(Array.ConvertAll(shown, static each => each.View.Revision));
         foreach (var ((days, view), record) in shown.Zip(records))
         {
@@ -60,7 +62,7 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
                     (row.Type, row.SimilarCount) = (type, count - 1);
                 }
 
-                await AddFailureDetailsAsync(row, view, space, epochUnixMs);
+                await AddFailureDetailsAsync(row, view, ns, epochUnixMs);
                 report.Schedules.Add(row);
             }
         }
@@ -69,7 +71,7 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
     }
 
     private async Task<IEnumerable<ScheduleView>> FindCandidatesAsync(
-        string space, ScheduleGroups groups, ScheduleHealthReport report)
+        string ns, ScheduleGroups groups, ScheduleHealthReport report)
     {
         var worst = new PriorityQueue<ScheduleView, int>();
         var position = 0;
@@ -80,7 +82,7 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
             position = node.Host.Read(engine =>
             {
                 var next = engine.Schedules.List(
-                    RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position, SchedulesPerLock, views);
+                    RequestDefaults.GetNamespaceId(engine, ns), ScheduleFilter.All, position, SchedulesPerLock, views);
                 days = views.ConvertAll(view => engine.Schedules.GetDailyStats(view.Seq));
                 return next;
             });
@@ -91,7 +93,9 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
                 if (groups.JobTypeByRevision.TryGetValue(view.Revision, out var type))
                 {
                     // A schedule that has not run has nothing to show for its group.
-                    AddToGroup(type, view, recentDays.Count == 0 && !view.HasLastRunFailed ? -1 : ComputeUnhealthyRank(view, recentDays));
+                    AddToGroup(
+                        type, view,
+                        recentDays.Count == 0 && !view.HasLastRunFailed ? -1 : ComputeUnhealthyRank(view, recentDays));
                     continue;
                 }
 
@@ -128,7 +132,7 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
     /// Fills in when the schedule started failing, and any changes to its definition or worker version since its last
     /// success.
     /// </summary>
-    private async Task AddFailureDetailsAsync(ScheduleHealth row, ScheduleView view, string space, long epochUnixMs)
+    private async Task AddFailureDetailsAsync(ScheduleHealth row, ScheduleView view, string ns, long epochUnixMs)
     {
         var failed = view.RecentRuns.TakeWhile(static entry => entry.FinalRunState != RunState.Succeeded)
             .LastOrDefault(static entry => entry.FinalRunState.IsFinalFailure());
@@ -154,10 +158,12 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
             row.Changes.Add($"workers {before} → {after}");
         }
 
-        foreach (var change in await history.ReadChangesAsync([.. history.GetChangeSeqs(space, row.Name).Take(MaxChangesExamined)]))
+        foreach (var change in await history.ReadChangesAsync(
+            [.. history.GetChangeSeqs(ns, row.Name).Take(MaxChangesExamined)]))
         {
             if (change.Change.Kind == ScheduleChangeKind.Put
-                && change.Record.SubmittedMs > lastSuccess.FirstFireTimeMs && change.Record.SubmittedMs <= failed.FirstFireTimeMs)
+                && change.Record.SubmittedMs > lastSuccess.FirstFireTimeMs
+                && change.Record.SubmittedMs <= failed.FirstFireTimeMs)
             {
                 row.Changes.Add($"its definition, by {change.Change.Author.Name}");
             }

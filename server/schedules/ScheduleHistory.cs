@@ -20,18 +20,18 @@ internal sealed class ScheduleHistory(Replica node)
     // of a millisecond of work.
     private const int ChangesScannedPerLock = 8_192;
 
-    /// <param name="space">The namespace.</param>
+    /// <param name="ns">The namespace.</param>
     /// <param name="name">Empty for all schedules of the namespace.</param>
     /// <param name="cursor">The cursor to start from.</param>
     /// <param name="pageSize">The maximum number of changes.</param>
     /// <param name="epochUnixMs">The cluster's epoch.</param>
     /// <param name="isVisible">Selects the changes that the caller may see.</param>
     public async Task<ListScheduleChangesResponse> ListChangesAsync(
-        string space, string name, SearchCursor cursor, int pageSize, long epochUnixMs,
+        string ns, string name, SearchCursor cursor, int pageSize, long epochUnixMs,
         Func<HistoricalChange, bool> isVisible)
     {
         // Read one extra to find where the next page starts.
-        var cursors = await FindChangesAsync(space, name, cursor, pageSize + 1);
+        var cursors = await FindChangesAsync(ns, name, cursor, pageSize + 1);
         var page = new ListScheduleChangesResponse();
         var (read, bytes) = (0, 0);
         foreach (var chunk in cursors.Take(pageSize).Chunk(ChangesPerRead).TakeWhile(_ => bytes <= MaxPageBytes))
@@ -53,8 +53,8 @@ internal sealed class ScheduleHistory(Replica node)
     }
 
     /// <summary>The sequence numbers of a schedule's changes, newest first. Empty for an unknown schedule.</summary>
-    public long[] GetChangeSeqs(string space, string name) => node.Host.Read(engine =>
-        engine.Schedules.ListChangeSeqs(RequestDefaults.GetNamespaceId(engine, space), Encoding.UTF8.GetBytes(name)));
+    public long[] GetChangeSeqs(string ns, string name) => node.Host.Read(engine =>
+        engine.Schedules.ListChangeSeqs(RequestDefaults.GetNamespaceId(engine, ns), Encoding.UTF8.GetBytes(name)));
 
     /// <summary>Reads changes, skipping unknown or expired ones.</summary>
     public async Task<List<HistoricalChange>> ReadChangesAsync(long[] seqs)
@@ -75,16 +75,16 @@ internal sealed class ScheduleHistory(Replica node)
     }
 
     /// <summary>Finds the cursors of changes, newest first.</summary>
-    /// <param name="space">Empty for all namespaces.</param>
+    /// <param name="ns">Empty for all namespaces.</param>
     /// <param name="from">The cursor to start from.</param>
     /// <param name="maxCount">The maximum number of changes to return.</param>
-    public async Task<List<ChangeCursor>> FindChangesAsync(string space, ChangeCursor from, int maxCount)
+    public async Task<List<ChangeCursor>> FindChangesAsync(string ns, ChangeCursor from, int maxCount)
     {
         var found = new List<ChangeCursor>();
         for (ChangeCursor? next = from; next is { } start && found.Count < maxCount;)
         {
             next = node.Host.Read(engine => engine.Schedules.ListChanges(
-                space.Length == 0 ? 0 : RequestDefaults.GetNamespaceId(engine, space), start, ChangesScannedPerLock, maxCount,
+                ns.Length == 0 ? 0 : RequestDefaults.GetNamespaceId(engine, ns), start, ChangesScannedPerLock, maxCount,
                 found));
             await Task.Yield();
         }
@@ -93,14 +93,15 @@ internal sealed class ScheduleHistory(Replica node)
     }
 
     /// <summary>Finds a change that can still be undone; null if there is none.</summary>
-    public async Task<HistoricalChange?> FindChangesAsync(string space, string number)
+    public async Task<HistoricalChange?> FindChangesAsync(string ns, string number)
     {
-        if (!ScheduleRequestConverter.TryParseChangeId(number, out var seq) || await ReadChangesAsync([seq]) is not [var past])
+        if (!ScheduleRequestConverter.TryParseChangeId(number, out var seq)
+            || await ReadChangesAsync([seq]) is not [var past])
         {
             return null;
         }
 
-        var known = GetChangeSeqs(space, past.ScheduleName);
+        var known = GetChangeSeqs(ns, past.ScheduleName);
         var ageMs = node.Host.Read(static engine => engine.Clock.NowMs) - past.Record.SubmittedMs;
         return ageMs < Limits.ScheduleChangeRetentionMs && known.Contains(seq)
             && (past.Change.PreviousRevision == 0 || known.Contains(past.Change.PreviousRevision))
@@ -118,24 +119,26 @@ internal sealed class ScheduleHistory(Replica node)
     /// <summary>
     /// Whether the schedule was paused or resumed after the given change. Changes in <c>except</c> are ignored.
     /// </summary>
-    public bool WasPausedOrResumedAfter(string space, string name, long seq, IReadOnlySet<long> except) =>
+    public bool WasPausedOrResumedAfter(string ns, string name, long seq, IReadOnlySet<long> except) =>
         node.Host.Read(engine => engine.Schedules.WasPausedOrResumedAfter(
-            RequestDefaults.GetNamespaceId(engine, space), Encoding.UTF8.GetBytes(name), seq, except));
+            RequestDefaults.GetNamespaceId(engine, ns), Encoding.UTF8.GetBytes(name), seq, except));
 
     /// <summary>The definition of a revision.</summary>
     public ScheduleSpec GetRevisionSpec(JobRecord revision) => ScheduleMapper.ReadStoredSpec(
         in revision, node.Host.Read(engine => engine.Queues.GetView(revision.QueueId).Name));
 
-    private async Task<List<ChangeCursor>> FindChangesAsync(string space, string name, SearchCursor cursor, int maxCount)
+    private async Task<List<ChangeCursor>> FindChangesAsync(string ns, string name, SearchCursor cursor, int maxCount)
     {
-        var from = cursor == default ? ChangeCursor.Newest : new ChangeCursor(cursor.PrimaryPosition, cursor.SecondaryPosition, cursor.TableSlot);
+        var from = cursor == default
+            ? ChangeCursor.Newest
+            : new ChangeCursor(cursor.PrimaryPosition, cursor.SecondaryPosition, cursor.TableSlot);
         if (name.Length > 0)
         {
-            return [.. GetChangeSeqs(space, name).Where(seq => seq <= from.StartSeq).Take(maxCount)
+            return [.. GetChangeSeqs(ns, name).Where(seq => seq <= from.StartSeq).Take(maxCount)
                 .Select(static seq => new ChangeCursor(seq, seq, 0))];
         }
 
-        return await FindChangesAsync(space, from, maxCount);
+        return await FindChangesAsync(ns, from, maxCount);
     }
 
     private ChangeMessage ToMessage(HistoricalChange past, long epochUnixMs)
@@ -149,8 +152,12 @@ internal sealed class ScheduleHistory(Replica node)
             At = Times.ToTimestamp(epochUnixMs, past.Record.SubmittedMs),
             By = past.Change.Author.Name,
             Note = past.Change.PauseNote,
-            RevisionBefore = past.Change.PreviousRevision == 0 ? "" : ScheduleRequestConverter.FormatEtag(past.Change.PreviousRevision),
-            Before = endsRevision && past.PreviousRevision.ScheduleTemplate is not null ? GetRevisionSpec(past.PreviousRevision) : null,
+            RevisionBefore = past.Change.PreviousRevision == 0
+                ? ""
+                : ScheduleRequestConverter.FormatEtag(past.Change.PreviousRevision),
+            Before = endsRevision && past.PreviousRevision.ScheduleTemplate is not null
+                ? GetRevisionSpec(past.PreviousRevision)
+                : null,
             After = past.Record.ScheduleTemplate is not null ? GetRevisionSpec(past.Record) : null,
         };
     }

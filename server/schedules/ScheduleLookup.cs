@@ -26,23 +26,23 @@ internal sealed class ScheduleLookup(Replica node)
     public ScheduleGrouper Grouper { get; } = new(node);
 
     /// <summary>Returns null when there is no such schedule.</summary>
-    public ScheduleView? FindView(string space, string name) => node.Host.Read(engine =>
-        engine.Schedules.Find(RequestDefaults.GetNamespaceId(engine, space), Encoding.UTF8.GetBytes(name)));
+    public ScheduleView? FindView(string ns, string name) => node.Host.Read(engine =>
+        engine.Schedules.Find(RequestDefaults.GetNamespaceId(engine, ns), Encoding.UTF8.GetBytes(name)));
 
     /// <summary>Whether a schedule may submit jobs to this queue. The namespace must exist.</summary>
-    public bool CanSubmitToQueue(string space, string queue) => node.Host.Read(
-        engine => engine.Namespaces.TryGetNumber(space, out var number) && engine.Queues.CanSubmitTo(number, queue));
+    public bool CanSubmitToQueue(string ns, string queue) => node.Host.Read(
+        engine => engine.Namespaces.TryGetNumber(ns, out var number) && engine.Queues.CanSubmitTo(number, queue));
 
     /// <summary>Reads the stored records and definitions of all schedules.</summary>
-    /// <param name="space">Null for all namespaces.</param>
-    public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(string? space = null)
+    /// <param name="ns">Null for all namespaces.</param>
+    public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(string? ns = null)
     {
         var position = 0;
         do
         {
             var views = new List<ScheduleView>();
             position = node.Host.Read(engine => engine.Schedules.List(
-                space is null ? null : RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position,
+                ns is null ? null : RequestDefaults.GetNamespaceId(engine, ns), ScheduleFilter.All, position,
                 MaxSchedulesPerScan, views));
             var revisions = await node.RecordReader.ReadJobsAsync([.. views.Select(static view => view.Revision)]);
             foreach (var (view, read) in views.Zip(revisions))
@@ -75,17 +75,19 @@ internal sealed class ScheduleLookup(Replica node)
         return [.. used];
     }
 
-    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> GetScheduleAsync(string space, string name) =>
-        await FindScheduleAsync(space, name) ?? throw ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name)!.ToException();
+    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> GetScheduleAsync(string ns, string name) =>
+        await FindScheduleAsync(ns, name)
+            ?? throw ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name)!.ToException();
 
     /// <summary>Returns null when there is no such schedule.</summary>
-    public Task<(ScheduleView View, JobRecord Revision, string Queue)?> FindScheduleAsync(string space, string name) =>
-        ReadCurrentRevisionAsync(() => FindView(space, name));
+    public Task<(ScheduleView View, JobRecord Revision, string Queue)?> FindScheduleAsync(string ns, string name) =>
+        ReadCurrentRevisionAsync(() => FindView(ns, name));
 
     /// <summary>The IDs of a schedule's unfinished runs. Only manually triggered runs require a store read.</summary>
     public async Task<string[]> ListUnfinishedRunIdsAsync(ScheduleView view)
     {
-        var manualRuns = view.ManualRunSeqs.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. view.ManualRunSeqs]);
+        var manualRuns =
+            view.ManualRunSeqs.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. view.ManualRunSeqs]);
         return [.. view.LiveRunSeqs.Select(run => Array.Find(manualRuns, job => job.Seq == run) is { Seq: > 0 } found
             ? found.FormatId()
             : JobIds.FromSeq(run).ToString())];
@@ -120,7 +122,8 @@ internal sealed class ScheduleLookup(Replica node)
 
         // Add a day, because the local date may be ahead of UTC.
         var to = (int)(nowMs / DayMs) + 1;
-        var records = await node.RecordReader.ReadPeriodStatsAsync(ScheduleDay.GetRecordKeys(view.Seq, to - maxDays, to));
+        var records =
+            await node.RecordReader.ReadPeriodStatsAsync(ScheduleDay.GetRecordKeys(view.Seq, to - maxDays, to));
         var days = new SortedDictionary<int, ScheduleDay>();
         foreach (var day in records.SelectMany(ScheduleDay.DecodeRecord).Concat(open))
         {
@@ -134,16 +137,17 @@ internal sealed class ScheduleLookup(Replica node)
     /// Reads a page of schedules. The work per page is bounded, so a page may be short even though more results follow.
     /// </summary>
     public async Task<ListSchedulesResponse> ListPageAsync(
-        string space, ScheduleQuery query, int from, int pageSize, ScheduleMapper mapper)
+        string ns, ScheduleQuery query, int from, int pageSize, ScheduleMapper mapper)
     {
         var page = new ListSchedulesResponse();
         var (next, read, bytes) = (from, 0, 0);
         do
         {
             var views = new List<ScheduleView>();
-            var listedMax = Math.Min(pageSize - page.Schedules.Count, SchedulesPerRead);
+            var maxListed = Math.Min(pageSize - page.Schedules.Count, SchedulesPerRead);
             next = node.Host.Read(engine => engine.Schedules.List(
-                RequestDefaults.GetNamespaceId(engine, space), query.StateFilter, next, TableSlotsPerLock, views, listedMax));
+                RequestDefaults.GetNamespaceId(engine, ns), query.StateFilter, next, TableSlotsPerLock, views,
+                maxListed));
             read += views.Count;
             if (query.FiltersByJobType)
             {

@@ -10,7 +10,7 @@ using ScheduleSpec = Sched.V1.ScheduleSpec;
 namespace Sched.Server.Schedules;
 
 /// <summary>Maps stored schedules to API messages.</summary>
-internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zones, long nowMs)
+internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones, long nowMs)
 {
     private const int MaxUpcomingOccurrences = 10;
 
@@ -28,7 +28,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
         var description = ScheduleTimesCompiler.DescribeInEnglish(definition, epochUnixMs + nowMs);
         var schedule = new Schedule
         {
-            Namespace = space,
+            Namespace = ns,
             Spec = AddNamePolicyAndJob(definition, in revision, queue),
             Etag = ScheduleRequestConverter.FormatEtag(view.Revision),
             State = GetScheduleState(view, definition.Times.Manual),
@@ -78,8 +78,11 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
         }
 
         // With a fixed delay, only a planned occurrence is known.
-        var fromMs = view.UpcomingOccurrences.Count > 0 ? view.UpcomingOccurrences[0].FireTimeMs : view.PlannedUntilMs + 1;
-        var next = ListUpcomingOccurrences(revision.ScheduleTemplate!.Definition, CalendarCodec.Compile(view.Calendar), fromMs, view.UpcomingOccurrences);
+        var fromMs =
+            view.UpcomingOccurrences.Count > 0 ? view.UpcomingOccurrences[0].FireTimeMs : view.PlannedUntilMs + 1;
+        var next = ListUpcomingOccurrences(
+            revision.ScheduleTemplate!.Definition, CalendarCodec.Compile(view.Calendar), fromMs,
+            view.UpcomingOccurrences);
         return view.HasFixedDelay ? [.. next.Take(view.UpcomingOccurrences.Count)] : next;
     }
 
@@ -148,7 +151,8 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
 
     public static ScheduleState GetScheduleState(ScheduleView view, bool isManual) =>
         view.IsPaused ? ScheduleState.Paused
-        : !isManual && view is { IsExhausted: true, UpcomingOccurrences.Count: 0, WaitingOccurrenceCount: 0, LiveRunSeqs.Count: 0 }
+        : !isManual && view is
+            { IsExhausted: true, UpcomingOccurrences.Count: 0, WaitingOccurrenceCount: 0, LiveRunSeqs.Count: 0 }
             ? ScheduleState.Completed
         : ScheduleState.Active;
 

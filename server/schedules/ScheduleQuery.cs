@@ -17,7 +17,8 @@ internal sealed class ScheduleQuery
     public ScheduleQuery(ListSchedulesRequest request)
     {
         var excluded = request.ExcludeTypes;
-        ApiErrors.ThrowIf(FieldValidator.ValidateKey("contains", request.Contains) | FieldValidator.ValidateKey("type", request.Type)
+        ApiErrors.ThrowIf(FieldValidator.ValidateKey("contains", request.Contains)
+            | FieldValidator.ValidateKey("type", request.Type)
             | (excluded.Count <= ScheduleGrouper.MaxGroups ? null : ApiErrors.InvalidField(
                 "exclude_types", $"it has {excluded.Count} types; the limit is {ScheduleGrouper.MaxGroups}.")));
         (_jobType, _excludedJobTypes) = (request.Type, [.. excluded]);
@@ -40,7 +41,8 @@ internal sealed class ScheduleQuery
     /// <summary>Whether the filter depends on the job type.</summary>
     public bool FiltersByJobType => _jobType.Length > 0 || _excludedJobTypes.Count > 0;
 
-    public bool MatchesJobType(string type) => (_jobType.Length == 0 || type == _jobType) && !_excludedJobTypes.Contains(type);
+    public bool MatchesJobType(string type) =>
+        (_jobType.Length == 0 || type == _jobType) && !_excludedJobTypes.Contains(type);
 
     /// <param name="revision">The schedule's current revision record.</param>
     public bool Matches(in JobRecord revision)
@@ -57,7 +59,9 @@ internal sealed class ScheduleQuery
 
         var spec = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
         return ScheduleSetRules.MatchesLabels(spec, _requiredLabels)
-            && (ContainsSearchText(Encoding.UTF8.GetString(revision.Id.Span)) || ContainsSearchText(spec.Set) || spec.Labels.Values.Any(ContainsSearchText));
+            && (ContainsSearchText(Encoding.UTF8.GetString(revision.Id.Span))
+                || ContainsSearchText(spec.Set)
+                || spec.Labels.Values.Any(ContainsSearchText));
     }
 
     private bool ContainsSearchText(string text) => text.Contains(_searchText, StringComparison.OrdinalIgnoreCase);

@@ -16,7 +16,7 @@ namespace Sched.Server.Schedules;
 
 /// <summary>Validates schedules in requests and converts them for the engine.</summary>
 internal sealed class ScheduleRequestConverter(
-    long epochUnixMs, string space, ZoneData zones, Caller caller,
+    long epochUnixMs, string ns, ZoneData zones, Caller caller,
     long minIntervalMs = Limits.DefaultMinScheduleIntervalMs, Func<string, BusinessCalendar?>? calendarOf = null)
 {
     /// <summary>The maximum length of a schedule name.</summary>
@@ -29,8 +29,9 @@ internal sealed class ScheduleRequestConverter(
     private const long HourMs = 3_600_000;
     private const long YearMs = 365 * 24 * HourMs;
 
-    private readonly JobRequestConverter _jobConverter = new(epochUnixMs, caller, space);
-    private readonly ScheduleTimesValidator _timesValidator = new(space, zones, minIntervalMs, calendarOf ?? (static _ => null));
+    private readonly JobRequestConverter _jobConverter = new(epochUnixMs, caller, ns);
+    private readonly ScheduleTimesValidator _timesValidator =
+        new(ns, zones, minIntervalMs, calendarOf ?? (static _ => null));
 
     /// <summary>The application build to store with the definitions; empty for none.</summary>
     public string Build { get; init; } = "";
@@ -86,13 +87,13 @@ internal sealed class ScheduleRequestConverter(
             | ValidateAndConvertJob($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", owner, out spec);
         if (error is null)
         {
-            var seedName = ScheduleTimesCompiler.GetQualifiedName(space, schedule.Name);
+            var seedName = ScheduleTimesCompiler.GetQualifiedName(ns, schedule.Name);
             spec = spec with
             {
                 Name = Encoding.UTF8.GetBytes(schedule.Name),
                 Revision = revision,
                 Version = put.Version,
-                VersionOwner = caller.GetUniqueKeyOwner(space),
+                VersionOwner = caller.GetUniqueKeyOwner(ns),
                 Rules = ToEngineRules(schedule.Policy) with
                 {
                     FixedDelayMs = schedule.Times!.FixedDelay.Length > 0
@@ -123,7 +124,7 @@ internal sealed class ScheduleRequestConverter(
         var (from, to) = (request.From, request.To);
         var rules = new EngineRules
         {
-            ConcurrentMax = Math.Max(1, request.MaxConcurrency),
+            MaxConcurrent = Math.Max(1, request.MaxConcurrency),
             Calendar = revision.ScheduleTemplate!.Policy.Calendar,
             MovesOccurrences = revision.ScheduleTemplate.Policy.MovesOccurrences,
         };
@@ -154,7 +155,7 @@ internal sealed class ScheduleRequestConverter(
             // other.
             Job = new NewJob
             {
-                ContentHash = ContentHash.HashBytes(Encoding.UTF8.GetBytes($"{from} {to} {rules.ConcurrentMax}")),
+                ContentHash = ContentHash.HashBytes(Encoding.UTF8.GetBytes($"{from} {to} {rules.MaxConcurrent}")),
                 Spec = revision.Spec with { StartDeadlineMs = 0 },
             },
             Rules = rules,
@@ -171,7 +172,9 @@ internal sealed class ScheduleRequestConverter(
         long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out change)
         && change > 0;
 
-    /// <summary>Parses an etag as the expected revision: 0 if it is empty, and -1 for <see cref="CreateOnlyEtag"/>.</summary>
+    /// <summary>
+    /// Parses an etag as the expected revision: 0 if it is empty, and -1 for <see cref="CreateOnlyEtag"/>.
+    /// </summary>
     public static bool TryParseEtag(string etag, out long revision)
     {
         revision = etag == CreateOnlyEtag ? -1 : 0;
@@ -239,15 +242,19 @@ internal sealed class ScheduleRequestConverter(
 
         return PolicyValidator.ValidateEnum($"{field}.overlap", policy.Overlap)
             | PolicyValidator.ValidateEnum($"{field}.misfire", policy.Misfire)
-            | PolicyValidator.ValidateRange($"{field}.max_concurrency", policy.MaxConcurrency, Limits.MaxLiveRunsPerSchedule)
+            | PolicyValidator.ValidateRange(
+                $"{field}.max_concurrency", policy.MaxConcurrency, Limits.MaxLiveRunsPerSchedule)
             | PolicyValidator.ValidateRange($"{field}.max_missed", policy.MaxMissed, Limits.MaxCatchUpOccurrences)
             | PolicyValidator.ValidateRange($"{field}.max_runs", policy.MaxRuns, int.MaxValue)
-            | PolicyValidator.ValidateRange($"{field}.pause_after_failures", policy.PauseAfterFailures, Limits.MaxLiveRunsPerSchedule)
+            | PolicyValidator.ValidateRange(
+                $"{field}.pause_after_failures", policy.PauseAfterFailures, Limits.MaxLiveRunsPerSchedule)
             | PolicyValidator.ValidateDuration(
                 $"{field}.misfire_threshold", policy.MisfireThreshold, Limits.MinMisfireThresholdMs,
                 Limits.MaxMisfireThresholdMs, "1 s to 1 h")
-            | PolicyValidator.ValidateDuration($"{field}.catchup_window", policy.CatchupWindow, 1, YearMs, "1 ms to 1 year")
-            | PolicyValidator.ValidateDuration($"{field}.missed_interval", policy.MissedInterval, 1, HourMs, "1 ms to 1 h")
+            | PolicyValidator.ValidateDuration(
+                $"{field}.catchup_window", policy.CatchupWindow, 1, YearMs, "1 ms to 1 year")
+            | PolicyValidator.ValidateDuration(
+                $"{field}.missed_interval", policy.MissedInterval, 1, HourMs, "1 ms to 1 h")
             | PolicyValidator.ValidateDuration($"{field}.late_after", policy.LateAfter, 1_000, YearMs, "1 s to 1 year")
             | PolicyValidator.ValidateDuration(
                 $"{field}.jitter", policy.Jitter, 0, Limits.MaxMisfireThresholdMs * 24L, "0 to 1 day");
@@ -255,35 +262,40 @@ internal sealed class ScheduleRequestConverter(
 
     // Converts a policy to the engine's form. Omitted fields get their defaults, so that omitting a value and
     // specifying its default give the same definition.
-    private static EngineRules ToEngineRules(SchedulePolicy? policy) => policy is null ? ToEngineRules(new SchedulePolicy()) : new()
-    {
-        Overlap = policy.Overlap == Overlap.Unspecified ? ScheduleOverlap.Skip : (ScheduleOverlap)(policy.Overlap - 1),
-        ConcurrentMax = Math.Max(1, policy.MaxConcurrency),
-        Misfire = policy.Misfire == Misfire.Unspecified ? ScheduleMisfire.Latest : (ScheduleMisfire)(policy.Misfire - 1),
-        MisfireThresholdMs = policy.MisfireThreshold is null ? 0 : Times.ToMsRoundedUp(policy.MisfireThreshold),
-        WindowMs = policy.CatchupWindow is null ? 0 : Times.ToMsRoundedUp(policy.CatchupWindow),
-        MissedMax = policy.MaxMissed,
-        MissedIntervalMs = policy.MissedInterval is null ? 0 : Times.ToMsRoundedUp(policy.MissedInterval),
-        LateAfterMs = policy.LateAfter is null ? 0 : Times.ToMsRoundedUp(policy.LateAfter),
-        JitterMs = policy.Jitter is null ? 0 : Times.ToMsRoundedUp(policy.Jitter),
-        RunsMax = policy.MaxRuns,
-        PauseAfterFailures = policy.PauseAfterFailures,
-        CatchesUp = policy.CatchUp,
-    };
+    private static EngineRules ToEngineRules(SchedulePolicy? policy) =>
+        policy is null ? ToEngineRules(new SchedulePolicy()) : new()
+        {
+            Overlap = policy.Overlap == Overlap.Unspecified
+                ? ScheduleOverlap.Skip
+                : (ScheduleOverlap)(policy.Overlap - 1),
+            MaxConcurrent = Math.Max(1, policy.MaxConcurrency),
+            Misfire = policy.Misfire == Misfire.Unspecified
+                ? ScheduleMisfire.Latest
+                : (ScheduleMisfire)(policy.Misfire - 1),
+            MisfireThresholdMs = policy.MisfireThreshold is null ? 0 : Times.ToMsRoundedUp(policy.MisfireThreshold),
+            WindowMs = policy.CatchupWindow is null ? 0 : Times.ToMsRoundedUp(policy.CatchupWindow),
+            MaxMissed = policy.MaxMissed,
+            MissedIntervalMs = policy.MissedInterval is null ? 0 : Times.ToMsRoundedUp(policy.MissedInterval),
+            LateAfterMs = policy.LateAfter is null ? 0 : Times.ToMsRoundedUp(policy.LateAfter),
+            JitterMs = policy.Jitter is null ? 0 : Times.ToMsRoundedUp(policy.Jitter),
+            MaxRuns = policy.MaxRuns,
+            PauseAfterFailures = policy.PauseAfterFailures,
+            CatchesUp = policy.CatchUp,
+        };
 
     /// <summary>Maps the engine's policy back to the API message.</summary>
     public static SchedulePolicy ToPolicyMessage(in EngineRules rules) => new()
     {
         Overlap = (Overlap)(rules.Overlap + 1),
-        MaxConcurrency = rules.ConcurrentMax,
+        MaxConcurrency = rules.MaxConcurrent,
         Misfire = (Misfire)(rules.Misfire + 1),
         MisfireThreshold = rules.MisfireThresholdMs == 0 ? null : Times.ToDuration(rules.MisfireThresholdMs),
         CatchupWindow = rules.WindowMs == 0 ? null : Times.ToDuration(rules.WindowMs),
-        MaxMissed = rules.MissedMax,
+        MaxMissed = rules.MaxMissed,
         MissedInterval = rules.MissedIntervalMs == 0 ? null : Times.ToDuration(rules.MissedIntervalMs),
         LateAfter = rules.LateAfterMs == 0 ? null : Times.ToDuration(rules.LateAfterMs),
         Jitter = rules.JitterMs == 0 ? null : Times.ToDuration(rules.JitterMs),
-        MaxRuns = rules.RunsMax,
+        MaxRuns = rules.MaxRuns,
         PauseAfterFailures = rules.PauseAfterFailures,
         CatchUp = rules.CatchesUp,
     };

@@ -9,7 +9,7 @@ internal static class ScheduleTimesCompiler
     /// <summary>
     /// Returns the qualified schedule name, which seeds <c>H</c> in cron patterns and is stored in the definition.
     /// </summary>
-    public static string GetQualifiedName(string space, string name) => $"{space}/{name}";
+    public static string GetQualifiedName(string ns, string name) => $"{ns}/{name}";
 
     /// <summary>Reads a stored definition.</summary>
     public static CompiledSchedule Compile(
@@ -26,7 +26,8 @@ internal static class ScheduleTimesCompiler
     public static string DescribeInEnglish(ScheduleSpec stored, long nowUnixMs)
     {
         var definition = ToDefinition(stored.Times, stored.Name);
-        return ScheduleDescriber.Describe(definition.StartMs <= nowUnixMs ? definition with { StartMs = null } : definition);
+        return ScheduleDescriber.Describe(
+            definition.StartMs <= nowUnixMs ? definition with { StartMs = null } : definition);
     }
 
     private static ScheduleDefinition ToDefinition(ScheduleTimes times, string qualifiedName)

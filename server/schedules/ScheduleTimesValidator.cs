@@ -8,14 +8,14 @@ namespace Sched.Server.Schedules;
 /// <summary>
 /// Validates schedule times. All schedules in a request share one step budget, which bounds the request's duration.
 /// </summary>
-/// <param name="space">The namespace of the schedules.</param>
+/// <param name="ns">The namespace of the schedules.</param>
 /// <param name="zones">The time zone data to use.</param>
 /// <param name="minIntervalMs">
 /// The shortest allowed time between two occurrences of a schedule, in milliseconds.
 /// </param>
 /// <param name="calendarOf">Finds one of the namespace's calendars by name; null if it does not exist.</param>
 internal sealed class ScheduleTimesValidator(
-    string space, ZoneData zones, long minIntervalMs, Func<string, BusinessCalendar?> calendarOf)
+    string ns, ZoneData zones, long minIntervalMs, Func<string, BusinessCalendar?> calendarOf)
 {
     /// <summary>
     /// The maximum number of calendar steps to validate the schedules in one request: at most two seconds of work. A
@@ -75,23 +75,26 @@ internal sealed class ScheduleTimesValidator(
                 "a schedule with jitter cannot move its runs. To spread them, use H in the cron expression instead.");
         }
 
-        if (times.Calendar.Length > 0 && ScheduleRequestConverter.ValidateName($"{field}.calendar", times.Calendar) is { } error)
+        if (times.Calendar.Length > 0
+            && ScheduleRequestConverter.ValidateName($"{field}.calendar", times.Calendar) is { } error)
         {
             return error;
         }
 
-        return _fieldThatExhaustedBudget is null ? ValidateByCompiling(field, times, schedule.Name) : ApiErrors.InvalidField(
-            field, $"{_fieldThatExhaustedBudget} has exhausted this request's computation budget. Send this schedule in a separate "
-                + "request.");
+        return _fieldThatExhaustedBudget is null
+            ? ValidateByCompiling(field, times, schedule.Name)
+            : ApiErrors.InvalidField(
+                field, $"{_fieldThatExhaustedBudget} has exhausted this request's computation budget. "
+                    + "Send this schedule in a separate request.");
     }
 
     private ApiError FiresTooOftenError(string field, long gapMs) => ApiErrors.InvalidField(
-        field, $"it fires again after {gapMs} ms, and namespace '{space}' requires at least {minIntervalMs} ms. "
+        field, $"it fires again after {gapMs} ms, and namespace '{ns}' requires at least {minIntervalMs} ms. "
         + "Use a longer interval ('1m' is a minute, '1ms' is not), or change the namespace's min_schedule_interval.");
 
     private ApiError? ValidateByCompiling(string field, ScheduleTimes times, string name)
     {
-        var qualifiedName = ScheduleTimesCompiler.GetQualifiedName(space, name);
+        var qualifiedName = ScheduleTimesCompiler.GetQualifiedName(ns, name);
         try
         {
             var calendar = times.Calendar.Length == 0 ? null : calendarOf(times.Calendar);
@@ -106,8 +109,8 @@ internal sealed class ScheduleTimesValidator(
         {
             _fieldThatExhaustedBudget = field;
             return ApiErrors.InvalidField(
-                field, $"finding its next fire time exceeds the request's budget of {MaxCalendarSteps} steps. Simplify the "
-                    + "recurrence rules, or put fewer such schedules in one request.");
+                field, $"finding its next fire time exceeds the request's budget of {MaxCalendarSteps} steps. "
+                    + "Simplify the recurrence rules, or put fewer such schedules in one request.");
         }
         catch (CalendarException e)
         {

@@ -7,7 +7,9 @@ internal static class TimeZoneDataValidator
 {
     /// <param name="data">The new data.</param>
     /// <param name="installed">The data in use.</param>
-    /// <param name="findUsedZones">Returns the subset of the given zones that schedules use. Scans all schedules.</param>
+    /// <param name="findUsedZones">
+    /// Returns the subset of the given zones that schedules use. Scans all schedules.
+    /// </param>
     public static async Task<ApiError?> ValidateAsync(
         ZoneData data, ZoneData installed, Func<IReadOnlySet<string>, Task<string[]>> findUsedZones)
     {

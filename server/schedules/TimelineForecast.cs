@@ -8,11 +8,11 @@ namespace Sched.Server.Schedules;
 
 /// <summary>Finds the past and predicted runs of a namespace's schedules in a time window, such as a night.</summary>
 /// <param name="node">The leader.</param>
-/// <param name="space">The namespace.</param>
+/// <param name="ns">The namespace.</param>
 /// <param name="groups">The namespace's schedule groups.</param>
 /// <param name="fromMs">The start of the window, in cluster milliseconds.</param>
 /// <param name="toMs">The end of the window, exclusive.</param>
-internal sealed class TimelineForecast(Replica node, string space, ScheduleGroups groups, long fromMs, long toMs)
+internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups groups, long fromMs, long toMs)
 {
     /// <summary>The shortest run or wait that counts as significant on the timeline.</summary>
     public const long MinSignificantMs = 60_000;
@@ -67,7 +67,7 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
     {
         var views = new List<ScheduleView>();
         var next = engine.Schedules.List(
-            RequestDefaults.GetNamespaceId(engine, space), ScheduleFilter.All, position, SchedulesPerLock, views);
+            RequestDefaults.GetNamespaceId(engine, ns), ScheduleFilter.All, position, SchedulesPerLock, views);
         foreach (var view in views)
         {
             if (!_queueInfoById.TryGetValue(view.QueueNumber, out var queue))
@@ -136,7 +136,8 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
 
         // Compute more fire times only if the schedule's runs take long enough to delay other runs. A schedule with a
         // fixed delay has at most one planned occurrence, and none while a run is live, so it never overlaps itself.
-        var needsMoreFireTimes = schedule.TypicalRunMs >= MinSignificantMs && view.UpcomingOccurrences.Count > (view.MovesOccurrences ? 0 : 1)
+        var needsMoreFireTimes = schedule.TypicalRunMs >= MinSignificantMs
+            && view.UpcomingOccurrences.Count > (view.MovesOccurrences ? 0 : 1)
             && view.UpcomingOccurrences[^1].DueMs < toMs;
         if (toMs > _nowMs && (view.IsPaused || needsMoreFireTimes))
         {
@@ -200,7 +201,8 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
 
         _leasedRuns.ForEach(_planner.AddLeasedRun);
         _upcomingRuns.Sort(static (one, other) => one.DueMs.CompareTo(other.DueMs));
-        foreach (var chunk in _upcomingRuns.Where(static run => run.Schedule.BlockedReason.Length == 0).Chunk(RunsPlannedPerYield))
+        foreach (var chunk in _upcomingRuns.Where(static run => run.Schedule.BlockedReason.Length == 0)
+            .Chunk(RunsPlannedPerYield))
         {
             Array.ForEach(chunk, _planner.PlanRun);
             await Task.Yield();

@@ -20,8 +20,10 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
 
     public async Task<ScheduleTimeline> ToTimelineAsync(List<TimelineRun> runs)
     {
-        var shown = CollapseSimilarRuns(runs).OrderByDescending(GetSignificanceRank).Take(MaxRunsShown).OrderBy(static run => run.DueMs).ToArray();
-        foreach (var run in shown.Where(static run => run is { WorkerSession: > 0, StartDelayMs: >= TimelineForecast.MinSignificantMs }))
+        var shown = CollapseSimilarRuns(runs).OrderByDescending(GetSignificanceRank).Take(MaxRunsShown)
+            .OrderBy(static run => run.DueMs).ToArray();
+        foreach (var run in shown.Where(
+            static run => run is { WorkerSession: > 0, StartDelayMs: >= TimelineForecast.MinSignificantMs }))
         {
             run.BlockingRun = FindBlockingRun(run, runs);
         }
@@ -43,7 +45,8 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     /// </summary>
     private IEnumerable<TimelineRun> CollapseSimilarRuns(List<TimelineRun> runs)
     {
-        foreach (var similar in runs.Index().GroupBy(each => GetRowKey(each.Item, each.Index), static each => each.Item))
+        foreach (var similar in runs.Index()
+            .GroupBy(each => GetRowKey(each.Item, each.Index), static each => each.Item))
         {
             var first = similar.MinBy(run =>
                 (IsDelayed(run) ? -run.StartDelayMs : 0, run.State != RunState.None || run.EndMs < nowMs, run.DueMs))!;
@@ -59,10 +62,14 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         { StartMs: null, IsSkipped: false, Schedule.IsPaused: false } => ("blocked", run.Schedule.BlockedReason, 0),
         { StartMs: null, Schedule.GroupJobType: { } type } => (run.IsSkipped ? "skipped" : "paused", type, 0),
         { StartMs: null } => ("stopped", "", run.Schedule.Revision),
-        { Schedule.GroupJobType: { } type } when IsFailedOrBlocked(run) => (run.State == RunState.Expired ? "expired" : "dead", type, 0),
-        { Schedule.GroupJobType: { } type } when IsDelayed(run) => (run.StartMs > nowMs ? "will wait" : "waited", type, 0),
+        { Schedule.GroupJobType: { } type } when IsFailedOrBlocked(run) =>
+            (run.State == RunState.Expired ? "expired" : "dead", type, 0),
+        { Schedule.GroupJobType: { } type } when IsDelayed(run) =>
+            (run.StartMs > nowMs ? "will wait" : "waited", type, 0),
         { Schedule.GroupJobType: { } type } => ("healthy", type, 0),
-        _ => GetSignificanceRank(run) < TimelineForecast.MinSignificantMs ? ("short", "", run.Schedule.Revision) : ("single", "", index),
+        _ => GetSignificanceRank(run) < TimelineForecast.MinSignificantMs
+            ? ("short", "", run.Schedule.Revision)
+            : ("single", "", index),
     };
 
     private TimelineGroup? CreateGroupSummary(IEnumerable<TimelineRun> group)
@@ -98,7 +105,8 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     /// </summary>
     private static TimelineRun? FindBlockingRun(TimelineRun run, List<TimelineRun> runs) => runs
         .Where(other => (other.WorkerSession == run.WorkerSession || other.Schedule.QueueId == run.Schedule.QueueId)
-            && other.StartMs < run.StartMs && other.EndMs > run.DueMs && other.EndMs <= run.StartMs + DispatchToleranceMs)
+            && other.StartMs < run.StartMs && other.EndMs > run.DueMs
+            && other.EndMs <= run.StartMs + DispatchToleranceMs)
         .MaxBy(static other => other.EndMs);
 
     private async Task<Dictionary<long, string>> ReadScheduleNamesAsync(TimelineRun[] shown)
@@ -166,5 +174,6 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         : run.SimilarCount > 0 ? "No worker is serving their queues."
         : WaitReasons.NoWorker(GetQueueName(run));
 
-    private string GetQueueName(TimelineRun run) => node.Host.Read(engine => engine.Queues.GetView(run.Schedule.QueueId)).Name;
+    private string GetQueueName(TimelineRun run) =>
+        node.Host.Read(engine => engine.Queues.GetView(run.Schedule.QueueId)).Name;
 }

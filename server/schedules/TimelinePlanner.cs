@@ -79,7 +79,8 @@ internal sealed class TimelinePlanner
     }
 
     /// <summary>Sets a queue's concurrency limit.</summary>
-    public void SetQueueConcurrency(uint queue, int count) => _concurrencySlotsByQueue[queue] = new TimelineSlots(count);
+    public void SetQueueConcurrency(uint queue, int count) =>
+        _concurrencySlotsByQueue[queue] = new TimelineSlots(count);
 
     /// <summary>Adds a run that is currently leased.</summary>
     public void AddLeasedRun(TimelineRun run)
@@ -101,8 +102,8 @@ internal sealed class TimelinePlanner
         }
 
         var (startMs, blockingRun) = slots.FindEarliestStart(run.DueMs);
-        if (_concurrencySlotsByQueue.TryGetValue(schedule.QueueId, out var limit) && limit.FindEarliestStart(run.DueMs) is var (freeMs, last)
-            && freeMs > startMs)
+        if (_concurrencySlotsByQueue.TryGetValue(schedule.QueueId, out var limit)
+            && limit.FindEarliestStart(run.DueMs) is var (freeMs, last) && freeMs > startMs)
         {
             (startMs, blockingRun) = (freeMs, last);
         }

@@ -9,7 +9,8 @@ namespace Sched.Server.Settings;
 /// <param name="CertificatePath">The certificate's file. It may also contain the intermediate certificates.</param>
 /// <param name="KeySettingName">The setting that names the key.</param>
 /// <param name="KeyPath">The key's file.</param>
-internal sealed record CertificateFiles(string CertificateSettingName, string CertificatePath, string KeySettingName, string KeyPath)
+internal sealed record CertificateFiles(
+    string CertificateSettingName, string CertificatePath, string KeySettingName, string KeyPath)
 {
     /// <summary>The files of the API certificate that a node issues for itself.</summary>
     public static CertificateFiles ForSelfIssued(string dataDirectory) => new(
@@ -47,8 +48,8 @@ internal sealed record CertificateFiles(string CertificateSettingName, string Ce
 
         if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
-            return $"--{KeySettingName}: the key in '{KeyPath}' is encrypted. Provide it without a passphrase, in a file "
-                + "that only schedd can read.";
+            return $"--{KeySettingName}: the key in '{KeyPath}' is encrypted. Provide it without a passphrase, "
+                + "in a file that only schedd can read.";
         }
 
         return CanLoadCertificate(() => X509Certificate2.CreateFromPem(certificate, key))

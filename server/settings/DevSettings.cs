@@ -27,7 +27,8 @@ internal static class DevSettings
     /// <param name="settings">The settings of the failed start.</param>
     /// <param name="preferred">Where the API must listen, or null.</param>
     public static NodeSettings WithRandomPorts(NodeSettings settings, IPEndPoint? preferred) =>
-        Create(settings.LogLevel, preferred, settings.DataDirectory, settings.IsDataTemporary, prefersDefaultPorts: false);
+        Create(
+            settings.LogLevel, preferred, settings.DataDirectory, settings.IsDataTemporary, prefersDefaultPorts: false);
 
     /// <summary>
     /// Reads the --api flag given with --dev. Development nodes ignore the environment and the configuration file.
@@ -95,8 +96,10 @@ internal static class DevSettings
 
     // Returns the first free port at or shortly after the preferred one, so that the dashboard URL stays easy to type.
     private static IPEndPoint FindFreeEndPointFrom(int preferred) =>
-        new(IPAddress.Loopback, Enumerable.Range(preferred, 20).Select(TryBindPort).FirstOrDefault(static port => port > 0)
-            ?? TryBindPort(0)!.Value);
+        new(
+            IPAddress.Loopback,
+            Enumerable.Range(preferred, 20).Select(TryBindPort).FirstOrDefault(static port => port > 0)
+                ?? TryBindPort(0)!.Value);
 
     private static int? TryBindPort(int port)
     {

@@ -24,7 +24,8 @@ internal sealed record NodeKeyFiles
     /// <summary>True if the secret is generated in the data directory on first startup.</summary>
     public bool IsSecretGenerated { get; init; }
 
-    private IEnumerable<string> ConfiguredPaths => new[] { SecretPath, CaPath, CertificatePath, KeyPath }.OfType<string>();
+    private IEnumerable<string> ConfiguredPaths =>
+        new[] { SecretPath, CaPath, CertificatePath, KeyPath }.OfType<string>();
 
     /// <summary>Loads this node's keys from the current file contents.</summary>
     /// <exception cref="InvalidDataException">

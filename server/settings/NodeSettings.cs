@@ -19,8 +19,8 @@ internal sealed record NodeSettings
     public IPEndPoint HttpEndPoint { get; init; } = new(IPAddress.Loopback, 7073);
 
     /// <summary>
-    /// If true, startup fails when the <see cref="HttpEndPoint"/> port is in use. If false, the node starts without that
-    /// listener.
+    /// If true, startup fails when the <see cref="HttpEndPoint"/> port is in use. If false, the node starts without
+    /// that listener.
     /// </summary>
     public bool IsHttpRequired { get; init; }
 

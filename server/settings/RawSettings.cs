@@ -80,7 +80,8 @@ internal sealed class RawSettings
     private void ReadDevOptions(IReadOnlyDictionary<string, string[]> flags)
     {
         string[] others =
-            [.. flags.Keys.Except([SettingKeys.Dev, SettingKeys.ExitOnStdinClose, SettingKeys.ApiListener, SettingKeys.DataDir])];
+            [.. flags.Keys.Except(
+                [SettingKeys.Dev, SettingKeys.ExitOnStdinClose, SettingKeys.ApiListener, SettingKeys.DataDir])];
         if (others.Length > 0)
         {
             Errors.Add($"With --dev only --api and --data-dir can be set. Remove --{string.Join(", --", others)}.");

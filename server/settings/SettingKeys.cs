@@ -242,7 +242,8 @@ internal static class SettingKeys
         new(HttpListener, "HOST:PORT", "127.0.0.1:7073", "Plain HTTP/1.1 for health checks and metrics."),
         new(HttpExpose, "WHAT", "health", "What --http serves to remote hosts: health, metrics, or all. Use 'all' only "
             + "behind a TLS proxy, because --http is unencrypted."),
-        new(Member, MemberAddress.SyntaxHint, null, "A cluster member. Repeat it for each member, including this node."),
+        new(Member, MemberAddress.SyntaxHint, null,
+            "A cluster member. Repeat it for each member, including this node."),
         new(Bootstrap, "", null, "Bootstraps a new cluster from the given members, if all of them are empty."),
         new(BootstrapTokenFile, "FILE", null, "File with the first admin token of a new cluster."),
         new(Join, "HOST:PEER-PORT", null, "A member of the cluster to join if the data directory is empty."),
@@ -252,7 +253,8 @@ internal static class SettingKeys
         new(ManualFinalize, "", null, "Finalizes an upgrade only on 'schedctl cluster finalize', not after 24 hours."),
         new(ClusterName, "NAME", "sched", "The cluster's name. Nodes of other clusters are rejected."),
         new(NoAuth, "", null, "Bootstraps a cluster without authentication, for demos and tests. Loopback only."),
-        new(AdminSocketPath, "PATH", "DATA/admin.sock", "A Unix socket for local administrators. It needs no API token."),
+        new(AdminSocketPath, "PATH", "DATA/admin.sock",
+            "A Unix socket for local administrators. It needs no API token."),
         new(TlsCert, "FILE", null, "Certificate (PEM) for the API listener."),
         new(TlsKey, "FILE", null, "Its private key (PEM)."),
         new(TlsSan, "HOST", null, "Another name or IP address for the certificate that the node issues. Repeatable."),
@@ -273,8 +275,8 @@ internal static class SettingKeys
     /// <summary>Advanced settings. The defaults rarely need changing.</summary>
     public static IReadOnlyList<SettingKey> AdvancedSettings { get; } =
     [
-        new(RaftListener, "HOST:PORT", "127.0.0.1:7071", "Listener for the replicated log. With --member it defaults to "
-            + "this node's member address; set it to bind elsewhere, such as 0.0.0.0:7071."),
+        new(RaftListener, "HOST:PORT", "127.0.0.1:7071", "Listener for the replicated log. With --member it "
+            + "defaults to this node's member address; set it to bind elsewhere, such as 0.0.0.0:7071."),
         new(PeerListener, "HOST:PORT", "127.0.0.1:7072", "Listener for peer RPCs. Follows --member like --raft."),
         new(ExpectedJobs, "NUMBER", "1000000", "Expected number of stored jobs. Sets the index size."),
         new(MaxWaiters, "NUMBER", "50000", "Maximum number of open waits and watches for jobs and batches."),
@@ -283,8 +285,8 @@ internal static class SettingKeys
         new(LogLagAlertEntries, "NUMBER", "300000", "Alerts when a member is this many log entries behind."),
         new(LogMaxEntries, "NUMBER", "800000", "Rejects submissions when failing checkpoints let the log grow to "
             + "this many entries."),
-        new(CheckpointCopyRate, "NUMBER", "100", "Rate limit for sending a checkpoint to another node, in megabytes per "
-            + "second."),
+        new(CheckpointCopyRate, "NUMBER", "100", "Rate limit for sending a checkpoint to another node, in "
+            + "megabytes per second."),
     ];
 
     public static IReadOnlyList<SettingKey> All { get; } = [.. CommonSettings, .. AdvancedSettings];

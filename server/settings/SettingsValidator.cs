@@ -16,8 +16,9 @@ internal sealed class SettingsValidator(RawSettings raw)
     private readonly IList<string> _errors = raw.Errors;
 
     // A node with no name, members or peer addresses configured runs as a single-node cluster.
-    private readonly bool _isSingleNode = new[] { SettingKeys.NodeName, SettingKeys.Member, SettingKeys.RaftListener, SettingKeys.PeerListener }
-        .All(key => raw.GetValues(key).Count == 0);
+    private readonly bool _isSingleNode =
+        new[] { SettingKeys.NodeName, SettingKeys.Member, SettingKeys.RaftListener, SettingKeys.PeerListener }
+            .All(key => raw.GetValues(key).Count == 0);
 
     /// <summary>Returns the settings, or null if there are errors in <see cref="RawSettings.Errors"/>.</summary>
     public NodeSettings? Validate()
@@ -86,7 +87,8 @@ internal sealed class SettingsValidator(RawSettings raw)
     private string ReadRequired(string key)
     {
         var hasDefault = _isSingleNode || (key == SettingKeys.NodeName && raw.GetValues(SettingKeys.Member).Count == 0);
-        if ((hasDefault ? raw.GetValue(key) ?? SettingKeys.Find(key).Default : raw.GetValue(key)) is { Length: > 0 } value)
+        if ((hasDefault ? raw.GetValue(key) ?? SettingKeys.Find(key).Default : raw.GetValue(key))
+            is { Length: > 0 } value)
         {
             return value;
         }
@@ -98,8 +100,8 @@ internal sealed class SettingsValidator(RawSettings raw)
     // By default a node listens on its member address.
     private IPEndPoint ReadListenEndPoint(string key, string name, Func<MemberAddress, IPEndPoint> addressOf) =>
         raw.GetValue(key) is null
-        && raw.GetValues(SettingKeys.Member).FirstOrDefault(text => text.StartsWith($"{name}=", StringComparison.Ordinal))
-            is { } text
+        && raw.GetValues(SettingKeys.Member)
+            .FirstOrDefault(text => text.StartsWith($"{name}=", StringComparison.Ordinal)) is { } text
         && MemberAddress.TryParse(text, out var own) && own.IsResolved
             ? addressOf(own)
             : ParseEndPoint(key, ReadRequired(key));
@@ -132,8 +134,8 @@ internal sealed class SettingsValidator(RawSettings raw)
 
             if (raw.GetValues(SettingKeys.Member).Count > 1)
             {
-                _errors.Add($"--{SettingKeys.AdvertiseAddress} is missing: --{SettingKeys.ApiListener} {api} is not an address to "
-                    + "which other members can redirect a worker.");
+                _errors.Add($"--{SettingKeys.AdvertiseAddress} is missing: --{SettingKeys.ApiListener} {api} is not "
+                    + "an address to which other members can redirect a worker.");
             }
 
             return $"{Environment.MachineName}:{api.Port}";
@@ -231,7 +233,8 @@ internal sealed class SettingsValidator(RawSettings raw)
         foreach (var duplicates in members.Zip(hosts).GroupBy(pair => pair.Second, pair => pair.First)
             .Where(group => group.Count() > 1))
         {
-            _errors.Add($"--member: {string.Join(" and ", duplicates.Select(each => each.Name))} share {duplicates.Key}.");
+            _errors.Add(
+                $"--member: {string.Join(" and ", duplicates.Select(each => each.Name))} share {duplicates.Key}.");
         }
 
         var own = members.FirstOrDefault(member => member.Name == name);
@@ -249,12 +252,14 @@ internal sealed class SettingsValidator(RawSettings raw)
 
         if (raft != InvalidEndPoint && own.RaftEndPoint.Port != raft.Port)
         {
-            _errors.Add($"--raft has port {raft.Port}, but --member specifies port {own.RaftEndPoint.Port} for '{name}'.");
+            _errors.Add(
+                $"--raft has port {raft.Port}, but --member specifies port {own.RaftEndPoint.Port} for '{name}'.");
         }
 
         if (peer != InvalidEndPoint && own.PeerEndPoint.Port != peer.Port)
         {
-            _errors.Add($"--peer has port {peer.Port}, but --member specifies port {own.PeerEndPoint.Port} for '{name}'.");
+            _errors.Add(
+                $"--peer has port {peer.Port}, but --member specifies port {own.PeerEndPoint.Port} for '{name}'.");
         }
     }
 
@@ -304,8 +309,8 @@ internal sealed class SettingsValidator(RawSettings raw)
         if (max <= 2 * checkpoints.EntriesPerCheckpoint)
         {
             _errors.Add($"--{SettingKeys.LogMaxEntries}: {max} must be more than twice "
-                + $"--{SettingKeys.CheckpointEntries}, {checkpoints.EntriesPerCheckpoint}: the log normally has that many "
-                + "entries.");
+                + $"--{SettingKeys.CheckpointEntries}, {checkpoints.EntriesPerCheckpoint}: the log normally has "
+                + "that many entries.");
         }
 
         return new LogBounds(alert, max);
@@ -315,9 +320,9 @@ internal sealed class SettingsValidator(RawSettings raw)
     // checkpoints mean a longer log.
     private long ReadLogEntryLimit(long entries, string key)
     {
-        const long EntriesMax = 1_000_000;
-        var number = ReadNumber(key, 1, EntriesMax);
-        return raw.GetValue(key) is null ? Math.Clamp(entries, number, EntriesMax) : number;
+        const long MaxEntries = 1_000_000;
+        var number = ReadNumber(key, 1, MaxEntries);
+        return raw.GetValue(key) is null ? Math.Clamp(entries, number, MaxEntries) : number;
     }
 
     private CheckpointBounds ReadCheckpointBounds() => new(
@@ -446,7 +451,8 @@ internal sealed class SettingsValidator(RawSettings raw)
             CertificatePath = raw.GetValue(SettingKeys.NodeCert),
             KeyPath = raw.GetValue(SettingKeys.NodeKey),
         };
-        if (!files.IsConfigured && !raw.IsSwitchOn(SettingKeys.NoAuth) && raw.GetValue(SettingKeys.DataDir) is { Length: > 0 } data)
+        if (!files.IsConfigured && !raw.IsSwitchOn(SettingKeys.NoAuth)
+            && raw.GetValue(SettingKeys.DataDir) is { Length: > 0 } data)
         {
             var own = GeneratedSecret.GetPath(data);
             if ((members == 1 && raw.GetValue(SettingKeys.Join) is null) || File.Exists(own))

@@ -36,17 +36,19 @@ internal static class BackupFile
         {
             CopyFiles(backup, directory);
             directory.RecordPreviousCluster(Guid.Parse(backup.Head.ClusterId));
-            ClusterSeeder.SeedFromCheckpoint(directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.ModifyOffline(
-                directory.Path, part, engine =>
-                {
-                    engine.RestoreAsNewCluster(
-                        directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, disableAuth);
-                    tokens = engine.RequiresApiTokens ? engine.Cluster.ApiTokens : [];
-                    inspect(engine);
-                }));
+            ClusterSeeder.SeedFromCheckpoint(
+                directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.ModifyOffline(
+                    directory.Path, part, engine =>
+                    {
+                        engine.RestoreAsNewCluster(
+                            directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, disableAuth);
+                        tokens = engine.RequiresApiTokens ? engine.Cluster.ApiTokens : [];
+                        inspect(engine);
+                    }));
 
             // A backup that is opened for inspection runs no jobs, so it may run beside its cluster.
-            directory.RecordOldMembers(disableAuth ? [] : ClusterSeeder.GetCheckpointMembers(backup.Head.Manifest.Span));
+            directory.RecordOldMembers(
+                disableAuth ? [] : ClusterSeeder.GetCheckpointMembers(backup.Head.Manifest.Span));
             directory.MarkReadyToBootstrap(directory.ClusterId!.Value);
         }
         catch
@@ -83,10 +85,11 @@ internal static class BackupFile
 
         // The restored cluster's fencing tokens are derived from the current time, so a wrong clock could make them
         // lower than the old cluster's.
-        if (head.Clock.ToDateTimeOffset() is var createdAt && (createdAt > now + MaxClockSkew || now.Year > MaxPlausibleYear))
+        if (head.Clock.ToDateTimeOffset() is var createdAt
+            && (createdAt > now + MaxClockSkew || now.Year > MaxPlausibleYear))
         {
-            throw new InvalidDataException($"This machine's clock shows {now:u}, but the backup is from {createdAt:u}. Set "
-                + "the clock, for example with NTP, and try again.");
+            throw new InvalidDataException($"This machine's clock shows {now:u}, but the backup is from {createdAt:u}. "
+                + "Set the clock, for example with NTP, and try again.");
         }
     }
 

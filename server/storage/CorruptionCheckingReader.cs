@@ -15,7 +15,8 @@ internal sealed class CorruptionCheckingReader(
         seq, store.ReadJobAsync, static job => job.Seq, EngineNeedsJob, CorruptRecordException.ForMissingJob));
 
     public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => ReportIfCorruptAsync(ReadOrThrowIfLostAsync(
-        seq, store.ReadOutcomeAsync, static end => end.Seq, EngineNeedsOutcome, CorruptRecordException.ForMissingOutcome));
+        seq, store.ReadOutcomeAsync, static end => end.Seq, EngineNeedsOutcome,
+        CorruptRecordException.ForMissingOutcome));
 
     public Task<JobRecord[]> ReadJobsAsync(long[] seqs) =>
         ReadManyAsync(seqs, store.ReadJobsAsync, ReadJobAsync, static job => job.Seq, EngineNeedsJob);
@@ -24,11 +25,14 @@ internal sealed class CorruptionCheckingReader(
         ReadManyAsync(seqs, store.ReadOutcomesAsync, ReadOutcomeAsync, static end => end.Seq, EngineNeedsOutcome);
 
     // Returns null on corruption, so that the caller falls back to ReadJobsAsync.
-    public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) => DefaultIfCorruptAsync(store.ReadBlockSlicesAsync(seqs));
+    public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) =>
+        DefaultIfCorruptAsync(store.ReadBlockSlicesAsync(seqs));
 
-    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => ReadBatchOrOneByOneAsync(pages, store.ReadOutcomePagesAsync);
+    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) =>
+        ReadBatchOrOneByOneAsync(pages, store.ReadOutcomePagesAsync);
 
-    public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) => ReadBatchOrOneByOneAsync(keys, store.ReadPeriodStatsAsync);
+    public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) =>
+        ReadBatchOrOneByOneAsync(keys, store.ReadPeriodStatsAsync);
 
     public Task<NameRecord> ReadNameAsync(NameKey key) => ReportIfCorruptAsync(store.ReadNameAsync(key));
 

@@ -21,12 +21,13 @@ internal sealed class DataDirectory : IDisposable
     public const string BackupMarkerFileName = "last-backup";
 
     private const string LockFileName = "lock";
-    private const string InterruptedRestoreMessage = "The restore of a backup into this directory was interrupted. Run the "
-        + "restore again.";
+    private const string InterruptedRestoreMessage =
+        "The restore of a backup into this directory was interrupted. Run the restore again.";
 
     // JSON options for node.json. Unknown fields are ignored for forward compatibility. Missing fields are errors, to
     // catch corrupt field names, so any new field in FirstStartMarker needs a default value.
-    private static readonly JsonSerializerOptions MarkerJsonOptions = new() { RespectRequiredConstructorParameters = true };
+    private static readonly JsonSerializerOptions MarkerJsonOptions =
+        new() { RespectRequiredConstructorParameters = true };
 
     private readonly FileStream _lockFile;
 
@@ -51,7 +52,9 @@ internal sealed class DataDirectory : IDisposable
         public string ComputeChecksum() => Convert.ToHexStringLower(
             SHA256.HashData(Encoding.UTF8.GetBytes($"{NodeId} {Cluster} {Name} {ClusterId}")).AsSpan(0, sizeof(long)));
 
-        /// <summary>See <see cref="DataDirectory.PreviousClusterMembers"/>. Each has the form of the member setting.</summary>
+        /// <summary>
+        /// See <see cref="DataDirectory.PreviousClusterMembers"/>. Each has the form of the member setting.
+        /// </summary>
         public string[] OldMembers { get; init; } = [];
 
         /// <inheritdoc cref="DataDirectory.PreviousClusterId"/>
@@ -103,7 +106,8 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>True if a node has joined or formed a cluster in this directory. The node may be running.</summary>
     public static bool HasCluster(string path) =>
-        System.IO.Path.Combine(path, MarkerFileName) is var markerPath && File.Exists(markerPath) && ReadMarker(markerPath).ClusterId is not null;
+        System.IO.Path.Combine(path, MarkerFileName) is var markerPath && File.Exists(markerPath)
+        && ReadMarker(markerPath).ClusterId is not null;
 
     /// <summary>Checks, without a lock or a change, that a node with these names may use the directory.</summary>
     /// <exception cref="DataDirectoryException">The directory belongs to another node.</exception>
@@ -123,15 +127,15 @@ internal sealed class DataDirectory : IDisposable
         Directory.CreateDirectory(fullPath);
         return ListEntryNames(fullPath).Any()
             ? throw new DataDirectoryException(
-                $"The directory '{fullPath}' is not empty. Choose another one, or empty it if you do not need its jobs: "
-                + $"rm -r {fullPath}/*")
+                $"The directory '{fullPath}' is not empty. Choose another one, or empty it if you do not need "
+                + $"its jobs: rm -r {fullPath}/*")
             : fullPath;
     }
 
     /// <summary>
-    /// Locks an empty directory for the first node of a new or restored cluster. Call <see cref="MarkReadyToBootstrap"/> before
-    /// starting the node. What a waiting node or an interrupted restore has left counts as empty, because a container
-    /// may have no other way to delete it.
+    /// Locks an empty directory for the first node of a new or restored cluster. Call
+    /// <see cref="MarkReadyToBootstrap"/> before starting the node. What a waiting node or an interrupted restore has
+    /// left counts as empty, because a container may have no other way to delete it.
     /// </summary>
     [SuppressMessage("Reliability", "CA2000", Justification = "The caller disposes the directory.")]
     public static DataDirectory OpenNew(string path)
@@ -192,7 +196,8 @@ internal sealed class DataDirectory : IDisposable
             }
 
             // Ignore files left by a process that was killed before it wrote node.json.
-            var isEmpty = ListEntryNames(fullPath).All(static name => name is LockFileName or (MarkerFileName + ".tmp"));
+            var isEmpty = ListEntryNames(fullPath)
+                .All(static name => name is LockFileName or (MarkerFileName + ".tmp"));
             var directory = new DataDirectory(fullPath, ReadOrCreateMarker(fullPath, cluster, name, isEmpty), lockFile);
             lockFile = null;
             return directory;
@@ -217,7 +222,8 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Sets <see cref="PreviousClusterMembers"/>.</summary>
     public void RecordOldMembers(IEnumerable<ClusterMember> members) => UpdateMarker(_marker with
     {
-        OldMembers = [.. members.Select(static member => $"{member.Name}={member.RaftEndPoint}:{member.PeerEndPoint.Port}")],
+        OldMembers =
+            [.. members.Select(static member => $"{member.Name}={member.RaftEndPoint}:{member.PeerEndPoint.Port}")],
     });
 
     /// <summary>Sets <see cref="PreviousClusterId"/>.</summary>
@@ -255,7 +261,8 @@ internal sealed class DataDirectory : IDisposable
     }
 
     private static NodeMarker CreateRestoreMarker() => new(
-        Guid.NewGuid().ToString(), "", "", Guid.NewGuid(), FormatVersion.Current, InterruptedRestoreMessage, IsRestored: false);
+        Guid.NewGuid().ToString(), "", "", Guid.NewGuid(), FormatVersion.Current, InterruptedRestoreMessage,
+        IsRestored: false);
 
     // Returns null if the directory holds a cluster's state.
     private static DataDirectory? TryOpenUnused(string path)
@@ -283,7 +290,8 @@ internal sealed class DataDirectory : IDisposable
     private static void ResetIfRemoved(string directory, string cluster, string name)
     {
         var path = System.IO.Path.Combine(directory, MarkerFileName);
-        if (File.Exists(path) && ReadMarker(path) is { IsRemoved: true } old && old.Cluster == cluster && old.Name == name)
+        if (File.Exists(path) && ReadMarker(path) is { IsRemoved: true } old
+            && old.Cluster == cluster && old.Name == name)
         {
             DeleteNodeState(directory);
             WriteMarker(path, old with

@@ -59,7 +59,8 @@ internal sealed class DiskProbe : IDisposable
                 if (isWriteDue)
                 {
                     _diskState.LastCheckpointAt = GetLastWriteTime(_raft.CheckpointMarkerPath);
-                    _diskState.LastBackupAt = GetLastWriteTime(Path.Combine(_dataDirectory, DataDirectory.BackupMarkerFileName));
+                    _diskState.LastBackupAt =
+                        GetLastWriteTime(Path.Combine(_dataDirectory, DataDirectory.BackupMarkerFileName));
                     WriteAndSyncBlock(Path.Combine(_dataDirectory, ProbeFileName));
                 }
             }

@@ -12,7 +12,8 @@ internal sealed class InstalledTimeZones
     private ZoneData _cachedZoneData = ZoneData.Embedded;
 
     /// <summary>The command that installs the time zone data embedded in this build.</summary>
-    public static InstallTimeZoneData InstallEmbeddedCommand { get; } = new(ZoneData.Embedded.Version, ZoneData.ReadEmbeddedBytes());
+    public static InstallTimeZoneData InstallEmbeddedCommand { get; } =
+        new(ZoneData.Embedded.Version, ZoneData.ReadEmbeddedBytes());
 
     public ZoneData GetZoneData(in ZoneFile file)
     {

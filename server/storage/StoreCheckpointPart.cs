@@ -112,13 +112,14 @@ internal sealed class StoreCheckpointPart(
     public PartManifest UpdateManifestAfterLoad(PartManifest manifest, PartManifest opened) => manifest with
     {
         Metadata = JobStore.RehashAfterOpening(
-            _directory, StoreCheckpoint.FromBytes(manifest.Metadata.Span), StoreCheckpoint.FromBytes(opened.Metadata.Span))
-            .ToBytes(),
+            _directory, StoreCheckpoint.FromBytes(manifest.Metadata.Span),
+            StoreCheckpoint.FromBytes(opened.Metadata.Span)).ToBytes(),
     };
 
     public void VerifyFiles(PartManifest manifest, string checkpointDirectory)
     {
-        var faults = JobStore.VerifyCheckpoint(_directory, StoreCheckpoint.FromBytes(manifest.Metadata.Span), LogBytesVerifiedOnOpen);
+        var faults = JobStore.VerifyCheckpoint(
+            _directory, StoreCheckpoint.FromBytes(manifest.Metadata.Span), LogBytesVerifiedOnOpen);
         if (faults.Count > 0)
         {
             throw new IOException(string.Join(' ', faults));
@@ -130,7 +131,8 @@ internal sealed class StoreCheckpointPart(
         // Before the first checkpoint there is nothing to delete.
         if (kept.Count > 0)
         {
-            Store.DeleteCheckpointsExcept([.. kept.Select(manifest => StoreCheckpoint.FromBytes(manifest.Metadata.Span))]);
+            Store.DeleteCheckpointsExcept(
+                [.. kept.Select(manifest => StoreCheckpoint.FromBytes(manifest.Metadata.Span))]);
         }
     }
 

@@ -44,7 +44,9 @@ internal sealed partial class StoreCompactor(
     public void Start(Func<bool> isDiskLow, Func<bool> isOutOfSpace, IClusterView log)
     {
         _loop = new PeriodicTask(
-            CheckInterval, token => isOutOfSpace() ? Task.CompletedTask : CompactAndCheckpointAsync(isDiskLow(), log, token), logger);
+            CheckInterval,
+            token => isOutOfSpace() ? Task.CompletedTask : CompactAndCheckpointAsync(isDiskLow(), log, token),
+            logger);
         _loop.Start();
     }
 
@@ -140,7 +142,8 @@ internal sealed partial class StoreCompactor(
 
             var range = TryCompact(_compactor, isDiskLow);
             _logBytesAtLastCheck = _compactor.LogBytes;
-            _nextGarbageCheckMs = Environment.TickCount64 + (range is null ? (long)MaxGarbageCheckInterval.TotalMilliseconds : 0);
+            _nextGarbageCheckMs =
+                Environment.TickCount64 + (range is null ? (long)MaxGarbageCheckInterval.TotalMilliseconds : 0);
             return range;
         }
         finally

@@ -23,7 +23,8 @@ internal sealed class StoreReaders(StoreCheckpointPart part) : IRecordReader, ID
         return found;
     });
 
-    public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) => WithPooledReaderAsync(reader => reader.ReadBlockSlices(seqs));
+    public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) =>
+        WithPooledReaderAsync(reader => reader.ReadBlockSlices(seqs));
 
     public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => WithPooledReaderAsync(reader =>
     {

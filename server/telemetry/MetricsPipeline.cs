@@ -59,7 +59,8 @@ internal sealed class MetricsPipeline : IDisposable
         .AddView(static instrument => instrument switch
         {
             // .NET 10 declares these two gauges as counters. ProcessMetrics reports them instead.
-            ObservableCounter<long> { Name: ProcessMetrics.ThreadCountMetricName or ProcessMetrics.QueueLengthMetricName } =>
+            ObservableCounter<long>
+                { Name: ProcessMetrics.ThreadCountMetricName or ProcessMetrics.QueueLengthMetricName } =>
                 MetricStreamConfiguration.Drop,
             Histogram<double> => new ExplicitBucketHistogramConfiguration
             {
@@ -69,7 +70,9 @@ internal sealed class MetricsPipeline : IDisposable
             },
             _ => new MetricStreamConfiguration
             {
-                CardinalityLimit = instrument.Meter.Name == SampledInstruments.MeterName ? MaxClusterSeries : MaxSeriesPerInstrument,
+                CardinalityLimit = instrument.Meter.Name == SampledInstruments.MeterName
+                    ? MaxClusterSeries
+                    : MaxSeriesPerInstrument,
             },
         });
 }

@@ -39,7 +39,8 @@ internal static class NodeTracing
         // A span has only one parent. The other traces become links.
         ActivityContext[] traces =
         [
-            .. TraceHeaders.GetSubmittedJobs(request).Select(TraceHeaders.ReadContext).Where(static job => job != default)
+            .. TraceHeaders.GetSubmittedJobs(request).Select(TraceHeaders.ReadContext)
+                .Where(static job => job != default)
                 .OrderByDescending(static job => job.TraceFlags & ActivityTraceFlags.Recorded)
                 .DistinctBy(static job => job.TraceId).Take(1 + MaxSpanLinks),
         ];

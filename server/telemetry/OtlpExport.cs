@@ -15,10 +15,11 @@ internal static class OtlpExport
         .Build();
 
     /// <summary>Exports log messages without their scopes, which could contain the path of a ping URL.</summary>
-    public static void AddLogExport(ILoggingBuilder logging, NodeSettings settings) => logging.AddOpenTelemetry(options =>
-    {
-        options.IncludeFormattedMessage = true;
-        options.SetResourceBuilder(OtlpSettings.CreateResourceBuilder(settings))
-            .AddOtlpExporter(static exporter => OtlpSettings.ApplySignalOverrides("LOGS", exporter));
-    });
+    public static void AddLogExport(ILoggingBuilder logging, NodeSettings settings) =>
+        logging.AddOpenTelemetry(options =>
+        {
+            options.IncludeFormattedMessage = true;
+            options.SetResourceBuilder(OtlpSettings.CreateResourceBuilder(settings))
+                .AddOtlpExporter(static exporter => OtlpSettings.ApplySignalOverrides("LOGS", exporter));
+        });
 }

@@ -20,12 +20,14 @@ internal static class ProcessMetrics
         meter.CreateObservableUpDownCounter(
             "process.memory.usage", static () => Environment.WorkingSet, "By", "Resident memory.");
         meter.CreateObservableUpDownCounter(
-            "process.unix.file_descriptor.count", static () => ReadFromCurrentProcess(static process => process.HandleCount),
+            "process.unix.file_descriptor.count",
+            static () => ReadFromCurrentProcess(static process => process.HandleCount),
             "{file_descriptor}", "Open files and sockets.");
         meter.CreateObservableUpDownCounter(
             ThreadCountMetricName, static () => ThreadPool.ThreadCount, "{thread}", "Threads in the thread pool.");
         meter.CreateObservableUpDownCounter(
-            QueueLengthMetricName, static () => ThreadPool.PendingWorkItemCount, "{work_item}", "Work waiting for a thread.");
+            QueueLengthMetricName, static () => ThreadPool.PendingWorkItemCount, "{work_item}",
+            "Work waiting for a thread.");
         var startedAt = ReadFromCurrentProcess(static process => process.StartTime.ToUniversalTime());
         meter.CreateObservableGauge(
             "process.uptime", () => (TimeProvider.System.GetUtcNow().UtcDateTime - startedAt).TotalSeconds, "s",

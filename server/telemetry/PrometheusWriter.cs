@@ -45,8 +45,9 @@ internal sealed class PrometheusWriter(
         }
     }
 
-    private static string EscapeLabelValue(object? value) => (Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")
-        .Replace("\\", "\\\\", StringComparison.Ordinal)
-        .Replace("\"", "\\\"", StringComparison.Ordinal)
-        .Replace("\n", "\\n", StringComparison.Ordinal);
+    private static string EscapeLabelValue(object? value) =>
+        (Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")
+            .Replace("\\", "\\\\", StringComparison.Ordinal)
+            .Replace("\"", "\\\"", StringComparison.Ordinal)
+            .Replace("\n", "\\n", StringComparison.Ordinal);
 }

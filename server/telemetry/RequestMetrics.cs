@@ -65,5 +65,7 @@ internal static class RequestMetrics
     }
 
     private static KeyValuePair<string, object?> CreateStatusTag(StatusCode code) =>
-        new("rpc.response.status_code", StatusCodeNames[(uint)code < StatusCodeNames.Length ? (int)code : (int)StatusCode.Unknown]);
+        new(
+            "rpc.response.status_code",
+            StatusCodeNames[(uint)code < StatusCodeNames.Length ? (int)code : (int)StatusCode.Unknown]);
 }

@@ -49,7 +49,8 @@ internal sealed class ScrapeExporter : BaseExporter<Metric>, IPullMetricExporter
             MetricType.LongSum or MetricType.DoubleSum => "counter",
             _ => "gauge",
         };
-        writer.BeginMetric(PrometheusWriter.ToPrometheusName(metric.Name, metric.Unit, type == "counter"), type, metric.Description);
+        writer.BeginMetric(
+            PrometheusWriter.ToPrometheusName(metric.Name, metric.Unit, type == "counter"), type, metric.Description);
         foreach (ref readonly var point in metric.GetMetricPoints())
         {
             KeyValuePair<string, object?>[] labels = [.. point.Tags];

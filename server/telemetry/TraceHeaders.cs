@@ -42,7 +42,8 @@ internal static class TraceHeaders
 
         foreach (var job in GetSubmittedJobs(request))
         {
-            if (TryAddJobHeader(job, TraceParent, http.Headers.TraceParent.ToString()) && http.Headers.TraceState.Count > 0)
+            if (TryAddJobHeader(job, TraceParent, http.Headers.TraceParent.ToString())
+                && http.Headers.TraceState.Count > 0)
             {
                 TryAddJobHeader(job, TraceState, http.Headers.TraceState.ToString());
             }

@@ -25,7 +25,8 @@ internal sealed partial class CertificateExpiryAlert(
     public void Update(DateTimeOffset notBefore, DateTimeOffset notAfter, string file, string? error = null)
     {
         var now = time.GetUtcNow();
-        var text = error ?? (notAfter - now > (notAfter - notBefore) / 4 ? null : FormatExpiryWarning(notAfter, now, file));
+        var text = error
+            ?? (notAfter - now > (notAfter - notBefore) / 4 ? null : FormatExpiryWarning(notAfter, now, file));
         alerts.RaiseOrResolve(alert, text);
 
         // Alerts are logged only when they first fire, so log again here each time the warning escalates.
@@ -46,10 +47,11 @@ internal sealed partial class CertificateExpiryAlert(
         var date = notAfter.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         var days = (int)Math.Floor((notAfter - now).TotalDays);
         return days >= WarningDaysBeforeExpiry[0] ? null
-            : notAfter <= now ? $"{certificate} expired on {date}, so {consequence}. Replace '{file}'; the node reloads it "
-                + "automatically."
+            : notAfter <= now ? $"{certificate} expired on {date}, so {consequence}. Replace '{file}'; "
+                + "the node reloads it automatically."
             : $"{certificate} expires " + (days == 0 ? "within a day" : $"in {days + 1} days")
-                + $", on {date}. After that, {consequence}. Replace '{file}' in time; the node reloads it automatically.";
+                + $", on {date}. After that, {consequence}. Replace '{file}' in time; the node reloads it "
+                + "automatically.";
     }
 
     private static partial class Log

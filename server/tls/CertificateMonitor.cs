@@ -98,7 +98,8 @@ internal sealed partial class CertificateMonitor : IAsyncDisposable
         }
 
         var certificate = _certificate.TargetCertificate;
-        _expiryAlert.Update(certificate.NotBefore, certificate.NotAfter, _certificateFiles.CertificatePath, _reloadError);
+        _expiryAlert.Update(
+            certificate.NotBefore, certificate.NotAfter, _certificateFiles.CertificatePath, _reloadError);
         return Task.CompletedTask;
     }
 

@@ -79,7 +79,8 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
 
         if (PeerTls!.Keys.Expiry is { } end)
         {
-            _expiryAlert.Update(end.ValidFrom, end.ExpiresAt, end.IsCaCertificate ? _keyFiles.CaPath! : _keyFiles.CertificatePath!);
+            _expiryAlert.Update(
+                end.ValidFrom, end.ExpiresAt, end.IsCaCertificate ? _keyFiles.CaPath! : _keyFiles.CertificatePath!);
         }
 
         if (IsCertificateExpired)
@@ -99,7 +100,8 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
         }
         catch (Exception e) when (e is InvalidDataException or CryptographicException or IOException)
         {
-            _alerts.RaiseOrResolve(NodeAlerts.CredentialReloadFailed, $"{e.Message} This node will keep using its old keys.");
+            _alerts.RaiseOrResolve(
+                NodeAlerts.CredentialReloadFailed, $"{e.Message} This node will keep using its old keys.");
         }
     }
 

@@ -37,7 +37,8 @@ internal sealed class Keyring(AuxiliaryFile file)
 
         // With a single key there is nothing to save, and a start with a wrong secret must not overwrite the file.
         var text = JsonSerializer.SerializeToUtf8Bytes(all);
-        _unsavedEncryptedKeys = all.Length == 1 ? null : [.. current.Select(key => new SecretEncryptor([key]).Encrypt(text))];
+        _unsavedEncryptedKeys =
+            all.Length == 1 ? null : [.. current.Select(key => new SecretEncryptor([key]).Encrypt(text))];
         SaveIfDirty();
     }
 

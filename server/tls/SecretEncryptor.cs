@@ -21,7 +21,9 @@ internal sealed class SecretEncryptor(IReadOnlyList<SettingsKey> keys)
 
     /// <summary>The fingerprint of the cluster secret that decrypts the data; null if it needs none.</summary>
     public static string? GetKeyFingerprint(ReadOnlySpan<byte> data) =>
-        data is [EncryptedMarker, ..] && data.Length >= CiphertextOffset ? Convert.ToHexStringLower(data[1..NonceOffset]) : null;
+        data is [EncryptedMarker, ..] && data.Length >= CiphertextOffset
+            ? Convert.ToHexStringLower(data[1..NonceOffset])
+            : null;
 
     /// <summary>
     /// Returns <c>1 | fingerprint | nonce | tag | ciphertext</c>, or <c>0 | text</c> if there is no key.
@@ -65,7 +67,9 @@ internal sealed class SecretEncryptor(IReadOnlyList<SettingsKey> keys)
         try
         {
             using var aes = new AesGcm(key.Bytes.Span, AuthTagBytes);
-            aes.Decrypt(data[NonceOffset..AuthTagOffset], data[CiphertextOffset..], data[AuthTagOffset..CiphertextOffset], text);
+            aes.Decrypt(
+                data[NonceOffset..AuthTagOffset], data[CiphertextOffset..], data[AuthTagOffset..CiphertextOffset],
+                text);
             return text;
         }
         catch (AuthenticationTagMismatchException)

@@ -90,7 +90,8 @@ internal sealed class SelfIssuedCertificate(string dataDirectory, NodeSettings s
     private static X509Extension BuildSubjectAltNames(NodeSettings settings)
     {
         var names = new SubjectAlternativeNameBuilder();
-        string[] hosts = [ParseHost(settings.AdvertisedAddress), Dns.GetHostName(), "localhost", .. settings.ExtraCertificateNames];
+        string[] hosts =
+            [ParseHost(settings.AdvertisedAddress), Dns.GetHostName(), "localhost", .. settings.ExtraCertificateNames];
         foreach (var host in hosts.Where(static host => !IPAddress.TryParse(host, out _)).Distinct())
         {
             names.AddDnsName(new IdnMapping().GetAscii(host));

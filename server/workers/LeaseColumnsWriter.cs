@@ -34,7 +34,8 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
         }
 
         using var columns = new LeaseColumnsWriter(block.Columnar?.FirstRun ?? block.Runs[0], block.RunCount);
-        var fits = block.Columnar is { } columnar ? columns.TryAddLeases(columnar) : block.Runs.All(columns.TryAddLeases);
+        var fits =
+            block.Columnar is { } columnar ? columns.TryAddLeases(columnar) : block.Runs.All(columns.TryAddLeases);
         if (fits)
         {
             columns.WriteColumns(output, epochUnixMs);
@@ -58,7 +59,7 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
 
     private bool TryAddLeases(ColumnarLeases columnar)
     {
-        Span<byte> body = stackalloc byte[JobBody.KeptPayloadMax];
+        Span<byte> body = stackalloc byte[JobBody.MaxKeptPayload];
         foreach (ref readonly var slice in columnar.JobSlices.AsSpan())
         {
             var (jobs, shared) = (slice.Jobs, slice.Jobs.Spec.Body.Length);
@@ -74,7 +75,8 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
                 var suffix = jobs.GetBodySuffix(i);
                 if (!suffix.TryCopyTo(body[shared..])
                     || !TryAddLeases(
-                        columnar.Leases[_addedCount], slice.DueMs + jobs.GetDueOffsetMs(i), body[..(shared + suffix.Length)]))
+                        columnar.Leases[_addedCount], slice.DueMs + jobs.GetDueOffsetMs(i),
+                        body[..(shared + suffix.Length)]))
                 {
                     return false;
                 }
@@ -86,7 +88,8 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
 
     private Span<byte> NextJobIdBuffer => _jobIdBytes.AsSpan(_addedCount * UuidBytes);
 
-    private bool CanShareColumns(in Engine.JobSpec spec) => spec.Priority == first.Job.Spec.Priority && spec.Key.IsEmpty;
+    private bool CanShareColumns(in Engine.JobSpec spec) =>
+        spec.Priority == first.Job.Spec.Priority && spec.Key.IsEmpty;
 
     private bool TryAddLeases(in LeaseView lease, long dueMs, ReadOnlySpan<byte> body)
     {

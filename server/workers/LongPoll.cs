@@ -41,7 +41,8 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
         {
             // A concurrent poll may have opened the session in the meantime.
             ThrowIfSessionQueueDiffers(hello);
-            _session.SetCredit(hello.HeldTokens.Length - _session.LostLeaseTokens.Count + maxJobs, prefetch: 0, MaxResponseBytes);
+            _session.SetCredit(
+                hello.HeldTokens.Length - _session.LostLeaseTokens.Count + maxJobs, prefetch: 0, MaxResponseBytes);
             await WaitForJobsAsync(wait, TimeSpan.FromMilliseconds(_session.TtlMs / 3), cancelled);
             cancelled.ThrowIfCancellationRequested();
             if (_session.IsExpiring)
@@ -49,11 +50,17 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
                 _deliveredBlocks.Clear();
             }
 
-            response = _disconnectReason == DisconnectReason.NotLeader ? throw new NotLeaderException() : new PollJobsResponse
-            {
-                Jobs = { _deliveredBlocks.SelectMany(block => block.Runs.Select(run => ToLeasedJob(run, block, epochUnixMs))) },
-                Stop = _isDrainRequested,
-            };
+            response = _disconnectReason == DisconnectReason.NotLeader
+                ? throw new NotLeaderException()
+                : new PollJobsResponse
+                {
+                    Jobs =
+                    {
+                        _deliveredBlocks.SelectMany(
+                            block => block.Runs.Select(run => ToLeasedJob(run, block, epochUnixMs))),
+                    },
+                    Stop = _isDrainRequested,
+                };
 
             // Polling workers do not report when a handler starts, so mark every job in the response as started.
             _session.ReportStarted([.. _deliveredBlocks.SelectMany(static block => block.Runs)
@@ -115,18 +122,22 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     // A session is bound to its queue. Without this check, a worker would get jobs from a queue that it did not
     // request.
     private void ThrowIfSessionQueueDiffers(WorkerHello hello) => ApiErrors.ThrowIf(
-        hello.NewSessionId is { } id && node.GetSessionQueues(id) is [var (space, queue), ..]
-        && (space, queue) != (hello.Namespace, hello.Queues[0])
+        hello.NewSessionId is { } id && node.GetSessionQueues(id) is [var (ns, queue), ..]
+        && (ns, queue) != (hello.Namespace, hello.Queues[0])
             ? ApiErrors.InvalidField("session", $"it polls queue '{queue}'. Use a different UUID for each queue.")
             : null);
 
     // Waits for jobs, sending keepalives so that the session does not expire.
     private async Task WaitForJobsAsync(TimeSpan wait, TimeSpan keepAliveInterval, CancellationToken cancelled)
     {
-        for (var remaining = wait; remaining > TimeSpan.Zero && !_wakeSignal.Task.IsCompleted; remaining -= keepAliveInterval)
+        for (var remaining = wait;
+            remaining > TimeSpan.Zero && !_wakeSignal.Task.IsCompleted;
+            remaining -= keepAliveInterval)
         {
-            await _wakeSignal.Task.WaitAsync(remaining < keepAliveInterval ? remaining : keepAliveInterval, node.Time, cancelled).ConfigureAwait(
-                ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            await _wakeSignal.Task
+                .WaitAsync(remaining < keepAliveInterval ? remaining : keepAliveInterval, node.Time, cancelled)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             cancelled.ThrowIfCancellationRequested();
             if (!_wakeSignal.Task.IsCompleted)
             {

@@ -26,7 +26,8 @@ internal sealed class StreamTokenMonitor(TokenLookup tokens, TimeProvider time) 
         lock (_streamsLock)
         {
             _streams.Add(stream);
-            _tokenCheckTimer ??= time.CreateTimer(_ => CloseUnauthorizedStreams(), null, TokenCheckInterval, TokenCheckInterval);
+            _tokenCheckTimer ??=
+                time.CreateTimer(_ => CloseUnauthorizedStreams(), null, TokenCheckInterval, TokenCheckInterval);
         }
 
         return stream;

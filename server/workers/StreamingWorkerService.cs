@@ -56,7 +56,8 @@ internal abstract class StreamingWorkerService
     /// <summary>Registers the unary methods.</summary>
     public static void BindUnaryMethods(ServiceBinderBase binder, StreamingWorkerService? service)
     {
-        AddUnaryMethod<PollJobsRequest, PollJobsResponse>(binder, nameof(PollJobs), service is null ? null : service.PollJobs);
+        AddUnaryMethod<PollJobsRequest, PollJobsResponse>(
+            binder, nameof(PollJobs), service is null ? null : service.PollJobs);
         AddUnaryMethod<AckLeaseRequest, AckLeaseResponse>(
             binder, nameof(AckLease), service is null ? null : service.AckLease);
         AddUnaryMethod<RenewSessionRequest, RenewSessionResponse>(

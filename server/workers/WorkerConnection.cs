@@ -83,9 +83,11 @@ internal sealed partial class WorkerConnection(
     public void CloseForShutdown() => _streamEnded.TrySetException(ApiErrors.NodeStopping().ToException());
 
     public void SendLeases(DeliveredBlock block) =>
-        EnqueueMessage(output => LeaseMessageWriter.Write(output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases));
+        EnqueueMessage(output => LeaseMessageWriter.Write(
+            output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases));
 
-    public void SendLeaseNotices(IReadOnlyList<Engine.LeaseNotice> notices) => EnqueueMessage(WorkerMapper.MapMessage(notices));
+    public void SendLeaseNotices(IReadOnlyList<Engine.LeaseNotice> notices) =>
+        EnqueueMessage(WorkerMapper.MapMessage(notices));
 
     public void SendRecall(IReadOnlyList<string> queues) =>
         EnqueueMessage(new ServerMessage { Recall = new Recall { Queues = { queues } } });
@@ -121,7 +123,8 @@ internal sealed partial class WorkerConnection(
         _supportsColumnarLeases = hello.ReadsColumns;
 
         // During an election, wait for the result. That is faster than having the worker try the other nodes.
-        if (!route.IsLocalLeader && (await route.WaitForLeaderAsync(_callCancellation) is not null || !route.IsLocalLeader))
+        if (!route.IsLocalLeader
+            && (await route.WaitForLeaderAsync(_callCancellation) is not null || !route.IsLocalLeader))
         {
             throw route.CreateNotLeaderError().ToException();
         }
@@ -130,12 +133,16 @@ internal sealed partial class WorkerConnection(
         try
         {
             var http = context.GetHttpContext();
-            var workerHello = WorkerMapper.MapMessage(hello) with { Address = CallerHeaders.FormatAddress(http.Connection.RemoteIpAddress) };
+            var workerHello = WorkerMapper.MapMessage(hello) with
+            {
+                Address = CallerHeaders.FormatAddress(http.Connection.RemoteIpAddress),
+            };
             return await node.Runtime.OpenWorkerSessionAsync(CallerHeaders.GetQuotaKey(http), workerHello, this);
         }
         catch (SessionRejectedException e)
         {
-            throw node.ToSessionError(e, RequestDefaults.NamespaceOrDefault(hello.Namespace), string.Join(", ", hello.Queues))
+            throw node.ToSessionError(
+                    e, RequestDefaults.NamespaceOrDefault(hello.Namespace), string.Join(", ", hello.Queues))
                 .ToException();
         }
     }
@@ -143,11 +150,13 @@ internal sealed partial class WorkerConnection(
     private ApiError? AuthorizeHello(Hello hello)
     {
         var caller = Caller.FromContext(context);
-        var (space, principal) = (MethodPermissions.ResolveNamespace(hello, caller.Principal), caller.Principal);
-        return MethodPermissions.Authorize(MethodPermissions.WorkerStreamAccess, principal, space)
-            ?? hello.Queues.Select(queue => (Space: space, Queue: queue)).Concat(GetResumedSessionQueues(hello.ResumeSession))
+        var (ns, principal) = (MethodPermissions.ResolveNamespace(hello, caller.Principal), caller.Principal);
+        return MethodPermissions.Authorize(MethodPermissions.WorkerStreamAccess, principal, ns)
+            ?? hello.Queues.Select(queue => (Space: ns, Queue: queue))
+                .Concat(GetResumedSessionQueues(hello.ResumeSession))
                 .Where(wanted => !principal.CanLeaseFromQueue(wanted.Space, wanted.Queue))
-                .Select(wanted => AuthErrors.QueueNotPermitted(principal.Name, wanted.Space, wanted.Queue)).FirstOrDefault();
+                .Select(wanted => AuthErrors.QueueNotPermitted(principal.Name, wanted.Space, wanted.Queue))
+                .FirstOrDefault();
     }
 
     // Returns the queues of the session being resumed. They must be authorized too, because a resumed session keeps its
@@ -200,7 +209,8 @@ internal sealed partial class WorkerConnection(
         _writeLoopTask = WriteQueuedMessagesAsync();
     }
 
-    private void EnqueueMessage(ServerMessage message, long requestBytes = 0) => EnqueueMessage(output => output.Write(message), requestBytes);
+    private void EnqueueMessage(ServerMessage message, long requestBytes = 0) =>
+        EnqueueMessage(output => output.Write(message), requestBytes);
 
     private void EnqueueMessage(Action<ProtobufOutput> message, long requestBytes = 0)
     {

@@ -25,12 +25,12 @@ internal sealed partial class WorkerEndpoint
     }
 
     // Checks that the session holds each piece's lease, so that a worker cannot write to another worker's output.
-    private bool[] CheckOutputLeases(SendOutputRequest request, string space)
+    private bool[] CheckOutputLeases(SendOutputRequest request, string ns)
     {
         var session = node.Runtime.FindSessionNumber(request.Session);
         return node.Host.Read(engine => request.Pieces.Select(piece =>
             engine.Runs.FindStarted(piece.JobSeq) is { State: RunState.Leased } run
             && run.LeaseToken.Value == piece.FencingToken && run.SessionNumber == session
-            && engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(run.QueueNumber)) == space).ToArray());
+            && engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(run.QueueNumber)) == ns).ToArray());
     }
 }

@@ -20,15 +20,15 @@ internal sealed partial class WorkerEndpoint
     public override Task<PollJobsResponse> PollJobs(PollJobsRequest request, ServerCallContext context)
     {
         var caller = Caller.FromContext(context);
-        var space = MethodPermissions.ResolveNamespace(request, caller.Principal);
+        var ns = MethodPermissions.ResolveNamespace(request, caller.Principal);
         ApiErrors.ThrowIf(Validate(request)
-            ?? MethodPermissions.Authorize(MethodPermissions.WorkerStreamAccess, caller.Principal, space)
-            ?? (caller.Principal.CanLeaseFromQueue(space, request.Queue)
+            ?? MethodPermissions.Authorize(MethodPermissions.WorkerStreamAccess, caller.Principal, ns)
+            ?? (caller.Principal.CanLeaseFromQueue(ns, request.Queue)
                 ? null
-                : AuthErrors.QueueNotPermitted(caller.Principal.Name, space, request.Queue)));
+                : AuthErrors.QueueNotPermitted(caller.Principal.Name, ns, request.Queue)));
         var id = ParseSessionId(request.Session);
         var hello = new WorkerHello(
-            space, [request.Queue], request.Worker, request.Version, GetSessionTtlMs(request),
+            ns, [request.Queue], request.Worker, request.Version, GetSessionTtlMs(request),
             id is null ? "" : SessionIds.Format(id.Value), GetHeldLeaseTokens(request), GetHeldLeaseTokens(request))
         {
             NewSessionId = id,
@@ -37,7 +37,9 @@ internal sealed partial class WorkerEndpoint
             IsSinglePoll = id is null || request.Once,
         };
         var wait = TimeSpan.FromMilliseconds(
-            request.Wait is { } requestedWait ? Math.Max(MinPollWaitMs, Times.ToMsOrMinusOne(requestedWait)) : DefaultPollWaitMs);
+            request.Wait is { } requestedWait
+                ? Math.Max(MinPollWaitMs, Times.ToMsOrMinusOne(requestedWait))
+                : DefaultPollWaitMs);
         var http = context.GetHttpContext();
         return node.Scheduler.RunAsync(async () =>
         {
@@ -48,14 +50,15 @@ internal sealed partial class WorkerEndpoint
             }
             catch (SessionRejectedException e)
             {
-                throw node.ToSessionError(e, space, request.Queue).ToException();
+                throw node.ToSessionError(e, ns, request.Queue).ToException();
             }
         });
     }
 
     public override Task<AckLeaseResponse> AckLease(AckLeaseRequest request, ServerCallContext context)
     {
-        if (!LeaseHandle.TryParse(request.Lease, out var lease) || !SessionIds.TryParse(lease.SessionIdText, out var session))
+        if (!LeaseHandle.TryParse(request.Lease, out var lease)
+            || !SessionIds.TryParse(lease.SessionIdText, out var session))
         {
             throw ApiErrors.InvalidField("lease", "pass the 'lease' of a job returned by PollJobs.").ToException();
         }
@@ -111,7 +114,9 @@ internal sealed partial class WorkerEndpoint
         | (request.Session.Length > 0 && ParseSessionId(request.Session) is null
             ? ApiErrors.InvalidField("session", "use a new UUID for each polling loop, for example from uuidgen.")
             : null)
-        | (request.Max is < 0 or > MaxJobsPerPoll ? ApiErrors.InvalidField("max", $"it must be 1 to {MaxJobsPerPoll}.") : null)
+        | (request.Max is < 0 or > MaxJobsPerPoll
+            ? ApiErrors.InvalidField("max", $"it must be 1 to {MaxJobsPerPoll}.")
+            : null)
         | ValidateSlots(request.Slots)
         | (request.Wait is { } wait && Times.ToMsOrMinusOne(wait) is < 0 or > MaxPollWaitMs
             ? ApiErrors.InvalidField("wait", "it must be at most 1m. Poll again to wait longer.")
@@ -146,7 +151,8 @@ internal sealed partial class WorkerEndpoint
         request.SessionTtl is { } ttl ? Times.ToMsOrMinusOne(ttl) : Limits.DefaultPollSessionTtlMs;
 
     private static long[] GetHeldLeaseTokens(PollJobsRequest request) =>
-        [.. request.HeldLeases.Select(static each => LeaseHandle.TryParse(each, out var lease) ? lease.Token.Value : 0)];
+        [.. request.HeldLeases.Select(
+            static each => LeaseHandle.TryParse(each, out var lease) ? lease.Token.Value : 0)];
 
     private static SessionId? ParseSessionId(string session) =>
         SessionIds.TryParse(session.Replace("-", "", StringComparison.Ordinal), out var id) ? id : null;

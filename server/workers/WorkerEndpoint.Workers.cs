@@ -19,12 +19,13 @@ internal sealed partial class WorkerEndpoint
             ThrowIf(request.JobsPerWorker is < 0 or > MaxJobsListedPerWorker
                 ? InvalidField("jobs_per_worker", $"it must be between 0 and {MaxJobsListedPerWorker}.")
                 : FieldValidator.ValidateKey("contains", request.Contains));
-            var after = (uint)Math.Min(RequestDefaults.ParsePageToken(request.PageToken).PrimaryPosition, uint.MaxValue);
+            var after =
+                (uint)Math.Min(RequestDefaults.ParsePageToken(request.PageToken).PrimaryPosition, uint.MaxValue);
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var (space, queue) = QueueIdResolver.Resolve(
+            var (ns, queue) = QueueIdResolver.Resolve(
                 node, RequestDefaults.NamespaceOrDefault(request.Namespace), request.Queue);
-            var page = await _workerPageReader.ReadPageAsync(space, queue, request, after, epoch);
+            var page = await _workerPageReader.ReadPageAsync(ns, queue, request, after, epoch);
             page.Revision = index;
             return page;
         });
@@ -34,9 +35,9 @@ internal sealed partial class WorkerEndpoint
         {
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var (space, _) = QueueIdResolver.Resolve(node, RequestDefaults.NamespaceOrDefault(request.Namespace), "");
+            var (ns, _) = QueueIdResolver.Resolve(node, RequestDefaults.NamespaceOrDefault(request.Namespace), "");
             var sessions = node.Host.Read(static engine => engine.Sessions.List(0, Limits.MaxSessions))
-                .Where(session => session.NamespaceNumber == space && session.WorkerName == request.Name)
+                .Where(session => session.NamespaceNumber == ns && session.WorkerName == request.Name)
                 .ToArray();
             ThrowIf(sessions.Length == 0 ? WorkerNotFound(request.Name) : null);
             Array.ForEach(sessions, session => node.Runtime.DrainWorker(session.Number));

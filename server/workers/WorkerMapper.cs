@@ -54,7 +54,9 @@ internal static class WorkerMapper
                 "hello.job_types", $"the limit is {MaxJobTypes} types. For more, leave it empty.");
         }
 
-        return (hello.Namespace.Length == 0 ? null : FieldValidator.ValidateNamespace("hello.namespace", hello.Namespace))
+        return (hello.Namespace.Length == 0
+                ? null
+                : FieldValidator.ValidateNamespace("hello.namespace", hello.Namespace))
             | hello.Queues.Select(queue => FieldValidator.ValidateName("hello.queues", queue))
                 .FirstOrDefault(f => f is not null)
             | hello.JobTypes.Select(type => FieldValidator.ValidateName("hello.job_types", type))
@@ -85,7 +87,8 @@ internal static class WorkerMapper
             : credit.Prefetch < 0 || credit.Prefetch > maxLeases - credit.Slots
                 ? ApiErrors.InvalidField("credit.prefetch", $"slots plus prefetch must be 0 to {maxLeases}.")
             : credit.Bytes is < 0 or > MaxCreditBytes
-                ? ApiErrors.InvalidField("credit.bytes", $"it must be 1 to {MaxCreditBytes}, or 0 for {DefaultCreditBytes}.")
+                ? ApiErrors.InvalidField(
+                    "credit.bytes", $"it must be 1 to {MaxCreditBytes}, or 0 for {DefaultCreditBytes}.")
             : null;
     }
 
@@ -144,7 +147,8 @@ internal static class WorkerMapper
             : null;
 
     public static ApiError? Validate(SendOutputRequest request) =>
-        request.Pieces.Count > MaxItemsPerMessage ? ApiErrors.InvalidField("pieces", $"the limit is {MaxItemsPerMessage} items.")
+        request.Pieces.Count > MaxItemsPerMessage
+            ? ApiErrors.InvalidField("pieces", $"the limit is {MaxItemsPerMessage} items.")
             : request.Pieces.Any(static piece => piece.Data.Length > OutputFile.HeadOrTailBytes)
                 ? ApiErrors.InvalidField("pieces.data", $"the limit is {OutputFile.HeadOrTailBytes} bytes.")
             : request.Pieces.Any(static piece => piece.Offset is < 0 or > MaxOutputOffset
@@ -168,7 +172,8 @@ internal static class WorkerMapper
             var item = ack.Items[i];
             var session = item.Session.Length == 0 ? 0 : numberOf(item.Session);
             var run = session is null ? 0 : item.JobSeq;
-            items[i] = new AckItem(run, new FencingToken(item.FencingToken), (AckType)item.Kind, EncodeResultOrError(item))
+            items[i] = new AckItem(
+                run, new FencingToken(item.FencingToken), (AckType)item.Kind, EncodeResultOrError(item))
             {
                 DelayMs = item.DelayMs,
                 Session = session ?? 0,
@@ -187,7 +192,8 @@ internal static class WorkerMapper
         var result = new AckResult { Sequence = sequence };
         foreach (var rejected in outcome.RejectedTokens)
         {
-            var reason = ApiErrors.FromResultCode(rejected.Code, rejected.Token.ToString())?.Reason ?? ErrorReason.LeaseLost;
+            var reason =
+                ApiErrors.FromResultCode(rejected.Code, rejected.Token.ToString())?.Reason ?? ErrorReason.LeaseLost;
             result.Rejected.Add(
                 new RejectedAck { FencingToken = rejected.Token.Value, Reason = ApiErrors.GetReasonName(reason) });
         }

@@ -21,13 +21,13 @@ internal sealed class WorkerPageReader(Replica node)
     private const int MaxJobsPerPage = 1_000;
     private const int MaxPageBytes = 1 << 20;
 
-    /// <param name="space">Only workers of this namespace.</param>
+    /// <param name="ns">Only workers of this namespace.</param>
     /// <param name="queue">Only workers of this queue; 0 for all.</param>
     /// <param name="request">The validated request.</param>
     /// <param name="after">The last session number on the previous page; 0 for the first page.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
     public async Task<ListWorkersResponse> ReadPageAsync(
-        uint space, uint queue, ListWorkersRequest request, uint after, long epochUnixMs)
+        uint ns, uint queue, ListWorkersRequest request, uint after, long epochUnixMs)
     {
         var page = new ListWorkersResponse();
         var pageSize = RequestDefaults.PageSizeOrDefault(request.PageSize);
@@ -56,7 +56,7 @@ internal sealed class WorkerPageReader(Replica node)
         return page;
 
         bool MatchesRequest(SessionView session) =>
-            session.NamespaceNumber == space && (queue == 0 || session.QueueNumbers.Contains(queue))
+            session.NamespaceNumber == ns && (queue == 0 || session.QueueNumbers.Contains(queue))
             && session.WorkerName.Contains(request.Contains, StringComparison.OrdinalIgnoreCase)
             && node.Runtime.FindWorker(session.Number) is not { IsAbandoned: true };
     }
@@ -70,7 +70,10 @@ internal sealed class WorkerPageReader(Replica node)
             Name = session.WorkerName,
             Version = session.WorkerVersion,
             Address = live?.Address ?? "",
-            Queues = { node.Host.Read(engine => Array.ConvertAll(session.QueueNumbers, id => engine.Queues.GetView(id).Name)) },
+            Queues =
+            {
+                node.Host.Read(engine => Array.ConvertAll(session.QueueNumbers, id => engine.Queues.GetView(id).Name)),
+            },
             JobTypes = { live?.JobTypes ?? [] },
             Slots = live?.Slots ?? 0,
             ConnectedAt = Times.ToTimestamp(epochUnixMs, session.OpenedAtMs),

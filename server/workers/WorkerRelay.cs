@@ -27,7 +27,8 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
 
     // The streams of one client share a connection, so that a fleet does not flood the leader with handshakes, and so
     // that it cannot hold up other clients or the traffic between the nodes. Used only on the scheduler.
-    private readonly Dictionary<(string Client, CancellationToken Left), (PeerLink Link, int Streams)> _leaderLinksByClient = [];
+    private readonly Dictionary<(string Client, CancellationToken Left), (PeerLink Link, int Streams)>
+        _leaderLinksByClient = [];
 
     // Ends each open stream. Used only on the scheduler.
     private readonly HashSet<CancellationTokenSource> _streamCancellations = [];
@@ -60,7 +61,8 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
         ServerCallContext context)
     {
         var key = (client, target.Left);
-        var (link, streams) = _leaderLinksByClient.TryGetValue(key, out var open) ? open : (route.ConnectToLeader(target.Leader), 0);
+        var (link, streams) =
+            _leaderLinksByClient.TryGetValue(key, out var open) ? open : (route.ConnectToLeader(target.Leader), 0);
         _leaderLinksByClient[key] = (link, streams + 1);
         try
         {
@@ -87,7 +89,8 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, leadershipLost);
         using var call = link.Invoker.AsyncDuplexStreamingCall(
-            Work, host: null, new CallOptions(CallerHeaders.CreateForwardingHeaders(context), cancellationToken: ended.Token));
+            Work, host: null,
+            new CallOptions(CallerHeaders.CreateForwardingHeaders(context), cancellationToken: ended.Token));
         _streamCancellations.Add(ended);
         route.BeginForward();
         try
@@ -102,7 +105,8 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
         }
         catch (TimeoutException)
         {
-            throw ApiErrors.ClientNotReading($"The worker has not read a message for {WorkerWriteTimeout.TotalSeconds} s.")
+            throw ApiErrors.ClientNotReading(
+                    $"The worker has not read a message for {WorkerWriteTimeout.TotalSeconds} s.")
                 .ToException();
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException or ObjectDisposedException)

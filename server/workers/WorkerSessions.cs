@@ -12,12 +12,14 @@ internal static class WorkerSessions
         node.Host.Read(engine =>
             engine.Sessions.TryFindNumber(session, out var number) && engine.Sessions.Find(number) is { } open
                 ? [.. open.QueueNumbers.Select(queue => (
-                    engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue)), engine.Queues.GetView(queue).Name))]
+                    engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue)),
+                    engine.Queues.GetView(queue).Name))]
                 : ((string, string)[])[]);
 
     /// <summary>The error for a worker whose session for these queues could not be opened.</summary>
-    public static ApiError ToSessionError(this Replica node, SessionRejectedException rejected, string space, string queues) =>
+    public static ApiError ToSessionError(
+        this Replica node, SessionRejectedException rejected, string ns, string queues) =>
         rejected.Code == ResultCode.None
             ? ApiErrors.Overloaded(rejected.Message)
-            : node.CreateNamespaceErrors(space).FromResultCode(rejected.Code, queues, queues)!;
+            : node.CreateNamespaceErrors(ns).FromResultCode(rejected.Code, queues, queues)!;
 }

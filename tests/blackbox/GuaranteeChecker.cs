@@ -19,11 +19,11 @@ internal sealed record GuaranteeRule(string Name, string Row, Func<Observations,
 /// <param name="Count">The number of all its findings.</param>
 internal sealed record Violation(string Rule, Finding Finding, int Count)
 {
-    private const int EventsMax = 40;
+    private const int MaxEvents = 40;
 
     public override string ToString() => string.Join(
         '\n',
-        Finding.Events.OrderBy(static each => each.At).TakeLast(EventsMax)
+        Finding.Events.OrderBy(static each => each.At).TakeLast(MaxEvents)
             .Select(static each => string.Create(
                 CultureInfo.InvariantCulture, $"    {each.At:MM-dd HH:mm:ss.fff} {each.Text}"))
             .Prepend($"{Rule} ({Count}): {Finding.Message}"));

@@ -36,7 +36,9 @@ internal sealed class EffectsReader(Effects effects)
     public void ExpectRecalled(uint? queue)
     {
         Expect(_recalled < effects.PausedQueues.Count, "A paused queue's leases are not recalled.");
-        Expect(effects.PausedQueues[_recalled] == (queue ?? effects.PausedQueues[_recalled]), "Another queue is recalled.");
+        Expect(
+            effects.PausedQueues[_recalled] == (queue ?? effects.PausedQueues[_recalled]),
+            "Another queue is recalled.");
         _recalled++;
     }
 
@@ -46,7 +48,9 @@ internal sealed class EffectsReader(Effects effects)
     /// </summary>
     public void ExpectFollowUps(int count, IEnumerable<FollowUp> last)
     {
-        Expect(effects.FollowUpsToSubmit.Count == count, $"{effects.FollowUpsToSubmit.Count} jobs became owed instead of {count}.");
+        Expect(
+            effects.FollowUpsToSubmit.Count == count,
+            $"{effects.FollowUpsToSubmit.Count} jobs became owed instead of {count}.");
         foreach (var owed in last)
         {
             Expect(effects.FollowUpsToSubmit.Contains(owed), $"{owed} is missing.");
@@ -56,7 +60,9 @@ internal sealed class EffectsReader(Effects effects)
     public void ExpectClosed(uint session)
     {
         Expect(_closed < effects.ClosedSessions.Count, $"Session {session} is not reported as closed.");
-        Expect(effects.ClosedSessions[_closed] == session, $"Session {effects.ClosedSessions[_closed]} closed instead of {session}.");
+        Expect(
+            effects.ClosedSessions[_closed] == session,
+            $"Session {effects.ClosedSessions[_closed]} closed instead of {session}.");
         _closed++;
     }
 

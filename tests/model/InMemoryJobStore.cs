@@ -48,7 +48,8 @@ public sealed class InMemoryJobStore : IJobStore
         record.StoreEachJob(this);
     }
 
-    public void Put(in NameRecord record) => _tables.Names[record.LookupKey] = record with { FullJobId = Copy(record.FullJobId) };
+    public void Put(in NameRecord record) =>
+        _tables.Names[record.LookupKey] = record with { FullJobId = Copy(record.FullJobId) };
 
     public void Put(in OutcomeRecord record) =>
         _tables.Outcomes[record.Seq] = record with { ResultOrError = Copy(record.ResultOrError) };
@@ -60,7 +61,8 @@ public sealed class InMemoryJobStore : IJobStore
 
     public void Put(in OutcomePage record) => Pages.Add(record);
 
-    public void Put(in PeriodRecord record) => Periods[record.Key] = record with { SerializedStats = Copy(record.SerializedStats) };
+    public void Put(in PeriodRecord record) =>
+        Periods[record.Key] = record with { SerializedStats = Copy(record.SerializedStats) };
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found) => _tables.ReadNames(keys, found);
 

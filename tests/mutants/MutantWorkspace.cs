@@ -15,7 +15,7 @@ internal sealed partial class MutantWorkspace : IDisposable
     private const string Program = "Sched.Tests.Simulator";
 
     // The CPU time after which a seed counts as hung. A seed normally takes a third of a second.
-    private static readonly TimeSpan SeedCpuMax = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxSeedCpu = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(4);
 
@@ -109,7 +109,7 @@ internal sealed partial class MutantWorkspace : IDisposable
             cpu = simulator.HasExited ? cpu : simulator.TotalProcessorTime;
             if (!lines.TryTake(out var line, Look))
             {
-                if (cpu - cpuBefore > SeedCpuMax)
+                if (cpu - cpuBefore > MaxSeedCpu)
                 {
                     return new SeedRangeResult("hang", "A seed timed out.", seeds + 1, cpu.TotalSeconds);
                 }

@@ -5,7 +5,7 @@ internal sealed class MutationRunner(string root)
 {
     // Stop testing a mutant once it has survived this many tries, because it can no longer be killed in the required
     // nine out of ten.
-    private const int SurvivalsMax = 2;
+    private const int MaxSurvivals = 2;
 
     private readonly BlackBoxRunner _blackBox = new(root);
     private readonly Dictionary<string, ProjectCompiler> _compilers = new(StringComparer.Ordinal);
@@ -57,7 +57,7 @@ internal sealed class MutationRunner(string root)
         var survived = 0;
         Parallel.For(0, tries, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, number =>
         {
-            if (Volatile.Read(ref survived) < SurvivalsMax)
+            if (Volatile.Read(ref survived) < MaxSurvivals)
             {
                 var result = mutant.BlackBox is null
                     ? workspace.Run(1 + (number * seeds), seeds)

@@ -61,7 +61,7 @@ internal sealed class Campaign(TextWriter output, string failuresDirectory, bool
     ];
 
     // With at least this many seeds per process, SettingsOfLong is faster than SettingsOfShort.
-    private const int SeedsOfLongMin = 500;
+    private const int MinSeedsOfLong = 500;
 
     /// <summary>
     /// Runs a range in this process. For each failed seed, its case and history are written to the directory.
@@ -133,7 +133,7 @@ internal sealed class Campaign(TextWriter output, string failuresDirectory, bool
         {
             RedirectStandardOutput = true,
         };
-        foreach (var (name, value) in Settings.Concat(count < SeedsOfLongMin ? SettingsOfShort : SettingsOfLong))
+        foreach (var (name, value) in Settings.Concat(count < MinSeedsOfLong ? SettingsOfShort : SettingsOfLong))
         {
             start.Environment[name] = value;
         }

@@ -37,7 +37,7 @@ internal static class Simulation
     }
 
     /// <summary>Returns a smaller case that violates the same property; null if this case passes.</summary>
-    public static Case? Shrink(Case plan, int runsMax = 1_000)
+    public static Case? Shrink(Case plan, int maxRuns = 1_000)
     {
         var report = Run(plan);
         if (report.Property is not { } property)
@@ -45,7 +45,7 @@ internal static class Simulation
             return null;
         }
 
-        var smallest = new Shrinker(static each => Run(each), runsMax).Shrink(plan, property);
+        var smallest = new Shrinker(static each => Run(each), maxRuns).Shrink(plan, property);
         return smallest with { Note = $"{plan.Note}: {Run(smallest).Fault!.Message}" };
     }
 }

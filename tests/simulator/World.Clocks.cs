@@ -10,16 +10,16 @@ namespace Sched.Tests.Simulator;
 /// </content>
 internal sealed partial class World
 {
-    private const long RightClockMax = 250 * Timeline.Millisecond;
+    private const long MaxRightClock = 250 * Timeline.Millisecond;
 
     // The maximum number of nodes whose clocks may be wrong at a time. It is lower if members can be removed, so that
     // the wrong clocks remain a minority in the smaller cluster.
     private int WrongClocksMax => _plan.Faults.Any(static fault => fault.Kind == FaultKind.ShrinkCluster)
-        ? (Math.Min(Options.Nodes, MembersMin) - 1) / 2
+        ? (Math.Min(Options.Nodes, MinMembers) - 1) / 2
         : (Options.Nodes - 1) / 2;
 
     private long RightClock(int number) =>
-        new SeededRandom(Options.Seed, $"n{number}/wall").Between(-RightClockMax, RightClockMax + 1);
+        new SeededRandom(Options.Seed, $"n{number}/wall").Between(-MaxRightClock, MaxRightClock + 1);
 
     // Sets the initial clocks of all nodes. For some seeds, the clocks are already wrong when the cluster is created.
     private void SetClocks()
@@ -63,7 +63,7 @@ internal sealed partial class World
 
     private bool TrySetWrong(int number, int offsetMs)
     {
-        var wrong = _clocks.Where((offset, i) => i != number - 1 && Math.Abs(offset) > RightClockMax).Count();
+        var wrong = _clocks.Where((offset, i) => i != number - 1 && Math.Abs(offset) > MaxRightClock).Count();
         if (wrong >= WrongClocksMax)
         {
             return false;

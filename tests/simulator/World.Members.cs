@@ -6,7 +6,7 @@ namespace Sched.Tests.Simulator;
 /// <content>Disk loss and membership changes, which an operator performs one at a time.</content>
 internal sealed partial class World
 {
-    private const int MembersMin = 3;
+    private const int MinMembers = 3;
 
     private readonly HashSet<int> _retired = [];
     private bool _isMembershipChanging;
@@ -40,7 +40,7 @@ internal sealed partial class World
 
         switch (fault.Kind)
         {
-            case FaultKind.LoseDisk when isMember && members.Length >= MembersMin:
+            case FaultKind.LoseDisk when isMember && members.Length >= MinMembers:
                 Wipe(fault.Target);
                 Timeline.After(fault.ForMs * Clock.Timeline.Millisecond, () => StartNodeAgain(fault.Target));
                 Operate(steward => steward.ReplaceAsync(fault.Target));
@@ -48,7 +48,7 @@ internal sealed partial class World
             case FaultKind.GrowCluster when spare > 0:
                 Operate(steward => steward.AddAsync(spare));
                 break;
-            case FaultKind.ShrinkCluster when isMember && members.Length > MembersMin:
+            case FaultKind.ShrinkCluster when isMember && members.Length > MinMembers:
                 Operate(async steward =>
                 {
                     await steward.RemoveAsync(fault.Target);

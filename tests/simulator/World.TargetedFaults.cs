@@ -13,9 +13,9 @@ namespace Sched.Tests.Simulator;
 /// </content>
 internal sealed partial class World
 {
-    private const long HuntForMax = 8 * Timeline.Millisecond;
+    private const long MaxHuntFor = 8 * Timeline.Millisecond;
 
-    private const long ZoneWalkMax = 3 * Timeline.Second;
+    private const long MaxZoneWalk = 3 * Timeline.Second;
 
     private long _occurrencesSeen;
 
@@ -27,7 +27,7 @@ internal sealed partial class World
             return;
         }
 
-        var wait = random.Happens(1, 4) ? 0 : random.Between(0, HuntForMax);
+        var wait = random.Happens(1, 4) ? 0 : random.Between(0, MaxHuntFor);
         Timeline.After(wait, () =>
         {
             if (!_isHealed && Raft.Leader >= 0)
@@ -55,7 +55,7 @@ internal sealed partial class World
             Counts.ZoneInstalls++;
             if (!_isHealed && random.Happens(3, 4))
             {
-                Timeline.After(random.Between(0, HuntForMax), () => CrashLeader(random));
+                Timeline.After(random.Between(0, MaxHuntFor), () => CrashLeader(random));
             }
         }));
     }
@@ -63,7 +63,7 @@ internal sealed partial class World
     // Deletes the schedules. If time zone data was installed, first waits for the leader to replan their occurrences.
     private void EndSchedules()
     {
-        Timeline.After(Counts.ZoneInstalls > 0 ? ZoneWalkMax : 0, () =>
+        Timeline.After(Counts.ZoneInstalls > 0 ? MaxZoneWalk : 0, () =>
         {
             if (Counts.ZoneInstalls > 0 && Raft.Leader >= 0 && _nodes[Raft.Leader] is { Runtime.IsLeading: true } leader
                 && leader.HasOutdatedOccurrences)

@@ -19,7 +19,7 @@ namespace Sched.Tests.Simulator;
 internal sealed partial class World : IDisposable
 {
     // More steps than this without time advancing indicates an infinite loop.
-    private const int TurnsPerInstantMax = 1_000_000;
+    private const int MaxTurnsPerInstant = 1_000_000;
     private const long Settle = 300 * Timeline.Millisecond;
 
     private readonly Case _plan;
@@ -326,7 +326,7 @@ internal sealed partial class World : IDisposable
     {
         for (var turns = 0; RunRound() && _failure is null; turns++)
         {
-            if (turns > TurnsPerInstantMax)
+            if (turns > MaxTurnsPerInstant)
             {
                 throw new PropertyViolationException("liveness", "A process is in an infinite loop.");
             }
@@ -353,11 +353,11 @@ internal sealed partial class World : IDisposable
         return hasRun;
     }
 
-    private Process NewProcess(string name, int driftMax)
+    private Process NewProcess(string name, int maxDrift)
     {
         var life = _lives.GetValueOrDefault(name) + 1;
         _lives[name] = life;
-        var drift = (int)new SeededRandom(Options.Seed, $"{name}/{life}/drift").Between(-driftMax, driftMax + 1);
+        var drift = (int)new SeededRandom(Options.Seed, $"{name}/{life}/drift").Between(-maxDrift, maxDrift + 1);
         var process = new Process(Timeline, Options.Seed, name, life, drift);
         process.Changed = state => Saw(new ProcessChanged(Timeline.Now, process.FullName, state));
         _processes.RemoveAll(static each => !each.IsAlive);

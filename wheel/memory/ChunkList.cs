@@ -134,17 +134,17 @@ public unsafe record struct ChunkList
     }
 
     /// <summary>
-    /// Adds up to <paramref name="runsMax"/> of the oldest live runs to the window, stopping early if it fills up.
+    /// Adds up to <paramref name="maxRuns"/> of the oldest live runs to the window, stopping early if it fills up.
     /// </summary>
-    public readonly void AddFirst(SeqBits live, ref RunWindow window, int runsMax = int.MaxValue)
+    public readonly void AddFirst(SeqBits live, ref RunWindow window, int maxRuns = int.MaxValue)
     {
         var tickets = new TicketList.Enumerator(in this);
-        while (!window.IsFull && runsMax > 0 && tickets.MoveNext())
+        while (!window.IsFull && maxRuns > 0 && tickets.MoveNext())
         {
             if (tickets.Current.Kind is TicketKind.Job or TicketKind.Retry && live[tickets.Current.Seq])
             {
                 window.Add(tickets.Current);
-                runsMax--;
+                maxRuns--;
             }
         }
     }

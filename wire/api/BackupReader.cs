@@ -14,7 +14,7 @@ public sealed class BackupReader : IDisposable
     /// <summary>The length of the hash at the end of a backup.</summary>
     public const int HashBytes = SHA256.HashSizeInBytes;
 
-    private const int HeadBytesMax = 64 << 20;
+    private const int MaxHeadBytes = 64 << 20;
     private const int BlockBytes = 1 << 20;
 
     // The magic bytes. The trailing digit is the format version.
@@ -118,7 +118,7 @@ public sealed class BackupReader : IDisposable
 
         _hash.AppendData(title);
         var headBytes = BinaryPrimitives.ReadInt32LittleEndian(title.AsSpan(Title.Length));
-        if (headBytes is < 0 or > HeadBytesMax)
+        if (headBytes is < 0 or > MaxHeadBytes)
         {
             throw CorruptHead();
         }

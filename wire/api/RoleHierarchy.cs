@@ -22,9 +22,9 @@ public static class RoleHierarchy
     /// <summary>Whether a token has a role.</summary>
     /// <param name="token">The token.</param>
     /// <param name="right">The required role.</param>
-    /// <param name="space">The namespace to check; null for any namespace.</param>
-    public static bool May(this Token token, Role right, string? space = null) => token.Grants.Any(grant =>
-        (space is null || grant.Namespace.Length == 0 || grant.Namespace == space) && Contains(grant.Role, right));
+    /// <param name="ns">The namespace to check; null for any namespace.</param>
+    public static bool May(this Token token, Role right, string? ns = null) => token.Grants.Any(grant =>
+        (ns is null || grant.Namespace.Length == 0 || grant.Namespace == ns) && Contains(grant.Role, right));
 
     /// <summary>Whether a role is cluster-wide rather than per namespace.</summary>
     public static bool IsOfCluster(this Role right) => right is Role.Admin or Role.Backup;

@@ -14,7 +14,7 @@ internal sealed class ByteBuffer(int sizeAtStart) : IBufferWriter<byte>
     public int Length { get; private set; }
 
     /// <summary>The size limit. Writing past it throws an <see cref="InternalBufferOverflowException"/>.</summary>
-    public int LengthMax { get; set; } = int.MaxValue;
+    public int MaxLength { get; set; } = int.MaxValue;
 
     public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, Length);
 
@@ -29,7 +29,7 @@ internal sealed class ByteBuffer(int sizeAtStart) : IBufferWriter<byte>
     public void Advance(int count)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)(_bytes.Length - Length), nameof(count));
-        if (Length + count > LengthMax) { throw new InternalBufferOverflowException(); }
+        if (Length + count > MaxLength) { throw new InternalBufferOverflowException(); }
         Length += count;
     }
 

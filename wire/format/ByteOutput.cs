@@ -16,7 +16,7 @@ internal static class ByteOutput
     /// </summary>
     internal static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private const int VarintBytesMax = 10;
+    private const int MaxVarintBytes = 10;
 
     extension(IBufferWriter<byte> output)
     {
@@ -50,7 +50,7 @@ internal static class ByteOutput
 
         public void WriteVarint(ulong value)
         {
-            var span = output.GetSpan(VarintBytesMax);
+            var span = output.GetSpan(MaxVarintBytes);
             var length = 0;
             while (value >= 0x80)
             {

@@ -66,10 +66,10 @@ internal ref struct ByteReader(ReadOnlyMemory<byte> bytes, string subject, int o
     /// Reads an item count, and throws if that many items of the given minimum size cannot fit in the remaining bytes.
     /// This detects a corrupt count before an array is allocated.
     /// </summary>
-    public int ReadCount(int itemBytesMin, string what)
+    public int ReadCount(int minItemBytes, string what)
     {
         var count = ReadVarint(what);
-        return count <= (ulong)(Left / itemBytesMin)
+        return count <= (ulong)(Left / minItemBytes)
             ? (int)count
             : throw Corrupt(what, $"{count} items do not fit in the remaining {Left} bytes");
     }

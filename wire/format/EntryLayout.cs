@@ -20,13 +20,13 @@ internal static class EntryLayout
     public const int HeaderBytes = 28;
 
     /// <summary>Size of a command without fields: tag, proposal ID, caller.</summary>
-    public const int CommandBytesMin = 1 + 8 + 1;
+    public const int MinCommandBytes = 1 + 8 + 1;
 
-    public const int BytesMin = HeaderBytes + Crc32C.Size;
+    public const int MinBytes = HeaderBytes + Crc32C.Size;
 
     /// <summary>
     /// The maximum entry size. It is small enough that a 10 Mbit/s link transfers an entry in 0.2 s, within the 0.3 s
     /// peer request timeout.
     /// </summary>
-    public const int BytesMax = 256 * 1024;
+    public const int MaxBytes = 256 * 1024;
 }

@@ -9,7 +9,7 @@ namespace Sched.Wire.Format;
 public sealed class EntryWriter
 {
     /// <summary>Largest size of an entry, including header and checksum.</summary>
-    public const int BytesMax = EntryLayout.BytesMax;
+    public const int MaxBytes = EntryLayout.MaxBytes;
 
     private const int BytesAtStart = 4 * 1024;
 
@@ -27,7 +27,9 @@ public sealed class EntryWriter
     /// <param name="term">The term of the leader.</param>
     /// <param name="clockMs">The leader's time.</param>
     /// <param name="level">The cluster's feature level.</param>
-    /// <param name="rewinds">The number of cluster time rewinds so far. See <see cref="EntryHeader.ClockRewindCount"/>.</param>
+    /// <param name="rewinds">
+    /// The number of cluster time rewinds so far. See <see cref="EntryHeader.ClockRewindCount"/>.
+    /// </param>
     public void Begin(long term, long clockMs, int level, int rewinds = 0)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)level, ushort.MaxValue, nameof(level));
@@ -58,7 +60,7 @@ public sealed class EntryWriter
         var lengthBefore = _buffer.Length;
         var callersBefore = _callers.Count;
         var isAdded = false;
-        _buffer.LengthMax = BytesMax - Crc32C.Size - bytesLeft;
+        _buffer.MaxLength = MaxBytes - Crc32C.Size - bytesLeft;
         try
         {
             var isRestricted = command.Restrictions != default;
@@ -77,7 +79,7 @@ public sealed class EntryWriter
         }
         finally
         {
-            _buffer.LengthMax = int.MaxValue;
+            _buffer.MaxLength = int.MaxValue;
             if (!isAdded)
             {
                 _buffer.CutTo(lengthBefore);

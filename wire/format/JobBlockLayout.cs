@@ -14,16 +14,19 @@ internal static class JobBlockLayout
     private const int HasLater = 1 << 1;
 
     // Maximum size of the fixed fields: ID, flags, due time, count and total body length.
-    private const int FixedBytesMax = 16 + 1 + 10 + 5 + 5;
+    private const int MaxFixedBytes = 16 + 1 + 10 + 5 + 5;
 
     public static int LengthMax(JobBlock block) =>
-        FixedBytesMax + JobSpecLayout.LengthMax(block.Spec) + block.Hashes.Length + block.DueOffsets.Length
+        MaxFixedBytes + JobSpecLayout.LengthMax(block.Spec) + block.Hashes.Length + block.DueOffsets.Length
         + block.Lengths.Length + block.Bodies.Length;
 
     /// <exception cref="ArgumentException">The columns are inconsistent, so no node could read them.</exception>
     public static void Write(IBufferWriter<byte> output, JobBlock block)
     {
-        if (!block.IsWellFormed()) { throw new ArgumentException("The block's columns are inconsistent.", nameof(block)); }
+        if (!block.IsWellFormed())
+        {
+            throw new ArgumentException("The block's columns are inconsistent.", nameof(block));
+        }
 
         output.WriteUInt64(block.IdHigh);
         output.WriteUInt64(block.IdLow);

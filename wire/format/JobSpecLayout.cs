@@ -12,7 +12,7 @@ namespace Sched.Wire.Format;
 internal static class JobSpecLayout
 {
     /// <summary>The minimum size: the head byte and an empty body.</summary>
-    public const int BytesMin = 1 + 1;
+    public const int MinBytes = 1 + 1;
 
     private const int HasPolicy = 1;
     private const int HasKey = 1 << 1;
@@ -22,7 +22,7 @@ internal static class JobSpecLayout
 
     // The maximum size without the variable-length data: the head byte, policy, length prefixes, flags, start deadline,
     // and the unique key's scope, conflict policy, version and owner.
-    private const int FixedBytesMax = 1 + RunPolicyLayout.BytesMax + (5 * 5) + 1 + 10 + 2 + 10 + 8;
+    private const int MaxFixedBytes = 1 + RunPolicyLayout.MaxBytes + (5 * 5) + 1 + 10 + 2 + 10 + 8;
 
     [Flags]
     private enum OptionalFields : byte
@@ -38,7 +38,7 @@ internal static class JobSpecLayout
     }
 
     public static int LengthMax(in JobSpec job) =>
-        FixedBytesMax + job.Key.Length + (job.Unique?.Key.Length ?? 0) + job.OnSuccess.Length + job.OnDead.Length
+        MaxFixedBytes + job.Key.Length + (job.Unique?.Key.Length ?? 0) + job.OnSuccess.Length + job.OnDead.Length
         + job.Body.Length;
 
     public static void Write(IBufferWriter<byte> output, in JobSpec job)

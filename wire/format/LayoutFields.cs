@@ -118,7 +118,7 @@ internal ref struct LayoutFields
     }
 
     public long[] SerializeVarints(long[] value, [CallerArgumentExpression(nameof(value))] string name = "") =>
-        SerializeList(value, itemBytesMin: 1, 0L, static (ref fields, item) => fields.SerializeVarint(item), name);
+        SerializeList(value, minItemBytes: 1, 0L, static (ref fields, item) => fields.SerializeVarint(item), name);
 
     /// <summary>Serializes a one-byte enum. Reading rejects an undefined value.</summary>
     public T SerializeEnum<T>(T value, [CallerArgumentExpression(nameof(value))] string name = "")
@@ -144,7 +144,7 @@ internal ref struct LayoutFields
 
     /// <summary>Serializes a count and the items. The minimum item size exposes a corrupt count.</summary>
     public T[] SerializeList<T>(
-        T[] value, int itemBytesMin, T blank, FieldList<T> serialize,
+        T[] value, int minItemBytes, T blank, FieldList<T> serialize,
         [CallerArgumentExpression(nameof(value))] string name = "")
     {
         if (_output is not null)
@@ -158,7 +158,7 @@ internal ref struct LayoutFields
             return value;
         }
 
-        var items = new T[_input.ReadCount(itemBytesMin, name)];
+        var items = new T[_input.ReadCount(minItemBytes, name)];
         for (var i = 0; i < items.Length; i++)
         {
             items[i] = serialize(ref this, blank);

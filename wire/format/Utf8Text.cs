@@ -4,25 +4,25 @@ namespace Sched.Wire.Format;
 public static class Utf8Text
 {
     /// <summary>Returns a prefix, truncated at a character boundary.</summary>
-    public static ReadOnlyMemory<byte> Cut(ReadOnlyMemory<byte> text, int bytesMax)
+    public static ReadOnlyMemory<byte> Cut(ReadOnlyMemory<byte> text, int maxBytes)
     {
-        if (text.Length <= bytesMax)
+        if (text.Length <= maxBytes)
         {
             return text;
         }
 
-        while (bytesMax > 0 && (text.Span[bytesMax] & 0xC0) == 0x80)
+        while (maxBytes > 0 && (text.Span[maxBytes] & 0xC0) == 0x80)
         {
-            bytesMax--;
+            maxBytes--;
         }
 
-        return text[..bytesMax];
+        return text[..maxBytes];
     }
 
     /// <summary>Returns a suffix that starts at a character boundary.</summary>
-    public static ReadOnlyMemory<byte> End(ReadOnlyMemory<byte> text, int bytesMax)
+    public static ReadOnlyMemory<byte> End(ReadOnlyMemory<byte> text, int maxBytes)
     {
-        var from = Math.Max(0, text.Length - bytesMax);
+        var from = Math.Max(0, text.Length - maxBytes);
         while (from > 0 && from < text.Length && (text.Span[from] & 0xC0) == 0x80)
         {
             from++;

@@ -15,7 +15,7 @@ public static class DurationFormat
     public const string None = "none";
 
     // Ten thousand years, the maximum protobuf duration.
-    private const double DaysMax = 3_650_000;
+    private const double MaxDays = 3_650_000;
 
     /// <summary>Parses a duration, including the form <c>PT1H30M</c>.</summary>
     /// <param name="text">The string to parse.</param>
@@ -35,7 +35,7 @@ public static class DurationFormat
             const NumberStyles Style = NumberStyles.AllowDecimalPoint;
             if (unit == default || (unit.Days > 0 && !hasDays)
                 || !decimal.TryParse(digits, Style, CultureInfo.InvariantCulture, out var count)
-                || (days += (double)count * unit.TotalDays) > DaysMax)
+                || (days += (double)count * unit.TotalDays) > MaxDays)
             {
                 return false;
             }

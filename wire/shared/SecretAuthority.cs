@@ -14,7 +14,7 @@ public static class SecretAuthority
     public const int SecretBytes = 32;
 
     // The current secret and, during a rotation, one more.
-    private const int SecretsMax = 2;
+    private const int MaxSecrets = 2;
 
     /// <summary>The start of each derived CA's validity.</summary>
     public static DateTimeOffset ValidFrom => DateTimeOffset.UnixEpoch;
@@ -27,7 +27,7 @@ public static class SecretAuthority
     {
         ArgumentNullException.ThrowIfNull(text);
         var lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return lines.Length is 1 or SecretsMax
+        return lines.Length is 1 or MaxSecrets
             && lines.All(static line => line.Length == 2 * SecretBytes && line.All(char.IsAsciiHexDigit))
             ? [.. lines.Select(Convert.FromHexString)]
             : null;

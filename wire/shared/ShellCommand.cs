@@ -6,12 +6,12 @@ public static class ShellCommand
     private const string DefaultNamespace = "default";
     private const string PlainSigns = "-_./:@%+=,";
 
-    /// <param name="space">The namespace; omitted if it is the default.</param>
+    /// <param name="ns">The namespace; omitted if it is the default.</param>
     /// <param name="verb">The command without <c>schedctl</c>, such as <c>job requeue</c>.</param>
     /// <param name="options">Options with their values.</param>
-    public static string Of(string space, string verb, params IEnumerable<(string Name, string Value)> options)
+    public static string Of(string ns, string verb, params IEnumerable<(string Name, string Value)> options)
     {
-        var start = space == DefaultNamespace ? "schedctl" : $"schedctl {Option(("--namespace", space))}";
+        var start = ns == DefaultNamespace ? "schedctl" : $"schedctl {Option(("--namespace", ns))}";
         return string.Join(' ', options.Select(Option).Prepend($"{start} {verb}"));
     }
 
@@ -19,8 +19,8 @@ public static class ShellCommand
     /// Builds a command with a name argument. A name that starts with a hyphen is placed after <c>--</c>.
     /// </summary>
     public static string For(
-        string name, string space, string verb, params IEnumerable<(string Name, string Value)> options) =>
-        $"{Of(space, verb, options)} {(name.StartsWith('-') ? "-- " : "")}{Quote(name)}";
+        string name, string ns, string verb, params IEnumerable<(string Name, string Value)> options) =>
+        $"{Of(ns, verb, options)} {(name.StartsWith('-') ? "-- " : "")}{Quote(name)}";
 
     /// <summary>Formats an option. A value that starts with a hyphen is attached with <c>=</c>.</summary>
     public static string Option((string Name, string Value) option) =>

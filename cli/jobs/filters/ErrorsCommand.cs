@@ -8,7 +8,7 @@ namespace Sched.Cli.Jobs;
 internal static class ErrorsCommand
 {
     private const int LimitDefault = 20;
-    private const int LimitMax = 100_000;
+    private const int MaxLimit = 100_000;
 
     private static readonly Column[] Columns =
     [
@@ -20,7 +20,7 @@ internal static class ErrorsCommand
     {
         var filter = new JobFilterOptions(globals);
         var limit = CheckedOption.Number(
-            "--limit", "N", $"Maximum number of errors to list. Default: {LimitDefault}.", 1, LimitMax);
+            "--limit", "N", $"Maximum number of errors to list. Default: {LimitDefault}.", 1, MaxLimit);
         var command = new Command(
             "errors", "Shows why jobs failed, grouped by error, most frequent first.");
         filter.AddTo(command);

@@ -7,7 +7,7 @@ namespace Sched.Cli.Jobs;
 /// <summary><c>failed</c>: a summary of overnight failures, one line per schedule.</summary>
 internal static class FailedCommand
 {
-    private const int JobsMax = 10_000;
+    private const int MaxJobs = 10_000;
     private const int EveningHour = 18;
 
     private static readonly Column[] Columns =
@@ -29,7 +29,7 @@ internal static class FailedCommand
         {
             var now = environment.Time.GetUtcNow();
             var since = parsed.GetValue(back) is { } span ? now - span : LastEvening(environment.Time);
-            var search = new JobSearch(context.Client, new JobFilter { Failed = true, Since = since }, JobsMax);
+            var search = new JobSearch(context.Client, new JobFilter { Failed = true, Since = since }, MaxJobs);
             var jobs = new List<JobInfo>();
             await foreach (var page in search.ReadPagesAsync(stop))
             {

@@ -6,7 +6,7 @@ namespace Sched.Cli.Jobs;
 /// <summary>Finds jobs, prints them, and shows how to continue if there may be more.</summary>
 internal sealed class JobListPrinter(CommandContext context, JobFilter filter, int limit)
 {
-    public const int LimitMax = 1_000_000;
+    public const int MaxLimit = 1_000_000;
 
     private readonly DateTimeOffset _now = context.Environment.Time.GetUtcNow();
     private readonly JobSearch _search = new(context.Client, filter, limit);
@@ -80,5 +80,5 @@ internal sealed class JobListPrinter(CommandContext context, JobFilter filter, i
         ? $"Scanned {Count(_search.Scanned, "job")}{Back()}. For older jobs: "
             + again("--until", TimeText.Show(since.AddMilliseconds(1)))
         : Found < limit ? "The search was interrupted before all unfinished jobs were scanned."
-        : "There may be more jobs. To see them: " + again("--limit", Number(Math.Min(limit * 10L, LimitMax)));
+        : "There may be more jobs. To see them: " + again("--limit", Number(Math.Min(limit * 10L, MaxLimit)));
 }

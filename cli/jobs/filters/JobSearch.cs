@@ -5,7 +5,7 @@ namespace Sched.Cli.Jobs;
 /// <summary>Lists jobs page by page until the limit is reached, all jobs are scanned, or Ctrl-C interrupts.</summary>
 internal sealed class JobSearch(SchedClient client, JobFilter filter, int limit)
 {
-    private const int PageSizeMax = 1_000;
+    private const int MaxPageSize = 1_000;
 
     // IDs of listed unfinished jobs, so that a job that finishes during the search is not listed twice.
     private readonly HashSet<string> _live = [];
@@ -47,7 +47,7 @@ internal sealed class JobSearch(SchedClient client, JobFilter filter, int limit)
         try
         {
             stop.ThrowIfCancellationRequested();
-            return await client.ListPageAsync(filter, pageToken, Math.Min(limit - Found, PageSizeMax), stop);
+            return await client.ListPageAsync(filter, pageToken, Math.Min(limit - Found, MaxPageSize), stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

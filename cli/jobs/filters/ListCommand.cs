@@ -11,7 +11,7 @@ internal static class ListCommand
     {
         var filter = new JobFilterOptions(globals);
         var limit = CheckedOption.Number(
-            "--limit", "N", $"Maximum number of jobs to list. Default: {LimitDefault}.", 1, JobListPrinter.LimitMax);
+            "--limit", "N", $"Maximum number of jobs to list. Default: {LimitDefault}.", 1, JobListPrinter.MaxLimit);
         var command = new Command("list", "Lists unfinished jobs, then finished jobs, most recently finished first.");
         filter.AddTo(command);
         command.Options.Add(limit);

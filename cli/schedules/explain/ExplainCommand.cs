@@ -9,7 +9,7 @@ namespace Sched.Cli.Schedules;
 internal sealed class ExplainCommand
 {
     // The maximum number of rows to print. More would be of no use in a terminal, a pager or a diff.
-    private const int RowsMax = 1_000_000;
+    private const int MaxRows = 1_000_000;
 
     private readonly Option<string[]> _cron = new("--cron")
     {
@@ -199,9 +199,9 @@ internal sealed class ExplainCommand
         var count = 0;
         foreach (var (row, change) in rows)
         {
-            if (++count > RowsMax)
+            if (++count > MaxRows)
             {
-                throw new UsageException($"There are more than {RowsMax:N0} rows. Choose a shorter time range.");
+                throw new UsageException($"There are more than {MaxRows:N0} rows. Choose a shorter time range.");
             }
 
             writer.Row(in row, change);

@@ -15,7 +15,7 @@ internal static partial class YamlJson
 {
     // The maximum size of the generated JSON, which is more than any valid request needs. Without a limit, YAML aliases
     // could make a small file expand without bound.
-    private const int BytesMax = 4 << 20;
+    private const int MaxBytes = 4 << 20;
 
     private static readonly JsonWriterOptions Relaxed = new()
     {
@@ -43,7 +43,7 @@ internal static partial class YamlJson
 
     private static void Write(Utf8JsonWriter json, YamlNode node, Values values = Values.Fields)
     {
-        if (json.BytesCommitted + json.BytesPending > BytesMax)
+        if (json.BytesCommitted + json.BytesPending > MaxBytes)
         {
             throw new UsageException($"Line {node.Line}: the schedule is too long.");
         }

@@ -12,9 +12,9 @@ internal sealed partial class YamlReader
 {
     // The maximum input length, far above any realistic manifest or Kubernetes export. Input of this size takes about a
     // second to parse.
-    private const int CharactersMax = 8 << 20;
-    private const int NodesMax = 1_000_000;
-    private const int DepthMax = 64;
+    private const int MaxCharacters = 8 << 20;
+    private const int MaxNodes = 1_000_000;
+    private const int MaxDepth = 64;
 
     private readonly Parser _parser;
     private readonly Dictionary<string, YamlNode> _anchors = new(StringComparer.Ordinal);
@@ -71,9 +71,9 @@ internal sealed partial class YamlReader
 
     private static List<YamlNode> Read(string text, int linesBefore)
     {
-        if (text.Length > CharactersMax)
+        if (text.Length > MaxCharacters)
         {
-            throw new UsageException($"The file has more than {CharactersMax:N0} characters.");
+            throw new UsageException($"The file has more than {MaxCharacters:N0} characters.");
         }
 
         try
@@ -119,7 +119,7 @@ internal sealed partial class YamlReader
     {
         var start = _parser.Current ?? throw new UsageException("The file ends in the middle of a document.");
         var line = (int)start.Start.Line + _linesBefore;
-        if (depth > DepthMax || ++_nodes > NodesMax)
+        if (depth > MaxDepth || ++_nodes > MaxNodes)
         {
             throw new UsageException($"Line {line}: the document is too long or nested too deeply.");
         }

@@ -17,8 +17,8 @@ internal sealed partial class HttpJobHandler(
 {
     private const string MayBeDone = "The request may have been processed, so the job is not retried automatically.";
 
-    private static readonly TimeSpan SnoozeMin = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SnoozeMax = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinSnooze = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxSnooze = TimeSpan.FromHours(1);
 
     private readonly HttpClient _named = NewClient(UrlAllowList.ConnectNamedAsync, usesProxy: true);
 
@@ -176,7 +176,7 @@ internal sealed partial class HttpJobHandler(
         {
             HttpStatusCode.Conflict or HttpStatusCode.Gone => JobResult.Fail(why),
             HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable when after is { } pause =>
-                JobResult.Snooze(TimeSpan.FromTicks(Math.Clamp(pause.Ticks, SnoozeMin.Ticks, SnoozeMax.Ticks)), why),
+                JobResult.Snooze(TimeSpan.FromTicks(Math.Clamp(pause.Ticks, MinSnooze.Ticks, MaxSnooze.Ticks)), why),
 
             // Do not retry a redirect: many sites answer a successful POST with a redirect, so the work may already be
             // done.

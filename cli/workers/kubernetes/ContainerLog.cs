@@ -16,11 +16,11 @@ internal sealed class ContainerLog(
     Action<string> report)
 {
     // Longer lines are printed in pieces, because a container may never write a newline.
-    private const int LineBytesMax = 16 * 1_024;
+    private const int MaxLineBytes = 16 * 1_024;
 
     // The lengths of an RFC 3339 timestamp without and with nanoseconds and an offset.
-    private const int TimestampBytesMin = 20;
-    private const int TimestampBytesMax = 35;
+    private const int MinTimestampBytes = 20;
+    private const int MaxTimestampBytes = 35;
 
     private DateTimeOffset? _lastTime;
     private int? _completeRestarts;
@@ -64,7 +64,7 @@ internal sealed class ContainerLog(
 
     private async Task CopyAsync(Stream stream, CancellationToken closed)
     {
-        var buffer = new byte[LineBytesMax];
+        var buffer = new byte[MaxLineBytes];
         var length = 0;
         while (await stream.ReadAsync(buffer.AsMemory(length), closed) is > 0 and var count)
         {
@@ -94,7 +94,7 @@ internal sealed class ContainerLog(
 
     private void PrintLine(ReadOnlyMemory<byte> line)
     {
-        if (line.Span.IndexOf((byte)' ') is >= TimestampBytesMin and <= TimestampBytesMax and var end
+        if (line.Span.IndexOf((byte)' ') is >= MinTimestampBytes and <= MaxTimestampBytes and var end
             && DateTimeOffset.TryParse(
                 Encoding.ASCII.GetString(line.Span[..end]), CultureInfo.InvariantCulture, out var time))
         {

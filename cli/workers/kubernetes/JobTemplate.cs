@@ -19,7 +19,7 @@ internal sealed class JobTemplate
     public const string TtlKey = "ttlSecondsAfterFinished";
 
     // Together at most 52 characters, like a CronJob's name, which leaves room for the index in a pod's host name.
-    private const int PrefixCharactersMax = 27;
+    private const int MaxPrefixCharacters = 27;
     private const int HashCharacters = 24;
 
     // A Job that finishes while no worker follows it must still exist when the next lease looks for it.
@@ -82,7 +82,7 @@ internal sealed class JobTemplate
     /// </summary>
     public static string NameOf(JobContext job)
     {
-        var source = (job.Schedule.Length > 0 ? job.Schedule : job.Type).Take(PrefixCharactersMax);
+        var source = (job.Schedule.Length > 0 ? job.Schedule : job.Type).Take(MaxPrefixCharacters);
         var prefix = string.Concat(
             source.Select(static letter => char.IsAsciiLetterOrDigit(letter) ? char.ToLowerInvariant(letter) : '-'));
         return $"{prefix}-{HashOf(job)}".TrimStart('-');

@@ -10,8 +10,8 @@ namespace Sched.Cli.Workers;
 internal sealed class PodFollower(KubernetesApi api, JobContext lease, TimeProvider time) : IAsyncDisposable
 {
     // Each open log is a connection from the API server to a kubelet. Further containers wait for their turn.
-    private const int OpenLogsMax = 16;
-    private const int NoticesMax = 100;
+    private const int MaxOpenLogs = 16;
+    private const int MaxNotices = 100;
 
     // Leaves room for the first line within the limit of a job's error.
     private const int ErrorTailBytes = 4_096;
@@ -130,7 +130,7 @@ internal sealed class PodFollower(KubernetesApi api, JobContext lease, TimeProvi
             _logs[source] = log = new ContainerLog(api, space, pod, name, line => Print(source, line.Span), Notice);
         }
 
-        if (_logs.Values.Count(static each => !each.Reading.IsCompleted) < OpenLogsMax)
+        if (_logs.Values.Count(static each => !each.Reading.IsCompleted) < MaxOpenLogs)
         {
             log.Resume((int?)status["restartCount"] ?? 0, isRunning, _closed.Token);
         }
@@ -155,7 +155,7 @@ internal sealed class PodFollower(KubernetesApi api, JobContext lease, TimeProvi
     {
         lock (_outputLock)
         {
-            if (_notices.Count < NoticesMax && _notices.Add(text))
+            if (_notices.Count < MaxNotices && _notices.Add(text))
             {
                 lease.Print(text);
             }

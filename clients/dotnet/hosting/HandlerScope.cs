@@ -14,7 +14,7 @@ internal sealed partial class HandlerScope(
     ILogger<HandlerScope> log)
 {
     // An error quotes its payload, so submitters can cause any number of different errors.
-    private const int LoggedErrorsMax = 1_000;
+    private const int MaxLoggedErrors = 1_000;
 
     // Deserialization errors already logged. Each is logged once, because it may affect thousands of jobs.
     private readonly ConcurrentDictionary<(string Type, string Why), bool> _unreadable = [];
@@ -75,7 +75,7 @@ internal sealed partial class HandlerScope(
         }
         catch (UnreadableMessageException error)
         {
-            if (_unreadable.Count < LoggedErrorsMax && _unreadable.TryAdd((job.Type, error.Message), true))
+            if (_unreadable.Count < MaxLoggedErrors && _unreadable.TryAdd((job.Type, error.Message), true))
             {
                 Log.Unreadable(log, job.Type, job.Id, error.Message);
             }

@@ -6,7 +6,7 @@ namespace Sched.Sdk;
 
 public sealed partial class SchedClient
 {
-    private const int PayloadBytesMax = 64 * 1_024;
+    private const int MaxPayloadBytes = 64 * 1_024;
 
     // The first byte of a prepared operation. The rest is the protobuf message.
     private enum OperationKind : byte
@@ -98,12 +98,12 @@ public sealed partial class SchedClient
 
     private static void CheckPayload(JobRequest request)
     {
-        if (request.Payload.Length > PayloadBytesMax)
+        if (request.Payload.Length > MaxPayloadBytes)
         {
             throw new SchedException(
                 ErrorCode.InvalidArgument,
                 ErrorReasons.PayloadTooLarge,
-                $"The payload has {request.Payload.Length} bytes; the maximum is {PayloadBytesMax}. Store the data "
+                $"The payload has {request.Payload.Length} bytes; the maximum is {MaxPayloadBytes}. Store the data "
                 + "elsewhere, and put a reference to it in the job.");
         }
     }

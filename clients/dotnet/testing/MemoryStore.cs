@@ -15,7 +15,8 @@ internal sealed class MemoryStore : IJobStore, IRecordReader
 
     public void Put(in JobRecord record) => Put(_tables.Jobs, record.Seq, record.DeepCopy());
 
-    public void Put(in NameRecord record) => Put(_tables.Names, record.LookupKey, record with { FullJobId = Own(record.FullJobId) });
+    public void Put(in NameRecord record) =>
+        Put(_tables.Names, record.LookupKey, record with { FullJobId = Own(record.FullJobId) });
 
     public void Put(in OutcomeRecord record) =>
         Put(_tables.Outcomes, record.Seq, record with { ResultOrError = Own(record.ResultOrError) });
@@ -27,7 +28,8 @@ internal sealed class MemoryStore : IJobStore, IRecordReader
 
     public void Put(in OutcomePage record) => Put(_pages, record.PageNumber, record);
 
-    public void Put(in PeriodRecord record) => Put(_periods, record.Key, record with { SerializedStats = Own(record.SerializedStats) });
+    public void Put(in PeriodRecord record) =>
+        Put(_periods, record.Key, record with { SerializedStats = Own(record.SerializedStats) });
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found)
     {
@@ -73,7 +75,8 @@ internal sealed class MemoryStore : IJobStore, IRecordReader
     public async Task<AttemptRecord> ReadAttemptAsync(FencingToken token) =>
         (await ReadAsync<FencingToken, AttemptRecord>([token], ReadAttempts))[0];
 
-    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => Task.FromResult(Array.ConvertAll(pages, Find(_pages)));
+    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) =>
+        Task.FromResult(Array.ConvertAll(pages, Find(_pages)));
 
     public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) =>
         Task.FromResult(Array.ConvertAll(keys, Find(_periods)));

@@ -5,10 +5,10 @@ namespace Sched.Testing;
 /// <summary>An assertion of <see cref="SchedTest"/> has failed.</summary>
 public sealed class SchedAssertionException : Exception
 {
-    private const int ListedJobsMax = 10;
+    private const int MaxListedJobs = 10;
 
     internal SchedAssertionException(string problem, IReadOnlyList<JobInfo> jobs)
-        : base(string.Join(Environment.NewLine, [problem, .. jobs.Take(ListedJobsMax).Select(Describe)])) =>
+        : base(string.Join(Environment.NewLine, [problem, .. jobs.Take(MaxListedJobs).Select(Describe)])) =>
         Jobs = jobs;
 
     /// <summary>The jobs that the assertion examined. The message lists the first ten.</summary>

@@ -68,7 +68,8 @@ public static class ScheduleTesting
             {
                 var days = BusinessCalendar.Parse(calendar.Dates, calendar.ToProto().Weekend);
                 return DueTimes(
-                    ScheduleTimesCompiler.Compile(times.Proto, "default/test", ZoneData.Embedded, null, days), from, to);
+                    ScheduleTimesCompiler.Compile(times.Proto, "default/test", ZoneData.Embedded, null, days),
+                    from, to);
             }
             catch (CalendarException e)
             {

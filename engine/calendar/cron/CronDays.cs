@@ -29,7 +29,8 @@ internal static class CronDays
         {
             DayMatchRule.ByDayOfMonth => MatchDaysOfMonth(in masks, length, firstWeekday),
             DayMatchRule.ByWeekday => MatchWeekdays(in masks, length, firstWeekday),
-            DayMatchRule.EitherField => MatchDaysOfMonth(in masks, length, firstWeekday) | MatchWeekdays(in masks, length, firstWeekday),
+            DayMatchRule.EitherField =>
+                MatchDaysOfMonth(in masks, length, firstWeekday) | MatchWeekdays(in masks, length, firstWeekday),
             _ => MatchDaysOfMonth(in masks, length, firstWeekday) & MatchWeekdays(in masks, length, firstWeekday),
         };
     }
@@ -43,7 +44,9 @@ internal static class CronDays
             days |= day > 0 ? 1u << day : 0;
         }
 
-        return masks.NearestWeekdayTarget == 0 ? days : days | MatchNearestWeekday(masks.NearestWeekdayTarget, length, firstWeekday);
+        return masks.NearestWeekdayTarget == 0
+            ? days
+            : days | MatchNearestWeekday(masks.NearestWeekdayTarget, length, firstWeekday);
     }
 
     /// <summary>

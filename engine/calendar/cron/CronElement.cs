@@ -23,7 +23,8 @@ internal readonly ref struct CronElement(CronField field, ReadOnlySpan<char> tex
             return value >= Field.Min && value <= Field.Max
                 ? value
                 : throw CreateError(
-                    text.Length == Text.Length ? "is out of range" : $"goes out of range with {value}", Field.AllowedValuesText);
+                    text.Length == Text.Length ? "is out of range" : $"goes out of range with {value}",
+                    Field.AllowedValuesText);
         }
 
         throw CreateError("is not a valid value for this field", Field.AllowedValuesText);

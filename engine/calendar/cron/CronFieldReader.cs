@@ -65,7 +65,8 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         var text = element.Text;
         if (text.Length == 0)
         {
-            throw element.CreateError("is an empty element", $"a value of {_field.AllowedValuesText}, or remove the comma");
+            throw element.CreateError(
+                "is an empty element", $"a value of {_field.AllowedValuesText}, or remove the comma");
         }
 
         switch (text[0])
@@ -211,7 +212,8 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         }
 
         var step = element.ParseStep(rest[1..]);
-        AddRangeWithStep(in element, rest, from + _hashKey.HashToRange(_field.Name, Math.Min(step, count)), to, ref masks);
+        AddRangeWithStep(
+            in element, rest, from + _hashKey.HashToRange(_field.Name, Math.Min(step, count)), to, ref masks);
     }
 
     /// <summary>
@@ -226,7 +228,8 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         {
             if (suffix[0] != '/')
             {
-                throw element.CreateError("has unexpected characters after the '*'", $"* or */n, or a list with a comma");
+                throw element.CreateError(
+                    "has unexpected characters after the '*'", $"* or */n, or a list with a comma");
             }
 
             step = element.ParseStep(suffix[1..]);

@@ -16,7 +16,8 @@ internal static class CronParser
     {
         if (text.Length > Limits.MaxPatternLength)
         {
-            throw CreateError(0, $"The pattern has {text.Length} characters. The maximum is {Limits.MaxPatternLength}.");
+            throw CreateError(
+                0, $"The pattern has {text.Length} characters. The maximum is {Limits.MaxPatternLength}.");
         }
 
         ValidateCharacters(text);
@@ -113,8 +114,10 @@ internal static class CronParser
         text.ToLowerInvariant(lower);
         throw lower switch
         {
-            "@reboot" => CreateError(1, "'@reboot' is not supported: a schedule has no fixed machine. Specify fire times."),
-            _ when GetNicknamePattern(lower).Length > 0 => CreateError(1, $"'{text}' must be in lower case. Use {lower}."),
+            "@reboot" =>
+                CreateError(1, "'@reboot' is not supported: a schedule has no fixed machine. Specify fire times."),
+            _ when GetNicknamePattern(lower).Length > 0 =>
+                CreateError(1, $"'{text}' must be in lower case. Use {lower}."),
             _ when lower.StartsWith("@every") =>
                 CreateError(1, $"'{text}' is not a cron pattern. Set the duration in 'every'."),
             _ => CreateError(

@@ -159,7 +159,8 @@ internal sealed class CronPattern : LocalTimes
         var count = (long)BitOperations.PopCount(_masks.Hours & (uint)MaskUpToBit(hour - 1)) * MatchesPerHour;
         if ((_masks.Hours >> hour & 1) != 0)
         {
-            count += BitOperations.PopCount(_masks.Minutes & MaskUpToBit(minute - 1)) * BitOperations.PopCount(_masks.Seconds);
+            count += BitOperations.PopCount(_masks.Minutes & MaskUpToBit(minute - 1))
+                * BitOperations.PopCount(_masks.Seconds);
             count += (_masks.Minutes >> minute & 1) != 0
                 ? BitOperations.PopCount(_masks.Seconds & MaskUpToBit(second - 1))
                 : 0;
@@ -169,7 +170,9 @@ internal sealed class CronPattern : LocalTimes
     }
 
     private uint GetMatchingDaysMask(int year, int month) =>
-        (_masks.Months >> month & 1) != 0 && _masks.Years.Contains(year) ? CronDays.GetMatchingDaysMask(in _masks, year, month) : 0;
+        (_masks.Months >> month & 1) != 0 && _masks.Years.Contains(year)
+            ? CronDays.GetMatchingDaysMask(in _masks, year, month)
+            : 0;
 
     /// <summary>
     /// Moves to the next month that the pattern allows, which may be years later. Returns false after the last year.

@@ -18,7 +18,8 @@ internal static class CronSpecialDayParser
 
         if (element.Text.Contains('#'))
         {
-            throw element.CreateError("has '#', which is allowed only in the day of week", element.Field.AllowedValuesText);
+            throw element.CreateError(
+                "has '#', which is allowed only in the day of week", element.Field.AllowedValuesText);
         }
 
         return false;
@@ -47,7 +48,8 @@ internal static class CronSpecialDayParser
 
         if (text.Contains('#'))
         {
-            throw element.CreateError("has '#', which is allowed only in the day of week", element.Field.AllowedValuesText);
+            throw element.CreateError(
+                "has '#', which is allowed only in the day of week", element.Field.AllowedValuesText);
         }
 
         return false;
@@ -80,7 +82,8 @@ internal static class CronSpecialDayParser
         var day = element.Text[..^1];
         if (isList || day.Contains('-') || day.Contains('/'))
         {
-            throw element.CreateError("has W in a list or range", "a single day, as in 15W, and one schedule for each day");
+            throw element.CreateError(
+                "has W in a list or range", "a single day, as in 15W, and one schedule for each day");
         }
 
         if (day is "L" or "l")
@@ -120,7 +123,8 @@ internal static class CronSpecialDayParser
 
         if (char.ToUpperInvariant(text[^1]) == 'W')
         {
-            throw element.CreateError("has W, which is allowed only in the day of month", "MON-FRI for the working days");
+            throw element.CreateError(
+                "has W, which is allowed only in the day of month", "MON-FRI for the working days");
         }
 
         return false;

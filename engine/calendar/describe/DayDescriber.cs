@@ -44,15 +44,17 @@ internal static class DayDescriber
             DayMatchRule.EitherField =>
                 JoinUnlessNull(DescribeDates(in masks, months), " and ", DescribeWeekdays(in masks, months), ""),
             _ when masks.NthWeekdays != 0 => null,
-            _ => JoinUnlessNull(DescribeDates(in masks, months), ", if that is ", DescribeAnyOfWeekdays(masks.Weekdays), ","),
+            _ => JoinUnlessNull(
+                DescribeDates(in masks, months), ", if that is ", DescribeAnyOfWeekdays(masks.Weekdays), ","),
         };
     }
 
-    public static string FormatOrdinal(int number) => string.Create(CultureInfo.InvariantCulture, $"{number}{(number switch
-    {
-        11 or 12 or 13 => "th",
-        _ => (number % 10) switch { 1 => "st", 2 => "nd", 3 => "rd", _ => "th" },
-    })}");
+    public static string FormatOrdinal(int number) => string.Create(
+        CultureInfo.InvariantCulture, $"{number}{(number switch
+        {
+            11 or 12 or 13 => "th",
+            _ => (number % 10) switch { 1 => "st", 2 => "nd", 3 => "rd", _ => "th" },
+        })}");
 
     private static string? JoinUnlessNull(string? one, string separator, string? other, string suffix) =>
         one is null || other is null ? null : $"{one}{separator}{other}{suffix}";
@@ -66,7 +68,8 @@ internal static class DayDescriber
 
     private static string? DescribeDates(in CronMasks masks, string months)
     {
-        var isStepped = FindDayStep(masks.DaysOfMonth) is not null && BitOperations.PopCount(masks.DaysOfMonth) > MaxListedParts;
+        var isStepped = FindDayStep(masks.DaysOfMonth) is not null
+            && BitOperations.PopCount(masks.DaysOfMonth) > MaxListedParts;
         var parts = isStepped
             ? [$"every {FormatOrdinal(FindDayStep(masks.DaysOfMonth)!.Value)} day from the "
                 + FormatOrdinal(BitOperations.TrailingZeroCount(masks.DaysOfMonth))]
@@ -101,7 +104,8 @@ internal static class DayDescriber
     private static bool IsMissingInSomeMonth(in CronMasks masks)
     {
         var last = masks.NearestWeekdayTarget < CronMasks.LastDayMarker ? masks.NearestWeekdayTarget : 0;
-        foreach (var run in ValueRange.FromSetBits(masks.DaysOfMonth).Where(static run => run.Length < ValueRange.MinLengthForRangeText))
+        foreach (var run in ValueRange.FromSetBits(masks.DaysOfMonth)
+            .Where(static run => run.Length < ValueRange.MinLengthForRangeText))
         {
             last = Math.Max(last, (byte)run.Last);
         }
@@ -115,8 +119,10 @@ internal static class DayDescriber
     {
         if (masks.NthWeekdays == 0)
         {
-            return ValueRange.FromSetBits(ToMondayFirstMask(masks.Weekdays)).ToArray() is [{ Length: >= ValueRange.MinLengthForRangeText }]
-                ? $"from {FormatValueRanges(ToMondayFirstMask(masks.Weekdays), DayName).Single()}{FormatMonthsSuffix(months)}"
+            return ValueRange.FromSetBits(ToMondayFirstMask(masks.Weekdays)).ToArray()
+                is [{ Length: >= ValueRange.MinLengthForRangeText }]
+                ? $"from {FormatValueRanges(ToMondayFirstMask(masks.Weekdays), DayName).Single()}"
+                    + $"{FormatMonthsSuffix(months)}"
                 : $"every {WordList.JoinWithAnd(ListWeekdayNames(masks.Weekdays))}{FormatMonthsSuffix(months)}";
         }
 

@@ -91,13 +91,15 @@ public static class ScheduleDescriber
 
     private static string Describe(DaysSpec spec)
     {
-        var times = spec.TimesOfDay.Select(DateTimeParser.ParseSecondOfDay).Distinct().Order().Select(TimeOfDayDescription.FormatTimeOfDay)
-            .ToArray();
+        var times = spec.TimesOfDay.Select(DateTimeParser.ParseSecondOfDay).Distinct().Order()
+            .Select(TimeOfDayDescription.FormatTimeOfDay).ToArray();
         var days = spec.IntervalDays == 1 ? DayDescriber.EveryDayText : $"every {spec.IntervalDays} days";
         var at = times.Length <= MaxListedItems
             ? $"at {WordList.JoinWithAnd(times)}"
             : $"at {times.Length} times from {times[0]} to {times[^1]}";
-        return spec.IntervalDays == 1 || spec.AnchorDate.Length == 0 ? $"{days} {at}" : $"{days} {at}, counted from {spec.AnchorDate}";
+        return spec.IntervalDays == 1 || spec.AnchorDate.Length == 0
+            ? $"{days} {at}"
+            : $"{days} {at}, counted from {spec.AnchorDate}";
     }
 
     private static string DescribeOneOffTimes(AtSpec[] points) => points.Length <= MaxListedItems

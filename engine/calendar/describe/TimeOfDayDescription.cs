@@ -53,7 +53,9 @@ internal readonly record struct TimeOfDayDescription(string Text, bool IsInterva
         var isWholeDay = first == 0 && last + step == EpochDays.SecondsPerDay;
         return count > 2 && isWholeDay ? new TimeOfDayDescription(FormatInterval(step), IsInterval: true)
             : count > MaxListedTimes && (step != SecondsPerHour || last - first < 23 * SecondsPerHour)
-                ? new TimeOfDayDescription($"{FormatInterval(step)} from {FormatTimeOfDay(first)} to {FormatTimeOfDay(last)}", IsInterval: true)
+                ? new TimeOfDayDescription(
+                    $"{FormatInterval(step)} from {FormatTimeOfDay(first)} to {FormatTimeOfDay(last)}",
+                    IsInterval: true)
             : null;
     }
 
@@ -73,7 +75,8 @@ internal readonly record struct TimeOfDayDescription(string Text, bool IsInterva
         return new TimeOfDayDescription(
             to - from == 23
                 ? words
-                : $"{words}, from {FormatTimeOfDay((from * SecondsPerHour) + times[0])} to {FormatTimeOfDay((to * SecondsPerHour) + times[^1])}",
+                : $"{words}, from {FormatTimeOfDay((from * SecondsPerHour) + times[0])} "
+                    + $"to {FormatTimeOfDay((to * SecondsPerHour) + times[^1])}",
             IsInterval: true);
     }
 

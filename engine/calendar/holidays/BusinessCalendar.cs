@@ -44,7 +44,8 @@ public sealed class BusinessCalendar
                 var date = DateTime.UnixEpoch.AddDays(first).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
                 throw new CalendarException(
                     CalendarError.Invalid, "dates", 0,
-                    $"More than {MaxConsecutiveDaysOff} consecutive days around {date} are excluded. Pause schedules instead.");
+                    $"More than {MaxConsecutiveDaysOff} consecutive days around {date} are excluded. "
+                    + "Pause schedules instead.");
             }
         }
     }
@@ -65,13 +66,15 @@ public sealed class BusinessCalendar
         string[] given = [.. weekend.Select(static day => day.ToUpperInvariant())];
         return given.Length == 0 ? ["SAT", "SUN"]
             : given is [var only] && only.Equals(NoWeekend, StringComparison.OrdinalIgnoreCase) ? [NoWeekend]
-            : given.Except(DayNames).FirstOrDefault() is not { } unknown ? [.. DayNames[1..].Append(DayNames[0]).Intersect(given)]
+            : given.Except(DayNames).FirstOrDefault() is not { } unknown
+                ? [.. DayNames[1..].Append(DayNames[0]).Intersect(given)]
             : throw new CalendarException(
                 CalendarError.Invalid, "weekend", 0, $"'{unknown}' is not a day. Use MON to SUN, or only none.");
     }
 
     /// <summary>Whether a day is neither a weekend day nor a listed date.</summary>
-    public bool IsBusinessDay(int day) => !_isWeekendByDay[EpochDays.GetDayOfWeek(day)] && !_holidays.TryFindRange(day, out _, out _);
+    public bool IsBusinessDay(int day) =>
+        !_isWeekendByDay[EpochDays.GetDayOfWeek(day)] && !_holidays.TryFindRange(day, out _, out _);
 
     /// <summary>The first business day at or after a day.</summary>
     public int BusinessDayOnOrAfter(int day)

@@ -26,7 +26,9 @@ public sealed partial class CompiledSchedule
 
         // Use the rule's time of day, because a clock change on the non-business day may have shifted the occurrence.
         var day = GetLocalDay(fireTimeMs);
-        var target = _nonBusinessDayPolicy == NonBusinessDayPolicy.Next ? _businessCalendar.BusinessDayOnOrAfter(day) : _businessCalendar.BusinessDayOnOrBefore(day);
+        var target = _nonBusinessDayPolicy == NonBusinessDayPolicy.Next
+            ? _businessCalendar.BusinessDayOnOrAfter(day)
+            : _businessCalendar.BusinessDayOnOrBefore(day);
         return target == day || target < 0 ? fireTimeMs : LocalToUnixMs((target * DayMs) + _timeOfDayMs);
     }
 
@@ -61,7 +63,8 @@ public sealed partial class CompiledSchedule
         }
 
         var day = GetLocalDay(occurrenceMs);
-        (firstDay, lastDay) = (_businessCalendar.BusinessDayOnOrBefore(day) + 1, _businessCalendar.BusinessDayOnOrAfter(day) - 1);
+        (firstDay, lastDay) =
+            (_businessCalendar.BusinessDayOnOrBefore(day) + 1, _businessCalendar.BusinessDayOnOrAfter(day) - 1);
         return firstDay <= lastDay;
     }
 

@@ -43,7 +43,9 @@ internal sealed class ParsedRRule
 
     /// <summary>The rule without DTSTART, with its parts in a fixed order.</summary>
     public string NormalizedRule => string.Join(
-        ';', _partsByName.Where(static part => part.Key == "FREQ").Concat(_partsByName.Where(static part => part.Key != "FREQ"))
+        ';',
+        _partsByName.Where(static part => part.Key == "FREQ")
+            .Concat(_partsByName.Where(static part => part.Key != "FREQ"))
             .Select(static part => $"{part.Key}={part.Value}"));
 
     public static ParsedRRule Parse(string text)
@@ -184,7 +186,8 @@ internal sealed class ParsedRRule
     }
 
     /// <summary>The length of a BY list; 0 if the rule omits it.</summary>
-    public int CountListValues(string list) => _partsByName.TryGetValue(list, out var value) ? value.AsSpan().Count(',') + 1 : 0;
+    public int CountListValues(string list) =>
+        _partsByName.TryGetValue(list, out var value) ? value.AsSpan().Count(',') + 1 : 0;
 
     public int DaysPerPeriod => Frequency switch
     {
@@ -224,8 +227,8 @@ internal sealed class ParsedRRule
                     break;
                 default:
                     throw CreateError(
-                        name, FindPartPosition(name), $"'{name}' is an unknown rule part or has an invalid value. Specify "
-                        + "it as in RFC 5545.");
+                        name, FindPartPosition(name),
+                        $"'{name}' is an unknown rule part or has an invalid value. Specify it as in RFC 5545.");
             }
         }
 
@@ -249,8 +252,8 @@ internal sealed class ParsedRRule
         if (Frequency is RRuleFrequency.Daily or RRuleFrequency.Weekly || _partsByName.ContainsKey("BYWEEKNO"))
         {
             throw CreateError(
-                "BYDAY", FindPartPosition("BYDAY"), $"'{element}' has a number. Numbers are allowed only with MONTHLY or "
-                + "YEARLY.");
+                "BYDAY", FindPartPosition("BYDAY"),
+                $"'{element}' has a number. Numbers are allowed only with MONTHLY or YEARLY.");
         }
     }
 
@@ -296,7 +299,8 @@ internal sealed class ParsedRRule
                 text, DateTimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var clock)
             || clock.Year is < Limits.MinYear or > Limits.MaxYear)
         {
-            throw CreateError(name, position, $"'{text}' is not a valid local time (1970-2199). Example: 20260301T090000.");
+            throw CreateError(
+                name, position, $"'{text}' is not a valid local time (1970-2199). Example: 20260301T090000.");
         }
 
         // If UNTIL is a date, that whole day is included.

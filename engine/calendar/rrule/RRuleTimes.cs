@@ -119,7 +119,9 @@ internal sealed class RRuleTimes : LocalTimes
     {
         var times = new List<long>();
         _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsToFirst(from));
-        var maxPeriods = (int)Math.Min(_maxSearchPeriods, 1 + ((_stepBudget?.RemainingSteps ?? long.MaxValue - 1) / _costEstimator.StepsPerPeriod));
+        var maxPeriods = (int)Math.Min(
+            _maxSearchPeriods,
+            1 + ((_stepBudget?.RemainingSteps ?? long.MaxValue - 1) / _costEstimator.StepsPerPeriod));
         try
         {
             var begin = ToDateTime(from - 1 < 0 ? 0 : from - 1);
@@ -160,7 +162,8 @@ internal sealed class RRuleTimes : LocalTimes
         {
             // The library fails on some rules although they are well-formed. Report the rule as not valid.
             throw new CalendarException(
-                CalendarError.Invalid, "RRULE", 0, $"'{_parsedRule.NormalizedRule}' cannot be expanded: {error.Message}");
+                CalendarError.Invalid, "RRULE", 0,
+                $"'{_parsedRule.NormalizedRule}' cannot be expanded: {error.Message}");
         }
 
         return [.. times];
@@ -170,7 +173,8 @@ internal sealed class RRuleTimes : LocalTimes
         CalendarError.BudgetExceeded,
         "RRULE",
         0,
-        $"'{_parsedRule.NormalizedRule}' checks more than {Limits.MaxRRuleSearchSteps} candidates without a match. Simplify the rule.");
+        $"'{_parsedRule.NormalizedRule}' checks more than {Limits.MaxRRuleSearchSteps} candidates "
+        + "without a match. Simplify the rule.");
 
     private CalendarEvent CreateIcalEvent() => new()
     {
@@ -181,7 +185,9 @@ internal sealed class RRuleTimes : LocalTimes
     private static DateTime ToDateTime(long local) =>
         DateTime.SpecifyKind(DateTime.UnixEpoch, DateTimeKind.Unspecified).AddSeconds(local);
 
-    /// <summary>All times of the rule in [<paramref name="FromLocalSeconds"/>, <paramref name="ToLocalSeconds"/>].</summary>
+    /// <summary>
+    /// All times of the rule in [<paramref name="FromLocalSeconds"/>, <paramref name="ToLocalSeconds"/>].
+    /// </summary>
     private sealed record Page(long FromLocalSeconds, long ToLocalSeconds, long[] Times)
     {
         public bool TryFindAtOrAfter(long local, out long found)

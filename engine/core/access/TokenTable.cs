@@ -35,11 +35,13 @@ internal sealed class TokenTable : ISnapshotPart
 
         Token[] sameNameTokens = [.. Tokens.Where(
             token => token.Name == create.Name && token.LoginParentTokenId is null == create.OpenedBy is null)];
-        var isFull = sameNameTokens.Length == (create.OpenedBy is null ? Limits.MaxApiTokensPerName : Limits.MaxLoginsPerUser);
+        var isFull =
+            sameNameTokens.Length == (create.OpenedBy is null ? Limits.MaxApiTokensPerName : Limits.MaxLoginsPerUser);
 
         // Any token can create logins, so logins must not keep an administrator from creating an API token.
         var evictedToken = create.OpenedBy is not null ? (isFull ? sameNameTokens[0] : null)
-            : !isFull && Tokens.Count == Limits.MaxApiTokens ? Tokens.FirstOrDefault(static token => token.LoginParentTokenId is not null)
+            : !isFull && Tokens.Count == Limits.MaxApiTokens
+                ? Tokens.FirstOrDefault(static token => token.LoginParentTokenId is not null)
             : null;
         if (evictedToken is null && (isFull || Tokens.Count == Limits.MaxApiTokens))
         {
@@ -68,7 +70,8 @@ internal sealed class TokenTable : ISnapshotPart
     {
         var (countBefore, revokedIds) = (Tokens.Count, numbers.ToHashSet());
         Tokens = [.. Tokens.Where(token =>
-            !revokedIds.Contains(token.Number) && !(token.LoginParentTokenId is { } parent && revokedIds.Contains(parent)))];
+            !revokedIds.Contains(token.Number)
+            && !(token.LoginParentTokenId is { } parent && revokedIds.Contains(parent)))];
         return countBefore - Tokens.Count;
     }
 
@@ -77,13 +80,15 @@ internal sealed class TokenTable : ISnapshotPart
     public void SerializeFields(ref SnapshotFields fields)
     {
         _lastTokenNumber = fields.Serialize(_lastTokenNumber);
-        Tokens = fields.SerializeList([.. Tokens], new Token(0, "", default, default), static (ref fields, token) => new(
-            fields.Serialize(token.Number),
-            fields.Serialize(token.Name),
-            fields.Serialize(token.SecretHash),
-            fields.Serialize(token.Grants))
-        {
-            LoginParentTokenId = fields.Serialize(token.LoginParentTokenId ?? NotLoginMarker) is >= 0 and var parent ? parent : null,
-        });
+        Tokens = fields.SerializeList(
+            [.. Tokens], new Token(0, "", default, default), static (ref fields, token) => new(
+                fields.Serialize(token.Number),
+                fields.Serialize(token.Name),
+                fields.Serialize(token.SecretHash),
+                fields.Serialize(token.Grants))
+            {
+                LoginParentTokenId =
+                    fields.Serialize(token.LoginParentTokenId ?? NotLoginMarker) is >= 0 and var parent ? parent : null,
+            });
     }
 }

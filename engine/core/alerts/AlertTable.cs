@@ -26,7 +26,8 @@ internal sealed class AlertTable : ISnapshotPart
         {
             if (_firingAlertsByKey.TryGetValue(alert.Key, out var existing))
             {
-                _firingAlertsByKey[alert.Key] = alert with { FiringSinceMs = existing.FiringSinceMs, IsSilenced = existing.IsSilenced };
+                _firingAlertsByKey[alert.Key] =
+                    alert with { FiringSinceMs = existing.FiringSinceMs, IsSilenced = existing.IsSilenced };
             }
             else if (_firingAlertsByKey.Count < Limits.MaxFiringAlerts)
             {
@@ -49,7 +50,10 @@ internal sealed class AlertTable : ISnapshotPart
     }
 
     public void SerializeFields(ref SnapshotFields fields) => fields.SerializeList(
-        FiringAlerts, new Alert(new AlertKey("", "", ""), 0, 0), SerializeAlert, alert => _firingAlertsByKey.Add(alert.Key, alert));
+        FiringAlerts,
+        new Alert(new AlertKey("", "", ""), 0, 0),
+        SerializeAlert,
+        alert => _firingAlertsByKey.Add(alert.Key, alert));
 
     private static Alert SerializeAlert(ref SnapshotFields fields, Alert alert) => new(
         new AlertKey(

@@ -39,7 +39,8 @@ internal sealed class NotificationTable : ISnapshotPart
                 _pendingNotifications.Dequeue();
             }
 
-            _pendingNotifications.Enqueue(new Notification(++_lastNotificationNumber, notification.ChannelName, nowMs, notification.Body.ToArray()));
+            _pendingNotifications.Enqueue(new Notification(
+                ++_lastNotificationNumber, notification.ChannelName, nowMs, notification.Body.ToArray()));
         }
     }
 

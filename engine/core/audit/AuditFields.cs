@@ -23,7 +23,8 @@ internal static class AuditFields
             NewSettings = fields.SerializeList(row.NewSettings, new("", ""), SerializeSetting),
         };
 
-    public static ReadOnlySpan<byte> EncodeRow(AuditRow row) => SnapshotFields.EncodeList([row], EmptyRow, SerializeRow).Span;
+    public static ReadOnlySpan<byte> EncodeRow(AuditRow row) =>
+        SnapshotFields.EncodeList([row], EmptyRow, SerializeRow).Span;
 
     private static AuditSetting SerializeSetting(ref SnapshotFields fields, AuditSetting setting) =>
         new(fields.Serialize(setting.Name), fields.Serialize(setting.Value));

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Sched.Engine;
 
-/// <summary>Recent changes by users and operators. Schedule changes are in <see cref="ScheduleChangeLog"/> instead.</summary>
+/// <summary>
+/// Recent changes by users and operators. Schedule changes are in <see cref="ScheduleChangeLog"/> instead.
+/// </summary>
 internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings settings) : ISnapshotPart
 {
     // The maximum number of job IDs recorded per event. A command can list a thousand, but a few are enough to locate
@@ -51,13 +53,13 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
     }
 
     /// <summary>Lists audit events, newest first, except schedule changes.</summary>
-    /// <param name="space">The namespace; empty to list all events, including cluster-wide events.</param>
+    /// <param name="ns">The namespace; empty to list all events, including cluster-wide events.</param>
     /// <param name="beforeNumber">Lists only events with a lower sequence number.</param>
     /// <param name="maxCount">How many to list.</param>
-    public IReadOnlyList<AuditRow> ListEvents(string space, long beforeNumber, int maxCount) =>
+    public IReadOnlyList<AuditRow> ListEvents(string ns, long beforeNumber, int maxCount) =>
     [
         .. _changeEvents.Rows.Concat(_loginEvents.Rows)
-            .Where(row => row.EventNumber < beforeNumber && (space.Length == 0 || row.Namespace == space))
+            .Where(row => row.EventNumber < beforeNumber && (ns.Length == 0 || row.Namespace == ns))
             .OrderByDescending(static row => row.EventNumber).Take(maxCount),
     ];
 
@@ -69,11 +71,11 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
     }
 
     /// <summary>Describes a change to the listed jobs; null if none of them changed.</summary>
-    public static AuditRow? CreateJobActionRow(AuditAction action, string space, JobRef[] jobs, Result result)
+    public static AuditRow? CreateJobActionRow(AuditAction action, string ns, JobRef[] jobs, Result result)
     {
         int[] changed = [.. Enumerable.Range(0, jobs.Length).Where(i => result.Items[i].Code == ResultCode.Done)];
         string[] ids = [.. changed.Take(MaxJobIdsPerEvent).Select(i => Encoding.UTF8.GetString(jobs[i].Id.Span))];
-        return changed.Length == 0 ? null : new AuditRow(action, space, ids) { ChangedJobCount = changed.Length };
+        return changed.Length == 0 ? null : new AuditRow(action, ns, ids) { ChangedJobCount = changed.Length };
     }
 
     private bool IsLeaderCommand => entry.CallerName == EntryHeader.LeaderCallerName;
@@ -108,10 +110,12 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
     // Logins, logouts and failed authentications go in a separate list. They are easy to trigger and must not evict
     // change events.
     private static bool IsLoginEvent(AuditRow row) => row.Action is AuditAction.LogIn or AuditAction.AuthFailed
-        || (row.Action == AuditAction.RevokeTokens && AuditList.GetCallerName(row) == row.ObjectNames[0].Split(" (")[0]);
+        || (row.Action == AuditAction.RevokeTokens
+            && AuditList.GetCallerName(row) == row.ObjectNames[0].Split(" (")[0]);
 
     private static bool IsRepeatedLogin(AuditRow existing, AuditRow row) =>
-        (existing.Action, existing.Caller) == (row.Action, row.Caller) && existing.ObjectNames.SequenceEqual(row.ObjectNames)
+        (existing.Action, existing.Caller) == (row.Action, row.Caller)
+        && existing.ObjectNames.SequenceEqual(row.ObjectNames)
         && row.SteadyMs - existing.SteadyMs < Limits.AuditLoginMergeWindowMs;
 
     // Whether a new event should be merged into the previous event. One logical action can arrive as many commands,

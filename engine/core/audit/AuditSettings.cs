@@ -15,26 +15,29 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
     ];
 
     public AuditSetting[] CaptureTimeZoneData() =>
-        [new("version", zones.InstalledFile.Version), new("installation", FormatValue(zones.InstalledFile.InstallCount))];
+    [
+        new("version", zones.InstalledFile.Version),
+        new("installation", FormatValue(zones.InstalledFile.InstallCount)),
+    ];
 
     public AuditSetting[] CaptureTimeCorrection() => [new("corrected_by", FormatDuration(entry.ClockCorrectionMs))];
 
     public AuditSetting[] CaptureClusterPause() => [new("held_leases", FormatValue(entry.IsClusterPaused))];
 
-    public AuditSetting[]? CaptureNamespace(string name) => !queues.TryFindNamespace(name, out var space) ? null :
+    public AuditSetting[]? CaptureNamespace(string name) => !queues.TryFindNamespace(name, out var ns) ? null :
     [
-        new("create_queues", FormatValue(space.AutoCreatesQueues)),
-        new("min_schedule_interval", FormatDuration(space.MinScheduleIntervalMs)),
-        new("max_queues", FormatUnlessDefault(NamespaceLimits.Default.Queues, space.Quotas.Queues)),
-        new("max_schedules", FormatUnlessDefault(NamespaceLimits.Default.Schedules, space.Quotas.Schedules)),
-        new("max_jobs", FormatUnlessDefault(NamespaceLimits.Default.Jobs, space.Quotas.Jobs)),
-        new("max_bytes", FormatUnlessDefault(NamespaceLimits.Default.PayloadBytes, space.Quotas.PayloadBytes)),
-        new("max_submits", FormatUnlessDefault(NamespaceLimits.Default.SubmitsPerSecond, space.Quotas.SubmitsPerSecond)),
+        new("create_queues", FormatValue(ns.AutoCreatesQueues)),
+        new("min_schedule_interval", FormatDuration(ns.MinScheduleIntervalMs)),
+        new("max_queues", FormatUnlessDefault(NamespaceLimits.Default.Queues, ns.Quotas.Queues)),
+        new("max_schedules", FormatUnlessDefault(NamespaceLimits.Default.Schedules, ns.Quotas.Schedules)),
+        new("max_jobs", FormatUnlessDefault(NamespaceLimits.Default.Jobs, ns.Quotas.Jobs)),
+        new("max_bytes", FormatUnlessDefault(NamespaceLimits.Default.PayloadBytes, ns.Quotas.PayloadBytes)),
+        new("max_submits", FormatUnlessDefault(NamespaceLimits.Default.SubmitsPerSecond, ns.Quotas.SubmitsPerSecond)),
     ];
 
     public AuditSetting[]? CaptureQueue(string spaceName, string name)
     {
-        if (!queues.TryFindNamespace(spaceName, out var space) || !space.QueueNumbersByName.TryGetValue(name, out var number))
+        if (!queues.TryFindNamespace(spaceName, out var ns) || !ns.QueueNumbersByName.TryGetValue(name, out var number))
         {
             return null;
         }
@@ -50,7 +53,9 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
             new("backoff_max", FormatDuration(retry.BackoffMaxMs)),
             new("retry_delays", string.Join(' ', retry.Delays.DelaysMs.ToArray().Select(FormatDuration))),
             new("max_age", FormatDuration(retry.MaxAgeMs)),
-            new("run_timeout", retry.RunTimeoutMs == RunPolicy.NoTimeoutMs ? "none" : FormatDuration(retry.RunTimeoutMs)),
+            new(
+                "run_timeout",
+                retry.RunTimeoutMs == RunPolicy.NoTimeoutMs ? "none" : FormatDuration(retry.RunTimeoutMs)),
             new("max_concurrency", FormatUnlessZero(limits.WholeQueue.MaxConcurrency)),
             new("rate", FormatValue(limits.WholeQueue.Rate)),
             new("max_concurrency_per_key", FormatUnlessZero(limits.PerKey.MaxConcurrency)),
@@ -63,7 +68,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
         ];
     }
 
-    public AuditSetting[]? CaptureBulkOperation(string space, string id) => bulk.Find(space, id) is not { } operation ? null :
+    public AuditSetting[]? CaptureBulkOperation(string ns, string id) => bulk.Find(ns, id) is not { } operation ? null :
     [
         new("change", FormatEnum(operation.StartCommand.Change.Kind)),
         new("to", operation.StartCommand.Change.Queue),
@@ -84,7 +89,8 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
     private static string FormatEnum<T>(T value)
         where T : struct, Enum => value.ToString().ToLowerInvariant();
 
-    private static string FormatUnlessDefault(long defaultValue, long number) => number == defaultValue ? "" : FormatValue(number);
+    private static string FormatUnlessDefault(long defaultValue, long number) =>
+        number == defaultValue ? "" : FormatValue(number);
 
     private static string FormatUnlessZero(int number) => number == 0 ? "" : FormatValue(number);
 

@@ -14,7 +14,7 @@ internal sealed class BatchHandler(
 {
     public Result Open(OpenBatch open)
     {
-        if (!queues.TryFindNamespace(open.Namespace, out var space))
+        if (!queues.TryFindNamespace(open.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -26,14 +26,14 @@ internal sealed class BatchHandler(
 
         var optionSlot = -1;
         if (open.Run != 0 && !(runs.TryGetOptionSlot(open.Run, out optionSlot)
-            && queues[runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId].NamespaceNumber == space.Number
+            && queues[runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId].NamespaceNumber == ns.Number
             && (batches.FindByJob(open.Run) is not { } other || other.Number == open.Run)))
         {
             return Result.FromCode(ResultCode.BatchNotFound);
         }
 
         var name = Encoding.UTF8.GetString(open.Batch.Id.Span);
-        if ((batches.FindByScheduleRun(open.Run) ?? batches.Index.Find(space.Number, open.Batch.Id.Span)) is { } existing)
+        if ((batches.FindByScheduleRun(open.Run) ?? batches.Index.Find(ns.Number, open.Batch.Id.Span)) is { } existing)
         {
             var isSame = existing.ContentHash == open.Batch.ContentHash
                 && existing.Name == name && (existing.ScheduleRun.Exists ? existing.Number : 0) == open.Run;
@@ -45,12 +45,14 @@ internal sealed class BatchHandler(
             return Result.FromCode(ResultCode.BatchDone);
         }
 
-        if (!batches.HasCapacity(space.Number))
+        if (!batches.HasCapacity(ns.Number))
         {
             return Result.FromCode(ResultCode.TooManyBatches);
         }
 
-        return optionSlot >= 0 ? OpenForScheduleRun(open, space, name, in runs.OptionRows.GetReadOnly(optionSlot).Options) : Open(open, space, name);
+        return optionSlot >= 0
+            ? OpenForScheduleRun(open, ns, name, in runs.OptionRows.GetReadOnly(optionSlot).Options)
+            : Open(open, ns, name);
     }
 
     public Result Close(CloseBatch close)
@@ -105,11 +107,11 @@ internal sealed class BatchHandler(
 
     // Opening a batch counts as a submission. Reserve quota for its follow-up jobs now, so that they cannot be rejected
     // later.
-    private Result Open(OpenBatch open, NamespaceState space, string name)
+    private Result Open(OpenBatch open, NamespaceState ns, string name)
     {
         var request = open.Batch;
         var (onFinishBytes, onSuccessBytes) = (request.Spec.OnDead.Length, request.Spec.OnSuccess.Length);
-        var capacity = space.CheckSubmitQuotas(
+        var capacity = ns.CheckSubmitQuotas(
             Math.Sign(onFinishBytes) + Math.Sign(onSuccessBytes), onFinishBytes + onSuccessBytes, entry.SteadyMs);
         if (capacity != ResultCode.Done)
         {
@@ -117,17 +119,17 @@ internal sealed class BatchHandler(
         }
 
         // From here on the command cannot fail.
-        space.ChargeSubmitRate(entry.SteadyMs);
+        ns.ChargeSubmitRate(entry.SteadyMs);
         var record = new JobRecord
         {
             Seq = runs.AllocateSeq(),
             Id = request.Id,
-            NamespaceId = space.Number,
+            NamespaceId = ns.Number,
             SubmittedMs = entry.RequestTimeMs,
             Spec = request.Spec,
         };
         reads.Put(in record);
-        batches.Add(new BatchState(record.Seq, space.Number, name, request.ContentHash)
+        batches.Add(new BatchState(record.Seq, ns.Number, name, request.ContentHash)
         {
             OpenedBy = entry.CallerName,
             OpenedAtMs = entry.RequestTimeMs,
@@ -139,9 +141,9 @@ internal sealed class BatchHandler(
     }
 
     // Opens a batch with the run as its first job. The batch takes over the run's follow-ups and is exempt from quotas.
-    private Result OpenForScheduleRun(OpenBatch open, NamespaceState space, string name, in RunOptions options)
+    private Result OpenForScheduleRun(OpenBatch open, NamespaceState ns, string name, in RunOptions options)
     {
-        batches.Add(new BatchState(open.Run, space.Number, name, open.Batch.ContentHash)
+        batches.Add(new BatchState(open.Run, ns.Number, name, open.Batch.ContentHash)
         {
             OpenedBy = entry.CallerName,
             OpenedAtMs = entry.RequestTimeMs,
@@ -158,9 +160,9 @@ internal sealed class BatchHandler(
 
     private BatchState? FindBatch(string spaceName, string name, out ResultCode notFoundCode)
     {
-        var hasNamespace = queues.TryFindNamespace(spaceName, out var space);
+        var hasNamespace = queues.TryFindNamespace(spaceName, out var ns);
         notFoundCode = hasNamespace ? ResultCode.BatchNotFound : ResultCode.NamespaceNotFound;
-        return hasNamespace && batches.Index.Find(space!.Number, Encoding.UTF8.GetBytes(name)) is { } batch
+        return hasNamespace && batches.Index.Find(ns!.Number, Encoding.UTF8.GetBytes(name)) is { } batch
             && !entry.Restrictions.IsNewerThanAuthorized(batch.Number)
             ? batch
             : null;

@@ -26,24 +26,25 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     public BatchState? Find(long number) => _batchNumberBits[number] ? _batchesByNumber[number] : null;
 
-    public BatchState? Find(uint space, ReadOnlySpan<byte> name) => _batchesByNameHash.GetValueOrDefault(ComputeNameHash(space, name));
+    public BatchState? Find(uint ns, ReadOnlySpan<byte> name) =>
+        _batchesByNameHash.GetValueOrDefault(ComputeNameHash(ns, name));
 
     /// <summary>The batch that expired first; null if none has expired.</summary>
     public BatchState? FindFirstExpired() =>
         _expiryQueue.Count > 0 && _expiryQueue.Min.ExpiresMs <= entry.SteadyMs ? Find(_expiryQueue.Min.Number) : null;
 
     /// <summary>Returns the namespace's earliest finalized batch, or null if there is none.</summary>
-    public BatchState? FindOldestFinal(uint space) => Find(FindNamespaceBatches(space)?.FinalizedByTime.Min.Number ?? 0);
+    public BatchState? FindOldestFinal(uint ns) => Find(FindNamespaceBatches(ns)?.FinalizedByTime.Min.Number ?? 0);
 
-    public int CountInNamespace(uint space) => FindNamespaceBatches(space)?.AllNumbers.Count ?? 0;
+    public int CountInNamespace(uint ns) => FindNamespaceBatches(ns)?.AllNumbers.Count ?? 0;
 
-    public int CountUnfinished(uint space) => FindNamespaceBatches(space)?.UnfinishedCount ?? 0;
+    public int CountUnfinished(uint ns) => FindNamespaceBatches(ns)?.UnfinishedCount ?? 0;
 
-    public bool HasPendingFollowUp(uint space) => FindNamespaceBatches(space)?.PendingFollowUpBatchCount > 0;
+    public bool HasPendingFollowUp(uint ns) => FindNamespaceBatches(ns)?.PendingFollowUpBatchCount > 0;
 
     /// <summary>A namespace's batches with sequence numbers below <paramref name="before"/>, newest first.</summary>
-    public IEnumerable<BatchState> ListNewestFirst(uint space, long before = long.MaxValue) =>
-        FindNamespaceBatches(space)?.AllNumbers.GetViewBetween(0, Math.Max(0, before - 1)).Reverse()
+    public IEnumerable<BatchState> ListNewestFirst(uint ns, long before = long.MaxValue) =>
+        FindNamespaceBatches(ns)?.AllNumbers.GetViewBetween(0, Math.Max(0, before - 1)).Reverse()
             .Select(number => _batchesByNumber[number]) ?? [];
 
     /// <summary>
@@ -121,11 +122,12 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
             _ = isListed && (delta > 0 ? set.Add(item) : set.Remove(item));
     }
 
-    private NamespaceBatches? FindNamespaceBatches(uint space) => _batchesByNamespace.GetValueOrDefault(space);
+    private NamespaceBatches? FindNamespaceBatches(uint ns) => _batchesByNamespace.GetValueOrDefault(ns);
 
-    private long ComputeNameHash(BatchState batch) => ComputeNameHash(batch.NamespaceNumber, Encoding.UTF8.GetBytes(batch.Name));
+    private long ComputeNameHash(BatchState batch) =>
+        ComputeNameHash(batch.NamespaceNumber, Encoding.UTF8.GetBytes(batch.Name));
 
-    private long ComputeNameHash(uint space, ReadOnlySpan<byte> name) => JobIds.ComputeKeyHash(entry.HashKey, space, name);
+    private long ComputeNameHash(uint ns, ReadOnlySpan<byte> name) => JobIds.ComputeKeyHash(entry.HashKey, ns, name);
 
     /// <summary>Records which counters and sets currently include a batch.</summary>
     internal readonly record struct BatchListing(

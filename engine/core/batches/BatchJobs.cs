@@ -22,7 +22,9 @@ internal sealed class BatchJobs(BatchIndex index) : IDisposable
     /// The range that contains a job, or a range with batch 0 if there is none. The range's batch may no longer exist.
     /// </summary>
     public BatchJobRange FindRange(long seq) =>
-        FindRangeIndexBefore(seq + 1) is >= 0 and var slot && _ranges.GetReadOnly(slot).Contains(seq) ? _ranges.GetReadOnly(slot) : default;
+        FindRangeIndexBefore(seq + 1) is >= 0 and var slot && _ranges.GetReadOnly(slot).Contains(seq)
+            ? _ranges.GetReadOnly(slot)
+            : default;
 
     /// <summary>Adds a job, which must be newer than all jobs added before.</summary>
     public void AddJob(BatchState batch, long seq, bool isFollowUp)
@@ -30,7 +32,9 @@ internal sealed class BatchJobs(BatchIndex index) : IDisposable
         var last = _ranges.SlotCount - 1;
         var lastRange = last < 0 ? default : _ranges.GetReadOnly(last);
         Invariant.Holds(lastRange.FirstRunSeq + lastRange.RunCount <= seq);
-        if (lastRange.BatchNumber == batch.Number && lastRange.FirstRunSeq + lastRange.RunCount == seq && lastRange.IsFollowUp == isFollowUp)
+        if (lastRange.BatchNumber == batch.Number
+            && lastRange.FirstRunSeq + lastRange.RunCount == seq
+            && lastRange.IsFollowUp == isFollowUp)
         {
             _ranges[last].RunCount++;
             return;
@@ -38,7 +42,13 @@ internal sealed class BatchJobs(BatchIndex index) : IDisposable
 
         var slot = _ranges.Add();
         Invariant.Holds(slot == last + 1);
-        _ranges[slot] = new BatchJobRange { FirstRunSeq = seq, BatchNumber = batch.Number, RunCount = 1, IsFollowUp = isFollowUp };
+        _ranges[slot] = new BatchJobRange
+        {
+            FirstRunSeq = seq,
+            BatchNumber = batch.Number,
+            RunCount = 1,
+            IsFollowUp = isFollowUp,
+        };
         batch.JobRangeCount++;
     }
 
@@ -76,7 +86,8 @@ internal sealed class BatchJobs(BatchIndex index) : IDisposable
         }
 
         afterSeq = Math.Max(afterSeq, batch.Number);
-        var (first, last) = (Math.Max(0, FindRangeIndexBefore(afterSeq + 1)), FindRangeIndexBefore(batch.LastJobSeq + 1));
+        var (first, last) =
+            (Math.Max(0, FindRangeIndexBefore(afterSeq + 1)), FindRangeIndexBefore(batch.LastJobSeq + 1));
         for (var slot = first; slot <= last; slot++)
         {
             ref readonly var range = ref _ranges.GetReadOnly(slot);

@@ -3,12 +3,12 @@ namespace Sched.Engine;
 /// <summary>
 /// A batch's job counts and the state derived from them: whether it has failed, and how long it is retained.
 /// </summary>
-internal sealed class BatchState(long number, uint space, string name, ulong contentHash)
+internal sealed class BatchState(long number, uint ns, string name, ulong contentHash)
 {
     private const int RunStateCount = (int)RunState.Unknown + 1;
 
     public long Number => number;
-    public uint NamespaceNumber => space;
+    public uint NamespaceNumber => ns;
     public string Name => name;
 
     /// <summary>Hash of the batch's follow-up templates.</summary>
@@ -99,8 +99,8 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
         OnFinishFollowUp.Stage == FollowUpStage.Pending || OnSuccessFollowUp.Stage == FollowUpStage.Pending;
 
     /// <summary>
-    /// Whether the batch has failed. <see cref="OnSuccessFollowUp"/> is then withheld until the failed jobs are requeued or
-    /// cancelled, or the batch is accepted.
+    /// Whether the batch has failed. <see cref="OnSuccessFollowUp"/> is then withheld until the failed jobs are
+    /// requeued or cancelled, or the batch is accepted.
     /// </summary>
     public bool HasFailed => Stage != BatchStage.Cancelled && !IsFailureAccepted
         && (UnsuccessfulJobCount > 0 || (IsComplete && LastJobSeq != 0 && !HasSucceededJob));
@@ -115,7 +115,9 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     /// When the batch is removed, on the steady clock; 0 for never. A batch is kept at least as long as its jobs.
     /// </summary>
     public long ExpiresAtMs => !IsFinishedAndDrained || KeyBlockingJobCount > 0 ? 0 : Math.Max(
-        LastProgressSteadyMs + ((HasFailed ? Limits.DefaultFailureRetentionHours : Limits.DefaultSuccessRetentionHours) * RetentionPolicy.HourMs),
+        LastProgressSteadyMs
+            + ((HasFailed ? Limits.DefaultFailureRetentionHours : Limits.DefaultSuccessRetentionHours)
+                * RetentionPolicy.HourMs),
         Math.Max(OutcomesExpireAtMs, DeadJobCount > 0 ? DeadJobsExpireAtMs : 0));
 
     /// <summary>The outcome of a schedule run together with all the jobs that it added.</summary>
@@ -129,10 +131,12 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
 
     private bool IsFinishedAndDrained => IsFinished && LiveJobCount == 0 && !HasPendingFollowUp;
 
-    private long DeadJobCount => FinishedCountsByState[(int)RunState.Dead] + FinishedCountsByState[(int)RunState.Unknown];
+    private long DeadJobCount =>
+        FinishedCountsByState[(int)RunState.Dead] + FinishedCountsByState[(int)RunState.Unknown];
 
     private long UnsuccessfulJobCount =>
-        DeadJobCount + FinishedCountsByState[(int)RunState.Expired] + FinishedCountsByState[(int)RunState.Cancelled] - CancelledDeadJobCount + RejectedFollowUpCount;
+        DeadJobCount + FinishedCountsByState[(int)RunState.Expired] + FinishedCountsByState[(int)RunState.Cancelled]
+        - CancelledDeadJobCount + RejectedFollowUpCount;
 
     public ref BatchFollowUp GetFollowUp(FollowUpKind kind) =>
         ref kind == FollowUpKind.OnBatchEnd ? ref OnFinishFollowUp : ref OnSuccessFollowUp;
@@ -158,10 +162,11 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
         return copy;
     }
 
-    public BatchView ToView() => new(number, space, name)
+    public BatchView ToView() => new(number, ns, name)
     {
         BelongsToScheduleRun = ScheduleRun.Exists,
-        HasScheduleRunFailed = ScheduleRun.Exists && Stage != BatchStage.Open && ScheduleRun.OwnJobState != RunState.Succeeded,
+        HasScheduleRunFailed =
+            ScheduleRun.Exists && Stage != BatchStage.Open && ScheduleRun.OwnJobState != RunState.Succeeded,
         Stage = Stage,
         OpenedBy = OpenedBy,
         OpenedAtMs = OpenedAtMs,

@@ -6,7 +6,10 @@ internal sealed partial class BatchTable : ISnapshotPart
     public void SerializeFields(ref SnapshotFields fields)
     {
         fields.SerializeDeferred(
-            Index.AllBatches.Select(static batch => batch.CloneUnlessFinal()), new BatchState(0, 0, "", 0), SerializeBatch, RestoreBatch);
+            Index.AllBatches.Select(static batch => batch.CloneUnlessFinal()),
+            new BatchState(0, 0, "", 0),
+            SerializeBatch,
+            RestoreBatch);
         JobMembership.SerializeFields(ref fields);
     }
 

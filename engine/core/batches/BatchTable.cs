@@ -36,13 +36,15 @@ internal sealed partial class BatchTable : IDisposable
         Index.Count == 0 ? null : FindByScheduleRun(seq) ?? Index.Find(JobMembership.FindRange(seq).BatchNumber);
 
     /// <summary>The batch that a schedule run opened; null if there is none.</summary>
-    public BatchState? FindByScheduleRun(long seq) => Index.Find(seq) is { ScheduleRun.Exists: true } batch ? batch : null;
+    public BatchState? FindByScheduleRun(long seq) =>
+        Index.Find(seq) is { ScheduleRun.Exists: true } batch ? batch : null;
 
-    public bool TryDequeueFinishedRunBatch([NotNullWhen(true)] out BatchState? batch) => _finishedScheduleRunBatches.TryDequeue(out batch);
+    public bool TryDequeueFinishedRunBatch([NotNullWhen(true)] out BatchState? batch) =>
+        _finishedScheduleRunBatches.TryDequeue(out batch);
 
     /// <summary>Whether the namespace has room for another batch.</summary>
-    public bool HasCapacity(uint space) => Index.CountUnfinished(space) < Limits.MaxLiveBatchesPerNamespace
-        && (Index.CountInNamespace(space) < Limits.MaxRetainedBatchesPerNamespace || FindEvictableBatch(space) is not null);
+    public bool HasCapacity(uint ns) => Index.CountUnfinished(ns) < Limits.MaxLiveBatchesPerNamespace
+        && (Index.CountInNamespace(ns) < Limits.MaxRetainedBatchesPerNamespace || FindEvictableBatch(ns) is not null);
 
     public void Add(BatchState batch)
     {
@@ -205,9 +207,9 @@ internal sealed partial class BatchTable : IDisposable
     }
 
     /// <summary>Removes the batches of a namespace. Returns false if the entry's budget ran out first.</summary>
-    public bool TryRemoveAllInNamespace(uint space)
+    public bool TryRemoveAllInNamespace(uint ns)
     {
-        while (Index.ListNewestFirst(space).FirstOrDefault() is { } batch)
+        while (Index.ListNewestFirst(ns).FirstOrDefault() is { } batch)
         {
             if (!_applyContext.TrySpendWorkUnits(Limits.WorkUnitsPerOutcome))
             {
@@ -298,8 +300,9 @@ internal sealed partial class BatchTable : IDisposable
 
     // Returns the oldest final batch if it finished at least an hour ago; otherwise null. Batches are kept that long so
     // that retried requests can still find them.
-    private BatchState? FindEvictableBatch(uint space) =>
-        Index.FindOldestFinal(space) is { } batch && _applyContext.SteadyMs >= batch.LastProgressSteadyMs + Limits.MinRetentionMs
+    private BatchState? FindEvictableBatch(uint ns) =>
+        Index.FindOldestFinal(ns) is { } batch
+        && _applyContext.SteadyMs >= batch.LastProgressSteadyMs + Limits.MinRetentionMs
             ? batch
             : null;
 

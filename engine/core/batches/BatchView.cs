@@ -63,7 +63,8 @@ public sealed record BatchView(long Number, uint NamespaceNumber, string Name)
     public long LiveJobCount => JobCount - RejectedFollowUpCount - FinishedCountsByState.Sum();
 
     /// <summary>The number of jobs in the Dead or Unknown state.</summary>
-    public long DeadJobCount => FinishedCountsByState[(int)RunState.Dead] + FinishedCountsByState[(int)RunState.Unknown];
+    public long DeadJobCount =>
+        FinishedCountsByState[(int)RunState.Dead] + FinishedCountsByState[(int)RunState.Unknown];
 }
 
 public enum BatchStage : byte

@@ -22,8 +22,8 @@ public sealed record StartBulkOperation(
     public long Total { get; init; }
 
     /// <summary>Cancels the jobs of a batch.</summary>
-    public static StartBulkOperation ForBatchCancellation(string space, BatchView batch, bool isForced = false) => new(
-        space, $"{BatchCancellationPrefix}{batch.Number}", new BulkAction(BulkKind.Cancel, IsForced: isForced),
+    public static StartBulkOperation ForBatchCancellation(string ns, BatchView batch, bool isForced = false) => new(
+        ns, $"{BatchCancellationPrefix}{batch.Number}", new BulkAction(BulkKind.Cancel, IsForced: isForced),
         new BulkScope("", 0, IsFailedOnly: false, batch.Number), default)
     {
         Total = batch.LiveJobCount,
@@ -33,7 +33,8 @@ public sealed record StartBulkOperation(
 
     internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
-    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulkOperation(Namespace, Id);
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) =>
+        settings.CaptureBulkOperation(Namespace, Id);
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
         new(AuditAction.StartBulkOperation, Namespace, [Id]);
@@ -60,7 +61,8 @@ public sealed record StopBulkOperation(string Namespace, string Id) : Command
 {
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Stop(this);
 
-    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulkOperation(Namespace, Id);
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) =>
+        settings.CaptureBulkOperation(Namespace, Id);
 
     internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
         new(AuditAction.StopBulkOperation, Namespace, [Id]);

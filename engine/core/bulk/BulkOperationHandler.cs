@@ -45,12 +45,14 @@ internal sealed class BulkOperationHandler(
         }
 
         // From here on the command cannot fail.
-        return Result.FromCode(ResultCode.Done, bulk.Add(start, runs.LastSeq, history.LastOutcomeNumber, leases.NextFencingToken).Number);
+        return Result.FromCode(
+            ResultCode.Done, bulk.Add(start, runs.LastSeq, history.LastOutcomeNumber, leases.NextFencingToken).Number);
     }
 
     public Result ApplyStep(BulkStep step)
     {
-        if (bulk.Find(step.Change) is not { State: BulkState.Running } operation || step.Step != operation.AppliedStepCount + 1)
+        if (bulk.Find(step.Change) is not { State: BulkState.Running } operation
+            || step.Step != operation.AppliedStepCount + 1)
         {
             return Result.FromCode(ResultCode.StepRejected);
         }
@@ -130,12 +132,14 @@ internal sealed class BulkOperationHandler(
     private static bool IsUnrestrictedCancel(BulkView operation) =>
         operation.StartCommand is { Change.Kind: BulkKind.Cancel, Scope.IsFailedOnly: false };
 
-    private static bool HasFinishedSinceStart(BulkView operation, in RunInfo run) => run.OutcomeSeq > operation.LastOutcomeAtStart;
+    private static bool HasFinishedSinceStart(BulkView operation, in RunInfo run) =>
+        run.OutcomeSeq > operation.LastOutcomeAtStart;
 
     // Whether the run has failed since the operation started. Timestamps alone are not enough, because a requeued job
     // can fail again within the same millisecond, so fencing tokens are compared too.
     private static bool HasFailedSinceStart(BulkView operation, in RunInfo run) =>
-        run.FailedMs > 0 && (run.FailedMs > operation.StartedAtMs || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
+        run.FailedMs > 0
+        && (run.FailedMs > operation.StartedAtMs || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
 
     // Whether the operation's action was already applied to the run. A job that was moved or asked to stop can still
     // match the filter, so the search may return it again.
@@ -160,8 +164,8 @@ internal sealed class BulkOperationHandler(
     }
 
     private NamespaceState GetNamespace(BulkView operation) =>
-        queues.TryFindNamespace(operation.StartCommand.Namespace, out var space)
-            ? space
+        queues.TryFindNamespace(operation.StartCommand.Namespace, out var ns)
+            ? ns
             : throw new InvalidOperationException("The namespace of a bulk operation does not exist.");
 
     // Spreads due times evenly without knowing the job count: the fractional parts of multiples of the golden ratio are

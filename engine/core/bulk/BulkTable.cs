@@ -24,8 +24,10 @@ internal sealed partial class BulkTable(ApplyContext entry)
     public BulkView[] RunningOperations => [.. _runningNumbers.Select(number => _operationsByNumber[number])];
 
     /// <summary>The operations of a namespace, oldest first.</summary>
-    public BulkView[] ListInNamespace(string space) =>
-        _numbersByNamespace.TryGetValue(space, out var numbers) ? [.. numbers.Select(number => _operationsByNumber[number])] : [];
+    public BulkView[] ListInNamespace(string ns) =>
+        _numbersByNamespace.TryGetValue(ns, out var numbers)
+            ? [.. numbers.Select(number => _operationsByNumber[number])]
+            : [];
 
     /// <summary>Whether the namespace has reached its limit for this kind of operation.</summary>
     public bool IsAtOperationLimit(StartBulkOperation start)
@@ -40,8 +42,8 @@ internal sealed partial class BulkTable(ApplyContext entry)
 
     public BulkView? Find(long number) => _operationsByNumber.GetValueOrDefault(number);
 
-    public BulkView? Find(string space, string id) =>
-        Array.FindLast(ListInNamespace(space), operation => operation.StartCommand.Id == id);
+    public BulkView? Find(string ns, string id) =>
+        Array.FindLast(ListInNamespace(ns), operation => operation.StartCommand.Id == id);
 
     /// <summary>
     /// Returns the batch's existing cancellation if it is still running, unless the new request upgrades it to a forced
@@ -101,14 +103,16 @@ internal sealed partial class BulkTable(ApplyContext entry)
     /// Removes a namespace's old finished operations. Each is kept for at least an hour, so that a retried request
     /// still finds it.
     /// </summary>
-    public void EvictFinishedInNamespace(string space)
+    public void EvictFinishedInNamespace(string ns)
     {
-        var operations = ListInNamespace(space);
+        var operations = ListInNamespace(ns);
         var retainedCount = operations.Length - operations.Count(IsRunningCancellation);
         foreach (var operation in operations.Where(static operation => !IsRunning(operation))
             .OrderBy(static operation => operation.FinishedAtMs))
         {
-            var retentionMs = retainedCount < Limits.MaxRetainedBulkOperations ? Limits.BulkOperationRetentionMs : Limits.MinRetentionMs;
+            var retentionMs = retainedCount < Limits.MaxRetainedBulkOperations
+                ? Limits.BulkOperationRetentionMs
+                : Limits.MinRetentionMs;
             if (entry.ClockMs - operation.FinishedAtMs < retentionMs)
             {
                 return;
@@ -123,14 +127,17 @@ internal sealed partial class BulkTable(ApplyContext entry)
     public void RemoveExpired()
     {
         var cutoffMs = entry.ClockMs - Limits.BulkOperationRetentionMs;
-        for (var i = 0; i < MaxExpiredRemovalsPerAdvance && _finishedByEndTime.Count > 0 && _finishedByEndTime.Min.EndedMs <= cutoffMs; i++)
+        for (var i = 0;
+            i < MaxExpiredRemovalsPerAdvance && _finishedByEndTime.Count > 0
+                && _finishedByEndTime.Min.EndedMs <= cutoffMs;
+            i++)
         {
             Remove(_operationsByNumber[_finishedByEndTime.Min.Number]);
         }
     }
 
     /// <summary>Removes all operations of a deleted namespace, because its name may be reused.</summary>
-    public void RemoveAllInNamespace(string space) => Array.ForEach(ListInNamespace(space), Remove);
+    public void RemoveAllInNamespace(string ns) => Array.ForEach(ListInNamespace(ns), Remove);
 
     private void AddToIndexes(BulkView operation)
     {

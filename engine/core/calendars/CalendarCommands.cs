@@ -52,4 +52,5 @@ public sealed record CalendarPlan(long CalendarRevision)
 /// <param name="LastListedUnixDay">See <see cref="PutCalendar.LastDay"/>.</param>
 /// <param name="UpdatedAtMs">When the calendar was last put.</param>
 public sealed record CalendarView(
-    string Namespace, string Name, long Revision, ReadOnlyMemory<byte> EncodedDays, int LastListedUnixDay, long UpdatedAtMs);
+    string Namespace, string Name, long Revision, ReadOnlyMemory<byte> EncodedDays, int LastListedUnixDay,
+    long UpdatedAtMs);

@@ -36,7 +36,8 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         : !CommandBounds.IsValid(put) ? ResultCode.OutOfBounds
         : Calendars.Find(put.Namespace, put.Name) is { } existing ? ValidateUpdate(put, existing)
         : put.Revision > 0 ? ResultCode.RevisionConflict
-        : Calendars.Count < Limits.MaxCalendars && ListInNamespace(put.Namespace).Length < Limits.MaxCalendarsPerNamespace
+        : Calendars.Count < Limits.MaxCalendars
+            && ListInNamespace(put.Namespace).Length < Limits.MaxCalendarsPerNamespace
             ? ResultCode.Done
         : ResultCode.TooManyCalendars;
 
@@ -55,8 +56,8 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
     }
 
     /// <summary>Removes the calendars of a deleted namespace.</summary>
-    public void RemoveAllInNamespace(string space) =>
-        Array.ForEach(ListInNamespace(space), calendar => Calendars.Remove(space, calendar.Name));
+    public void RemoveAllInNamespace(string ns) =>
+        Array.ForEach(ListInNamespace(ns), calendar => Calendars.Remove(ns, calendar.Name));
 
     public bool DoDueWork()
     {
@@ -74,7 +75,8 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         : put.Revision == 0 || put.Revision == existing.Revision ? ResultCode.Done
         : ResultCode.RevisionConflict;
 
-    private CalendarView[] ListInNamespace(string space) => [.. Calendars.AllCalendars.Where(each => each.Namespace == space)];
+    private CalendarView[] ListInNamespace(string ns) =>
+        [.. Calendars.AllCalendars.Where(each => each.Namespace == ns)];
 
     private bool TryReplanNextSchedule()
     {

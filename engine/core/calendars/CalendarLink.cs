@@ -23,7 +23,8 @@ internal readonly record struct CalendarLink
 
     /// <summary>Whether the armed occurrence and those merged into it lie on both sides of a time.</summary>
     public bool MergedRangeSpans(long fireTimeMs, long ms) =>
-        MergedOccurrences.Count > 0 && Math.Min(fireTimeMs, MergedOccurrences.FirstMs) <= ms && ms < Math.Max(fireTimeMs, MergedOccurrences.LastMs);
+        MergedOccurrences.Count > 0 && Math.Min(fireTimeMs, MergedOccurrences.FirstMs) <= ms
+        && ms < Math.Max(fireTimeMs, MergedOccurrences.LastMs);
 
     /// <summary>Returns the state after the clock was rewound to the given time.</summary>
     public CalendarLink WithClockRewoundTo(long clockMs) => this with

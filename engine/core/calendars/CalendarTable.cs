@@ -26,12 +26,14 @@ internal sealed class CalendarTable : ISnapshotPart
         set => _linksBySchedule[schedule] = value;
     }
 
-    public CalendarView? Find(string space, string name) => _calendarsByKey.GetValueOrDefault(CreateKey(space, name))?.View;
+    public CalendarView? Find(string ns, string name) => _calendarsByKey.GetValueOrDefault(CreateKey(ns, name))?.View;
 
-    public CalendarView? FindForSchedule(in ScheduleRow row) => row.HasCalendar ? _calendarsByKey[_linksBySchedule[row.ScheduleId].CalendarKey].View : null;
+    public CalendarView? FindForSchedule(in ScheduleRow row) =>
+        row.HasCalendar ? _calendarsByKey[_linksBySchedule[row.ScheduleId].CalendarKey].View : null;
 
     /// <summary>The IDs of the schedules that use a calendar, which must exist.</summary>
-    public IReadOnlyCollection<long> GetScheduleSeqs(string space, string name) => _calendarsByKey[CreateKey(space, name)].ScheduleSeqs;
+    public IReadOnlyCollection<long> GetScheduleSeqs(string ns, string name) =>
+        _calendarsByKey[CreateKey(ns, name)].ScheduleSeqs;
 
     /// <summary>Stores a calendar, and marks the plans of its schedules as outdated.</summary>
     public void Put(PutCalendar put, long nowMs)
@@ -42,17 +44,17 @@ internal sealed class CalendarTable : ISnapshotPart
         _keysNeedingReplan.Add(key);
     }
 
-    public void Remove(string space, string name)
+    public void Remove(string ns, string name)
     {
-        Invariant.Holds(GetScheduleSeqs(space, name).Count == 0);
-        _calendarsByKey.Remove(CreateKey(space, name));
-        _keysNeedingReplan.Remove(CreateKey(space, name));
+        Invariant.Holds(GetScheduleSeqs(ns, name).Count == 0);
+        _calendarsByKey.Remove(CreateKey(ns, name));
+        _keysNeedingReplan.Remove(CreateKey(ns, name));
     }
 
-    public void LinkSchedule(long schedule, string space, string name, CalendarLink link)
+    public void LinkSchedule(long schedule, string ns, string name, CalendarLink link)
     {
-        _linksBySchedule.Add(schedule, link with { CalendarKey = CreateKey(space, name) });
-        _calendarsByKey[CreateKey(space, name)].ScheduleSeqs.Add(schedule);
+        _linksBySchedule.Add(schedule, link with { CalendarKey = CreateKey(ns, name) });
+        _calendarsByKey[CreateKey(ns, name)].ScheduleSeqs.Add(schedule);
     }
 
     public void UnlinkSchedule(in ScheduleRow row)
@@ -65,7 +67,8 @@ internal sealed class CalendarTable : ISnapshotPart
 
     /// <summary>Whether a schedule's calendar has changed, and the schedule has not been replanned yet.</summary>
     public bool NeedsReplan(in ScheduleRow row) =>
-        row.HasCalendar && _calendarsByKey[_linksBySchedule[row.ScheduleId].CalendarKey].LastReplannedSeq < row.ScheduleId;
+        row.HasCalendar
+        && _calendarsByKey[_linksBySchedule[row.ScheduleId].CalendarKey].LastReplannedSeq < row.ScheduleId;
 
     /// <summary>Takes the next schedule to replan.</summary>
     public bool TryTakeScheduleToReplan(out long schedule)
@@ -99,13 +102,13 @@ internal sealed class CalendarTable : ISnapshotPart
         });
     }
 
-    private static string CreateKey(string space, string name) => $"{space}/{name}";
+    private static string CreateKey(string ns, string name) => $"{ns}/{name}";
 
     private static Calendar Serialize(ref SnapshotFields fields, Calendar calendar)
     {
-        var (space, name, revision, data, lastDay, changedMs) = calendar.View;
+        var (ns, name, revision, data, lastDay, changedMs) = calendar.View;
         var view = new CalendarView(
-            fields.Serialize(space), fields.Serialize(name), fields.Serialize(revision), fields.Serialize(data),
+            fields.Serialize(ns), fields.Serialize(name), fields.Serialize(revision), fields.Serialize(data),
             fields.Serialize(lastDay),
             fields.Serialize(changedMs));
         return new Calendar(view, []) { LastReplannedSeq = fields.Serialize(calendar.LastReplannedSeq) };

@@ -75,7 +75,11 @@ internal static class CommandBounds
         };
 
     public static bool IsValid(in RetentionPolicy retention) =>
-        retention is { SucceededHours: >= 0 and <= Limits.MaxRetentionHours, FailedHours: >= 0 and <= Limits.MaxRetentionHours };
+        retention is
+        {
+            SucceededHours: >= 0 and <= Limits.MaxRetentionHours,
+            FailedHours: >= 0 and <= Limits.MaxRetentionHours
+        };
 
     public static bool IsValid(in ScheduleSpec schedule) =>
         schedule.Name.Length <= MaxNameBytes
@@ -108,7 +112,8 @@ internal static class CommandBounds
     }
 
     public static bool IsValid(PutCalendar put) =>
-        put.Name.Length is > 0 and <= MaxNameBytes && put.Data.Length <= Limits.MaxCalendarBytes && IsValidDay(put.LastDay);
+        put.Name.Length is > 0 and <= MaxNameBytes && put.Data.Length <= Limits.MaxCalendarBytes
+        && IsValidDay(put.LastDay);
 
     public static bool IsValid(StartBulkOperation start) =>
         start.Id.Length is > 0 and <= Limits.MaxJobIdChars
@@ -149,12 +154,13 @@ internal static class CommandBounds
         IsValidDuration(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= MaxBlobBytes;
 
     private static bool IsValid(in SchedulePolicy schedulePolicy) =>
-        schedulePolicy.ConcurrentMax is >= 0 and <= Limits.MaxLiveRunsPerSchedule
+        schedulePolicy.MaxConcurrent is >= 0 and <= Limits.MaxLiveRunsPerSchedule
         && schedulePolicy.PauseAfterFailures is >= 0 and <= Limits.MaxLiveRunsPerSchedule
-        && schedulePolicy.MissedMax is >= 0 and <= Limits.MaxCatchUpOccurrences
-        && schedulePolicy.RunsMax >= 0
+        && schedulePolicy.MaxMissed is >= 0 and <= Limits.MaxCatchUpOccurrences
+        && schedulePolicy.MaxRuns >= 0
         && schedulePolicy is { FixedDelayMs: >= 0, TimesHash: >= 0 }
-        && (!schedulePolicy.HasFixedDelay || schedulePolicy is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1, Calendar: null })
+        && (!schedulePolicy.HasFixedDelay
+            || schedulePolicy is { Overlap: ScheduleOverlap.Skip, MaxConcurrent: <= 1, Calendar: null })
         && (!schedulePolicy.MovesOccurrences || schedulePolicy.Calendar is not null)
         && schedulePolicy.MisfireThresholdMs is >= 0 and <= Limits.MaxMisfireThresholdMs
         && IsValidDuration(schedulePolicy.WindowMs)
@@ -183,5 +189,5 @@ internal static class CommandBounds
 
     private static bool IsValidDay(int day) => day is >= 0 and < ScheduleDay.MaxEpochDay;
 
-    private static bool IsValidDuration(long ms) => ms is >= 0 and <= Ticket.DueMax;
+    private static bool IsValidDuration(long ms) => ms is >= 0 and <= Ticket.MaxDue;
 }

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Sched.Engine;
 
-/// <summary>Submits jobs to one namespace. <see cref="NewJob.QueueIndex"/> is an index into <see cref="Queues"/>.</summary>
+/// <summary>
+/// Submits jobs to one namespace. <see cref="NewJob.QueueIndex"/> is an index into <see cref="Queues"/>.
+/// </summary>
 public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs) : Command
 {
     public override int CountItems() => Jobs.Length;
@@ -26,8 +28,13 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
     // Only the manual run of a schedule is audited.
     internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
         Jobs is [{ TriggeredScheduleName.IsEmpty: false } run]
-            && AuditLog.CreateJobActionRow(AuditAction.TriggerSchedule, Namespace, [new JobRef(run.Id)], result) is { } row
-            ? row with { NewSettings = run.ContentHash == ContentHash.ComputeForTrigger(null) ? [] : [new("payload", "overridden")] }
+            && AuditLog.CreateJobActionRow(AuditAction.TriggerSchedule, Namespace, [new JobRef(run.Id)], result)
+                is { } row
+            ? row with
+            {
+                NewSettings =
+                    run.ContentHash == ContentHash.ComputeForTrigger(null) ? [] : [new("payload", "overridden")],
+            }
             : null;
 }
 

@@ -34,7 +34,8 @@ public readonly record struct JobSpec
         Policy is null && Unique is null && Key.IsEmpty && StartDeadlineMs == 0 && OnSuccess.IsEmpty && OnDead.IsEmpty;
 
     /// <summary>Total size of the variable-length fields.</summary>
-    public int VariableFieldBytes => Key.Length + (Unique?.Key.Length ?? 0) + OnSuccess.Length + OnDead.Length + Body.Length;
+    public int VariableFieldBytes =>
+        Key.Length + (Unique?.Key.Length ?? 0) + OnSuccess.Length + OnDead.Length + Body.Length;
 
     /// <summary>
     /// For a job in a <see cref="JobBlock"/>, the number of body bytes stored outside <see cref="Body"/>.

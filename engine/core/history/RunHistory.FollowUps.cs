@@ -95,5 +95,6 @@ internal sealed partial class RunHistory
     }
 
     private static ulong HashFollowUp(in FollowUp followUp) =>
-        HashMixer.Combine(HashMixer.Mix((ulong)followUp.ParentSeq), ((ulong)followUp.OutcomeNumber << 2) | (ulong)followUp.Kind);
+        HashMixer.Combine(
+            HashMixer.Mix((ulong)followUp.ParentSeq), ((ulong)followUp.OutcomeNumber << 2) | (ulong)followUp.Kind);
 }

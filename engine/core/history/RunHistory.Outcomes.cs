@@ -84,7 +84,8 @@ internal sealed partial class RunHistory
         _unpagedOutcomes.Append(new Ticket(reference.High, reference.Low));
         if (LastOutcomeNumber % OutcomePage.OutcomesPerPage == 0)
         {
-            reads.Put(new OutcomePage(OutcomePage.GetPageNumber(LastOutcomeNumber), entry.ClockMs, GetUnpagedOutcomes()));
+            reads.Put(
+                new OutcomePage(OutcomePage.GetPageNumber(LastOutcomeNumber), entry.ClockMs, GetUnpagedOutcomes()));
             _unpagedOutcomes.Clear();
         }
     }

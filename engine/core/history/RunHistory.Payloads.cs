@@ -42,7 +42,7 @@ internal sealed partial class RunHistory
     public bool HasPendingFollowUp(long seq) =>
         _pendingFollowUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0)).Count > 0;
 
-    public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.SeqMax && _deadRunsWithPayload[seq];
+    public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.MaxSeq && _deadRunsWithPayload[seq];
 
     public void PinRecord(long seq) => _pinnedJobRecordSeqs.Set(seq);
 
@@ -56,7 +56,8 @@ internal sealed partial class RunHistory
     /// <param name="into">Receives the runs and their outcome sequence numbers.</param>
     /// <returns>The outcome sequence number to continue after; 0 at the end.</returns>
     public long ListDeadRuns(
-        ReadOnlySpan<uint> queueNumbers, long cursor, bool isOldestFirst, int maxRuns, List<(long Seq, long Number)> into)
+        ReadOnlySpan<uint> queueNumbers, long cursor, bool isOldestFirst, int maxRuns,
+        List<(long Seq, long Number)> into)
     {
         var mergeHeap = new PriorityQueue<(DeadRun Run, DeadRunReader Others), long>();
         foreach (var number in queueNumbers)
@@ -90,7 +91,8 @@ internal sealed partial class RunHistory
         {
             if (reader.TryReadNext(out var run))
             {
-                mergeHeap.Enqueue((run, reader), isOldestFirst ? run.OutcomeNumberInCluster : -run.OutcomeNumberInCluster);
+                mergeHeap.Enqueue(
+                    (run, reader), isOldestFirst ? run.OutcomeNumberInCluster : -run.OutcomeNumberInCluster);
             }
         }
     }
@@ -104,7 +106,8 @@ internal sealed partial class RunHistory
         var queue = queues.Count == 0 ? null : queues[(uint)(NextPurgeQueueIndex % queues.Count) + 1];
         for (var i = 0; i < queue?.DeadRunLists?.Count; i++)
         {
-            if (queue.DeadRunLists[i].TryPeek(out var run) && IsDeadRunExpired(queue, queue.DeadRunLists[i].RetentionHours, in run))
+            if (queue.DeadRunLists[i].TryPeek(out var run)
+                && IsDeadRunExpired(queue, queue.DeadRunLists[i].RetentionHours, in run))
             {
                 return true;
             }
@@ -136,7 +139,8 @@ internal sealed partial class RunHistory
         for (var i = (queue.DeadRunLists?.Count ?? 0) - 1; i >= 0; i--)
         {
             var dead = queue.DeadRunLists![i];
-            while (purged < maxRuns && dead.TryPeek(out var run) && IsDeadRunExpired(queue, dead.RetentionHours, in run))
+            while (purged < maxRuns && dead.TryPeek(out var run)
+                && IsDeadRunExpired(queue, dead.RetentionHours, in run))
             {
                 purged++;
                 dead.RemoveFirst();
@@ -194,6 +198,7 @@ internal sealed partial class RunHistory
         };
         return hours == RetentionRules.NeverExpiresHours
             ? _replacedOutcomes[run.OutcomeNumberInCluster]
-            : !RetentionRules.IsRetained(in outcome, entry.SteadyMs, queue.ReadOnlyRow.LastEvictedOutcome, LastEvictedOutcome);
+            : !RetentionRules.IsRetained(
+                in outcome, entry.SteadyMs, queue.ReadOnlyRow.LastEvictedOutcome, LastEvictedOutcome);
     }
 }

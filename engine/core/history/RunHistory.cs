@@ -21,7 +21,8 @@ internal sealed partial class RunHistory(
     /// <summary>Whether a run's outcome is still retained.</summary>
     public bool IsRetained(in OutcomeRecord outcome) =>
         outcome.Seq != 0
-        && RetentionRules.IsRetained(in outcome, entry.SteadyMs, queues[outcome.QueueId].LastEvictedOutcome, LastEvictedOutcome);
+        && RetentionRules.IsRetained(
+            in outcome, entry.SteadyMs, queues[outcome.QueueId].LastEvictedOutcome, LastEvictedOutcome);
 
     /// <exception cref="CorruptRecordException">The store has lost an outcome that is still needed.</exception>
     public bool TryFindOutcome(long seq, out OutcomeRecord outcome) =>
@@ -56,9 +57,11 @@ internal sealed partial class RunHistory(
                 : outcome.State != RunState.Succeeded ? hours
                 : Math.Max(hours, Math.Min(successHours, queue.Retention.GetRetentionHours(RunState.Dead))),
         };
-        StoreOutcome(queue, neverExpires ? outcome with { RetentionHours = RetentionRules.NeverExpiresHours } : outcome);
+        StoreOutcome(
+            queue, neverExpires ? outcome with { RetentionHours = RetentionRules.NeverExpiresHours } : outcome);
         batches.RecordOutcome(
-            outcome.Seq, outcome.State, entry.SteadyMs + (outcome.RetentionHours * RetentionPolicy.HourMs), neverExpires);
+            outcome.Seq, outcome.State, entry.SteadyMs + (outcome.RetentionHours * RetentionPolicy.HourMs),
+            neverExpires);
         AppendToPage(in outcome, previous);
         return LastOutcomeNumber;
     }
@@ -102,8 +105,10 @@ internal sealed partial class RunHistory(
         Invariant.Holds(outcome.State.IsFinalFailure());
         queues[outcome.QueueId].AdjustRunCount(outcome.State, -1);
         batches.RemoveOutcome(
-            outcome.Seq, outcome.State, isDismissed, wasBlocking: outcome.RetentionHours == RetentionRules.NeverExpiresHours);
-        var wasPending = TryRemovePendingFollowUp(new FollowUp(outcome.Seq, outcome.ClusterOutcomeSeq, FollowUpKind.OnDead));
+            outcome.Seq, outcome.State, isDismissed,
+            wasBlocking: outcome.RetentionHours == RetentionRules.NeverExpiresHours);
+        var wasPending =
+            TryRemovePendingFollowUp(new FollowUp(outcome.Seq, outcome.ClusterOutcomeSeq, FollowUpKind.OnDead));
         if (wasPending && batches.FindByJob(outcome.Seq) is { } batch)
         {
             batches.WithdrawExpectedJob(batch, isRejected: false);
@@ -173,7 +178,8 @@ internal sealed partial class RunHistory(
         queue.LastOutcomeNumber++;
         LastEvictedOutcome = Math.Max(LastEvictedOutcome, LastOutcomeNumber - Limits.MaxOutcomesPerCluster);
         _deletedOutcomes.Clear(LastEvictedOutcome);
-        queue.LastEvictedOutcome = Math.Max(queue.LastEvictedOutcome, queue.LastOutcomeNumber - Limits.MaxOutcomesPerQueue);
+        queue.LastEvictedOutcome =
+            Math.Max(queue.LastEvictedOutcome, queue.LastOutcomeNumber - Limits.MaxOutcomesPerQueue);
         queue.AdjustRunCount(state, 1);
         entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
     }

@@ -133,7 +133,8 @@ internal sealed class AckHandler(
     private ItemResult? FindDuplicateAckResult(in AckItem item, uint ackingSession, uint session)
     {
         var isKnown = item.AckType.TryGetRetryOutcome(out var outcome)
-            && reads.TryGetAttempt(item.Token, out var attempt) && attempt.RunSeq == item.Seq && attempt.Outcome == outcome
+            && reads.TryGetAttempt(item.Token, out var attempt)
+            && attempt.RunSeq == item.Seq && attempt.Outcome == outcome
             && lookup.CanActOnLease(attempt.Session, ackingSession, session);
         return isKnown && lookup.TryGetResult(item.Seq, out var result) ? result with { Token = item.Token } : null;
     }

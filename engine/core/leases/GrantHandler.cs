@@ -61,14 +61,16 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
 
             // Resume the round-robin after the last queue served. Otherwise a worker with one slot would only ever get
             // runs from one queue.
-            session.NextQueueIndex = leasedCount > 0 ? (turn + 1) % session.QueueNumbers.Length : session.NextQueueIndex;
+            session.NextQueueIndex =
+                leasedCount > 0 ? (turn + 1) % session.QueueNumbers.Length : session.NextQueueIndex;
         }
 
         return granted;
     }
 
     private bool CanLeaseFromQueue(SessionState session, QueueState queue) =>
-        queue.LeasableCount > 0 && !session.WorkerQuarantine.MustWaitForNextLease(queue, session.LeasedCount, entry.SteadyMs);
+        queue.LeasableCount > 0
+        && !session.WorkerQuarantine.MustWaitForNextLease(queue, session.LeasedCount, entry.SteadyMs);
 
     /// <summary>
     /// Leases one block of runs from a queue. Stops at a run with a different run timeout, because all runs in a block
@@ -80,7 +82,8 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
         maxRuns = session.WorkerQuarantine.IsQuarantined(queue, entry.SteadyMs) ? 1 : maxRuns;
         var firstToken = leases.NextFencingToken;
         var (block, runTimeoutMs) = (-1, 0L);
-        while (_grantedRuns.Count < maxRuns && queue.LeasableCount > 0 && ready.TryFindNextRun(queue, session, out var next))
+        while (_grantedRuns.Count < maxRuns && queue.LeasableCount > 0
+            && ready.TryFindNextRun(queue, session, out var next))
         {
             var ticket = next.Ticket;
             var policy = queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain);
@@ -112,7 +115,8 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
     /// runs with one attempt, which could not be retried if the worker were lost before starting them, and runs in a
     /// rate-limited queue, which must start when they are granted.
     /// </summary>
-    private static bool HasSlotOrCanPrefetch(SessionState session, QueueState queue, RunPolicy policy, in RemainingCredit credit)
+    private static bool HasSlotOrCanPrefetch(
+        SessionState session, QueueState queue, RunPolicy policy, in RemainingCredit credit)
     {
         if (credit.SlotsLeft > 0 || !(policy.EffectiveMaxAttempts == 1 || queue.Limits.HasRateLimit))
         {

@@ -105,7 +105,8 @@ internal sealed class LeaseExpiryHandler(
 
         ref readonly var row = ref runs[slot];
         var policy = queues.GetRunPolicy(in row);
-        var hasOnlyWaited = !hasStarted && (isPrefetched || entry.ClockMs - row.LeasedMs >= MinWaitForUncountedReleaseMs);
+        var hasOnlyWaited =
+            !hasStarted && (isPrefetched || entry.ClockMs - row.LeasedMs >= MinWaitForUncountedReleaseMs);
         if (row.IsCancelling)
         {
             transitions.FinishRun(slot, RunState.Cancelled, default, AttemptOutcome.Released);
@@ -156,7 +157,8 @@ internal sealed class LeaseExpiryHandler(
                 return;
             }
 
-            if (runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased && runs[slot].LeaseBlockSlot == block)
+            if (runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased
+                && runs[slot].LeaseBlockSlot == block)
             {
                 ref readonly var row = ref runs[slot];
                 entry.Effects.LeaseNotices.Add(

@@ -32,7 +32,8 @@ internal sealed partial class LeaseTable
     /// <summary>The tickets of a plain block.</summary>
     /// <param name="slot">The block.</param>
     /// <param name="tickets">A buffer for <see cref="Limits.MaxRunsPerGrant"/> tickets.</param>
-    public Span<Ticket> CopyBlockTickets(int slot, Span<Ticket> tickets) => _blocks.GetReadOnly(slot).CopyTickets(tickets);
+    public Span<Ticket> CopyBlockTickets(int slot, Span<Ticket> tickets) =>
+        _blocks.GetReadOnly(slot).CopyTickets(tickets);
 
     public bool IsRunFinished(int slot, int position) => _blocks.GetReadOnly(slot).IsRunFinished(position);
 
@@ -68,11 +69,14 @@ internal sealed partial class LeaseTable
         while (from < to)
         {
             var middle = (from + to) / 2;
-            (from, to) = _plainSlotsByFirstToken.GetKeyAtIndex(middle) <= token.Value ? (middle + 1, to) : (from, middle);
+            (from, to) =
+                _plainSlotsByFirstToken.GetKeyAtIndex(middle) <= token.Value ? (middle + 1, to) : (from, middle);
         }
 
         var candidateSlot = from > 0 ? _plainSlotsByFirstToken.GetValueAtIndex(from - 1) : -1;
-        if (candidateSlot >= 0 && token.Value < _blocks.GetReadOnly(candidateSlot).FirstToken + _blocks.GetReadOnly(candidateSlot).RunCount)
+        if (candidateSlot >= 0
+            && token.Value
+                < _blocks.GetReadOnly(candidateSlot).FirstToken + _blocks.GetReadOnly(candidateSlot).RunCount)
         {
             CreateRunRows(candidateSlot);
         }
@@ -88,7 +92,8 @@ internal sealed partial class LeaseTable
             return;
         }
 
-        foreach (var slot in _plainSlotsByFirstToken.Values.Where(slot => _blocks.GetReadOnly(slot).SessionNumber == session).ToArray())
+        foreach (var slot in _plainSlotsByFirstToken.Values
+            .Where(slot => _blocks.GetReadOnly(slot).SessionNumber == session).ToArray())
         {
             CreateRunRows(slot);
         }
@@ -122,7 +127,9 @@ internal sealed partial class LeaseTable
         {
             if (!block.IsRunFinished(i))
             {
-                AddLeasedRunRow(_sessionsByNumber[block.SessionNumber], in tickets[i], block.FirstToken + i, slot, block.LeasedAtMs);
+                AddLeasedRunRow(
+                    _sessionsByNumber[block.SessionNumber], in tickets[i], block.FirstToken + i, slot,
+                    block.LeasedAtMs);
             }
         }
     }
@@ -150,7 +157,8 @@ internal sealed partial class LeaseTable
 
     private void ListPlainBlockLeases(uint session, List<LeaseView> into)
     {
-        foreach (var slot in _plainSlotsByFirstToken.Values.Where(slot => _blocks.GetReadOnly(slot).SessionNumber == session))
+        foreach (var slot in _plainSlotsByFirstToken.Values
+            .Where(slot => _blocks.GetReadOnly(slot).SessionNumber == session))
         {
             var block = _blocks.GetReadOnly(slot);
             var tickets = block.CopyTickets(new Ticket[Limits.MaxRunsPerGrant]);
@@ -187,7 +195,8 @@ internal sealed partial class LeaseTable
     };
 
     // Adds a run to the plain block being granted. Returns false if the run needs its own row in the run table.
-    private bool TryAddToPlainBlock(SessionState session, QueueState queue, in Ticket ticket, FencingToken token, int block)
+    private bool TryAddToPlainBlock(
+        SessionState session, QueueState queue, in Ticket ticket, FencingToken token, int block)
     {
         if (_isCurrentBlockPlain && (!ticket.IsPlain || runs.TryGetSlot(ticket.Seq, out _)))
         {
@@ -195,7 +204,8 @@ internal sealed partial class LeaseTable
             for (var i = 0; i < _currentBlockTickets.Count; i++)
             {
                 var earlierTicket = _currentBlockTickets[i];
-                AddLeasedRunRow(session, in earlierTicket, token.Value - _currentBlockTickets.Count + i, block, entry.ClockMs);
+                AddLeasedRunRow(
+                    session, in earlierTicket, token.Value - _currentBlockTickets.Count + i, block, entry.ClockMs);
             }
         }
 

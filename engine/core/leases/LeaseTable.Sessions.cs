@@ -39,11 +39,15 @@ internal sealed partial class LeaseTable
     }
 
     public SessionView CreateSessionView(SessionState session) => IsQuarantined(session)
-        ? session.ToView() with { QuarantinedUntilMs = session.WorkerQuarantine.NextLeaseAtMs + entry.ClockCorrectionMs }
+        ? session.ToView() with
+        {
+            QuarantinedUntilMs = session.WorkerQuarantine.NextLeaseAtMs + entry.ClockCorrectionMs,
+        }
         : session.ToView();
 
     /// <summary>Open sessions that are quarantined in at least one of their queues.</summary>
-    public IReadOnlyList<SessionView> QuarantinedSessions => [.. _sessionsByNumber.Values.Where(IsQuarantined).Select(CreateSessionView)];
+    public IReadOnlyList<SessionView> QuarantinedSessions =>
+        [.. _sessionsByNumber.Values.Where(IsQuarantined).Select(CreateSessionView)];
 
     public long LeasedCount => _sessionsByNumber.Values.Sum(static session => (long)session.LeasedCount);
 
@@ -57,11 +61,12 @@ internal sealed partial class LeaseTable
 
     /// <summary>Whether a session has reused the ID of a closed one, as a polling worker does after a pause.</summary>
     public bool ReusesClosedSessionId(uint session, uint closed) =>
-        _closedSessionIdsByNumber.TryGetValue(closed, out var id) && TryFindSession(id, out var latest) && latest == session;
+        _closedSessionIdsByNumber.TryGetValue(closed, out var id)
+        && TryFindSession(id, out var latest) && latest == session;
 
     public Result OpenWorkerSession(OpenSession open)
     {
-        if (!queues.TryFindNamespace(open.Namespace, out var space))
+        if (!queues.TryFindNamespace(open.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -85,7 +90,7 @@ internal sealed partial class LeaseTable
         var numbers = new uint[open.Queues.Length];
         for (var i = 0; i < numbers.Length; i++)
         {
-            var code = queues.FindOrCreateQueue(space, open.Queues[i], out numbers[i]);
+            var code = queues.FindOrCreateQueue(ns, open.Queues[i], out numbers[i]);
             if (code != ResultCode.Done)
             {
                 return Result.FromCode(code);
@@ -93,7 +98,7 @@ internal sealed partial class LeaseTable
         }
 
         // From here on the command cannot fail.
-        var session = new SessionState(AllocateSessionNumber(), open.Id, space.Number, numbers)
+        var session = new SessionState(AllocateSessionNumber(), open.Id, ns.Number, numbers)
         {
             TtlMs = open.TtlMs,
             OpenedAtMs = entry.ClockMs,
@@ -103,7 +108,7 @@ internal sealed partial class LeaseTable
             HasStrictQueueOrder = open.IsInOrder,
         };
         _sessionsByNumber.Add(session.Number, session);
-        space.SessionCount++;
+        ns.SessionCount++;
         foreach (var queue in session.QueueNumbers.Distinct())
         {
             queues[queue].SessionCount++;
@@ -154,7 +159,8 @@ internal sealed partial class LeaseTable
     private void WriteSessionRecord(SessionState session)
     {
         if (!session.HasHadLease
-            && Array.TrueForAll(session.QueueNumbers, queue => entry.SteadyMs < queues[queue].ReadOnlyRow.NextIdleSessionRecordMs))
+            && Array.TrueForAll(
+                session.QueueNumbers, queue => entry.SteadyMs < queues[queue].ReadOnlyRow.NextIdleSessionRecordMs))
         {
             return;
         }
@@ -176,7 +182,8 @@ internal sealed partial class LeaseTable
     }
 
     private bool IsQuarantined(SessionState session) => session.WorkerQuarantine.HasFailures
-        && Array.Exists(session.QueueNumbers, queue => session.WorkerQuarantine.IsQuarantined(queues[queue], entry.SteadyMs));
+        && Array.Exists(
+            session.QueueNumbers, queue => session.WorkerQuarantine.IsQuarantined(queues[queue], entry.SteadyMs));
 
     /// <summary>
     /// Marks all sessions as expiring, so that workers cannot resume them. The leader then expires each session and its

@@ -14,14 +14,15 @@ internal sealed partial class LeaseTable : ISnapshotPart
             static (ref fields, ended) =>
                 (fields.Serialize(ended.Id), fields.Serialize(ended.Number), fields.Serialize(ended.ClosedMs)),
             RestoreClosedSession);
-        fields.SerializeList([.. _sessionsByNumber.Values], new SessionState(0, default, 0, []), SerializeSession, RestoreOpenSession);
+        fields.SerializeList(
+            [.. _sessionsByNumber.Values], new SessionState(0, default, 0, []), SerializeSession, RestoreOpenSession);
     }
 
     private static SessionState SerializeSession(ref SnapshotFields fields, SessionState session)
     {
         var (number, id) = (fields.Serialize(session.Number), fields.Serialize(session.Id));
-        var (space, queues) = (fields.Serialize(session.NamespaceNumber), fields.Serialize(session.QueueNumbers));
-        session = fields.IsReading ? new SessionState(number, id, space, queues) : session;
+        var (ns, queues) = (fields.Serialize(session.NamespaceNumber), fields.Serialize(session.QueueNumbers));
+        session = fields.IsReading ? new SessionState(number, id, ns, queues) : session;
         session.SerializeFields(ref fields);
         return session;
     }

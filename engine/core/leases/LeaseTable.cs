@@ -25,7 +25,8 @@ internal sealed partial class LeaseTable(
     public FencingToken NextFencingToken => FencingToken.Create(LastFencingToken + 1);
 
     /// <summary>When the next block reaches its deadline; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long NextDeadlineMs => _blockDeadlines.Count > 0 ? _blockDeadlines.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
+    public long NextDeadlineMs =>
+        _blockDeadlines.Count > 0 ? _blockDeadlines.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
 
     public int NextExpiringBlockSlot => _blockDeadlines.Min.Block;
 
@@ -86,7 +87,7 @@ internal sealed partial class LeaseTable(
     {
         Invariant.Holds(granted.Count is > 0 and <= Limits.MaxRunsPerGrant);
         Invariant.Holds(firstToken == NextFencingToken);
-        var deadlineMs = Math.Min(entry.ClockMs + (Limits.LeaseDeadlineFactor * runTimeoutMs), Ticket.DueMax);
+        var deadlineMs = Math.Min(entry.ClockMs + (Limits.LeaseDeadlineFactor * runTimeoutMs), Ticket.MaxDue);
         ref var block = ref _blocks[slot];
         block.FirstToken = firstToken.Value;
         block.SessionNumber = session.Number;
@@ -139,7 +140,8 @@ internal sealed partial class LeaseTable(
     /// The sequence numbers of the runs that an ack's bitmap covers; empty if the block no longer exists.
     /// </summary>
     public Span<long> CopyBlockRunSeqs(AckRuns ack, Span<long> buffer) =>
-        _blockSlotsByFirstToken.TryGetSlot(ack.FirstToken.Value, out var slot) && _blocks.GetReadOnly(slot).RunCount == ack.Count
+        _blockSlotsByFirstToken.TryGetSlot(ack.FirstToken.Value, out var slot)
+        && _blocks.GetReadOnly(slot).RunCount == ack.Count
             ? _blocks.GetReadOnly(slot).CopyRunSeqs(buffer)
             : [];
 

@@ -38,7 +38,8 @@ internal sealed class WorkerQuarantine(uint session)
     public bool ForbidsAtMostOnceRuns(QueueState queue, int leasedCount, long nowMs) =>
         HasFailures
         && _failedRunSeqs.Count + leasedCount >= FailureThreshold
-        && (queue.RecentSuccessSessions.IsOtherSessionActive(session, nowMs) || queue.RecentlyOpenedSessions.IsOtherSessionActive(session, nowMs))
+        && (queue.RecentSuccessSessions.IsOtherSessionActive(session, nowMs)
+            || queue.RecentlyOpenedSessions.IsOtherSessionActive(session, nowMs))
         && (leasedCount > 0 || nowMs < _lastFailureAtMs + MaxDelayMs);
 
     /// <summary>

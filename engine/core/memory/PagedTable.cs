@@ -32,7 +32,8 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
     ~PagedTable() => FreeAllPages();
 
     /// <summary>One more than the highest slot in use.</summary>
-    public int SlotCount => _pages.Count == 0 ? 0 : ((_pages.Count - 1) * RowPage<T>.RowsPerPage) + _pages[^1].UsedRowEndIndex;
+    public int SlotCount =>
+        _pages.Count == 0 ? 0 : ((_pages.Count - 1) * RowPage<T>.RowsPerPage) + _pages[^1].UsedRowEndIndex;
 
     /// <summary>The number of rows in use.</summary>
     public int Count { get; private set; }
@@ -50,7 +51,8 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
     }
 
     /// <summary>A read-only row. Does not trigger copy-on-write.</summary>
-    public ref readonly T GetReadOnly(int slot) => ref _pages[slot / RowPage<T>.RowsPerPage][slot % RowPage<T>.RowsPerPage];
+    public ref readonly T GetReadOnly(int slot) =>
+        ref _pages[slot / RowPage<T>.RowsPerPage][slot % RowPage<T>.RowsPerPage];
 
     /// <summary>The first used slot at or after the given slot; -1 if there is none.</summary>
     public int FindNextUsedSlot(int from) => FindNextUsedSlot(CollectionsMarshal.AsSpan(_pages), from);

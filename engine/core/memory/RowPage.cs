@@ -74,7 +74,9 @@ internal readonly unsafe record struct RowPage<T>(nint Address)
     public int FindNextUsedRow(int from)
     {
         var remainingBits = from < RowsPerPage ? OccupancyBitmap[from / BitsInWord] & (ulong.MaxValue << from) : 0;
-        for (var word = from / BitsInWord; word < BitmapWordCount; remainingBits = ++word < BitmapWordCount ? OccupancyBitmap[word] : 0)
+        for (var word = from / BitsInWord;
+            word < BitmapWordCount;
+            remainingBits = ++word < BitmapWordCount ? OccupancyBitmap[word] : 0)
         {
             if (remainingBits != 0)
             {

@@ -28,7 +28,8 @@ internal sealed class SeqIndex : IDisposable
     public bool TryGetSlot(long key, out int slot)
     {
         slot = -1;
-        return key > 0 && (_table.TryGetSlot(key, out slot) || (_drainingTable is not null && _drainingTable.TryGetSlot(key, out slot)));
+        return key > 0 && (_table.TryGetSlot(key, out slot)
+            || (_drainingTable is not null && _drainingTable.TryGetSlot(key, out slot)));
     }
 
     public void Add(long key, int slot)

@@ -156,7 +156,8 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 
     private long GetKeyAt(long bucket) => _pages[bucket >> BucketsPerPageLog2] == 0 ? EmptyKey : GetEntry(bucket)->Key;
 
-    private Entry* GetEntry(long bucket) => (Entry*)_pages[bucket >> BucketsPerPageLog2] + (bucket & (BucketsPerPage - 1));
+    private Entry* GetEntry(long bucket) =>
+        (Entry*)_pages[bucket >> BucketsPerPageLog2] + (bucket & (BucketsPerPage - 1));
 
     private Entry* GetOrAllocateEntry(long bucket)
     {

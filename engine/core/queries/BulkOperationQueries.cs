@@ -14,5 +14,5 @@ public sealed class BulkOperationQueries
     public IReadOnlyList<BulkView> ListRunning() => _bulkOperations.RunningOperations;
 
     /// <summary>The running and recently finished bulk operations of a namespace, oldest first.</summary>
-    public IReadOnlyList<BulkView> ListInNamespace(string space) => _bulkOperations.ListInNamespace(space);
+    public IReadOnlyList<BulkView> ListInNamespace(string ns) => _bulkOperations.ListInNamespace(ns);
 }

@@ -9,14 +9,14 @@ public sealed class CalendarQueries
     internal CalendarQueries(CalendarTable calendars, CalendarHandler handler) =>
         (_calendars, _handler) = (calendars, handler);
 
-    public CalendarView? Find(string space, string name) => _calendars.Find(space, name);
+    public CalendarView? Find(string ns, string name) => _calendars.Find(ns, name);
 
     /// <summary>Lists the calendars of all namespaces, by namespace and name.</summary>
     public CalendarView[] List() => [.. _calendars.AllCalendars];
 
     /// <summary>Counts the schedules that use a calendar, and lists the IDs of the oldest.</summary>
-    public (int Count, long[] Schedules) GetSchedulesUsing(string space, string name, int maxListed) =>
-        Find(space, name) is not null && _calendars.GetScheduleSeqs(space, name) is var users
+    public (int Count, long[] Schedules) GetSchedulesUsing(string ns, string name, int maxListed) =>
+        Find(ns, name) is not null && _calendars.GetScheduleSeqs(ns, name) is var users
             ? (users.Count, [.. users.Take(maxListed)])
             : (0, []);
 

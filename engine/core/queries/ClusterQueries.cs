@@ -30,6 +30,6 @@ public sealed class ClusterQueries
         _settings.ListByPrefix(prefix);
 
     /// <inheritdoc cref="AuditLog.ListEvents"/>
-    public IReadOnlyList<AuditRow> ListAuditEvents(string space, long before, int maxCount) =>
-        _auditLog.ListEvents(space, before, maxCount);
+    public IReadOnlyList<AuditRow> ListAuditEvents(string ns, long before, int maxCount) =>
+        _auditLog.ListEvents(ns, before, maxCount);
 }

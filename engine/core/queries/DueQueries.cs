@@ -56,7 +56,8 @@ public sealed class DueQueries
     /// <param name="onQueueFound">Called with the queue of each job found.</param>
     /// <returns>False if the scan limit was reached first.</returns>
     public bool TryVisitQueuesDueInMinute(long ms, int maxScanned, Action<uint> onQueueFound) =>
-        _runs.TimingWheel.FindQueues(DueCounts.ToMinuteNumber(Math.Max(ms, _runs.TimingWheel.Time + 1)), maxScanned, onQueueFound);
+        _runs.TimingWheel.FindQueues(
+            DueCounts.ToMinuteNumber(Math.Max(ms, _runs.TimingWheel.Time + 1)), maxScanned, onQueueFound);
 
     /// <summary>Lists scheduled runs without reading the store: see <see cref="TicketScan"/>.</summary>
     /// <param name="queue">The queue; 0 for all queues of all namespaces.</param>

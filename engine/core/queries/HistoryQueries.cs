@@ -29,7 +29,8 @@ public sealed class HistoryQueries
     /// Whether the store must keep the records of a finished job, apart from a large payload: its outcome has not
     /// expired, or its batch still needs its ID.
     /// </summary>
-    public bool MustKeepFinishedJob(in OutcomeRecord outcome) => IsRetained(in outcome) || _batches.FindByJob(outcome.Seq) is not null;
+    public bool MustKeepFinishedJob(in OutcomeRecord outcome) =>
+        IsRetained(in outcome) || _batches.FindByJob(outcome.Seq) is not null;
 
     /// <summary>Whether a job was deleted after this outcome was written.</summary>
     public bool WasJobDeleted(in OutcomeRecord outcome) => _history.WasJobDeleted(in outcome);
@@ -63,7 +64,8 @@ public sealed class HistoryQueries
 
     /// <inheritdoc cref="RunHistory.ListDeadRuns"/>
     public long ListDeadRuns(
-        ReadOnlySpan<uint> queueNumbers, long cursor, bool isOldestFirst, int maxRuns, List<(long Seq, long Number)> into) =>
+        ReadOnlySpan<uint> queueNumbers, long cursor, bool isOldestFirst, int maxRuns,
+        List<(long Seq, long Number)> into) =>
         _history.ListDeadRuns(queueNumbers, cursor, isOldestFirst, maxRuns, into);
 
     /// <inheritdoc cref="RunHistory.ListPendingFollowUps"/>

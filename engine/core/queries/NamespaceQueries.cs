@@ -11,14 +11,14 @@ public sealed class NamespaceQueries
     internal NamespaceQueries(ApplyContext entry, QueueTable queues) => (_applyContext, _queues) = (entry, queues);
 
     /// <summary>The names of all namespaces, in order.</summary>
-    public IReadOnlyList<string> Names => [.. _queues.Namespaces.Select(static space => space.Name)];
+    public IReadOnlyList<string> Names => [.. _queues.Namespaces.Select(static ns => ns.Name)];
 
     /// <summary>Namespaces that are at their job limit, or have no capacity for a large payload.</summary>
     public IReadOnlyList<string> NamesAtQuota =>
     [
         .. _queues.Namespaces
-            .Where(static space => space.CheckJobQuota(BitOperations.Log2(Limits.MaxPayloadBytes)) != ResultCode.Done)
-            .Select(static space => space.Name),
+            .Where(static ns => ns.CheckJobQuota(BitOperations.Log2(Limits.MaxPayloadBytes)) != ResultCode.Done)
+            .Select(static ns => ns.Name),
     ];
 
     /// <summary>Lists the namespaces in which a quota has skipped a schedule's run, each with that quota.</summary>
@@ -26,38 +26,39 @@ public sealed class NamespaceQueries
     public IReadOnlyList<(string Name, ResultCode Quota)> ListWithQuotaSkippedRuns(long withinMs) =>
     [
         .. _queues.Namespaces
-            .Where(space => space.LastQuotaSkip.Quota != ResultCode.Done && _applyContext.SteadyMs - space.LastQuotaSkip.AtMs < withinMs)
-            .Select(static space => (space.Name, space.LastQuotaSkip.Quota)),
+            .Where(ns => ns.LastQuotaSkip.Quota != ResultCode.Done
+                && _applyContext.SteadyMs - ns.LastQuotaSkip.AtMs < withinMs)
+            .Select(static ns => (ns.Name, ns.LastQuotaSkip.Quota)),
     ];
 
     public bool TryGetNumber(string name, out uint number)
     {
-        var isKnown = _queues.TryFindNamespace(name, out var space);
-        number = space?.Number ?? 0;
+        var isKnown = _queues.TryFindNamespace(name, out var ns);
+        number = ns?.Number ?? 0;
         return isKnown;
     }
 
     /// <summary>Whether an owner's version of a unique key is retained.</summary>
-    public bool HasKeyVersion(string space, ReadOnlySpan<byte> key, long owner) =>
-        _queues.TryFindNamespace(space, out var namespaceState)
+    public bool HasKeyVersion(string ns, ReadOnlySpan<byte> key, long owner) =>
+        _queues.TryFindNamespace(ns, out var namespaceState)
         && !_queues.Versions.NeedsNewRow(_queues.Versions.CreateKeyStamp(namespaceState, key, version: 1, owner));
 
     /// <summary>Whether an owner's version of a schedule name is retained.</summary>
-    public bool HasScheduleVersion(string space, ReadOnlySpan<byte> name, long owner) =>
-        _queues.TryFindNamespace(space, out var namespaceState)
+    public bool HasScheduleVersion(string ns, ReadOnlySpan<byte> name, long owner) =>
+        _queues.TryFindNamespace(ns, out var namespaceState)
         && !_queues.Versions.NeedsNewRow(_queues.Versions.CreateScheduleStamp(namespaceState, name, version: 1, owner));
 
     public string GetName(uint number) => _queues.GetNamespace(number).Name;
 
     public NamespaceView? Find(string name)
     {
-        if (!_queues.TryFindNamespace(name, out var space))
+        if (!_queues.TryFindNamespace(name, out var ns))
         {
             return null;
         }
 
         var (scheduled, ready, leased, failed, dead, unknown) = (0L, 0L, 0L, 0L, 0L, 0L);
-        foreach (var number in space.QueueNumbersByName.Values)
+        foreach (var number in ns.QueueNumbersByName.Values)
         {
             ref readonly var queue = ref _queues[number].ReadOnlyRow;
             scheduled += queue.ScheduledCount;
@@ -68,34 +69,34 @@ public sealed class NamespaceQueries
             unknown += queue.UnknownCount;
         }
 
-        return new NamespaceView(space.Name, space.Quotas)
+        return new NamespaceView(ns.Name, ns.Quotas)
         {
-            QueueCount = space.QueueNumbersByName.Count,
-            DeletedQueueCount = space.DeletedQueueCount,
-            ScheduleCount = space.ScheduleCount,
-            LiveJobCount = space.LiveJobCount,
-            PendingFollowUpCount = space.PendingFollowUpCount,
-            UsedQuotaBytes = space.UsedQuotaBytes,
-            SessionCount = space.SessionCount,
+            QueueCount = ns.QueueNumbersByName.Count,
+            DeletedQueueCount = ns.DeletedQueueCount,
+            ScheduleCount = ns.ScheduleCount,
+            LiveJobCount = ns.LiveJobCount,
+            PendingFollowUpCount = ns.PendingFollowUpCount,
+            UsedQuotaBytes = ns.UsedQuotaBytes,
+            SessionCount = ns.SessionCount,
             ScheduledCount = scheduled,
             ReadyCount = ready,
             LeasedCount = leased,
             FailedCount = failed,
             DeadCount = dead,
             UnknownCount = unknown,
-            Stats = _queues.GetStatsTable(PeriodOwner.Namespace).GetView(space.Number),
+            Stats = _queues.GetStatsTable(PeriodOwner.Namespace).GetView(ns.Number),
         };
     }
 
     /// <summary>A namespace's limits, or the defaults if it does not exist.</summary>
-    public NamespaceLimits GetLimits(string space) =>
-        _queues.TryFindNamespace(space, out var namespaceState) ? namespaceState.Quotas : NamespaceLimits.Default;
+    public NamespaceLimits GetLimits(string ns) =>
+        _queues.TryFindNamespace(ns, out var namespaceState) ? namespaceState.Quotas : NamespaceLimits.Default;
 
     /// <summary>
     /// Returns a namespace's minimum interval between schedule occurrences in ms, or the default if the namespace does
     /// not exist.
     /// </summary>
-    public long GetMinScheduleIntervalMs(string space) => _queues.TryFindNamespace(space, out var namespaceState)
+    public long GetMinScheduleIntervalMs(string ns) => _queues.TryFindNamespace(ns, out var namespaceState)
         ? namespaceState.MinScheduleIntervalMs
         : Limits.DefaultMinScheduleIntervalMs;
 }

@@ -10,7 +10,8 @@ public sealed class PlanningQueries
     private readonly ScheduleTable _schedules;
     private readonly TimeZoneTable _timeZones;
 
-    internal PlanningQueries(ScheduleTable schedules, TimeZoneTable zones) => (_schedules, _timeZones) = (schedules, zones);
+    internal PlanningQueries(ScheduleTable schedules, TimeZoneTable zones) =>
+        (_schedules, _timeZones) = (schedules, zones);
 
     public ZoneFile TimeZoneData => _timeZones.InstalledFile;
 
@@ -26,7 +27,8 @@ public sealed class PlanningQueries
         for (var armedCount = 0; armedCount < (unarmedOnly ? 1 : ScheduleTable.MaxArmedOccurrences); armedCount++)
         {
             var schedule = unplanned.FindNextScheduleId(armedCount, 0);
-            for (; schedule != 0 && result.Count < maxCount && maxBytes > 0; schedule = unplanned.FindNextScheduleId(armedCount, schedule))
+            for (; schedule != 0 && result.Count < maxCount && maxBytes > 0;
+                schedule = unplanned.FindNextScheduleId(armedCount, schedule))
             {
                 if (except is null || !except.Contains(schedule))
                 {
@@ -60,7 +62,9 @@ public sealed class PlanningQueries
                 // With the new time zone data, the next occurrence may be earlier than the armed one, so replan from
                 // the current time.
                 var afterMs = row.GetReplanFromMs(_schedules.History.GetReplanAfterMs(in row));
-                outdated.Add(CreateRequest(in row, afterMs, armedCount: 0) with { ReplacedFireTimeMs = row.FirstArmed.FireTimeMs });
+                outdated.Add(
+                    CreateRequest(in row, afterMs, armedCount: 0)
+                        with { ReplacedFireTimeMs = row.FirstArmed.FireTimeMs });
             }
         }
 
@@ -76,12 +80,14 @@ public sealed class PlanningQueries
     }
 
     private PlanningRequest CreateRequest(in ScheduleRow row, long afterMs, int armedCount) => new(
-        row.ScheduleId, row.Revision, afterMs, row.PausedUntilMs, ScheduleTable.MaxArmedOccurrences - armedCount, row.IsBackfill)
+        row.ScheduleId, row.Revision, afterMs, row.PausedUntilMs, ScheduleTable.MaxArmedOccurrences - armedCount,
+        row.IsBackfill)
     {
         LastCatchUpDueMs = _schedules.History.GetHistory(in row).LastCatchUpDueMs,
         LastRunFinishedAtMs = _schedules.History.GetHistory(in row).LastFinishedMs,
         Calendar = _schedules.Calendars.FindForSchedule(in row),
-        MovedOccurrenceCutoffMs = row.CalendarMovesRuns ? _schedules.Calendars[row.ScheduleId].MovedOccurrenceCutoffMs : null,
+        MovedOccurrenceCutoffMs =
+            row.CalendarMovesRuns ? _schedules.Calendars[row.ScheduleId].MovedOccurrenceCutoffMs : null,
         IsFirstDefinition = row.CalendarMovesRuns && _schedules.Calendars[row.ScheduleId].IsFirstDefinition,
         MergeBoundaryMs = row.CalendarMovesRuns ? _schedules.Calendars[row.ScheduleId].MergeBoundaryMs : null,
         IsPaused = row.IsPaused,

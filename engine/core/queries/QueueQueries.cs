@@ -35,7 +35,10 @@ public sealed class QueueQueries
     /// retained.
     /// </summary>
     public IReadOnlyList<uint> ListNumbersInNamespace(uint namespaceNumber) =>
-        [.. _queues.GetNamespace(namespaceNumber).QueueNumbersByName.Values, .. _queues.ListDeletedQueues(_queues.GetNamespace(namespaceNumber))];
+        [
+            .. _queues.GetNamespace(namespaceNumber).QueueNumbersByName.Values,
+            .. _queues.ListDeletedQueues(_queues.GetNamespace(namespaceNumber)),
+        ];
 
     public QueueView GetView(uint queue) => _queues[queue].ToView();
 
@@ -54,7 +57,8 @@ public sealed class QueueQueries
     /// Returns the stats so far for the most recent hour and day in which a queue or namespace was active. Stats for
     /// earlier periods are in the store.
     /// </summary>
-    public PeriodRecord[] GetOpenStatsPeriods(PeriodOwner kind, uint owner) => _queues.GetStatsTable(kind).GetCurrentPeriodRecords(owner);
+    public PeriodRecord[] GetOpenStatsPeriods(PeriodOwner kind, uint owner) =>
+        _queues.GetStatsTable(kind).GetCurrentPeriodRecords(owner);
 
     /// <summary>
     /// Returns the due time of the queue's oldest ready run, or 0 if there is none. Ignores runs that are blocked by a
@@ -68,18 +72,19 @@ public sealed class QueueQueries
     public long CountLeasableRuns(uint queue) => _queues[queue].LeasableCount;
 
     /// <inheritdoc cref="ReadyRuns.PeekNextRuns"/>
-    public int PeekReadyRuns(uint queue, Span<long> seqs, long maxBytes) => _readyRuns.PeekNextRuns(_queues[queue], seqs, maxBytes);
+    public int PeekReadyRuns(uint queue, Span<long> seqs, long maxBytes) =>
+        _readyRuns.PeekNextRuns(_queues[queue], seqs, maxBytes);
 
     /// <summary>Lists ready runs without reading the store: see <see cref="TicketScan"/>.</summary>
-    /// <param name="space">The namespace.</param>
+    /// <param name="ns">The namespace.</param>
     /// <param name="queue">The queue; 0 for all queues of the namespace.</param>
     /// <param name="afterSeq">Lists only runs with a higher sequence number.</param>
     /// <param name="maxScanned">How many tickets to scan.</param>
     /// <returns>Null if there are too many tickets.</returns>
-    public IReadOnlyList<long>? ListReadyRuns(uint space, uint queue, long afterSeq, long maxScanned)
+    public IReadOnlyList<long>? ListReadyRuns(uint ns, uint queue, long afterSeq, long maxScanned)
     {
         var scan = new TicketScan(afterSeq, queue, maxScanned);
-        _readyRuns.AddTicketsToScan(scan, other => queue == 0 ? GetNamespaceNumber(other) == space : other == queue);
+        _readyRuns.AddTicketsToScan(scan, other => queue == 0 ? GetNamespaceNumber(other) == ns : other == queue);
         return scan.IsOverLimit ? null : scan.Seqs;
     }
 
@@ -96,19 +101,21 @@ public sealed class QueueQueries
     public bool IsKeyBlocked(uint queue, ReadOnlySpan<byte> name) => _readyRuns.IsKeyBlocked(_queues[queue], name);
 
     /// <summary>Lists the fairness keys of a namespace that have ready runs.</summary>
-    /// <param name="space">The namespace.</param>
+    /// <param name="ns">The namespace.</param>
     /// <param name="from">The position to start at; 0 for the first page.</param>
     /// <param name="maxKeys">How many keys to examine, including those of other namespaces.</param>
     /// <param name="into">Receives the keys.</param>
     /// <returns>The position to continue at; -1 at the end.</returns>
-    public int ListFairnessKeys(uint space, int from, int maxKeys, List<KeyView> into) =>
-        _readyRuns.ListFairnessKeys(space, from, maxKeys, into);
+    public int ListFairnessKeys(uint ns, int from, int maxKeys, List<KeyView> into) =>
+        _readyRuns.ListFairnessKeys(ns, from, maxKeys, into);
 
     /// <summary>Finds a fairness key that has ready or leased runs in a queue.</summary>
-    public KeyView? FindFairnessKey(uint queue, ReadOnlySpan<byte> name) => _readyRuns.FindKeyView(_queues[queue], name);
+    public KeyView? FindFairnessKey(uint queue, ReadOnlySpan<byte> name) =>
+        _readyRuns.FindKeyView(_queues[queue], name);
 
     /// <summary>Finds the oldest ready run of a fairness key. Checks only the front of each subqueue.</summary>
-    public OldestKeyRun FindOldestRunOfKey(in KeyView key) => _readyRuns.FindOldestRunOfKey(_queues[key.QueueId], key.KeyHash);
+    public OldestKeyRun FindOldestRunOfKey(in KeyView key) =>
+        _readyRuns.FindOldestRunOfKey(_queues[key.QueueId], key.KeyHash);
 
     /// <inheritdoc cref="ReadyRuns.GetKeyHash"/>
     public long GetFairnessKeyNumber(long seq) => _readyRuns.GetKeyHash(seq);
@@ -157,12 +164,14 @@ public sealed class QueueQueries
             if (queue.PurgeAtMs == 0)
             {
                 ref readonly var counts = ref queue.ReadOnlyRow;
-                var jobs = _queues.GetStatsTable(PeriodOwner.Queue).CountRecentStarts(number) + counts.ReadyCount + counts.LeasedCount;
+                var jobs = _queues.GetStatsTable(PeriodOwner.Queue).CountRecentStarts(number) + counts.ReadyCount
+                    + counts.LeasedCount;
                 var live = counts.ScheduledCount + counts.ReadyCount + counts.LeasedCount;
                 into.Add(new QueueLoad(number, queue.NamespaceNumber, jobs)
                 {
                     LiveJobCount = live,
-                    ReceivedJobCount = live + counts.SucceededCount + counts.DeadCount + counts.ExpiredCount + counts.UnknownCount,
+                    ReceivedJobCount =
+                        live + counts.SucceededCount + counts.DeadCount + counts.ExpiredCount + counts.UnknownCount,
                 });
             }
         }

@@ -15,21 +15,25 @@ public sealed class ScheduleQueries
     internal ScheduleQueries(
         ApplyContext entry, QueueTable queues, ScheduleTable schedules, ScheduleRuns runs, AppBuildTable builds,
         ScheduleHandler handler) =>
-        (_applyContext, _queues, _schedules, _scheduleRuns, _appBuilds, _handler) = (entry, queues, schedules, runs, builds, handler);
+        (_applyContext, _queues, _schedules, _scheduleRuns, _appBuilds, _handler) =
+            (entry, queues, schedules, runs, builds, handler);
 
-    public ScheduleView? Find(uint space, ReadOnlySpan<byte> name) =>
-        _schedules.TryGetSlotByName(space, name, out var slot) ? CreateView(slot) : null;
+    public ScheduleView? Find(uint ns, ReadOnlySpan<byte> name) =>
+        _schedules.TryGetSlotByName(ns, name, out var slot) ? CreateView(slot) : null;
 
-    public ScheduleView? Find(long seq) => seq > 0 && _schedules.TryGetSlot(seq, out var slot) ? CreateView(slot) : null;
+    public ScheduleView? Find(long seq) =>
+        seq > 0 && _schedules.TryGetSlot(seq, out var slot) ? CreateView(slot) : null;
 
     /// <summary>See <see cref="ScheduleHandler.ValidatePut"/>. Also returns the bytes that the put would add.</summary>
-    public (ResultCode Code, int AddedBytes) ValidatePut(string space, in ScheduleSpec spec, int created, long addedBytes) =>
-        _queues.TryFindNamespace(space, out var namespaceState)
-            ? (_handler.ValidatePut(namespaceState, in spec, created, addedBytes).Code, _handler.GetByteGrowth(namespaceState, in spec))
+    public (ResultCode Code, int AddedBytes) ValidatePut(
+        string ns, in ScheduleSpec spec, int created, long addedBytes) =>
+        _queues.TryFindNamespace(ns, out var namespaceState)
+            ? (_handler.ValidatePut(namespaceState, in spec, created, addedBytes).Code,
+                _handler.GetByteGrowth(namespaceState, in spec))
             : (ResultCode.NamespaceNotFound, 0);
 
     /// <summary>Lists schedules in slot order.</summary>
-    /// <param name="space">A namespace; null for all.</param>
+    /// <param name="ns">A namespace; null for all.</param>
     /// <param name="filter">Selects the schedules to list.</param>
     /// <param name="fromSlot">The position to start at.</param>
     /// <param name="maxScanned">How many slots to scan.</param>
@@ -37,7 +41,7 @@ public sealed class ScheduleQueries
     /// <param name="maxListed">How many schedules to list.</param>
     /// <returns>The position to continue from; 0 at the end.</returns>
     public int List(
-        uint? space, ScheduleFilter filter, int fromSlot, int maxScanned, List<ScheduleView> into,
+        uint? ns, ScheduleFilter filter, int fromSlot, int maxScanned, List<ScheduleView> into,
         int maxListed = int.MaxValue)
     {
         var end = (int)Math.Min(_schedules.SlotCount, (long)fromSlot + maxScanned);
@@ -49,9 +53,10 @@ public sealed class ScheduleQueries
             }
 
             ref readonly var row = ref _schedules.PeekRow(slot);
-            if (row.NamespaceId == (space ?? row.NamespaceId)
+            if (row.NamespaceId == (ns ?? row.NamespaceId)
                 && (!filter.HasFlag(ScheduleFilter.Late) || GetLateSinceMs(in row) is not null)
-                && (!filter.HasFlag(ScheduleFilter.Failed) || HasLastRunFailed(in _schedules.History.GetHistory(in row))))
+                && (!filter.HasFlag(ScheduleFilter.Failed)
+                    || HasLastRunFailed(in _schedules.History.GetHistory(in row))))
             {
                 into.Add(CreateView(slot));
             }
@@ -77,7 +82,8 @@ public sealed class ScheduleQueries
             if (GetLateSinceMs(in row) is not null)
             {
                 into.Add(new OverdueSchedule(
-                    row.Revision, row.NamespaceId, row.Terms.OriginalQueueId, _schedules.History.GetHistory(in row).AwaitingSuccessSinceMs));
+                    row.Revision, row.NamespaceId, row.Terms.OriginalQueueId,
+                    _schedules.History.GetHistory(in row).AwaitingSuccessSinceMs));
             }
         }
 
@@ -112,9 +118,9 @@ public sealed class ScheduleQueries
     /// <summary>
     /// Lists the sequence numbers of a schedule's retained changes, newest first. Also works for deleted schedules.
     /// </summary>
-    public long[] ListChangeSeqs(uint space, ReadOnlySpan<byte> name)
+    public long[] ListChangeSeqs(uint ns, ReadOnlySpan<byte> name)
     {
-        var number = JobIds.ComputeKeyHash(_applyContext.HashKey, space, name);
+        var number = JobIds.ComputeKeyHash(_applyContext.HashKey, ns, name);
         var seqs = _schedules.ChangeLog.ListChangeSeqs(number);
         if (_schedules.TryGetSlotByName(number, out var slot))
         {
@@ -128,13 +134,14 @@ public sealed class ScheduleQueries
     /// Returns whether a schedule was paused or resumed after the change with the given record number. The changes in
     /// the exclusion set are ignored.
     /// </summary>
-    public bool WasPausedOrResumedAfter(uint space, ReadOnlySpan<byte> name, long change, IReadOnlySet<long> except) =>
-        _schedules.ChangeLog.HasPauseOrResumeAfter(JobIds.ComputeKeyHash(_applyContext.HashKey, space, name), change, except);
+    public bool WasPausedOrResumedAfter(uint ns, ReadOnlySpan<byte> name, long change, IReadOnlySet<long> except) =>
+        _schedules.ChangeLog.HasPauseOrResumeAfter(
+            JobIds.ComputeKeyHash(_applyContext.HashKey, ns, name), change, except);
 
     /// <inheritdoc cref="ScheduleChangeLog.ListChanges"/>
     public ChangeCursor? ListChanges(
-        uint space, ChangeCursor from, int maxScanned, int maxListed, List<ChangeCursor> into) =>
-        _schedules.ChangeLog.ListChanges(space, from, maxScanned, maxListed, into);
+        uint ns, ChangeCursor from, int maxScanned, int maxListed, List<ChangeCursor> into) =>
+        _schedules.ChangeLog.ListChanges(ns, from, maxScanned, maxListed, into);
 
     /// <summary>
     /// A schedule's recent daily stats, oldest first. Older days are in the store: <see cref="PeriodOwner.Schedule"/>.
@@ -158,15 +165,16 @@ public sealed class ScheduleQueries
         policy.HasDefaultRetries && _scheduleRuns.IsRetryAfterNextRun(seq, failedMs, waitMs);
 
     /// <summary>Whether an application declares the schedule set in code. False for the set of a YAML file.</summary>
-    public bool IsSetDeclaredInCode(string space, string set) => _appBuilds.ContainsSet(space, set);
+    public bool IsSetDeclaredInCode(string ns, string set) => _appBuilds.ContainsSet(ns, set);
 
     /// <summary>Returns the ID of the caller that owns a schedule set, or 0 if the set has no owner.</summary>
-    public long GetSetOwnerId(string space, string set) => _appBuilds.GetSetOwner(space, set);
+    public long GetSetOwnerId(string ns, string set) => _appBuilds.GetSetOwner(ns, set);
 
     /// <summary>The state that an application stored with its schedule set.</summary>
-    public long[] GetSetState(string space, string set) => _appBuilds.GetSetState(space, set);
+    public long[] GetSetState(string ns, string set) => _appBuilds.GetSetState(ns, set);
 
-    private static bool HasLastRunFailed(in OccurrenceHistory history) => history.LastFailedMs > history.LastSucceededMs;
+    private static bool HasLastRunFailed(in OccurrenceHistory history) =>
+        history.LastFailedMs > history.LastSucceededMs;
 
     private long? GetLateSinceMs(in ScheduleRow row)
     {
@@ -176,7 +184,9 @@ public sealed class ScheduleQueries
             return null;
         }
 
-        var afterMs = row.LateAfterSeconds > 0 ? row.LateAfterSeconds * 1_000L : GetDefaultLateAfterMs(in row, in history);
+        var afterMs = row.LateAfterSeconds > 0
+            ? row.LateAfterSeconds * 1_000L
+            : GetDefaultLateAfterMs(in row, in history);
         var sinceMs = history.AwaitingSuccessSinceMs + afterMs;
         if (sinceMs <= _applyContext.ClockMs && row.LateAfterSeconds == 0)
         {
@@ -191,7 +201,9 @@ public sealed class ScheduleQueries
     /// times its usual duration. Returns 0 if no job is running.
     /// </summary>
     private long GetRunningGraceUntilMs(in ScheduleRow row, in OccurrenceHistory history) =>
-        _scheduleRuns.GetOldestRunStartMs(in row) is > 0 and var sinceMs ? sinceMs + (LateGraceRunTimeFactor * history.MedianRunMs) : 0;
+        _scheduleRuns.GetOldestRunStartMs(in row) is > 0 and var sinceMs
+            ? sinceMs + (LateGraceRunTimeFactor * history.MedianRunMs)
+            : 0;
 
     /// <summary>
     /// The default time after an occurrence at which a schedule without a successful run counts as late. It is the
@@ -205,8 +217,12 @@ public sealed class ScheduleQueries
             return Limits.MaxDueMs;
         }
 
-        var nextMs = history.NextAwaitedFireTimeMs == 0 ? Limits.MaxLateScheduleGraceMs : history.NextAwaitedFireTimeMs - history.AwaitingSuccessSinceMs;
-        return Math.Clamp(row.LiveRunCount + row.WaitingCount == 0 ? 0 : nextMs, Limits.MinLateScheduleGraceMs, Limits.MaxLateScheduleGraceMs);
+        var nextMs = history.NextAwaitedFireTimeMs == 0
+            ? Limits.MaxLateScheduleGraceMs
+            : history.NextAwaitedFireTimeMs - history.AwaitingSuccessSinceMs;
+        return Math.Clamp(
+            row.LiveRunCount + row.WaitingCount == 0 ? 0 : nextMs, Limits.MinLateScheduleGraceMs,
+            Limits.MaxLateScheduleGraceMs);
     }
 
     private ScheduleView CreateView(int slot)

@@ -42,11 +42,14 @@ public sealed class SessionQueries
     /// </summary>
     /// <param name="session">The session.</param>
     /// <param name="queue">A queue with ready runs.</param>
-    /// <param name="upcomingRunCount">The number of runs that are not ready yet but will be when the leases are granted.</param>
+    /// <param name="upcomingRunCount">
+    /// The number of runs that are not ready yet but will be when the leases are granted.
+    /// </param>
     /// <param name="clockMs">The time at which the leases would be granted.</param>
     public bool CanLeaseFromQueue(uint session, uint queue, long upcomingRunCount, long clockMs) =>
         _leases.TryFindSession(session, out var state)
-        && !state.WorkerQuarantine.MustWaitForNextLease(_queues[queue], state.LeasedCount, clockMs - _applyContext.ClockCorrectionMs)
+        && !state.WorkerQuarantine.MustWaitForNextLease(
+            _queues[queue], state.LeasedCount, clockMs - _applyContext.ClockCorrectionMs)
         && _readyRuns.HasRunsForSession(_queues[queue], state, upcomingRunCount, clockMs);
 
     /// <inheritdoc cref="QueueTable.IsSessionRetained"/>

@@ -19,7 +19,8 @@ internal sealed class DeadRuns(ChunkPool pool, int hours)
     {
         _packedTicketPairs.Append(new Ticket((ulong)run.Seq, (ulong)run.ExpiresAtMs));
         _packedTicketPairs.Append(new Ticket(
-            (ulong)run.OutcomeNumberInQueue, ((ulong)run.OutcomeNumberInCluster << 1) | (run.IsOutcomeUnknown ? 1UL : 0)));
+            (ulong)run.OutcomeNumberInQueue,
+            ((ulong)run.OutcomeNumberInCluster << 1) | (run.IsOutcomeUnknown ? 1UL : 0)));
     }
 
     public bool TryPeek(out DeadRun run)

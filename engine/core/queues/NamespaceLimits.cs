@@ -19,7 +19,8 @@ public readonly record struct NamespaceLimits(
         Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
 
     /// <summary>The maximum number of retained versions of unique keys and schedule names.</summary>
-    public long MaxVersions => Jobs == Limits.MaxLiveJobs ? Limits.DefaultVersionQuota : Jobs * Limits.VersionQuotaPerJob;
+    public long MaxVersions =>
+        Jobs == Limits.MaxLiveJobs ? Limits.DefaultVersionQuota : Jobs * Limits.VersionQuotaPerJob;
 
     public Rate SubmitRate => SubmitsPerSecond == Limits.MaxJobsPerRatePeriod
         ? default

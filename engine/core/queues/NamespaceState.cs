@@ -59,12 +59,14 @@ internal sealed class NamespaceState(uint number, string name)
     public long LiveJobCount { get; private set; }
 
     /// <summary>
-    /// The total size of all live jobs (<see cref="JobSpec.VariableFieldBytes"/>), with each size rounded up to a power of two.
+    /// The total size of all live jobs (<see cref="JobSpec.VariableFieldBytes"/>), with each size rounded up to a power
+    /// of two.
     /// </summary>
     public long PayloadBytes { get; private set; }
 
     /// <summary>The bytes that count toward the byte quota.</summary>
-    public long UsedQuotaBytes => PayloadBytes + _reservedBytes + ScheduleBytes + (RetainedVersionCount * Limits.QuotaBytesPerVersion);
+    public long UsedQuotaBytes =>
+        PayloadBytes + _reservedBytes + ScheduleBytes + (RetainedVersionCount * Limits.QuotaBytesPerVersion);
 
     /// <summary>The quota that the namespace exceeds so far that its schedules start no runs; Done for none.</summary>
     public ResultCode ScheduleRunQuotaResult =>
@@ -110,7 +112,8 @@ internal sealed class NamespaceState(uint number, string name)
 
     /// <summary>Whether the quota allows a whole block of jobs.</summary>
     public bool HasCapacityForJobs(int jobs, long payloadBytes, long nowMs) =>
-        _submitRateLimiter.CanAcquire(in _submitRate, nowMs, jobs) && CheckJobAndByteQuotas(jobs, payloadBytes) == ResultCode.Done;
+        _submitRateLimiter.CanAcquire(in _submitRate, nowMs, jobs)
+        && CheckJobAndByteQuotas(jobs, payloadBytes) == ResultCode.Done;
 
     /// <summary>
     /// Reserves quota for a batch's follow-up job if change is 1, or releases the reservation if change is -1.
@@ -122,7 +125,8 @@ internal sealed class NamespaceState(uint number, string name)
         Invariant.Holds(_reservedJobCount >= 0);
     }
 
-    public void ChargeSubmitRate(long nowMs, int jobs = 1) => _submitRateLimiter.ConsumePermits(in _submitRate, nowMs, jobs);
+    public void ChargeSubmitRate(long nowMs, int jobs = 1) =>
+        _submitRateLimiter.ConsumePermits(in _submitRate, nowMs, jobs);
 
     /// <summary>Updates quota usage. Pass a change of 1 when a run is created and -1 when it finishes.</summary>
     public void AdjustJobUsage(int sizeClass, int delta)

@@ -18,25 +18,25 @@ internal sealed class QueueCommands(
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        if (!queues.TryFindNamespace(put.Name, out var space))
+        if (!queues.TryFindNamespace(put.Name, out var ns))
         {
             if (!queues.HasCapacityForNamespace)
             {
                 return Result.FromCode(ResultCode.TooManyNamespaces);
             }
 
-            space = queues.AddNamespace(put.Name);
+            ns = queues.AddNamespace(put.Name);
         }
 
-        space.AutoCreatesQueues = put.CreateQueues ?? space.AutoCreatesQueues;
-        space.MinScheduleIntervalMs = put.ScheduleIntervalMs > 0 ? put.ScheduleIntervalMs : space.MinScheduleIntervalMs;
-        space.SetLimits(put.Limits, entry.SteadyMs);
+        ns.AutoCreatesQueues = put.CreateQueues ?? ns.AutoCreatesQueues;
+        ns.MinScheduleIntervalMs = put.ScheduleIntervalMs > 0 ? put.ScheduleIntervalMs : ns.MinScheduleIntervalMs;
+        ns.SetLimits(put.Limits, entry.SteadyMs);
         return Result.FromCode(ResultCode.Done);
     }
 
     public Result Put(PutQueue put)
     {
-        if (!queues.TryFindNamespace(put.Namespace, out var space))
+        if (!queues.TryFindNamespace(put.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -48,18 +48,18 @@ internal sealed class QueueCommands(
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var isKnown = space.QueueNumbersByName.TryGetValue(put.Name, out var number);
-        if (!isKnown && put.Application != 0 && !space.AutoCreatesQueues)
+        var isKnown = ns.QueueNumbersByName.TryGetValue(put.Name, out var number);
+        if (!isKnown && put.Application != 0 && !ns.AutoCreatesQueues)
         {
             return Result.FromCode(ResultCode.QueueNotFound);
         }
 
-        if (!isKnown && queues.CheckQueueQuota(space) is not ResultCode.Done and var rejection)
+        if (!isKnown && queues.CheckQueueQuota(ns) is not ResultCode.Done and var rejection)
         {
             return Result.FromCode(rejection);
         }
 
-        var queue = isKnown ? queues[number] : queues.AddQueue(space, put.Name);
+        var queue = isKnown ? queues[number] : queues.AddQueue(ns, put.Name);
         if (put.Application != 0)
         {
             return Result.FromCode(SetDeclaredLimits(queue, put.Application, put.Limits));
@@ -73,7 +73,9 @@ internal sealed class QueueCommands(
         }
 
         // Every limit in an operator's command becomes the operator's, even if its value does not change.
-        queue.DeclaredLimitKinds = put.ResetsDeclared ? LimitKinds.None : queue.DeclaredLimitKinds & ~put.Limits.ConfiguredKinds;
+        queue.DeclaredLimitKinds = put.ResetsDeclared
+            ? LimitKinds.None
+            : queue.DeclaredLimitKinds & ~put.Limits.ConfiguredKinds;
         queue.DefaultPolicy = put.Defaults with { Delivery = Delivery.AtLeastOnce };
         (queue.PriorityAgingMs, queue.Ordering) = (put.AgingMs, put.Ordering);
         queues.SetRetention(queue, put.History);
@@ -97,12 +99,12 @@ internal sealed class QueueCommands(
 
     public Result Delete(DeleteQueue delete)
     {
-        if (!queues.TryFindNamespace(delete.Namespace, out var space))
+        if (!queues.TryFindNamespace(delete.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
-        return Result.FromCode(space.QueueNumbersByName.TryGetValue(delete.Name, out var number)
+        return Result.FromCode(ns.QueueNumbersByName.TryGetValue(delete.Name, out var number)
             ? Delete(queues[number])
             : ResultCode.QueueNotFound);
     }
@@ -113,51 +115,52 @@ internal sealed class QueueCommands(
     /// </summary>
     public Result Delete(DeleteNamespace delete)
     {
-        if (!queues.TryFindNamespace(delete.Name, out var space))
+        if (!queues.TryFindNamespace(delete.Name, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
-        var hasBatches = batches.Index.CountUnfinished(space.Number) > 0
-            || batches.Index.HasPendingFollowUp(space.Number);
-        if (space.LiveJobCount + space.PendingFollowUpCount > 0 || space.ScheduleCount > 0 || space.SessionCount > 0
-            || (hasBatches && !delete.EndsBatches) || space.Name == JobEngine.DefaultNamespace
-            || space.QueueNumbersByName.Values.Any(queue => queues[queue].ReadOnlyRow.BlockedKeyCount > 0))
+        var hasBatches = batches.Index.CountUnfinished(ns.Number) > 0
+            || batches.Index.HasPendingFollowUp(ns.Number);
+        if (ns.LiveJobCount + ns.PendingFollowUpCount > 0 || ns.ScheduleCount > 0 || ns.SessionCount > 0
+            || (hasBatches && !delete.EndsBatches) || ns.Name == JobEngine.DefaultNamespace
+            || ns.QueueNumbersByName.Values.Any(queue => queues[queue].ReadOnlyRow.BlockedKeyCount > 0))
         {
             return Result.FromCode(ResultCode.NotEmpty);
         }
 
-        while (space.QueueNumbersByName.Count > 0)
+        while (ns.QueueNumbersByName.Count > 0)
         {
             if (!entry.TrySpendWorkUnits(1))
             {
                 return Result.FromCode(ResultCode.Partial);
             }
 
-            var code = Delete(queues[space.QueueNumbersByName.First().Value]);
+            var code = Delete(queues[ns.QueueNumbersByName.First().Value]);
             Invariant.Holds(code == ResultCode.Done);
         }
 
-        if (!batches.TryRemoveAllInNamespace(space.Number))
+        if (!batches.TryRemoveAllInNamespace(ns.Number))
         {
             return Result.FromCode(ResultCode.Partial);
         }
 
-        bulk.RemoveAllInNamespace(space.Name);
-        builds.RemoveNamespaceSets(space.Name);
+        bulk.RemoveAllInNamespace(ns.Name);
+        builds.RemoveNamespaceSets(ns.Name);
         tokens.Revoke(delete.Tokens);
         if (delete.Setting is { } setting)
         {
             settings.Put(setting);
         }
 
-        queues.DeleteNamespace(space);
+        queues.DeleteNamespace(ns);
         return Result.FromCode(ResultCode.Done);
     }
 
     private ResultCode Delete(QueueState queue)
     {
-        if (queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount + queue.PendingFollowUpCount + queue.BlockedKeyCount > 0
+        if (queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount + queue.PendingFollowUpCount
+                + queue.BlockedKeyCount > 0
             || queue.ScheduleCount > 0 || queue.SessionCount > 0)
         {
             return ResultCode.NotEmpty;
@@ -170,12 +173,12 @@ internal sealed class QueueCommands(
 
     public Result Pause(PauseQueue pause)
     {
-        if (!queues.TryFindNamespace(pause.Namespace, out var space))
+        if (!queues.TryFindNamespace(pause.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
-        if (!space.QueueNumbersByName.TryGetValue(pause.Name, out var number))
+        if (!ns.QueueNumbersByName.TryGetValue(pause.Name, out var number))
         {
             return Result.FromCode(ResultCode.QueueNotFound);
         }

@@ -54,8 +54,8 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     public ref long DeclaringAppId => ref _settings.DeclaringAppId;
 
     /// <summary>
-    /// For a deleted queue, when to check whether its history has expired; 0 if not deleted. Set to <see cref="PurgedMarker"/>
-    /// once the queue ID can be reused.
+    /// For a deleted queue, when to check whether its history has expired; 0 if not deleted. Set to
+    /// <see cref="PurgedMarker"/> once the queue ID can be reused.
     /// </summary>
     public ref long PurgeAtMs => ref _settings.PurgeAtMs;
 
@@ -168,7 +168,8 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <see cref="Engine.Limits.FairnessTimeSliceMs"/> of run time.
     /// </summary>
     public int RunsPerFairnessTurn => (int)Math.Clamp(
-        Engine.Limits.FairnessTimeSliceMs * 1_000L / Math.Max(1, ReadOnlyRow.MeanRunUs), 1, Engine.Limits.MaxRunsPerFairnessTurn);
+        Engine.Limits.FairnessTimeSliceMs * 1_000L / Math.Max(1, ReadOnlyRow.MeanRunUs), 1,
+        Engine.Limits.MaxRunsPerFairnessTurn);
 
     public ref PriorityBand this[int priority] => ref WritableRow.BandsByPriority[priority];
 
@@ -299,7 +300,9 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
             ScheduleCount = row.ScheduleCount,
             PendingFollowUpCount = row.PendingFollowUpCount,
             SessionCount = row.SessionCount,
-            LastSessionNumber = row.SessionCount > 0 ? row.RecentlyOpenedSessions.LatestSessionId : row.LastRecordedSession,
+            LastSessionNumber = row.SessionCount > 0
+                ? row.RecentlyOpenedSessions.LatestSessionId
+                : row.LastRecordedSession,
         };
     }
 }

@@ -26,11 +26,11 @@ internal sealed partial class QueueTable
         RegisterDeletedQueue(queue);
     }
 
-    public void DeleteNamespace(NamespaceState space)
+    public void DeleteNamespace(NamespaceState ns)
     {
-        Invariant.Holds(space.QueueNumbersByName.Count == 0);
-        space.IsDeleted = true;
-        _namespaceIdByName.Remove(space.Name);
+        Invariant.Holds(ns.QueueNumbersByName.Count == 0);
+        ns.IsDeleted = true;
+        _namespaceIdByName.Remove(ns.Name);
     }
 
     /// <summary>
@@ -54,9 +54,10 @@ internal sealed partial class QueueTable
     }
 
     /// <summary>Lists the deleted queues of a namespace whose history is still retained.</summary>
-    public IEnumerable<uint> ListDeletedQueues(NamespaceState space) => space.DeletedQueueCount == 0
+    public IEnumerable<uint> ListDeletedQueues(NamespaceState ns) => ns.DeletedQueueCount == 0
         ? []
-        : _queuesPendingPurge.Select(static each => each.Queue).Where(queue => this[queue].NamespaceNumber == space.Number);
+        : _queuesPendingPurge.Select(static each => each.Queue)
+            .Where(queue => this[queue].NamespaceNumber == ns.Number);
 
     /// <summary>Frees the IDs of deleted queues whose history has expired, up to a fixed number per call.</summary>
     public void PurgeDeletedQueues()
@@ -71,7 +72,8 @@ internal sealed partial class QueueTable
 
             // The queue may still be needed: a late ack may have replaced an outcome and left a follow-up pending, or
             // expired payloads may not be purged yet.
-            var isKept = queue.RetainUntilMs > entry.SteadyMs || queue.DeadRunLists is { Count: > 0 } || queue.PendingFollowUpCount > 0;
+            var isKept = queue.RetainUntilMs > entry.SteadyMs || queue.DeadRunLists is { Count: > 0 }
+                || queue.PendingFollowUpCount > 0;
             queue.PurgeAtMs = isKept
                 ? Math.Max(queue.RetainUntilMs, entry.SteadyMs + Limits.MinRetentionMs)
                 : QueueState.PurgedMarker;

@@ -19,20 +19,20 @@ internal sealed partial class QueueTable : ISnapshotPart
         _namespaceStats.SerializeFields(ref fields);
     }
 
-    private NamespaceState SerializeNamespace(ref SnapshotFields fields, NamespaceState space)
+    private NamespaceState SerializeNamespace(ref SnapshotFields fields, NamespaceState ns)
     {
-        var name = fields.Serialize(space.Name);
-        space = fields.IsReading ? new NamespaceState((uint)_namespaces.Count + 1, name) : space;
-        space.SerializeFields(ref fields);
-        return space;
+        var name = fields.Serialize(ns.Name);
+        ns = fields.IsReading ? new NamespaceState((uint)_namespaces.Count + 1, name) : ns;
+        ns.SerializeFields(ref fields);
+        return ns;
     }
 
-    private void AddToIndexes(NamespaceState space)
+    private void AddToIndexes(NamespaceState ns)
     {
-        _namespaces.Add(space);
-        if (!space.IsDeleted)
+        _namespaces.Add(ns);
+        if (!ns.IsDeleted)
         {
-            _namespaceIdByName.Add(space.Name, space.Number);
+            _namespaceIdByName.Add(ns.Name, ns.Number);
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
     public int NamespaceCount => _namespaces.Count;
 
     public bool HasCapacityForNamespace =>
-        _namespaces.Count < Limits.MaxNamespaces || _namespaces.Exists(static space => space.IsNumberReusable);
+        _namespaces.Count < Limits.MaxNamespaces || _namespaces.Exists(static ns => ns.IsNumberReusable);
 
     /// <summary>All namespaces, ordered by name.</summary>
     public IEnumerable<NamespaceState> Namespaces => _namespaceIdByName.Values.Select(GetNamespace);
@@ -35,32 +35,32 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
 
     public NamespaceState GetNamespace(uint number) => _namespaces[(int)number - 1];
 
-    public bool TryFindNamespace(string name, [NotNullWhen(true)] out NamespaceState? space)
+    public bool TryFindNamespace(string name, [NotNullWhen(true)] out NamespaceState? ns)
     {
-        space = _namespaceIdByName.TryGetValue(name, out var number) ? GetNamespace(number) : null;
-        return space is not null;
+        ns = _namespaceIdByName.TryGetValue(name, out var number) ? GetNamespace(number) : null;
+        return ns is not null;
     }
 
     public NamespaceState AddNamespace(string name)
     {
         Invariant.Holds(HasCapacityForNamespace);
-        var freeIndex = _namespaces.FindIndex(static space => space.IsNumberReusable);
-        var space = new NamespaceState((uint)(freeIndex < 0 ? _namespaces.Count : freeIndex) + 1, name);
+        var freeIndex = _namespaces.FindIndex(static ns => ns.IsNumberReusable);
+        var ns = new NamespaceState((uint)(freeIndex < 0 ? _namespaces.Count : freeIndex) + 1, name);
         if (freeIndex < 0)
         {
-            _namespaces.Add(space);
+            _namespaces.Add(ns);
         }
         else
         {
-            _namespaces[freeIndex] = space;
-            _namespaceStats.ClearStats(space.Number);
+            _namespaces[freeIndex] = ns;
+            _namespaceStats.ClearStats(ns.Number);
         }
 
-        _namespaceIdByName.Add(name, space.Number);
-        return space;
+        _namespaceIdByName.Add(name, ns.Number);
+        return ns;
     }
 
-    public QueueState AddQueue(NamespaceState space, string name)
+    public QueueState AddQueue(NamespaceState ns, string name)
     {
         var number = _freeQueueIds.Count > 0 ? _freeQueueIds.Min : (uint)_rows.Add() + 1;
         _freeQueueIds.Remove(number);
@@ -68,35 +68,35 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
         // Until run times are measured, assume that a run takes a full round-robin time slice, so that each fairness
         // key gets one run per round.
         _rows[(int)number - 1] = new QueueRow { MeanRunUs = Limits.FairnessTimeSliceMs * 1_000 };
-        var queue = new QueueState(number, space.Number, name, _rows);
+        var queue = new QueueState(number, ns.Number, name, _rows);
         AddToIndexes(queue);
         return queue;
     }
 
     /// <summary>Finds a queue by name, creating it if the namespace allows that.</summary>
-    public ResultCode FindOrCreateQueue(NamespaceState space, string name, out uint queue)
+    public ResultCode FindOrCreateQueue(NamespaceState ns, string name, out uint queue)
     {
-        if (space.QueueNumbersByName.TryGetValue(name, out queue))
+        if (ns.QueueNumbersByName.TryGetValue(name, out queue))
         {
             return ResultCode.Done;
         }
 
-        if (!space.AutoCreatesQueues)
+        if (!ns.AutoCreatesQueues)
         {
             return ResultCode.QueueNotFound;
         }
 
-        var code = CheckQueueQuota(space);
-        queue = code == ResultCode.Done ? AddQueue(space, name).Number : 0;
+        var code = CheckQueueQuota(ns);
+        queue = code == ResultCode.Done ? AddQueue(ns, name).Number : 0;
         return code;
     }
 
     /// <summary>Checks whether the limits allow another queue in the namespace.</summary>
-    public ResultCode CheckQueueQuota(NamespaceState space)
+    public ResultCode CheckQueueQuota(NamespaceState ns)
     {
         PurgeDeletedQueues();
         return Count >= Limits.MaxQueues && _freeQueueIds.Count == 0 ? ResultCode.TooManyQueues
-            : space.HasCapacityForQueue ? ResultCode.Done
+            : ns.HasCapacityForQueue ? ResultCode.Done
             : ResultCode.QueueQuota;
     }
 
@@ -110,7 +110,8 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
         var queuePolicy = this[queue].EffectivePolicy;
         return !isPlain && runs.TryGetOptionSlot(seq, out var optionSlot)
             && runs.OptionRows.GetReadOnly(optionSlot).Options.PolicyIndex >= 0
-            ? runs.Policies[runs.OptionRows.GetReadOnly(optionSlot).Options.PolicyIndex].Policy.WithQueueDefaults(queuePolicy)
+            ? runs.Policies[runs.OptionRows.GetReadOnly(optionSlot).Options.PolicyIndex].Policy
+                .WithQueueDefaults(queuePolicy)
             : queuePolicy;
     }
 
@@ -153,7 +154,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
 
     private void AddToIndexes(QueueState queue)
     {
-        Invariant.Holds(queue.Number is > 0 and <= Ticket.QueueMax);
+        Invariant.Holds(queue.Number is > 0 and <= Ticket.MaxQueue);
         if (queue.Number > Count)
         {
             _queues.Add(queue);

@@ -2,8 +2,8 @@ namespace Sched.Engine;
 
 /// <summary>
 /// On-disk storage for engine records. Only the apply thread calls it. Records are immutable; the store reclaims those
-/// that the engine no longer needs. Reads see writes from earlier log entries; <see cref="EntryRecordCache"/> overlays the
-/// current entry's writes.
+/// that the engine no longer needs. Reads see writes from earlier log entries; <see cref="EntryRecordCache"/> overlays
+/// the current entry's writes.
 /// </summary>
 public interface IJobStore
 {

@@ -9,7 +9,9 @@ public interface IRecordLiveness
     /// <summary>Whether each run's records are still needed, because the run is live or can be requeued.</summary>
     bool[] AreRunsNeeded(ReadOnlyMemory<long> runs);
 
-    /// <summary>Whether each of these finished jobs is retained: see <see cref="HistoryQueries.MustKeepFinishedJob"/>.</summary>
+    /// <summary>
+    /// Whether each of these finished jobs is retained: see <see cref="HistoryQueries.MustKeepFinishedJob"/>.
+    /// </summary>
     bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends);
 
     /// <summary>

@@ -56,7 +56,7 @@ public readonly record struct JobRecord
             .With(DueMs <= SubmittedMs ? DueTimeBase.Now : DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date);
 
     /// <summary>Whether this is a job of the namespace whose ID is derived from its sequence number.</summary>
-    public bool HasGeneratedIdIn(uint space) => Id.IsEmpty && RecordedChange is null && NamespaceId == space;
+    public bool HasGeneratedIdIn(uint ns) => Id.IsEmpty && RecordedChange is null && NamespaceId == ns;
 
     /// <summary>The ID that users see: the submitted one, or else one derived from the sequence number.</summary>
     public string FormatId() => Id.IsEmpty ? JobIds.FromSeq(Seq).ToString() : Encoding.UTF8.GetString(Id.Span);
@@ -66,7 +66,11 @@ public readonly record struct JobRecord
     {
         Id = Id.ToArray(),
         Spec = Spec.DeepCopy(),
-        Occurrence = Occurrence is { } occurrence ? occurrence with { ScheduleName = occurrence.ScheduleName.ToArray() } : null,
-        ScheduleTemplate = ScheduleTemplate is { } template ? template with { Definition = template.Definition.ToArray() } : null,
+        Occurrence = Occurrence is { } occurrence
+            ? occurrence with { ScheduleName = occurrence.ScheduleName.ToArray() }
+            : null,
+        ScheduleTemplate = ScheduleTemplate is { } template
+            ? template with { Definition = template.Definition.ToArray() }
+            : null,
     };
 }

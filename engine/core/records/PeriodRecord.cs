@@ -16,7 +16,8 @@ public readonly record struct PeriodRecord(PeriodKey Key, long ExpiresMs, ReadOn
 /// <param name="OwnerId">The ID of the namespace, queue or schedule.</param>
 /// <param name="PeriodLength">The period's length.</param>
 /// <param name="PeriodIndex">The period's index. Its origin depends on the owner's kind.</param>
-public readonly record struct PeriodKey(PeriodOwner OwnerKind, long OwnerId, PeriodLength PeriodLength, int PeriodIndex);
+public readonly record struct PeriodKey(
+    PeriodOwner OwnerKind, long OwnerId, PeriodLength PeriodLength, int PeriodIndex);
 
 public enum PeriodOwner : byte
 {

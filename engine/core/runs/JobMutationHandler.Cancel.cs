@@ -7,7 +7,7 @@ internal sealed partial class JobMutationHandler
 {
     public Result Cancel(CancelJobs cancel)
     {
-        if (!queues.TryFindNamespace(cancel.Namespace, out var space))
+        if (!queues.TryFindNamespace(cancel.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -16,7 +16,7 @@ internal sealed partial class JobMutationHandler
         for (var i = 0; i < results.Length; i++)
         {
             // Cancelling a run that has opened a batch cancels the batch, which drops its follow-ups.
-            results[i] = !lookup.TryFindById(space.Number, cancel.Jobs[i].Id.Span, out var seq)
+            results[i] = !lookup.TryFindById(ns.Number, cancel.Jobs[i].Id.Span, out var seq)
                 ? new ItemResult(ResultCode.JobNotFound)
                 : RequiresCommandRole(seq) && history.Batches.FindByScheduleRun(seq) is null
                     ? new ItemResult(ResultCode.CommandRoleRequired)
@@ -28,7 +28,7 @@ internal sealed partial class JobMutationHandler
 
     public Result Cancel(CancelByKey cancel)
     {
-        if (!queues.TryFindNamespace(cancel.Namespace, out var space))
+        if (!queues.TryFindNamespace(cancel.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -38,13 +38,13 @@ internal sealed partial class JobMutationHandler
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var version = queues.Versions.CreateKeyStamp(space, cancel.Key.Span, cancel.Version, cancel.Owner);
+        var version = queues.Versions.CreateKeyStamp(ns, cancel.Key.Span, cancel.Version, cancel.Owner);
         if (queues.Versions.IsSuperseded(in version))
         {
             return Result.FromCode(ResultCode.Superseded);
         }
 
-        var isHeld = uniqueKeys.TryFindHolder(space.Number, cancel.Key.Span, out var holder, out var terms);
+        var isHeld = uniqueKeys.TryFindHolder(ns.Number, cancel.Key.Span, out var holder, out var terms);
         if (isHeld && !terms.CanBeChangedBy(cancel.Owner))
         {
             return Result.FromCode(ResultCode.NotYourKey);
@@ -56,15 +56,15 @@ internal sealed partial class JobMutationHandler
         }
 
         var capacity = isHeld
-            ? queues.Versions.CheckRowQuota(space, in version, isRemoval: true)
-            : queues.Versions.CheckQuotas(space, in version);
+            ? queues.Versions.CheckRowQuota(ns, in version, isRemoval: true)
+            : queues.Versions.CheckQuotas(ns, in version);
         if (capacity != ResultCode.Done)
         {
             return Result.FromCode(capacity);
         }
 
         // From here on the command cannot fail.
-        queues.Versions.RecordVersion(space, in version, isSubmission: !isHeld);
+        queues.Versions.RecordVersion(ns, in version, isSubmission: !isHeld);
         return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder, cancel.Owner) : [], []);
     }
 

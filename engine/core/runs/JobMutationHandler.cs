@@ -25,11 +25,11 @@ internal sealed partial class JobMutationHandler(
     }
 
     public Result MoveToQueue(MoveJobs move) => MutateEachJob(
-        move.Namespace, move.Jobs, (space, seq) => MoveToQueue(seq, space, move.Queue));
+        move.Namespace, move.Jobs, (ns, seq) => MoveToQueue(seq, ns, move.Queue));
 
     private Result MutateEachJob(string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> mutate)
     {
-        if (!queues.TryFindNamespace(spaceName, out var space))
+        if (!queues.TryFindNamespace(spaceName, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -37,9 +37,9 @@ internal sealed partial class JobMutationHandler(
         var results = new ItemResult[jobs.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            if (lookup.TryFindById(space.Number, jobs[i].Id.Span, out var seq) && lookup.TryGetResult(seq, out _))
+            if (lookup.TryFindById(ns.Number, jobs[i].Id.Span, out var seq) && lookup.TryGetResult(seq, out _))
             {
-                var code = RequiresCommandRole(seq) ? ResultCode.CommandRoleRequired : mutate(space, seq);
+                var code = RequiresCommandRole(seq) ? ResultCode.CommandRoleRequired : mutate(ns, seq);
                 results[i] = lookup.GetResult(seq) with { Code = code };
             }
             else
@@ -112,7 +112,7 @@ internal sealed partial class JobMutationHandler(
     private int GetDelayEra(long dueMs, bool isDelay) =>
         dueMs <= entry.ClockMs ? RunRow.ImmediateDueEra : isDelay ? entry.ClockEra : RunRow.AbsoluteDueEra;
 
-    public ResultCode MoveToQueue(long seq, NamespaceState space, string queueName)
+    public ResultCode MoveToQueue(long seq, NamespaceState ns, string queueName)
     {
         if (!runs.LiveSeqs[seq])
         {
@@ -129,7 +129,7 @@ internal sealed partial class JobMutationHandler(
         }
 
         // Create the queue only after the checks, so that a rejected move creates nothing.
-        var code = queues.FindOrCreateQueue(space, queueName, out var queue);
+        var code = queues.FindOrCreateQueue(ns, queueName, out var queue);
         if (code != ResultCode.Done)
         {
             return code;
@@ -137,7 +137,9 @@ internal sealed partial class JobMutationHandler(
 
         // A repeated move must not send the job to the end of its key's line.
         if (queues[queue].Ordering != KeyOrdering.None
-            && (runs.TryGetSlot(seq, out var existingSlot) ? runs[existingSlot].QueueId : lookup.GetJobRecord(seq).QueueId) == queue)
+            && (runs.TryGetSlot(seq, out var existingSlot)
+                ? runs[existingSlot].QueueId
+                : lookup.GetJobRecord(seq).QueueId) == queue)
         {
             return ResultCode.Done;
         }
@@ -153,14 +155,16 @@ internal sealed partial class JobMutationHandler(
         transitions.ChangeQueue(slot, queue);
         if (runs.TryGetOptionSlot(seq, out var optionSlot))
         {
-            runs.OptionRows[optionSlot].Options.FairnessKeyHash = transitions.ComputeKeyHash(lookup.GetJobRecord(seq), queue);
+            runs.OptionRows[optionSlot].Options.FairnessKeyHash =
+                transitions.ComputeKeyHash(lookup.GetJobRecord(seq), queue);
         }
 
         transitions.EnqueueRun(slot);
         return ResultCode.Done;
     }
 
-    private bool RequiresCommandRole(long seq) => entry.Restrictions.ForbidsChangingBatch(history.Batches.FindByJob(seq));
+    private bool RequiresCommandRole(long seq) =>
+        entry.Restrictions.ForbidsChangingBatch(history.Batches.FindByJob(seq));
 
     private bool IsLeased(long seq) => runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased;
 
@@ -213,8 +217,8 @@ internal sealed partial class JobMutationHandler(
         }
 
         var job = lookup.GetJobRecord(seq);
-        var space = queues.GetNamespace(job.NamespaceId);
-        var capacity = space.CheckJobQuota(job.Spec.SizeClass);
+        var ns = queues.GetNamespace(job.NamespaceId);
+        var capacity = ns.CheckJobQuota(job.Spec.SizeClass);
         // The jobs behind a blocking job may fill the quota, and only this requeue lets them finish.
         if (capacity != ResultCode.Done && outcome.RetentionHours != RetentionRules.NeverExpiresHours)
         {
@@ -234,7 +238,7 @@ internal sealed partial class JobMutationHandler(
         // If the job's queue was deleted, find or create a queue with the same name.
         var queue = outcome.QueueId;
         if (queues[queue].PurgeAtMs != 0
-            && queues.FindOrCreateQueue(space, queues[outcome.QueueId].Name, out queue)
+            && queues.FindOrCreateQueue(ns, queues[outcome.QueueId].Name, out queue)
                 is not ResultCode.Done and var rejection)
         {
             return rejection;

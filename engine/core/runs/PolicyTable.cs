@@ -20,27 +20,27 @@ internal sealed class PolicyTable
 
     public Slot this[int index] => _slots[index];
 
-    public bool HasCapacityFor(uint space, RunPolicy policy) =>
-        _indexByPolicy.ContainsKey((space, policy)) || CountInNamespace(space) < Limits.MaxPoliciesPerNamespace;
+    public bool HasCapacityFor(uint ns, RunPolicy policy) =>
+        _indexByPolicy.ContainsKey((ns, policy)) || CountInNamespace(ns) < Limits.MaxPoliciesPerNamespace;
 
     /// <summary>
     /// Interns a policy and increments its reference count. Returns false if the namespace has too many policies.
     /// </summary>
-    public bool TryInternPolicy(uint space, RunPolicy policy, out int index)
+    public bool TryInternPolicy(uint ns, RunPolicy policy, out int index)
     {
-        if (_indexByPolicy.TryGetValue((space, policy), out index))
+        if (_indexByPolicy.TryGetValue((ns, policy), out index))
         {
             _slots[index] = _slots[index] with { References = _slots[index].References + 1 };
             return true;
         }
 
-        if (CountInNamespace(space) >= Limits.MaxPoliciesPerNamespace)
+        if (CountInNamespace(ns) >= Limits.MaxPoliciesPerNamespace)
         {
             return false;
         }
 
         index = _freeIndexes.Count > 0 ? _freeIndexes[^1] : _slots.Count;
-        var slot = new Slot(space, policy, 1);
+        var slot = new Slot(ns, policy, 1);
         if (index == _slots.Count)
         {
             _slots.Add(slot);
@@ -88,7 +88,7 @@ internal sealed class PolicyTable
         fields.Serialize(_freeIndexes);
     }
 
-    private int CountInNamespace(uint space) => _inUse.TryGetValue(space, out var count) ? count : 0;
+    private int CountInNamespace(uint ns) => _inUse.TryGetValue(ns, out var count) ? count : 0;
 
     private void RestoreSlot(Slot slot)
     {

@@ -27,9 +27,9 @@ internal sealed partial class RunLookup
 
     public void RequestRecords(CancelByKey cancel)
     {
-        if (queues.TryFindNamespace(cancel.Namespace, out var space))
+        if (queues.TryFindNamespace(cancel.Namespace, out var ns))
         {
-            reads.RequestName(JobIds.HashUniqueKey(entry.HashKey, space.Number, cancel.Key.Span));
+            reads.RequestName(JobIds.HashUniqueKey(entry.HashKey, ns.Number, cancel.Key.Span));
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed partial class RunLookup
 
     public void RequestRecords(SubmitJobs submit)
     {
-        if (!queues.TryFindNamespace(submit.Namespace, out var space))
+        if (!queues.TryFindNamespace(submit.Namespace, out var ns))
         {
             return;
         }
@@ -60,21 +60,21 @@ internal sealed partial class RunLookup
         {
             if (!job.Id.IsEmpty)
             {
-                reads.RequestName(JobIds.ComputeIdKey(entry.HashKey, space.Number, job.Id.Span));
+                reads.RequestName(JobIds.ComputeIdKey(entry.HashKey, ns.Number, job.Id.Span));
             }
 
             if (job.Spec.Unique is { } rule)
             {
-                reads.RequestName(JobIds.HashUniqueKey(entry.HashKey, space.Number, rule.Key.Span));
+                reads.RequestName(JobIds.HashUniqueKey(entry.HashKey, ns.Number, rule.Key.Span));
             }
         }
     }
 
     public void RequestRecords(SubmitBlock submit)
     {
-        if (queues.TryFindNamespace(submit.Namespace, out var space) && CommandBounds.IsValid(submit.Jobs))
+        if (queues.TryFindNamespace(submit.Namespace, out var ns) && CommandBounds.IsValid(submit.Jobs))
         {
-            var first = JobIds.ComputeIdKey(entry.HashKey, space.Number, submit.Jobs.IdHigh, submit.Jobs.IdLow);
+            var first = JobIds.ComputeIdKey(entry.HashKey, ns.Number, submit.Jobs.IdHigh, submit.Jobs.IdLow);
             for (var i = 0; i < submit.Jobs.ReservedIdCount; i++)
             {
                 reads.RequestName(first.WithPosition(first.PositionInSeries + i));
@@ -84,7 +84,7 @@ internal sealed partial class RunLookup
 
     public void RequestRecords(string spaceName, JobRef[] jobs)
     {
-        if (!queues.TryFindNamespace(spaceName, out var space))
+        if (!queues.TryFindNamespace(spaceName, out var ns))
         {
             return;
         }
@@ -97,7 +97,7 @@ internal sealed partial class RunLookup
             }
             else
             {
-                reads.RequestName(JobIds.ComputeIdKey(entry.HashKey, space.Number, job.Id.Span));
+                reads.RequestName(JobIds.ComputeIdKey(entry.HashKey, ns.Number, job.Id.Span));
             }
         }
     }
@@ -139,7 +139,7 @@ internal sealed partial class RunLookup
 
     private void RequestOutcome(long seq)
     {
-        if (seq is > 0 and <= Ticket.SeqMax && !runs.LiveSeqs[seq])
+        if (seq is > 0 and <= Ticket.MaxSeq && !runs.LiveSeqs[seq])
         {
             reads.RequestRun(seq);
         }
@@ -147,14 +147,14 @@ internal sealed partial class RunLookup
 
     public void RequestUniqueKeys(string spaceName, JobRef[] jobs)
     {
-        if (!queues.TryFindNamespace(spaceName, out var space))
+        if (!queues.TryFindNamespace(spaceName, out var ns))
         {
             return;
         }
 
         foreach (var job in jobs)
         {
-            if (TryFindById(space.Number, job.Id.Span, out var seq))
+            if (TryFindById(ns.Number, job.Id.Span, out var seq))
             {
                 RequestUniqueKey(seq);
             }

@@ -19,14 +19,15 @@ internal sealed partial class RunLookup(
     /// Resolves a client's job ID to a sequence number. May succeed even if the job is already past its retention.
     /// Does not find a job that was submitted after the request was authorized.
     /// </summary>
-    public bool TryFindById(uint space, ReadOnlySpan<byte> id, out long seq)
+    public bool TryFindById(uint ns, ReadOnlySpan<byte> id, out long seq)
     {
         if (JobIds.TryGetSeq(id, out seq))
         {
-            return !entry.Restrictions.IsNewerThanAuthorized(seq) && TryGetJob(seq, out var job) && job.HasGeneratedIdIn(space);
+            return !entry.Restrictions.IsNewerThanAuthorized(seq) && TryGetJob(seq, out var job)
+                && job.HasGeneratedIdIn(ns);
         }
 
-        var isFound = TryFindNameRecord(JobIds.ComputeIdKey(entry.HashKey, space, id), id, out var name);
+        var isFound = TryFindNameRecord(JobIds.ComputeIdKey(entry.HashKey, ns, id), id, out var name);
         seq = name.JobSeq;
         return isFound && !entry.Restrictions.IsNewerThanAuthorized(seq);
     }
@@ -35,12 +36,13 @@ internal sealed partial class RunLookup(
     /// Finds the name record of a client-supplied ID. The lookup key is only a hash, so the full ID is compared too.
     /// </summary>
     public bool TryFindNameRecord(NameKey key, ReadOnlySpan<byte> id, out NameRecord name) =>
-        reads.TryGetName(key, out name) && (name.FullJobId.IsEmpty ? JobIds.IsUuid(id) : name.FullJobId.Span.SequenceEqual(id));
+        reads.TryGetName(key, out name)
+        && (name.FullJobId.IsEmpty ? JobIds.IsUuid(id) : name.FullJobId.Span.SequenceEqual(id));
 
     /// <summary>Whether any job ID in the block is already in use.</summary>
-    public bool IsAnyIdInUse(uint space, JobBlock jobs, out NameKey first)
+    public bool IsAnyIdInUse(uint ns, JobBlock jobs, out NameKey first)
     {
-        first = JobIds.ComputeIdKey(entry.HashKey, space, jobs.IdHigh, jobs.IdLow);
+        first = JobIds.ComputeIdKey(entry.HashKey, ns, jobs.IdHigh, jobs.IdLow);
         for (var i = 0; i < jobs.ReservedIdCount; i++)
         {
             if (reads.TryGetName(first.WithPosition(first.PositionInSeries + i), out _))
@@ -61,7 +63,7 @@ internal sealed partial class RunLookup(
     public ItemResult? ValidateLease(long seq, FencingToken token, uint ackingSession, uint session, out int slot)
     {
         slot = -1;
-        if (token.IsNone || seq is <= 0 or > Ticket.SeqMax)
+        if (token.IsNone || seq is <= 0 or > Ticket.MaxSeq)
         {
             return new ItemResult(ResultCode.LeaseLost, seq);
         }
@@ -163,7 +165,9 @@ internal sealed partial class RunLookup(
             return false;
         }
 
-        var lastLease = outcome.FencingToken.Value > outcome.LastAttemptToken.Value ? outcome.FencingToken : outcome.LastAttemptToken;
+        var lastLease = outcome.FencingToken.Value > outcome.LastAttemptToken.Value
+            ? outcome.FencingToken
+            : outcome.LastAttemptToken;
         var failedMs = outcome.State.IsFinalFailure() ? outcome.FinishedMs : 0;
         info = new RunInfo(
             outcome.State, outcome.QueueId, outcome.ClusterOutcomeSeq, failedMs, lastLease, IsCancelling: false);
@@ -243,7 +247,9 @@ internal sealed partial class RunLookup(
             FailedAtMs = RunTable.GetFailureTimeMs(row.FailureId),
             MayHaveRunTwice = row.MayHaveRunTwice,
             LostWorkerCount = row.LostWorkerCount,
-            BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover) ? takeover.OlderRunSeq : 0,
+            BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover)
+                ? takeover.OlderRunSeq
+                : 0,
         };
     }
 }

@@ -13,7 +13,7 @@ namespace Sched.Engine;
 public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxMs)
 {
     /// <summary>The value of <see cref="RunTimeoutMs"/> for no run timeout. Such a lease has no deadline.</summary>
-    public const long NoTimeoutMs = Ticket.DueMax;
+    public const long NoTimeoutMs = Ticket.MaxDue;
 
     /// <summary>Inherits everything from the queue.</summary>
     public static RunPolicy Unset { get; } = new(0, 0, 0);

@@ -144,7 +144,9 @@ internal struct RunRow : IRow
         hash = HashMixer.Combine(hash, (ulong)FailureId);
         hash = HashMixer.Combine(hash, ((ulong)(uint)AttemptCount << 32) | Session);
         hash = HashMixer.Combine(
-            hash, ((ulong)QueueId << 32) | ((ulong)LostWorkerCount << 16) | ((ulong)UnsupportedAckCount << 8) | FreeReleaseCount);
+            hash,
+            ((ulong)QueueId << 32) | ((ulong)LostWorkerCount << 16) | ((ulong)UnsupportedAckCount << 8)
+                | FreeReleaseCount);
         var flags = ((ulong)AckType << 8) | (HasLostLease ? 32UL : 0) | (MayHaveRunTwice ? 16UL : 0)
             | (MayHaveStarted ? 8UL : 0) | (IsCancelling ? 2UL : 0)
             | (State == RunState.Leased ? 1UL : 0);

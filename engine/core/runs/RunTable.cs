@@ -82,15 +82,15 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
 
     public long AllocateSeq()
     {
-        Invariant.Holds(LastSeq < Ticket.SeqMax);
+        Invariant.Holds(LastSeq < Ticket.MaxSeq);
         return ++LastSeq;
     }
 
     /// <summary>Whether a run is live. Tolerates out-of-range sequence numbers from clients.</summary>
-    public bool IsLive(long seq) => seq is > 0 and <= Ticket.SeqMax && LiveSeqs[seq];
+    public bool IsLive(long seq) => seq is > 0 and <= Ticket.MaxSeq && LiveSeqs[seq];
 
     /// <summary>The next live sequence number; 0 if there is none.</summary>
-    public long FindNextLiveSeq(long afterSeq) => afterSeq < Ticket.SeqMax ? LiveSeqs.Next(afterSeq) : 0;
+    public long FindNextLiveSeq(long afterSeq) => afterSeq < Ticket.MaxSeq ? LiveSeqs.Next(afterSeq) : 0;
 
     public bool TryGetSlot(long seq, out int slot) => _slotBySeq.TryGetSlot(seq, out slot);
 

@@ -15,7 +15,9 @@ internal sealed partial class RunTransitions
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
         var policy = queues.GetRunPolicy(in row);
-        var waitMs = delayMs > 0 ? delayMs : RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
+        var waitMs = delayMs > 0
+            ? delayMs
+            : RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
         if (row.AttemptCount >= policy.EffectiveMaxAttempts
             || ExceedsMaxAge(in row, policy, waitMs)
             || IsNextOccurrenceSooner(row.Seq, policy, waitMs))
@@ -119,7 +121,7 @@ internal sealed partial class RunTransitions
         Invariant.Holds(runs[slot].LeaseBlockSlot < 0);
         ref var changed = ref runs.EditRow(slot);
         changed.State = waitMs > 0 ? RunState.Scheduled : RunState.Ready;
-        changed.DueMs = Math.Min(entry.ClockMs + waitMs, Ticket.DueMax);
+        changed.DueMs = Math.Min(entry.ClockMs + waitMs, Ticket.MaxDue);
         changed.DueClockEra = waitMs > 0 ? entry.ClockEra : RunRow.ImmediateDueEra;
 
         // If the clock was rewound while the run was leased, its first due time may now be in the future.

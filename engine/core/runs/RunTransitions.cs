@@ -169,11 +169,11 @@ internal sealed partial class RunTransitions(
     /// <param name="tickets">The tickets of the whole block.</param>
     public void FinishBlockSuccesses(SuccessRecord successes, ReadOnlySpan<Ticket> tickets)
     {
-        var space = queues.GetNamespaceOfQueue(successes.QueueNumber);
+        var ns = queues.GetNamespaceOfQueue(successes.QueueNumber);
         foreach (var position in successes.BlockPositions.Span)
         {
             runs.MarkFinished(tickets[position].Seq);
-            space.AdjustJobUsage(tickets[position].SizeClass, -1);
+            ns.AdjustJobUsage(tickets[position].SizeClass, -1);
         }
 
         history.WriteSuccessOutcomes(successes);
@@ -261,7 +261,8 @@ internal sealed partial class RunTransitions(
 
     private void WriteOutcome(in OutcomeRecord outcome) =>
         scheduleRuns.RecordOutcome(in outcome, history.WriteOutcome(
-            outcome, scheduleRuns.GetNewestOutcomeSeq(outcome.ScheduleId), scheduleRuns.GetSuccessRetentionHours(outcome.ScheduleId),
+            outcome, scheduleRuns.GetNewestOutcomeSeq(outcome.ScheduleId),
+            scheduleRuns.GetSuccessRetentionHours(outcome.ScheduleId),
             neverExpires: ready.WouldBlockKey(outcome.Seq, outcome.State)));
 
     private void DequeueRun(RunState from, in Ticket ticket)
@@ -276,7 +277,8 @@ internal sealed partial class RunTransitions(
         {
             if (!ready.TryRemoveWaitingRun(queue, in ticket))
             {
-                ready.RemoveRunAndCompact(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
+                ready.RemoveRunAndCompact(
+                    queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
             }
 
             ready.ReleaseKeyHead(ticket.Seq, isForced: false);
@@ -336,14 +338,20 @@ internal sealed partial class RunTransitions(
             else
             {
                 runs.KeyTakeovers.Remove(fromOlder.OlderRunSeq);
-                reads.Put(new NameRecord { LookupKey = fromOlder.UniqueKey, JobSeq = fromOlder.OlderRunSeq, ContentHash = fromOlder.OlderRunTerms.PackedBits });
+                reads.Put(new NameRecord
+                {
+                    LookupKey = fromOlder.UniqueKey,
+                    JobSeq = fromOlder.OlderRunSeq,
+                    ContentHash = fromOlder.OlderRunTerms.PackedBits,
+                });
             }
         }
 
         if (hasNewer)
         {
             runs.KeyTakeovers.Remove(seq);
-            if (toNewer.NewerMustWait && runs.TryGetSlot(toNewer.NewerRunSeq, out var slot) && ReadyRuns.IsParkedOnUniqueKey(in runs[slot]))
+            if (toNewer.NewerMustWait && runs.TryGetSlot(toNewer.NewerRunSeq, out var slot)
+                && ReadyRuns.IsParkedOnUniqueKey(in runs[slot]))
             {
                 UnparkRun(slot);
             }

@@ -14,7 +14,7 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
     public void SetTimer(in Ticket run, long deadlineMs)
     {
         var atMs = run.Due + deadlineMs;
-        if (deadlineMs == 0 || atMs > Ticket.DueMax)
+        if (deadlineMs == 0 || atMs > Ticket.MaxDue)
         {
             return;
         }

@@ -10,16 +10,17 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
     private const long StoppedSentinelMs = -1;
 
     // By namespace and name.
-    private readonly SortedDictionary<string, SortedDictionary<string, Set>> _setsByNamespace = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SortedDictionary<string, Set>> _setsByNamespace =
+        new(StringComparer.Ordinal);
 
     /// <summary>Whether an application has claimed the schedule set, with or without becoming its owner.</summary>
-    public bool ContainsSet(string space, string set) => FindSet(space, set) is not null;
+    public bool ContainsSet(string ns, string set) => FindSet(ns, set) is not null;
 
     /// <summary>The owner of a schedule set; 0 if it has none.</summary>
-    public long GetSetOwner(string space, string set) => FindSet(space, set)?.Owner ?? 0;
+    public long GetSetOwner(string ns, string set) => FindSet(ns, set)?.Owner ?? 0;
 
     /// <summary>The opaque state that the server stored with a schedule set.</summary>
-    public long[] GetSetState(string space, string set) => FindSet(space, set)?.State ?? [];
+    public long[] GetSetState(string ns, string set) => FindSet(ns, set)?.State ?? [];
 
     /// <summary>
     /// Records that a process is running an application build or is shutting down. The result value is 1 if that build
@@ -27,7 +28,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
     /// </summary>
     public Result ClaimSet(ClaimScheduleSet claim)
     {
-        if (!queues.TryFindNamespace(claim.Namespace, out var space))
+        if (!queues.TryFindNamespace(claim.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -48,13 +49,14 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             return Result.FromCode(ResultCode.Done);
         }
 
-        if (set.Builds.Length == 0 && ReserveOrEvictSet(space, claim.Owner) is not ResultCode.Done and var rejection)
+        if (set.Builds.Length == 0 && ReserveOrEvictSet(ns, claim.Owner) is not ResultCode.Done and var rejection)
         {
             return Result.FromCode(rejection);
         }
 
         var builds = claim.IsStopping
-            ? Array.ConvertAll(set.Builds, build => build.Id == claim.Build ? build.WithoutProcess(claim.Process) : build)
+            ? Array.ConvertAll(
+                set.Builds, build => build.Id == claim.Build ? build.WithoutProcess(claim.Process) : build)
             : AddOrUpdateBuild(set.Builds, claim);
         var newest = Array.FindLastIndex(builds, IsBuildRunning);
         for (var i = newest + 1; i < builds.Length; i++)
@@ -71,11 +73,11 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
     }
 
     /// <summary>Removes a namespace's sets, so that a recreated namespace does not inherit them.</summary>
-    public void RemoveNamespaceSets(string space) => _setsByNamespace.Remove(space);
+    public void RemoveNamespaceSets(string ns) => _setsByNamespace.Remove(ns);
 
     public void SerializeFields(ref SnapshotFields fields) =>
         fields.SerializeList<(string Space, string Name, Set Value)>(
-            [.. _setsByNamespace.SelectMany(static space => space.Value.Select(set => (space.Key, set.Key, set.Value)))],
+            [.. _setsByNamespace.SelectMany(static ns => ns.Value.Select(set => (ns.Key, set.Key, set.Value)))],
             ("", "", new Set(0, [], [])),
             SerializeSet,
             set => StoreSet(set.Space, set.Name, set.Value));
@@ -99,14 +101,14 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
                             fields.Serialize(process.Id), fields.Serialize(process.SeenMs))))),
             fields.SerializeList(set.Value.State, 0L, static (ref fields, number) => fields.Serialize(number))));
 
-    private Set? FindSet(string space, string name) =>
-        _setsByNamespace.TryGetValue(space, out var sets) && sets.TryGetValue(name, out var set) ? set : null;
+    private Set? FindSet(string ns, string name) =>
+        _setsByNamespace.TryGetValue(ns, out var sets) && sets.TryGetValue(name, out var set) ? set : null;
 
-    private void StoreSet(string space, string name, Set set)
+    private void StoreSet(string ns, string name, Set set)
     {
-        if (!_setsByNamespace.TryGetValue(space, out var sets))
+        if (!_setsByNamespace.TryGetValue(ns, out var sets))
         {
-            _setsByNamespace[space] = sets = new(StringComparer.Ordinal);
+            _setsByNamespace[ns] = sets = new(StringComparer.Ordinal);
         }
 
         sets[name] = set;
@@ -114,19 +116,20 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
 
     // Counts a new set. In a full namespace, it replaces the first set of the same owner that no running build claims.
     // Another owner's set is never evicted, because the caller could then claim it.
-    private ResultCode ReserveOrEvictSet(NamespaceState space, long owner)
+    private ResultCode ReserveOrEvictSet(NamespaceState ns, long owner)
     {
-        var code = !space.HasCapacityForSchedules(1) ? ResultCode.ScheduleQuota
-            : space.ScheduleSetCount >= Limits.MaxScheduleSetsPerNamespace ? ResultCode.TooManySets
+        var code = !ns.HasCapacityForSchedules(1) ? ResultCode.ScheduleQuota
+            : ns.ScheduleSetCount >= Limits.MaxScheduleSetsPerNamespace ? ResultCode.TooManySets
             : ResultCode.Done;
         if (code == ResultCode.Done)
         {
-            space.ScheduleSetCount++;
+            ns.ScheduleSetCount++;
             return code;
         }
 
-        var sets = _setsByNamespace.GetValueOrDefault(space.Name);
-        var idleSetName = sets?.FirstOrDefault(set => set.Value.Owner == owner && !set.Value.Builds.Any(IsBuildRunning)).Key;
+        var sets = _setsByNamespace.GetValueOrDefault(ns.Name);
+        var idleSetName =
+            sets?.FirstOrDefault(set => set.Value.Owner == owner && !set.Value.Builds.Any(IsBuildRunning)).Key;
         return idleSetName is not null && sets!.Remove(idleSetName) ? ResultCode.Done : code;
     }
 
@@ -151,7 +154,8 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             : [.. builds, updated];
     }
 
-    private bool IsBuildRunning(AppBuild build) => build.LastSeenMs != StoppedSentinelMs && WasSeenRecently(build.LastSeenMs);
+    private bool IsBuildRunning(AppBuild build) =>
+        build.LastSeenMs != StoppedSentinelMs && WasSeenRecently(build.LastSeenMs);
 
     // Whether a build or process reported recently enough to count as running. The timeout restarts with each leader
     // term, because nothing can report during a cluster outage.
@@ -162,8 +166,8 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
 
     /// <param name="Id">The application's identifier for the build.</param>
     /// <param name="LastSeenMs">
-    /// The time of the build's last report, measured by <see cref="ApplyContext.SteadyMs"/>; <see cref="StoppedSentinelMs"/> after a
-    /// rollback to an older build.
+    /// The time of the build's last report, measured by <see cref="ApplyContext.SteadyMs"/>;
+    /// <see cref="StoppedSentinelMs"/> after a rollback to an older build.
     /// </param>
     /// <param name="Processes">The processes known to run the build.</param>
     private readonly record struct AppBuild(string Id, long LastSeenMs, Process[] Processes)

@@ -67,7 +67,8 @@ internal sealed class OccurrencePlanHandler(
         }
         else if (row.IsAwaitingPauseSkip)
         {
-            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, schedules.Calendars[row.ScheduleId].MergeBoundaryMs!.Value);
+            row.PlannedUntilMs =
+                Math.Max(row.PlannedUntilMs, schedules.Calendars[row.ScheduleId].MergeBoundaryMs!.Value);
             row.IsAwaitingPauseSkip = false;
         }
 
@@ -95,9 +96,10 @@ internal sealed class OccurrencePlanHandler(
     /// Whether a planning step starts exactly where the last one ended, or replaces the upcoming occurrences already
     /// planned.
     /// </summary>
-    private static bool ContinuesPreviousStep(in ScheduleRow row, in ScheduleStep step) => step.ReplacesMs is { } replacedMs
-        ? row.FirstArmed.RunSeq != 0 && row.FirstArmed.FireTimeMs == replacedMs && step.AfterMs < replacedMs
-        : row.PlannedUntilMs == step.AfterMs && row.NeedsOccurrences;
+    private static bool ContinuesPreviousStep(in ScheduleRow row, in ScheduleStep step) =>
+        step.ReplacesMs is { } replacedMs
+            ? row.FirstArmed.RunSeq != 0 && row.FirstArmed.FireTimeMs == replacedMs && step.AfterMs < replacedMs
+            : row.PlannedUntilMs == step.AfterMs && row.NeedsOccurrences;
 
     private bool AreFireTimesInOrder(in ScheduleRow row, in ScheduleStep step)
     {
@@ -168,7 +170,10 @@ internal sealed class OccurrencePlanHandler(
         if (row.CalendarMovesRuns)
         {
             schedules.Calendars[row.ScheduleId] =
-                schedules.Calendars[row.ScheduleId] with { MergedOccurrences = GetMergedOccurrences(in row, in step, index) };
+                schedules.Calendars[row.ScheduleId] with
+                {
+                    MergedOccurrences = GetMergedOccurrences(in row, in step, index),
+                };
         }
         else
         {

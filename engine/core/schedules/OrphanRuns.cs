@@ -12,7 +12,8 @@ internal sealed class OrphanRuns
     /// <param name="nameHash">See <see cref="ScheduleRow.NameHash"/>.</param>
     public long[] ListByScheduleName(long nameHash) => _runsByNameHash.Count == 0
         ? []
-        : [.. _runsByNameHash.GetViewBetween((nameHash, 0), (nameHash, long.MaxValue)).Select(static orphan => orphan.Run)];
+        : [.. _runsByNameHash.GetViewBetween((nameHash, 0), (nameHash, long.MaxValue))
+            .Select(static orphan => orphan.Run)];
 
     public void Add(long nameHash, long run)
     {

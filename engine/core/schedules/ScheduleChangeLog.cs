@@ -27,13 +27,13 @@ internal sealed class ScheduleChangeLog(
     /// <summary>
     /// Adds a newly written revision. The replaced revision stays pinned in the store until this change is evicted.
     /// </summary>
-    public void AddRevision(in ScheduleRow replaced, uint space, long seq) => AddChange(new ChangeRow
+    public void AddRevision(in ScheduleRow replaced, uint ns, long seq) => AddChange(new ChangeRow
     {
         Seq = seq,
         ReplacedRevision = replaced.Revision,
         ReplacedRevisionBytes = replaced.DefinitionBytes,
         ScheduleNameHash = replaced.NameHash,
-        NamespaceId = space,
+        NamespaceId = ns,
         IsRevision = true,
     });
 
@@ -41,7 +41,8 @@ internal sealed class ScheduleChangeLog(
     /// Records a pause, resume or delete and returns its sequence number. A delete also pins the schedule's last
     /// revision in the store.
     /// </summary>
-    public long WriteChange(in ScheduleRow schedule, ScheduleChangeKind kind, ChangeAuthor author, bool wasPaused, string note)
+    public long WriteChange(
+        in ScheduleRow schedule, ScheduleChangeKind kind, ChangeAuthor author, bool wasPaused, string note)
     {
         var record = new JobRecord
         {
@@ -120,13 +121,13 @@ internal sealed class ScheduleChangeLog(
         _newestSlotByName.TryGetSlot(name, out var slot) ? _rows.GetReadOnly(slot).NewestOutcomeSeq : 0;
 
     /// <summary>Lists the changes of all schedules of a namespace, newest first.</summary>
-    /// <param name="space">The namespace; 0 for all.</param>
+    /// <param name="ns">The namespace; 0 for all.</param>
     /// <param name="from">The position to start at.</param>
     /// <param name="maxScanned">How many changes to scan.</param>
     /// <param name="maxListed">How many changes to list.</param>
     /// <param name="into">Receives the cursors of the changes.</param>
     /// <returns>The next cursor; null at the end.</returns>
-    public ChangeCursor? ListChanges(uint space, ChangeCursor from, int maxScanned, int maxListed, List<ChangeCursor> into)
+    public ChangeCursor? ListChanges(uint ns, ChangeCursor from, int maxScanned, int maxListed, List<ChangeCursor> into)
     {
         // If the cursor's change was removed, rescan the list from the start.
         var isCursorValid = from.Seq > 0 && from.Slot < _rows.SlotCount && _rows.GetReadOnly(from.Slot).Seq == from.Seq;
@@ -139,7 +140,7 @@ internal sealed class ScheduleChangeLog(
                 return cursor;
             }
 
-            if (row.Seq <= from.StartSeq && (space == 0 || row.NamespaceId == space))
+            if (row.Seq <= from.StartSeq && (ns == 0 || row.NamespaceId == ns))
             {
                 into.Add(cursor);
             }
@@ -218,17 +219,18 @@ internal sealed class ScheduleChangeLog(
     {
         ref readonly var row = ref _rows.GetReadOnly(slot);
         _changesPinningRevisions.Add((row.NamespaceId, row.Seq, slot));
-        _pinnedBytesByNamespace[row.NamespaceId] = _pinnedBytesByNamespace.GetValueOrDefault(row.NamespaceId) + row.ReplacedRevisionBytes;
+        _pinnedBytesByNamespace[row.NamespaceId] =
+            _pinnedBytesByNamespace.GetValueOrDefault(row.NamespaceId) + row.ReplacedRevisionBytes;
     }
 
     // Old revisions may use as many bytes again as the byte quota. They are evicted instead of being counted toward the
     // quota, so that deleting a schedule frees its bytes. The newest change can always be undone.
-    private void EvictOverByteQuota(uint space, int newest)
+    private void EvictOverByteQuota(uint ns, int newest)
     {
-        var bytesMax = queues.GetNamespace(space).Quotas.PayloadBytes;
-        for (var i = 0; i < MaxEvictionsPerChange && _pinnedBytesByNamespace.GetValueOrDefault(space) > bytesMax; i++)
+        var maxBytes = queues.GetNamespace(ns).Quotas.PayloadBytes;
+        for (var i = 0; i < MaxEvictionsPerChange && _pinnedBytesByNamespace.GetValueOrDefault(ns) > maxBytes; i++)
         {
-            var slot = FindOldestPinningSlot(space);
+            var slot = FindOldestPinningSlot(ns);
             if (slot == newest)
             {
                 return;
@@ -238,7 +240,8 @@ internal sealed class ScheduleChangeLog(
         }
     }
 
-    private int FindOldestPinningSlot(uint space) => _changesPinningRevisions.GetViewBetween((space, 0, 0), (space + 1, 0, 0)).Min.Slot;
+    private int FindOldestPinningSlot(uint ns) =>
+        _changesPinningRevisions.GetViewBetween((ns, 0, 0), (ns + 1, 0, 0)).Min.Slot;
 
     // Removes a change and the earlier changes of its schedule name.
     private void RemoveWithPredecessors(int slot)
@@ -254,7 +257,8 @@ internal sealed class ScheduleChangeLog(
     private void EvictOverCountLimits(int newest)
     {
         var (oldest, count) = (newest, 1);
-        for (; _rows.GetReadOnly(oldest).PreviousSlotOfSchedule >= 0; oldest = _rows.GetReadOnly(oldest).PreviousSlotOfSchedule)
+        for (; _rows.GetReadOnly(oldest).PreviousSlotOfSchedule >= 0;
+            oldest = _rows.GetReadOnly(oldest).PreviousSlotOfSchedule)
         {
             count++;
         }

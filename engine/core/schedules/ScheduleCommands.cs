@@ -90,7 +90,9 @@ public sealed record ClaimScheduleSet(string Namespace, string Set, string Build
 /// </summary>
 public sealed record PlanOccurrences(ScheduleStep[] Steps) : Command
 {
-    /// <summary>The <see cref="ZoneFile.InstallCount"/> of the time zone data used to compute the occurrences.</summary>
+    /// <summary>
+    /// The <see cref="ZoneFile.InstallCount"/> of the time zone data used to compute the occurrences.
+    /// </summary>
     public int Zones { get; init; }
 
     public override int CountItems() => Steps.Length;
@@ -220,7 +222,7 @@ public readonly record struct SchedulePolicy
     public ScheduleOverlap Overlap { get; init; }
 
     /// <summary>The maximum number of concurrent live runs; 0 means 1.</summary>
-    public int ConcurrentMax { get; init; }
+    public int MaxConcurrent { get; init; }
 
     public ScheduleMisfire Misfire { get; init; }
 
@@ -233,7 +235,7 @@ public readonly record struct SchedulePolicy
     /// <summary>
     /// The maximum number of missed occurrences to run with <see cref="ScheduleMisfire.All"/>; 0 means 100.
     /// </summary>
-    public int MissedMax { get; init; }
+    public int MaxMissed { get; init; }
 
     /// <summary>The interval between catch-up runs, in ms; 0 for none.</summary>
     public long MissedIntervalMs { get; init; }
@@ -250,7 +252,7 @@ public readonly record struct SchedulePolicy
     public long JitterMs { get; init; }
 
     /// <summary>The schedule ends after this many runs; 0 for never.</summary>
-    public int RunsMax { get; init; }
+    public int MaxRuns { get; init; }
 
     /// <summary>Pauses the schedule after this many consecutive dead runs; 0 for never.</summary>
     public int PauseAfterFailures { get; init; }

@@ -65,7 +65,8 @@ public readonly record struct ScheduleDay(int EpochDay, DayOutcome Outcome, int 
         Math.Max(LongestRunMs, runMs));
 
     internal uint ToBits() =>
-        (PackedDuration.FromMs(LongestRunMs) << (OutcomeBits + RunCountBits)) | ((uint)Runs << OutcomeBits) | (uint)Outcome;
+        (PackedDuration.FromMs(LongestRunMs) << (OutcomeBits + RunCountBits))
+        | ((uint)Runs << OutcomeBits) | (uint)Outcome;
 }
 
 /// <summary>

@@ -37,7 +37,9 @@ internal struct ScheduleDays : IRow
     {
         // A schedule that has never fired has no days to write.
         var first = FirstUnflushedDay / DaysPerRecord;
-        return (first, _newestDay == 0 ? 0 : Math.Max(0, CountRecordsThrough(Math.Min(day - DaysInMemory, _newestDay)) - first));
+        return (
+            first,
+            _newestDay == 0 ? 0 : Math.Max(0, CountRecordsThrough(Math.Min(day - DaysInMemory, _newestDay)) - first));
     }
 
     /// <summary>Serializes the 30 days of a record.</summary>
@@ -75,7 +77,8 @@ internal struct ScheduleDays : IRow
     {
         if (day > 0 && day >= FirstUnflushedDay && day <= _newestDay)
         {
-            _packedDays[day % DaysInMemory] = ScheduleDay.FromBits(day, GetPackedDay(day)).WithOccurrence(outcome, runs, runMs).ToBits();
+            _packedDays[day % DaysInMemory] =
+                ScheduleDay.FromBits(day, GetPackedDay(day)).WithOccurrence(outcome, runs, runMs).ToBits();
         }
     }
 

@@ -54,7 +54,8 @@ internal sealed class ScheduleFiring(
     public void FireArmedOccurrences(int slot, long dueMs, long fireTimeMs)
     {
         var firstSeqBefore = schedules[slot].FirstArmed.RunSeq;
-        while (schedules[slot].FirstArmed is { RunSeq: > 0 } next && (next.DueMs <= dueMs || next.FireTimeMs <= fireTimeMs))
+        while (schedules[slot].FirstArmed is { RunSeq: > 0 } next
+            && (next.DueMs <= dueMs || next.FireTimeMs <= fireTimeMs))
         {
             if (entry.ClockMs - next.DueMs > schedules[slot].MisfireThresholdMs
                 || schedules.Calendars.NeedsReplan(in schedules[slot]))
@@ -109,12 +110,14 @@ internal sealed class ScheduleFiring(
             return;
         }
 
-        var maxWaiting = !isDue || kind == OccurrenceKind.CatchUp ? Limits.MaxWaitingMissedOccurrences : row.OverlapPolicy switch
-        {
-            ScheduleOverlap.BufferOne => 1,
-            ScheduleOverlap.BufferAll => Limits.MaxWaitingOccurrences,
-            _ => 0,
-        };
+        var maxWaiting = !isDue || kind == OccurrenceKind.CatchUp
+            ? Limits.MaxWaitingMissedOccurrences
+            : row.OverlapPolicy switch
+            {
+                ScheduleOverlap.BufferOne => 1,
+                ScheduleOverlap.BufferAll => Limits.MaxWaitingOccurrences,
+                _ => 0,
+            };
         if (row.WaitingCount < maxWaiting)
         {
             schedules.WaitingOccurrences.Add(ref row, in occurrence);
@@ -177,7 +180,8 @@ internal sealed class ScheduleFiring(
             var occurrence = new PlannedOccurrence(old.FireTimeMs, dueMs, OccurrenceKind.OnTime);
             var seq = WriteRunRecord(in row, in job, in occurrence, Math.Min(dueMs, entry.ClockMs));
             var day = old.OptionRow.Options.OccurrenceDay;
-            var armed = new ArmedOccurrence { FireTimeMs = old.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = day };
+            var armed =
+                new ArmedOccurrence { FireTimeMs = old.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = day };
             schedules.WaitingOccurrences.Add(ref row, CreateWaitingRun(in row, in armed, old.IsLate, basis));
         }
     }
@@ -201,8 +205,8 @@ internal sealed class ScheduleFiring(
             var isKnown = runs.TryGetOptionSlot(seq, out var optionSlot);
             Invariant.Holds(isKnown);
             var ticket = Ticket.Create(
-                seq, runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId, runs.TimingWheel.Time, 0, 0, TicketKind.Retry,
-                isPlain: false);
+                seq, runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId, runs.TimingWheel.Time, 0, 0,
+                TicketKind.Retry, isPlain: false);
             transitions.FinishWithoutRow(in ticket, RunState.Ready, RunState.Cancelled);
         }
         else if (runs[slot].State == RunState.Leased && !isForced)
@@ -260,13 +264,16 @@ internal sealed class ScheduleFiring(
     /// </summary>
     private void SetBackfillCleanupTimer(in ScheduleRow row)
     {
-        var untilMs = Math.Min(runs.TimingWheel.Time + (Limits.DefaultFailureRetentionHours * RetentionPolicy.HourMs), Ticket.DueMax);
+        var untilMs = Math.Min(
+            runs.TimingWheel.Time + (Limits.DefaultFailureRetentionHours * RetentionPolicy.HourMs), Ticket.MaxDue);
         runs.TimingWheel.Insert(Ticket.Create(
-            row.ScheduleId, row.Terms.OriginalQueueId, untilMs, row.Priority, 0, TicketKind.DoneBackfill, isPlain: false));
+            row.ScheduleId, row.Terms.OriginalQueueId, untilMs, row.Priority, 0, TicketKind.DoneBackfill,
+            isPlain: false));
     }
 
     /// <summary>Builds an occurrence's run with the options that it inherits from its schedule.</summary>
-    private WaitingOccurrence CreateWaitingRun(in ScheduleRow row, in ArmedOccurrence armed, bool isLate, DueTimeBase basis)
+    private WaitingOccurrence CreateWaitingRun(
+        in ScheduleRow row, in ArmedOccurrence armed, bool isLate, DueTimeBase basis)
     {
         if (row.Terms.PolicyIndex >= 0)
         {
@@ -310,13 +317,13 @@ internal sealed class ScheduleFiring(
     /// <summary>Skips a due occurrence if its namespace is far above a quota.</summary>
     private bool TrySkipForQuota(ref ScheduleRow row, in WaitingOccurrence occurrence)
     {
-        var space = queues.GetNamespace(row.NamespaceId);
-        if (space.ScheduleRunQuotaResult == ResultCode.Done)
+        var ns = queues.GetNamespace(row.NamespaceId);
+        if (ns.ScheduleRunQuotaResult == ResultCode.Done)
         {
             return false;
         }
 
-        space.LastQuotaSkip = (space.ScheduleRunQuotaResult, entry.SteadyMs);
+        ns.LastQuotaSkip = (ns.ScheduleRunQuotaResult, entry.SteadyMs);
         SkipOccurrence(ref row, in occurrence, ScheduleOutcome.SkippedQuota);
         return true;
     }

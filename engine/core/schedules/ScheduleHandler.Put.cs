@@ -10,7 +10,7 @@ internal sealed partial class ScheduleHandler
     /// </summary>
     public Result Put(PutSchedules put)
     {
-        if (!queues.TryFindNamespace(put.Namespace, out var space))
+        if (!queues.TryFindNamespace(put.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -21,7 +21,7 @@ internal sealed partial class ScheduleHandler
             ref readonly var spec = ref put.Schedules[i];
             results[i] = i > 0 && results[i - 1].Code == ResultCode.Partial
                 ? new ItemResult(ResultCode.Partial)
-                : Put(space, in spec, put.Queues[spec.Job.QueueIndex], new ChangeAuthor(entry.CallerName, put.Call));
+                : Put(ns, in spec, put.Queues[spec.Job.QueueIndex], new ChangeAuthor(entry.CallerName, put.Call));
         }
 
         return new Result(ResultCode.Done, results, []);
@@ -31,37 +31,37 @@ internal sealed partial class ScheduleHandler
     /// Checks whether a schedule definition would be accepted now, given its expected revision and the quotas. Has no
     /// side effects, so dry runs can use it.
     /// </summary>
-    /// <param name="space">The schedule's namespace.</param>
+    /// <param name="ns">The schedule's namespace.</param>
     /// <param name="spec">The definition.</param>
     /// <param name="createdCount">How many schedules the same request creates before this one.</param>
     /// <param name="addedBytes">The total <see cref="GetByteGrowth"/> of the request's earlier schedules.</param>
-    public ItemResult ValidatePut(NamespaceState space, in ScheduleSpec spec, int createdCount = 0, long addedBytes = 0)
+    public ItemResult ValidatePut(NamespaceState ns, in ScheduleSpec spec, int createdCount = 0, long addedBytes = 0)
     {
         if (!CommandBounds.IsValid(in spec))
         {
             return new ItemResult(ResultCode.OutOfBounds);
         }
 
-        var isKnown = schedules.TryGetSlotByName(ComputeNameHash(space, in spec), out var slot);
+        var isKnown = schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot);
         var revision = isKnown ? schedules[slot].Revision : 0;
-        var version = GetVersionStamp(space, in spec);
+        var version = GetVersionStamp(ns, in spec);
 
         // A definition that does not grow needs no bytes, not even for its version, so a full namespace can shrink it.
-        var growth = GetByteGrowth(space, in spec);
+        var growth = GetByteGrowth(ns, in spec);
         var needsBytes = !isKnown || growth > 0;
         var bytes = addedBytes + growth + (queues.Versions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
-        var versionCapacity = queues.Versions.CheckQuotas(space, in version, needsBytes);
+        var versionCapacity = queues.Versions.CheckQuotas(ns, in version, needsBytes);
         var hasCapacity = spec.Job.Spec.Policy is not { } requested
-            || runs.Policies.HasCapacityFor(space.Number, requested);
+            || runs.Policies.HasCapacityFor(ns.Number, requested);
         return new ItemResult(
             queues.Versions.IsSuperseded(in version) ? ResultCode.Superseded
             : versionCapacity != ResultCode.Done ? versionCapacity
             : isKnown && schedules[slot].ContentHash == spec.Job.ContentHash ? ResultCode.Duplicate
             : spec.Revision != 0 && spec.Revision != (isKnown ? revision : -1) ? ResultCode.RevisionConflict
             : !isKnown && schedules.Count + createdCount >= Limits.MaxSchedules ? ResultCode.TooManySchedules
-            : !isKnown && !space.HasCapacityForSchedules(createdCount + 1) ? ResultCode.ScheduleQuota
-            : needsBytes && space.CheckByteQuota(bytes) != ResultCode.Done ? ResultCode.PayloadQuota
-            : spec.Rules.Calendar is { } calendar && schedules.Calendars.Find(space.Name, calendar) is null
+            : !isKnown && !ns.HasCapacityForSchedules(createdCount + 1) ? ResultCode.ScheduleQuota
+            : needsBytes && ns.CheckByteQuota(bytes) != ResultCode.Done ? ResultCode.PayloadQuota
+            : spec.Rules.Calendar is { } calendar && schedules.Calendars.Find(ns.Name, calendar) is null
                 ? ResultCode.CalendarNotFound
             : hasCapacity ? ResultCode.Done
             : ResultCode.TooManyPolicies,
@@ -69,35 +69,35 @@ internal sealed partial class ScheduleHandler
     }
 
     /// <summary>The bytes that a put would add to the namespace's usage; negative if the definition shrinks.</summary>
-    public int GetByteGrowth(NamespaceState space, in ScheduleSpec spec) =>
-        !schedules.TryGetSlotByName(ComputeNameHash(space, in spec), out var slot) ? spec.Bytes
+    public int GetByteGrowth(NamespaceState ns, in ScheduleSpec spec) =>
+        !schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot) ? spec.Bytes
         : schedules.PeekRow(slot).ContentHash == spec.Job.ContentHash ? 0
         : spec.Bytes - schedules.PeekRow(slot).DefinitionBytes;
 
-    private long ComputeNameHash(NamespaceState space, in ScheduleSpec spec) =>
-        JobIds.ComputeKeyHash(entry.HashKey, space.Number, spec.Name.Span);
+    private long ComputeNameHash(NamespaceState ns, in ScheduleSpec spec) =>
+        JobIds.ComputeKeyHash(entry.HashKey, ns.Number, spec.Name.Span);
 
-    private VersionStamp GetVersionStamp(NamespaceState space, in ScheduleSpec spec) =>
-        queues.Versions.CreateScheduleStamp(space, spec.Name.Span, spec.Version, spec.VersionOwner);
+    private VersionStamp GetVersionStamp(NamespaceState ns, in ScheduleSpec spec) =>
+        queues.Versions.CreateScheduleStamp(ns, spec.Name.Span, spec.Version, spec.VersionOwner);
 
-    private ItemResult Put(NamespaceState space, in ScheduleSpec spec, string queueName, ChangeAuthor author)
+    private ItemResult Put(NamespaceState ns, in ScheduleSpec spec, string queueName, ChangeAuthor author)
     {
-        if (schedules.TryGetSlotByName(ComputeNameHash(space, in spec), out var existingSlot)
+        if (schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var existingSlot)
             && entry.Restrictions.IsNewerThanAuthorized(schedules[existingSlot].Revision))
         {
             return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
-        var result = PutDefinition(space, in spec, queueName, author);
+        var result = PutDefinition(ns, in spec, queueName, author);
         if (spec.Version == 0 || result.Code is not (ResultCode.Done or ResultCode.Duplicate))
         {
             return result;
         }
 
-        queues.Versions.RecordVersion(space, GetVersionStamp(space, in spec), isSubmission: true);
+        queues.Versions.RecordVersion(ns, GetVersionStamp(ns, in spec), isSubmission: true);
 
         // An unfinished delete has paused the schedule. If this put supersedes it, nothing else would end the pause.
-        if (schedules.TryGetSlotByName(ComputeNameHash(space, in spec), out var slot) && schedules[slot].IsDeleting)
+        if (schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot) && schedules[slot].IsDeleting)
         {
             Resume(slot, catchesUp: false, author);
         }
@@ -105,22 +105,22 @@ internal sealed partial class ScheduleHandler
         return result;
     }
 
-    private ItemResult PutDefinition(NamespaceState space, in ScheduleSpec spec, string queueName, ChangeAuthor author)
+    private ItemResult PutDefinition(NamespaceState ns, in ScheduleSpec spec, string queueName, ChangeAuthor author)
     {
-        var validation = ValidatePut(space, in spec);
+        var validation = ValidatePut(ns, in spec);
         if (validation.Code != ResultCode.Done)
         {
             return validation;
         }
 
-        var (name, revision) = (ComputeNameHash(space, in spec), validation.RunSeq);
+        var (name, revision) = (ComputeNameHash(ns, in spec), validation.RunSeq);
         var isKnown = schedules.TryGetSlotByName(name, out var slot);
         if (isKnown && schedules[slot].WaitingCount > 0 && entry.ScheduleBytesLeft <= 0)
         {
             return new ItemResult(ResultCode.Partial);
         }
 
-        var queueCode = queues.FindOrCreateQueue(space, queueName, out var queue);
+        var queueCode = queues.FindOrCreateQueue(ns, queueName, out var queue);
         if (queueCode != ResultCode.Done)
         {
             return new ItemResult(queueCode);
@@ -135,26 +135,26 @@ internal sealed partial class ScheduleHandler
         var policy = -1;
         if (spec.Job.Spec.Policy is { } requested)
         {
-            var isAcquired = runs.Policies.TryInternPolicy(space.Number, requested, out policy);
+            var isAcquired = runs.Policies.TryInternPolicy(ns.Number, requested, out policy);
             Invariant.Holds(isAcquired);
         }
 
         var change = new RecordedChange(
             ScheduleChangeKind.Put, author, revision, WasPaused: isKnown && schedules[slot].IsPaused);
-        revision = WriteRevisionRecord(in spec, space.Number, queue, change);
-        slot = isKnown ? slot : schedules.Add(name, space, revision, in spec);
+        revision = WriteRevisionRecord(in spec, ns.Number, queue, change);
+        slot = isKnown ? slot : schedules.Add(name, ns, revision, in spec);
         ApplyDefinition(slot, revision, in spec, queues[queue], policy);
         scheduleRuns.AdoptOrphans(slot);
         return new ItemResult(ResultCode.Done, revision);
     }
 
-    private long WriteRevisionRecord(in ScheduleSpec spec, uint space, uint queue, RecordedChange change)
+    private long WriteRevisionRecord(in ScheduleSpec spec, uint ns, uint queue, RecordedChange change)
     {
         var record = new JobRecord
         {
             Seq = runs.AllocateSeq(),
             Id = spec.Name,
-            NamespaceId = space,
+            NamespaceId = ns,
             QueueId = queue,
             SubmittedMs = entry.ClockMs,
             Spec = spec.Job.Spec,
@@ -256,7 +256,8 @@ internal sealed partial class ScheduleHandler
     }
 
     private bool KeepsMovedFireTimes(in ScheduleRow row, in SchedulePolicy rules) =>
-        row.CalendarMovesRuns && rules.MovesOccurrences && schedules.Calendars[row.ScheduleId].TimesHash == rules.TimesHash;
+        row.CalendarMovesRuns && rules.MovesOccurrences
+        && schedules.Calendars[row.ScheduleId].TimesHash == rules.TimesHash;
 
     // New fire times apply from now on, or from the start of the pause, but after the occurrences that fired early.
     private long GetPlannedUntilAfterPut(in ScheduleRow row, in SchedulePolicy rules)
@@ -268,7 +269,7 @@ internal sealed partial class ScheduleHandler
     }
 
     // Call this before the row gets the new definition.
-    private void LinkCalendar(in ScheduleRow row, in SchedulePolicy rules, string space)
+    private void LinkCalendar(in ScheduleRow row, in SchedulePolicy rules, string ns)
     {
         // The occurrences of a pause are handled on resume, even if the definition has changed in between.
         var isActive = row is not { IsPaused: true, Revision: not 0 };
@@ -281,7 +282,7 @@ internal sealed partial class ScheduleHandler
         schedules.Calendars.UnlinkSchedule(in row);
         if (rules.Calendar is { } calendar)
         {
-            schedules.Calendars.LinkSchedule(row.ScheduleId, space, calendar, link);
+            schedules.Calendars.LinkSchedule(row.ScheduleId, ns, calendar, link);
         }
     }
 }

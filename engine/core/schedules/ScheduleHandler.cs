@@ -16,7 +16,7 @@ internal sealed partial class ScheduleHandler(
 {
     public Result ApplyChange(ChangeSchedules change)
     {
-        if (!queues.TryFindNamespace(change.Namespace, out var space))
+        if (!queues.TryFindNamespace(change.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -29,29 +29,30 @@ internal sealed partial class ScheduleHandler(
         var results = new ItemResult[change.Names.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            results[i] = ApplyChange(space, change.Names[i].Span, change.Versions.ElementAtOrDefault(i), change);
+            results[i] = ApplyChange(ns, change.Names[i].Span, change.Versions.ElementAtOrDefault(i), change);
         }
 
         return new Result(ResultCode.Done, results, []);
     }
 
-    private ItemResult ApplyChange(NamespaceState space, ReadOnlySpan<byte> name, long versionNumber, ChangeSchedules change)
+    private ItemResult ApplyChange(
+        NamespaceState ns, ReadOnlySpan<byte> name, long versionNumber, ChangeSchedules change)
     {
-        var version = queues.Versions.CreateScheduleStamp(space, name, versionNumber, change.VersionOwner);
+        var version = queues.Versions.CreateScheduleStamp(ns, name, versionNumber, change.VersionOwner);
         if (queues.Versions.IsSuperseded(in version))
         {
             return new ItemResult(ResultCode.Superseded);
         }
 
-        var isKnown = schedules.TryGetSlotByName(JobIds.ComputeKeyHash(entry.HashKey, space.Number, name), out var slot);
+        var isKnown = schedules.TryGetSlotByName(JobIds.ComputeKeyHash(entry.HashKey, ns.Number, name), out var slot);
         if (isKnown && entry.Restrictions.IsNewerThanAuthorized(schedules[slot].Revision))
         {
             return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
         var capacity = isKnown
-            ? queues.Versions.CheckRowQuota(space, in version, isRemoval: true)
-            : queues.Versions.CheckQuotas(space, in version);
+            ? queues.Versions.CheckRowQuota(ns, in version, isRemoval: true)
+            : queues.Versions.CheckQuotas(ns, in version);
         if (capacity != ResultCode.Done)
         {
             return new ItemResult(capacity);
@@ -63,7 +64,7 @@ internal sealed partial class ScheduleHandler(
             : new ItemResult(version.IsNone ? ResultCode.ScheduleNotFound : ResultCode.Done);
         if (result.Code == ResultCode.Done)
         {
-            queues.Versions.RecordVersion(space, in version, isSubmission: !isKnown);
+            queues.Versions.RecordVersion(ns, in version, isSubmission: !isKnown);
         }
 
         return result;
@@ -108,7 +109,8 @@ internal sealed partial class ScheduleHandler(
         }
 
         return new ItemResult(
-            ResultCode.Done, wasPaused ? 0 : schedules.WriteChange(slot, ScheduleChangeKind.Pause, author, command.Note));
+            ResultCode.Done,
+            wasPaused ? 0 : schedules.WriteChange(slot, ScheduleChangeKind.Pause, author, command.Note));
     }
 
     private long Resume(int slot, bool catchesUp, ChangeAuthor author)
@@ -201,7 +203,8 @@ internal sealed partial class ScheduleHandler(
             return true;
         }
 
-        firing.FireArmedOccurrences(slot, entry.ClockMs, schedules[slot].CalendarMovesRuns ? long.MinValue : entry.ClockMs);
+        firing.FireArmedOccurrences(
+            slot, entry.ClockMs, schedules[slot].CalendarMovesRuns ? long.MinValue : entry.ClockMs);
         schedules.UnplannedSchedules.UpdateMembership(ref schedules[slot]);
         return schedules[slot] is { ArmedCount: > 0 } or { IsExhausted: true } or { HasFixedDelay: true };
     }

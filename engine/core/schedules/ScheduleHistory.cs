@@ -24,12 +24,13 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     {
         ref readonly var history = ref GetHistory(in row);
         var entries = new List<OccurrenceEntry>();
-        for (var i = history.WrittenRowCount - 1; i >= 0 && i >= history.WrittenRowCount - OccurrenceHistory.RecentMax; i--)
+        for (var i = history.WrittenRowCount - 1;
+            i >= 0 && i >= history.WrittenRowCount - OccurrenceHistory.MaxRecent; i--)
         {
             var occurrence = history.RecentOccurrences[GetRingIndex(i)];
             entries.Add(new OccurrenceEntry(
-                occurrence.Outcome, occurrence.FirstFireTimeMs, occurrence.LastFireTimeMs, occurrence.OccurrenceCount, occurrence.IsCountLowerBound,
-                occurrence.RunSeq)
+                occurrence.Outcome, occurrence.FirstFireTimeMs, occurrence.LastFireTimeMs, occurrence.OccurrenceCount,
+                occurrence.IsCountLowerBound, occurrence.RunSeq)
             {
                 FinalRunState = occurrence.FinalRunState,
                 RunDurationMs = occurrence.RunDurationMs,
@@ -76,7 +77,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     public void RecordRunStart(ref ScheduleRow row, ScheduleOutcome outcome, in WaitingOccurrence run)
     {
         AddRecentOccurrence(ref row, outcome, 1, OccurrenceRow.ForRun(outcome, run.FireTimeMs, run.RunSeq));
-        EditHistory(ref row).DailyStats.AddOutcome(run.OptionRow.Options.OccurrenceDay, ToDayOutcome(outcome), runs: 1, runMs: 0);
+        EditHistory(ref row).DailyStats.AddOutcome(
+            run.OptionRow.Options.OccurrenceDay, ToDayOutcome(outcome), runs: 1, runMs: 0);
         entry.AddToResultsHash((ulong)run.RunSeq ^ (ulong)outcome);
     }
 
@@ -99,7 +101,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     {
         var fireTimeMs = occurrence.FireTimeMs;
         RecordSkipped(ref row, outcome, new SkippedOccurrences(fireTimeMs, fireTimeMs, 1, IsAtLeast: false));
-        EditHistory(ref row).DailyStats.AddOutcome(occurrence.OptionRow.Options.OccurrenceDay, ToDayOutcome(outcome), runs: 0, runMs: 0);
+        EditHistory(ref row).DailyStats.AddOutcome(
+            occurrence.OptionRow.Options.OccurrenceDay, ToDayOutcome(outcome), runs: 0, runMs: 0);
     }
 
     /// <summary>Records the final state and the duration of a run.</summary>
@@ -142,7 +145,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     }
 
     /// <summary>Keeps a later change during the cluster's pause from planning times before the creation.</summary>
-    public void RecordCreatedDuringPause(ref ScheduleRow row) => EditHistory(ref row).LastProcessedFireMs = entry.RequestTimeMs;
+    public void RecordCreatedDuringPause(ref ScheduleRow row) =>
+        EditHistory(ref row).LastProcessedFireMs = entry.RequestTimeMs;
 
     public void RecordFailure(ref ScheduleRow row) => EditHistory(ref row).LastFailedMs = entry.ClockMs;
 
@@ -191,11 +195,14 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
         }
 
         ref var history = ref _histories[row.HistorySlot];
-        fired.AddRange(row.ScheduleId, history.FiredFromMs, history.LastFiredClockEra == era ? firedToMs : history.FiredToMs);
+        fired.AddRange(
+            row.ScheduleId, history.FiredFromMs, history.LastFiredClockEra == era ? firedToMs : history.FiredToMs);
         fired.AddRange(row.ScheduleId, history.PreviousFiredFromMs, history.PreviousFiredToMs);
         history.FiredToMs = Math.Min(history.FiredToMs, entry.ClockMs);
         history.PreviousFiredToMs = Math.Min(history.PreviousFiredToMs, entry.ClockMs);
-        history.AwaitingSuccessSinceMs = history.AwaitingSuccessSinceMs > entry.ClockMs ? 0 : history.AwaitingSuccessSinceMs;
+        history.AwaitingSuccessSinceMs = history.AwaitingSuccessSinceMs > entry.ClockMs
+            ? 0
+            : history.AwaitingSuccessSinceMs;
         history.LastCatchUpDueMs = Math.Min(history.LastCatchUpDueMs, entry.ClockMs);
         history.LastProcessedFireMs = Math.Min(history.LastProcessedFireMs, entry.ClockMs);
         history.LastFinishedMs = Math.Min(history.LastFinishedMs, entry.ClockMs);
@@ -207,7 +214,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
         if (row.HistorySlot >= 0)
         {
             ref var history = ref _histories[row.HistorySlot];
-            (history.LastFiredClockEra, history.FiredToMs, history.PreviousFiredToMs) = (0, long.MinValue, long.MinValue);
+            (history.LastFiredClockEra, history.FiredToMs, history.PreviousFiredToMs) =
+                (0, long.MinValue, long.MinValue);
         }
     }
 
@@ -232,7 +240,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
         var history = row.HistorySlot;
         if (history >= 0 && _histories[history].WrittenRowCount > 0)
         {
-            ref var last = ref _histories[history].RecentOccurrences[GetRingIndex(_histories[history].WrittenRowCount - 1)];
+            ref var last =
+                ref _histories[history].RecentOccurrences[GetRingIndex(_histories[history].WrittenRowCount - 1)];
             if (last.Outcome == outcome)
             {
                 last = last.MergeSkipped(in skipped);
@@ -262,7 +271,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
         for (var record = first; record < first + count; record++)
         {
             var key = new PeriodKey(PeriodOwner.Schedule, row.ScheduleId, PeriodLength.Month, record);
-            reads.Put(new PeriodRecord(key, entry.SteadyMs + DailyStatsRetentionMs, history.DailyStats.EncodeRecord(record)));
+            reads.Put(
+                new PeriodRecord(key, entry.SteadyMs + DailyStatsRetentionMs, history.DailyStats.EncodeRecord(record)));
             entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
         }
 
@@ -283,11 +293,13 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     {
         ref var history = ref EditHistory(ref row);
         history.RecentOccurrences[GetRingIndex(history.WrittenRowCount++)] = occurrence;
-        history.WrittenRowCount -= history.WrittenRowCount == 2 * OccurrenceHistory.RecentMax ? OccurrenceHistory.RecentMax : 0;
+        history.WrittenRowCount -= history.WrittenRowCount == 2 * OccurrenceHistory.MaxRecent
+            ? OccurrenceHistory.MaxRecent
+            : 0;
         history.CountsByOutcome[(int)outcome - 1] += count;
     }
 
-    private static int GetRingIndex(long occurrence) => (int)(occurrence % OccurrenceHistory.RecentMax);
+    private static int GetRingIndex(long occurrence) => (int)(occurrence % OccurrenceHistory.MaxRecent);
 
     private static DayOutcome ToDayOutcome(ScheduleOutcome outcome) => outcome switch
     {

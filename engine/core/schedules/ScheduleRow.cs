@@ -121,7 +121,9 @@ internal struct ScheduleRow : IRow
 
     /// <summary>Whether the schedule can take another occurrence.</summary>
     public readonly bool CanArmOccurrence =>
-        HasFixedDelay ? ArmedCount + LiveRunCount + WaitingCount == 0 : (CalendarMovesRuns ? FirstArmed : SecondArmed).RunSeq == 0;
+        HasFixedDelay
+            ? ArmedCount + LiveRunCount + WaitingCount == 0
+            : (CalendarMovesRuns ? FirstArmed : SecondArmed).RunSeq == 0;
 
     /// <summary>The time after which the armed occurrences would be planned again.</summary>
     /// <param name="nowMs">See <see cref="ScheduleHistory.GetReplanAfterMs"/>.</param>
@@ -134,12 +136,12 @@ internal struct ScheduleRow : IRow
     public void SetPolicy(in SchedulePolicy policy)
     {
         OverlapPolicy = policy.Overlap;
-        MaxConcurrency = (short)Math.Max(1, policy.ConcurrentMax);
+        MaxConcurrency = (short)Math.Max(1, policy.MaxConcurrent);
         MisfireThresholdMs = policy.MisfireThresholdMs == 0
             ? Limits.DefaultMisfireThresholdMs
             : (int)policy.MisfireThresholdMs;
         LateAfterSeconds = (int)((policy.LateAfterMs + 999) / 1_000);
-        RemainingRunCount = policy.RunsMax;
+        RemainingRunCount = policy.MaxRuns;
         PauseAfterFailures = (short)policy.PauseAfterFailures;
         CatchesUpOnResume = policy.CatchesUp;
         FixedDelayMs = policy.FixedDelayMs;
@@ -147,7 +149,9 @@ internal struct ScheduleRow : IRow
         CalendarMovesRuns = policy.MovesOccurrences;
     }
 
-    /// <summary>Omits <see cref="OldestLiveRunSeq"/> and <see cref="LiveRunCount"/>, which are recomputed on restore.</summary>
+    /// <summary>
+    /// Omits <see cref="OldestLiveRunSeq"/> and <see cref="LiveRunCount"/>, which are recomputed on restore.
+    /// </summary>
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
@@ -216,7 +220,7 @@ internal struct ArmedOccurrence : IRow
 internal struct OccurrenceHistory : IRow
 {
     /// <summary>The number of recent occurrences whose outcomes a schedule retains.</summary>
-    public const int RecentMax = 20;
+    public const int MaxRecent = 20;
 
     /// <summary>When a run last succeeded, and when a run last failed permanently; 0 for never.</summary>
     public long LastSucceededMs;
@@ -244,7 +248,7 @@ internal struct OccurrenceHistory : IRow
     public long LastProcessedFireMs;
 
     /// <summary>
-    /// The number of history rows written, less a multiple of <see cref="RecentMax"/> once the rows are all in use. The
+    /// The number of history rows written, less a multiple of <see cref="MaxRecent"/> once the rows are all in use. The
     /// rows form a ring buffer, in which a new row overwrites the oldest.
     /// </summary>
     public int WrittenRowCount;
@@ -273,7 +277,7 @@ internal struct OccurrenceHistory : IRow
         get
         {
             var count = 0;
-            Span<int> times = stackalloc int[RecentMax];
+            Span<int> times = stackalloc int[MaxRecent];
             foreach (ref readonly var occurrence in (ReadOnlySpan<OccurrenceRow>)RecentOccurrences)
             {
                 if (occurrence.FinalRunState == RunState.Succeeded && occurrence.RunDurationMs > 0)
@@ -315,7 +319,7 @@ internal struct OccurrenceHistory : IRow
         }
     }
 
-    [InlineArray(RecentMax)]
+    [InlineArray(MaxRecent)]
     internal struct OccurrenceRows
     {
         private OccurrenceRow _element0;

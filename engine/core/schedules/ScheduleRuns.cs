@@ -27,10 +27,10 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     /// Checks that a manual run would not exceed the schedule's concurrency limit. Returns null if the run may start.
     /// At the limit, the result identifies the schedule's oldest live run.
     /// </summary>
-    public ItemResult? CheckManualRun(uint space, ReadOnlyMemory<byte> name, out OccurrenceRef? occurrence)
+    public ItemResult? CheckManualRun(uint ns, ReadOnlyMemory<byte> name, out OccurrenceRef? occurrence)
     {
         occurrence = null;
-        if (!schedules.TryGetSlotByName(space, name.Span, out var slot))
+        if (!schedules.TryGetSlotByName(ns, name.Span, out var slot))
         {
             return new ItemResult(ResultCode.ScheduleNotFound);
         }
@@ -128,7 +128,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     {
         if (!schedules.TryGetSlot(outcome.ScheduleId, out var slot))
         {
-            batches.FindByScheduleRun(outcome.Seq)?.ScheduleRun.LastAttemptStartedAtMs = entry.ClockMs - outcome.DurationMs;
+            batches.FindByScheduleRun(outcome.Seq)?.ScheduleRun.LastAttemptStartedAtMs =
+                entry.ClockMs - outcome.DurationMs;
             return;
         }
 
@@ -185,7 +186,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     {
         if (job.Occurrence is { } occurrence && GetOwningScheduleId(in job) == 0)
         {
-            schedules.OrphanRuns.Add(JobIds.ComputeKeyHash(entry.HashKey, job.NamespaceId, occurrence.ScheduleName.Span), job.Seq);
+            schedules.OrphanRuns.Add(
+                JobIds.ComputeKeyHash(entry.HashKey, job.NamespaceId, occurrence.ScheduleName.Span), job.Seq);
         }
     }
 
@@ -201,7 +203,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
             if (runs.TryGetOptionSlot(run, out var optionSlot))
             {
                 runs.OptionRows[optionSlot].ScheduleId = schedule;
-                runs.OptionRows[optionSlot].Options = runs.OptionRows.GetReadOnly(optionSlot).Options with { OccurrenceDay = 0 };
+                runs.OptionRows[optionSlot].Options =
+                    runs.OptionRows.GetReadOnly(optionSlot).Options with { OccurrenceDay = 0 };
             }
             else
             {
@@ -221,7 +224,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     };
 
     public bool IsManualRun(long run) =>
-        !runs.TryGetOptionSlot(run, out var optionSlot) || runs.OptionRows.GetReadOnly(optionSlot).Options.IsManualTrigger;
+        !runs.TryGetOptionSlot(run, out var optionSlot)
+        || runs.OptionRows.GetReadOnly(optionSlot).Options.IsManualTrigger;
 
     /// <summary>Sequence number of the schedule's newest outcome; 0 for none.</summary>
     /// <param name="schedule">The schedule ID. May be 0 or refer to a deleted schedule.</param>
@@ -243,7 +247,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     public long GetOldestRunStartMs(in ScheduleRow row) => row.OldestLiveRunSeq switch
     {
         0 => 0,
-        var run when batches.FindByScheduleRun(run) is { ScheduleRun.IsCountedAsLive: true } batch => batch.ScheduleRun.LastAttemptStartedAtMs,
+        var run when batches.FindByScheduleRun(run) is { ScheduleRun.IsCountedAsLive: true } batch =>
+            batch.ScheduleRun.LastAttemptStartedAtMs,
         var run when runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased => runs[slot].LeasedMs,
         _ => 0,
     };
@@ -285,7 +290,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
 
         if (schedules.TryGetSlot(run.ScheduleSeq, out var slot))
         {
-            schedules.History.RecordOutcome(ref schedules[slot], batch.Number, batch.ScheduleRunOutcome, run.TotalDurationMs, run.StatsDay);
+            schedules.History.RecordOutcome(
+                ref schedules[slot], batch.Number, batch.ScheduleRunOutcome, run.TotalDurationMs, run.StatsDay);
         }
 
         run.StatsDay = 0;

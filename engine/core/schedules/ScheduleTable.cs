@@ -23,8 +23,8 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     private readonly SortedDictionary<long, string> _pauseNoteById = [];
 
     public ScheduleTable(
-        ApplyContext entry, EntryRecordCache reads, ChunkPool pool, RunTable runs, QueueTable queues, RunHistory history,
-        ScheduleChangeLog changes)
+        ApplyContext entry, EntryRecordCache reads, ChunkPool pool, RunTable runs, QueueTable queues,
+        RunHistory history, ScheduleChangeLog changes)
     {
         (_applyContext, _runs, _queues, _runHistory, ChangeLog) = (entry, runs, queues, history, changes);
         Timers = new ScheduleTimers(pool, runs);
@@ -68,13 +68,13 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     /// <param name="name">A hash of the namespace and name: <see cref="JobIds.ComputeKeyHash"/>.</param>
     public bool TryGetSlotByName(long name, out int slot) => _slotByNameHash.TryGetSlot(name, out slot);
 
-    public bool TryGetSlotByName(uint space, ReadOnlySpan<byte> name, out int slot) =>
-        _slotByNameHash.TryGetSlot(JobIds.ComputeKeyHash(_applyContext.HashKey, space, name), out slot);
+    public bool TryGetSlotByName(uint ns, ReadOnlySpan<byte> name, out int slot) =>
+        _slotByNameHash.TryGetSlot(JobIds.ComputeKeyHash(_applyContext.HashKey, ns, name), out slot);
 
-    public int Add(long nameHash, NamespaceState space, long seq, in ScheduleSpec spec)
+    public int Add(long nameHash, NamespaceState ns, long seq, in ScheduleSpec spec)
     {
         Invariant.Holds(!TryGetSlotByName(nameHash, out _));
-        space.ScheduleCount++;
+        ns.ScheduleCount++;
         var slot = _rows.Add();
         ref var row = ref _rows[slot];
         row.ScheduleId = seq;
@@ -169,7 +169,8 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
 
         ref readonly var row = ref _rows.GetReadOnly(slot);
-        return (row.FirstArmed.RunSeq != 0 && row.FirstArmed.DueMs == dueMs) || WaitingOccurrences.HasDueAt(in row, dueMs);
+        return (row.FirstArmed.RunSeq != 0 && row.FirstArmed.DueMs == dueMs)
+            || WaitingOccurrences.HasDueAt(in row, dueMs);
     }
 
     /// <summary>Disarms the armed occurrences. The leader will replan them.</summary>

@@ -43,5 +43,6 @@ internal sealed class ScheduleTimers(ChunkPool pool, RunTable runs)
     public void RequestRecheck(in ScheduleRow row) => FiredTimers.Append(CreateTimer(in row, runs.TimingWheel.Time));
 
     private static Ticket CreateTimer(in ScheduleRow row, long dueMs) =>
-        Ticket.Create(row.ScheduleId, row.Terms.OriginalQueueId, dueMs, row.Priority, 0, TicketKind.Schedule, isPlain: false);
+        Ticket.Create(
+            row.ScheduleId, row.Terms.OriginalQueueId, dueMs, row.Priority, 0, TicketKind.Schedule, isPlain: false);
 }

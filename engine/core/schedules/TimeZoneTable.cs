@@ -49,9 +49,12 @@ internal sealed class TimeZoneTable(ApplyContext entry) : ISnapshotPart
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        InstalledFile = new ZoneFile(fields.Serialize(InstalledFile.InstallCount), fields.Serialize(InstalledFile.Version), fields.Serialize(InstalledFile.Data));
+        InstalledFile = new ZoneFile(
+            fields.Serialize(InstalledFile.InstallCount), fields.Serialize(InstalledFile.Version),
+            fields.Serialize(InstalledFile.Data));
         _partialUpload = new PartialFile(
-            fields.Serialize(_partialUpload.Hash), fields.Serialize(_partialUpload.LastPartReceivedMs), fields.Serialize(_partialUpload.Data));
+            fields.Serialize(_partialUpload.Hash), fields.Serialize(_partialUpload.LastPartReceivedMs),
+            fields.Serialize(_partialUpload.Data));
     }
 
     private Result Install(string version, ReadOnlySpan<byte> data)

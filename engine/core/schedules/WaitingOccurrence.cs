@@ -12,7 +12,8 @@ internal readonly record struct WaitingOccurrence(
 {
     public long RunSeq => OptionRow.RunSeq;
 
-    public static WaitingOccurrence CreateLowerBound(long schedule) => new(schedule, long.MinValue, default, default, false);
+    public static WaitingOccurrence CreateLowerBound(long schedule) =>
+        new(schedule, long.MinValue, default, default, false);
 
     public int CompareTo(WaitingOccurrence other) =>
         (ScheduleId, Ticket.Due, FireTimeMs, RunSeq).CompareTo(

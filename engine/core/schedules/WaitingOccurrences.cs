@@ -20,14 +20,16 @@ internal sealed class WaitingOccurrences(
     }
 
     /// <summary>Whether a waiting occurrence was due by the given time.</summary>
-    public bool HasDueBy(in ScheduleRow row, long dueMs) => row.WaitingCount > 0 && GetForSchedule(in row).Min.Ticket.Due <= dueMs;
+    public bool HasDueBy(in ScheduleRow row, long dueMs) =>
+        row.WaitingCount > 0 && GetForSchedule(in row).Min.Ticket.Due <= dueMs;
 
     /// <summary>Whether a waiting occurrence is due at exactly the given time.</summary>
     public bool HasDueAt(in ScheduleRow row, long dueMs)
     {
         var first = WaitingOccurrence.CreateLowerBound(row.ScheduleId) with { Ticket = default(Ticket).At(dueMs) };
         return row.WaitingCount > 0
-            && _occurrences.GetViewBetween(first, first with { FireTimeMs = long.MaxValue }).Min.ScheduleId == row.ScheduleId;
+            && _occurrences.GetViewBetween(first, first with { FireTimeMs = long.MaxValue }).Min.ScheduleId
+                == row.ScheduleId;
     }
 
     /// <summary>Dequeues a schedule's first waiting occurrence, if it was due by the given time.</summary>
@@ -122,5 +124,6 @@ internal sealed class WaitingOccurrences(
     }
 
     private SortedSet<WaitingOccurrence> GetForSchedule(in ScheduleRow row) =>
-        _occurrences.GetViewBetween(WaitingOccurrence.CreateLowerBound(row.ScheduleId), WaitingOccurrence.CreateLowerBound(row.ScheduleId + 1));
+        _occurrences.GetViewBetween(
+            WaitingOccurrence.CreateLowerBound(row.ScheduleId), WaitingOccurrence.CreateLowerBound(row.ScheduleId + 1));
 }

@@ -34,7 +34,9 @@ public sealed class EngineSnapshot
 
     public long GetSectionLength(EngineSection section) => GetSectionPieces(section).Length;
 
-    public void WriteSection(EngineSection section, IBufferWriter<byte> output) => GetSectionPieces(section).WriteTo(output);
+    public void WriteSection(EngineSection section, IBufferWriter<byte> output) =>
+        GetSectionPieces(section).WriteTo(output);
 
-    private SnapshotPieces GetSectionPieces(EngineSection section) => _piecesBySection[Array.IndexOf(Sections, section)];
+    private SnapshotPieces GetSectionPieces(EngineSection section) =>
+        _piecesBySection[Array.IndexOf(Sections, section)];
 }

@@ -102,7 +102,8 @@ internal ref struct SnapshotFields
     /// <param name="add">
     /// Receives each item read, even during verification, so that duplicate keys are detected.
     /// </param>
-    public void SerializeList<T>(IReadOnlyCollection<T> items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
+    public void SerializeList<T>(
+        IReadOnlyCollection<T> items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
     {
         if (!IsReading)
         {
@@ -134,7 +135,8 @@ internal ref struct SnapshotFields
     /// Serializes a potentially long list. When a snapshot is only being verified, the items are discarded to save
     /// memory.
     /// </summary>
-    public void SerializeLargeList<T>(IReadOnlyCollection<T> items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
+    public void SerializeLargeList<T>(
+        IReadOnlyCollection<T> items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
     {
         var isKept = !IsVerifyOnly;
         SerializeList(items, placeholder, serialize, item =>

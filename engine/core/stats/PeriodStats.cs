@@ -42,7 +42,8 @@ public sealed record PeriodStats(JobStats Totals, WorkCounts[] Quarters)
         numbers.AddRange(sum.RawFields);
         foreach (var quarter in Quarters)
         {
-            numbers.AddRange([quarter.StartedAttempts, quarter.Succeeded, quarter.FailedAttempts, quarter.Dead, quarter.Expired]);
+            numbers.AddRange(
+                [quarter.StartedAttempts, quarter.Succeeded, quarter.FailedAttempts, quarter.Dead, quarter.Expired]);
         }
 
         var data = new List<byte>(numbers.Count * 2);

@@ -40,7 +40,9 @@ internal struct StatsRow : IRow
     /// The current hour. It may be later than the row's own hour if the row has had no recent samples.
     /// </param>
     public readonly JobStats GetLastTwoHours(long hour) =>
-        hour == HourIndex ? Totals.Subtract(in TotalsAtLastHourStart) : hour == HourIndex + 1 ? Totals.Subtract(in TotalsAtHourStart) : default;
+        hour == HourIndex ? Totals.Subtract(in TotalsAtLastHourStart)
+        : hour == HourIndex + 1 ? Totals.Subtract(in TotalsAtHourStart)
+        : default;
 
     /// <summary>The number of attempts started in the current and previous hour.</summary>
     public readonly long CountRecentStarts(long hour) =>

@@ -46,7 +46,8 @@ internal sealed class StatsTable(ApplyContext entry, EntryRecordCache reads, Per
         }
 
         ref readonly var row = ref _rows.GetReadOnly(slot);
-        return new StatsView(row.FirstSampleMs, row.LastSucceededMs, row.Totals, row.GetLastTwoHours(entry.ClockMs / StatsRow.HourMs));
+        return new StatsView(
+            row.FirstSampleMs, row.LastSucceededMs, row.Totals, row.GetLastTwoHours(entry.ClockMs / StatsRow.HourMs));
     }
 
     /// <summary>The number of jobs started in the current and previous hour.</summary>
@@ -94,7 +95,8 @@ internal sealed class StatsTable(ApplyContext entry, EntryRecordCache reads, Per
     private PeriodRecord CreateHourRecord(uint owner)
     {
         ref readonly var row = ref _rows.GetReadOnly((int)owner - 1);
-        return CreatePeriodRecord(owner, PeriodLength.Hour, row.HourIndex, HourlyRetentionMs, row.GetCurrentHourStats());
+        return CreatePeriodRecord(
+            owner, PeriodLength.Hour, row.HourIndex, HourlyRetentionMs, row.GetCurrentHourStats());
     }
 
     private PeriodRecord CreateDayRecord(uint owner)
@@ -103,6 +105,7 @@ internal sealed class StatsTable(ApplyContext entry, EntryRecordCache reads, Per
         return CreatePeriodRecord(owner, PeriodLength.Day, row.DayIndex, DailyRetentionMs, row.GetCurrentDayStats());
     }
 
-    private PeriodRecord CreatePeriodRecord(uint owner, PeriodLength length, int number, long retentionMs, PeriodStats stats) =>
+    private PeriodRecord CreatePeriodRecord(
+        uint owner, PeriodLength length, int number, long retentionMs, PeriodStats stats) =>
         new(new PeriodKey(kind, owner, length, number), entry.SteadyMs + retentionMs, stats.Encode());
 }

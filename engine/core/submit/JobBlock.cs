@@ -118,7 +118,9 @@ public sealed class JobBlock
         DueIsDelay = DueIsDelay,
         Spec = Spec,
         Hashes = Hashes.Slice(start * BytesPerHash, count * BytesPerHash),
-        DueOffsets = DueOffsets.IsEmpty ? default : DueOffsets.Slice(start * BytesPerDueOffset, count * BytesPerDueOffset),
+        DueOffsets = DueOffsets.IsEmpty
+            ? default
+            : DueOffsets.Slice(start * BytesPerDueOffset, count * BytesPerDueOffset),
         Lengths = Lengths.Slice(start * BytesPerLength, count * BytesPerLength),
         Bodies = Bodies[BodyOffsets[start]..BodyOffsets[start + count]],
     };

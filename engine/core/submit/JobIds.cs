@@ -43,7 +43,7 @@ public static class JobIds
     /// <summary>Generates the ID for a job submitted without an ID.</summary>
     public static Guid FromSeq(long seq)
     {
-        Invariant.Holds(seq is > 0 and <= Ticket.SeqMax);
+        Invariant.Holds(seq is > 0 and <= Ticket.MaxSeq);
 
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteUInt64BigEndian(bytes, GeneratedIdHighBits);
@@ -54,7 +54,7 @@ public static class JobIds
     /// <summary><see cref="FromSeq"/> as a UTF-8 string.</summary>
     public static byte[] FormatFromSeq(long seq)
     {
-        Invariant.Holds(seq is > 0 and <= Ticket.SeqMax);
+        Invariant.Holds(seq is > 0 and <= Ticket.MaxSeq);
 
         return FormatUuid(GeneratedIdHighBits, GeneratedIdLowBits | (ulong)seq);
     }
@@ -97,12 +97,12 @@ public static class JobIds
         seq = 0;
         if (!TryParseUuid(id, out var high, out var low)
             || high != GeneratedIdHighBits
-            || (low & ~(ulong)Ticket.SeqMax) != GeneratedIdLowBits)
+            || (low & ~(ulong)Ticket.MaxSeq) != GeneratedIdLowBits)
         {
             return false;
         }
 
-        seq = (long)(low & (ulong)Ticket.SeqMax);
+        seq = (long)(low & (ulong)Ticket.MaxSeq);
         return seq != 0;
     }
 
@@ -173,7 +173,8 @@ public static class JobIds
 
     // Hashes a prefix followed by a name. Any valid job, key or schedule name fits in the stack buffer, but a lookup
     // may pass a longer name, which needs a heap buffer.
-    private static (ulong Low, ulong High) HashWithPrefix(HashKey key, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> name)
+    private static (ulong Low, ulong High) HashWithPrefix(
+        HashKey key, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> name)
     {
         var length = prefix.Length + name.Length;
         Span<byte> text = name.Length <= CommandBounds.MaxNameBytes

@@ -40,7 +40,10 @@ internal sealed class RunFactory(
         if (!request.Id.IsEmpty)
         {
             var id = JobIds.IsUuid(request.Id.Span) ? default : request.Id;
-            reads.Put(new NameRecord { LookupKey = key, JobSeq = job.Seq, ContentHash = request.ContentHash, FullJobId = id });
+            reads.Put(new NameRecord
+            {
+                LookupKey = key, JobSeq = job.Seq, ContentHash = request.ContentHash, FullJobId = id,
+            });
         }
 
         if (claim.ReplacedJobSeq > 0)
@@ -91,14 +94,14 @@ internal sealed class RunFactory(
     // for each job.
     private void SchedulePlainRuns(QueueState queue, JobBlock jobs, long firstDueMs, ItemResult[] results)
     {
-        var (space, priority) = (queues.GetNamespaceOfQueue(queue.Number), jobs.Spec.Priority);
+        var (ns, priority) = (queues.GetNamespaceOfQueue(queue.Number), jobs.Spec.Priority);
         var basis = jobs.DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date;
         for (var i = 0; i < results.Length; i++)
         {
             var (seq, dueMs) = (runs.AllocateSeq(), firstDueMs + jobs.GetDueOffsetMs(i));
             var sizeClass = Ticket.SizeClassOf(jobs.GetJobBytes(i));
             runs.MarkLive(seq);
-            space.AdjustJobUsage(sizeClass, 1);
+            ns.AdjustJobUsage(sizeClass, 1);
             queues.AdjustScheduledCount(queue, dueMs, 1);
             var ticket = Ticket.Create(seq, queue.Number, dueMs, priority, sizeClass, TicketKind.Job, isPlain: true);
             runs.TimingWheel.Insert(ticket.With(basis));

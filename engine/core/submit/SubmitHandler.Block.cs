@@ -14,20 +14,20 @@ internal sealed partial class SubmitHandler
     {
         var (jobs, policy) = (submit.Jobs, -1);
         if (!CommandBounds.IsValid(jobs)
-            || !queues.TryFindNamespace(submit.Namespace, out var space)
-            || !HasCapacityFor(space, jobs)
-            || lookup.IsAnyIdInUse(space.Number, jobs, out var firstName)
-            || queues.FindOrCreateQueue(space, submit.Queue, out var queue) != ResultCode.Done
-            || (jobs.Spec.Policy is { } requested && !runs.Policies.TryInternPolicy(space.Number, requested, out policy)))
+            || !queues.TryFindNamespace(submit.Namespace, out var ns)
+            || !HasCapacityFor(ns, jobs)
+            || lookup.IsAnyIdInUse(ns.Number, jobs, out var firstName)
+            || queues.FindOrCreateQueue(ns, submit.Queue, out var queue) != ResultCode.Done
+            || (jobs.Spec.Policy is { } requested && !runs.Policies.TryInternPolicy(ns.Number, requested, out policy)))
         {
             return null;
         }
 
-        space.ChargeSubmitRate(entry.SteadyMs, jobs.Count);
+        ns.ChargeSubmitRate(entry.SteadyMs, jobs.Count);
         return runFactory.CreateRuns(queues[queue], jobs, firstName, policy);
     }
 
-    private bool HasCapacityFor(NamespaceState space, JobBlock jobs)
+    private bool HasCapacityFor(NamespaceState ns, JobBlock jobs)
     {
         var (bytes, maxOffsetMs) = (0L, 0L);
         for (var i = 0; i < jobs.Count; i++)
@@ -39,6 +39,6 @@ internal sealed partial class SubmitHandler
         return jobs.DueMs is >= 0 and <= Limits.MaxDueMs
             && entry.ResolveDueMs(jobs.DueMs, jobs.DueIsDelay) + maxOffsetMs <= Limits.MaxDueMs
             && runs.LiveSeqs.Count + jobs.Count <= Limits.MaxLiveJobs
-            && space.HasCapacityForJobs(jobs.Count, bytes, entry.SteadyMs);
+            && ns.HasCapacityForJobs(jobs.Count, bytes, entry.SteadyMs);
     }
 }

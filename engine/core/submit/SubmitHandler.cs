@@ -23,16 +23,18 @@ internal sealed partial class SubmitHandler(
     public Result Submit(SubmitJobs submit)
     {
         var results = new ItemResult[submit.Jobs.Length];
-        queues.TryFindNamespace(submit.Namespace, out var space);
+        queues.TryFindNamespace(submit.Namespace, out var ns);
         var isLimited = false;
         for (var i = 0; i < results.Length; i++)
         {
             CurrentJobIndex = i;
             ref readonly var request = ref submit.Jobs[i];
-            var earlierRejection = isLimited ? SubmitOrder.FindEarlierRejection(submit, results.AsSpan(0, i), i) : ResultCode.Done;
+            var earlierRejection = isLimited
+                ? SubmitOrder.FindEarlierRejection(submit, results.AsSpan(0, i), i)
+                : ResultCode.Done;
             results[i] = request.SourceFollowUp is { } followUp
-                ? SubmitFollowUp(space, in request, submit.Queues[request.QueueIndex], followUp)
-                : Submit(space, in request, submit.Queues[request.QueueIndex], earlierRejection);
+                ? SubmitFollowUp(ns, in request, submit.Queues[request.QueueIndex], followUp)
+                : Submit(ns, in request, submit.Queues[request.QueueIndex], earlierRejection);
             isLimited |= SubmitOrder.IsLimitRejection(results[i].Code);
         }
 
@@ -40,7 +42,7 @@ internal sealed partial class SubmitHandler(
     }
 
     // Submits a follow-up job and removes it from the list of pending follow-ups, even if the submission is rejected.
-    private ItemResult SubmitFollowUp(NamespaceState? space, in NewJob request, string queueName, FollowUp followUp)
+    private ItemResult SubmitFollowUp(NamespaceState? ns, in NewJob request, string queueName, FollowUp followUp)
     {
         if (!history.TryRemovePendingFollowUp(followUp))
         {
@@ -52,7 +54,7 @@ internal sealed partial class SubmitHandler(
         var batch = followUp.IsForBatch ? null : history.Batches.FindByJob(followUp.ParentSeq);
         var result = batch?.Stage == BatchStage.Cancelled
             ? new ItemResult(ResultCode.FollowUpGone)
-            : Submit(space, request with { BatchName = default }, queueName, ResultCode.Done);
+            : Submit(ns, request with { BatchName = default }, queueName, ResultCode.Done);
         var isRejected = RejectedFollowUp.IsRejection(result.Code);
         if (isRejected)
         {
@@ -72,9 +74,9 @@ internal sealed partial class SubmitHandler(
         return result;
     }
 
-    private ItemResult Submit(NamespaceState? space, in NewJob request, string queueName, ResultCode earlierRejection)
+    private ItemResult Submit(NamespaceState? ns, in NewJob request, string queueName, ResultCode earlierRejection)
     {
-        if (space is null)
+        if (ns is null)
         {
             return new ItemResult(ResultCode.NamespaceNotFound);
         }
@@ -84,13 +86,13 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.OutOfBounds);
         }
 
-        var batch = request.BatchName.IsEmpty ? null : history.Batches.Index.Find(space.Number, request.BatchName.Span);
+        var batch = request.BatchName.IsEmpty ? null : history.Batches.Index.Find(ns.Number, request.BatchName.Span);
         var key = default(NameKey);
         var isSuperseded = request.Spec.Unique is not null
-            && queues.Versions.IsSuperseded(GetVersionStamp(space, in request));
+            && queues.Versions.IsSuperseded(GetVersionStamp(ns, in request));
         if (!request.Id.IsEmpty)
         {
-            key = JobIds.ComputeIdKey(entry.HashKey, space.Number, request.Id.Span);
+            key = JobIds.ComputeIdKey(entry.HashKey, ns.Number, request.Id.Span);
             if (lookup.TryFindNameRecord(key, request.Id.Span, out var name)
                 && lookup.TryGetReservedResult(name.JobSeq, out var existing))
             {
@@ -114,12 +116,12 @@ internal sealed partial class SubmitHandler(
         }
 
         return earlierRejection == ResultCode.Done
-            ? SubmitNewJob(space, in request, queueName, key, batch)
+            ? SubmitNewJob(ns, in request, queueName, key, batch)
             : new ItemResult(earlierRejection);
     }
 
     private ItemResult SubmitNewJob(
-        NamespaceState space, in NewJob request, string queueName, NameKey key, BatchState? batch)
+        NamespaceState ns, in NewJob request, string queueName, NameKey key, BatchState? batch)
     {
         var dueMs = entry.ResolveDueMs(request.DueMs, request.DueIsDelay);
         if (dueMs > Limits.MaxDueMs)
@@ -128,17 +130,17 @@ internal sealed partial class SubmitHandler(
         }
 
         // Follow-ups skip the quota check, because a follow-up takes over the quota that its parent job used.
-        var version = GetVersionStamp(space, in request);
-        var conflict = uniqueKeys.CheckConflict(space.Number, request.Spec.Unique, out var claim);
+        var version = GetVersionStamp(ns, in request);
+        var conflict = uniqueKeys.CheckConflict(ns.Number, request.Spec.Unique, out var claim);
         if (request.SourceFollowUp is null
-            && CheckQuotas(space, in request, in version, claim.ReplacedJobSeq) is not ResultCode.Done and var quotaCode)
+            && CheckQuotas(ns, in request, in version, claim.ReplacedJobSeq) is not ResultCode.Done and var quotaCode)
         {
             return new ItemResult(quotaCode);
         }
 
         OccurrenceRef? occurrence = null;
         if (!request.TriggeredScheduleName.IsEmpty
-            && scheduleRuns.CheckManualRun(space.Number, request.TriggeredScheduleName, out occurrence) is { } busy)
+            && scheduleRuns.CheckManualRun(ns.Number, request.TriggeredScheduleName, out occurrence) is { } busy)
         {
             return busy;
         }
@@ -148,28 +150,29 @@ internal sealed partial class SubmitHandler(
             return rejection;
         }
 
-        if (claim.ReplacedJobSeq > 0 && IsBatchProtected(history.Batches.FindByJob(claim.ReplacedJobSeq), request.SourceFollowUp))
+        if (claim.ReplacedJobSeq > 0
+            && IsBatchProtected(history.Batches.FindByJob(claim.ReplacedJobSeq), request.SourceFollowUp))
         {
             return new ItemResult(ResultCode.CommandRoleRequired);
         }
 
-        var code = queues.FindOrCreateQueue(space, queueName, out var queue);
+        var code = queues.FindOrCreateQueue(ns, queueName, out var queue);
         if (code != ResultCode.Done)
         {
             return new ItemResult(code);
         }
 
         var policy = -1;
-        if (request.Spec.Policy is { } requested && !runs.Policies.TryInternPolicy(space.Number, requested, out policy))
+        if (request.Spec.Policy is { } requested && !runs.Policies.TryInternPolicy(ns.Number, requested, out policy))
         {
             return new ItemResult(ResultCode.TooManyPolicies);
         }
 
         // From here on the item cannot fail.
-        queues.Versions.RecordVersion(space, in version, isSubmission: false);
+        queues.Versions.RecordVersion(ns, in version, isSubmission: false);
         if (request.SourceFollowUp is null)
         {
-            space.ChargeSubmitRate(entry.SteadyMs);
+            ns.ChargeSubmitRate(entry.SteadyMs);
         }
 
         if (batch is null)
@@ -200,19 +203,20 @@ internal sealed partial class SubmitHandler(
     };
 
     // A job takes over the quota of the job that it replaces. That job has a unique key, and therefore an options row.
-    private ResultCode CheckQuotas(NamespaceState space, in NewJob request, in VersionStamp version, long replaced)
+    private ResultCode CheckQuotas(NamespaceState ns, in NewJob request, in VersionStamp version, long replaced)
     {
-        var bytes = (1L << request.Spec.SizeClass) + (queues.Versions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
+        var bytes = (1L << request.Spec.SizeClass)
+            + (queues.Versions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
         var code = runs.IsFull ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)
-                ? space.CheckChangeQuotas(
+                ? ns.CheckChangeQuotas(
                     bytes - (1L << runs.OptionRows.GetReadOnly(optionSlot).Options.SizeClass), entry.SteadyMs)
-            : space.CheckSubmitQuotas(1, bytes, entry.SteadyMs);
-        return code == ResultCode.Done ? queues.Versions.CheckRowQuota(space, in version) : code;
+            : ns.CheckSubmitQuotas(1, bytes, entry.SteadyMs);
+        return code == ResultCode.Done ? queues.Versions.CheckRowQuota(ns, in version) : code;
     }
 
-    private VersionStamp GetVersionStamp(NamespaceState space, in NewJob request) =>
+    private VersionStamp GetVersionStamp(NamespaceState ns, in NewJob request) =>
         request.Spec.Unique is { } rule
-            ? queues.Versions.CreateKeyStamp(space, rule.Key.Span, rule.Version, rule.Owner)
+            ? queues.Versions.CreateKeyStamp(ns, rule.Key.Span, rule.Version, rule.Owner)
             : default;
 }

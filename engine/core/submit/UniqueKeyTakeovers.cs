@@ -20,12 +20,14 @@ internal sealed class UniqueKeyTakeovers
     private readonly SortedDictionary<long, UniqueKeyTakeover> _takeoverByOlderSeq = [];
     private readonly SortedDictionary<long, long> _olderSeqByNewerSeq = [];
 
-    public bool TryFindByOlderRun(long older, out UniqueKeyTakeover takeover) => _takeoverByOlderSeq.TryGetValue(older, out takeover);
+    public bool TryFindByOlderRun(long older, out UniqueKeyTakeover takeover) =>
+        _takeoverByOlderSeq.TryGetValue(older, out takeover);
 
     public bool TryFindByNewerRun(long newer, out UniqueKeyTakeover takeover)
     {
         takeover = default;
-        return _olderSeqByNewerSeq.TryGetValue(newer, out var older) && _takeoverByOlderSeq.TryGetValue(older, out takeover);
+        return _olderSeqByNewerSeq.TryGetValue(newer, out var older)
+            && _takeoverByOlderSeq.TryGetValue(older, out takeover);
     }
 
     /// <summary>Whether a run must wait for an older run to finish.</summary>
@@ -40,7 +42,8 @@ internal sealed class UniqueKeyTakeovers
 
     public void Remove(long older)
     {
-        if (_takeoverByOlderSeq.Remove(older, out var removed) && _olderSeqByNewerSeq.GetValueOrDefault(removed.NewerRunSeq) == older)
+        if (_takeoverByOlderSeq.Remove(older, out var removed)
+            && _olderSeqByNewerSeq.GetValueOrDefault(removed.NewerRunSeq) == older)
         {
             _olderSeqByNewerSeq.Remove(removed.NewerRunSeq);
         }

@@ -10,10 +10,10 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
     /// Checks a new job against the live job that last acquired its unique key. Returns a result if the new job must
     /// not be submitted.
     /// </summary>
-    public ItemResult? CheckConflict(uint space, UniqueRule? unique, out UniqueKeyClaim claim)
+    public ItemResult? CheckConflict(uint ns, UniqueRule? unique, out UniqueKeyClaim claim)
     {
         claim = default;
-        if (unique is not { } rule || !TryFindHolder(space, rule.Key.Span, out var holder, out var terms))
+        if (unique is not { } rule || !TryFindHolder(ns, rule.Key.Span, out var holder, out var terms))
         {
             return null;
         }
@@ -42,7 +42,9 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
             // The new job replaces the existing one. If the existing job was blocked by a running job, so is the new
             // one.
             runs.KeyTakeovers.TryFindByNewerRun(holder, out var takeover);
-            claim = new UniqueKeyClaim(takeover.OlderRunSeq, takeover.OlderRunTerms, takeover.NewerMustWait, inheritedOwner, ReplacedJobSeq: holder);
+            claim = new UniqueKeyClaim(
+                takeover.OlderRunSeq, takeover.OlderRunTerms, takeover.NewerMustWait, inheritedOwner,
+                ReplacedJobSeq: holder);
             return null;
         }
 
@@ -67,17 +69,21 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
         }
 
         var key = JobIds.HashUniqueKey(entry.HashKey, job.NamespaceId, rule.Key.Span);
-        reads.Put(new NameRecord { LookupKey = key, JobSeq = job.Seq, ContentHash = UniqueKeyTerms.FromRule(rule).PackedBits });
+        reads.Put(new NameRecord
+        {
+            LookupKey = key, JobSeq = job.Seq, ContentHash = UniqueKeyTerms.FromRule(rule).PackedBits,
+        });
         if (claim.LeasedHolderSeq > 0)
         {
-            runs.KeyTakeovers.Set(new UniqueKeyTakeover(claim.LeasedHolderSeq, job.Seq, claim.MustWaitForHolder, key, claim.HolderTerms));
+            runs.KeyTakeovers.Set(
+                new UniqueKeyTakeover(claim.LeasedHolderSeq, job.Seq, claim.MustWaitForHolder, key, claim.HolderTerms));
         }
     }
 
     /// <summary>Finds the last job to acquire a key; false if there is none, or it has finished.</summary>
-    public bool TryFindHolder(uint space, ReadOnlySpan<byte> name, out long seq, out UniqueKeyTerms terms)
+    public bool TryFindHolder(uint ns, ReadOnlySpan<byte> name, out long seq, out UniqueKeyTerms terms)
     {
-        var isKnown = reads.TryGetName(JobIds.HashUniqueKey(entry.HashKey, space, name), out var key);
+        var isKnown = reads.TryGetName(JobIds.HashUniqueKey(entry.HashKey, ns, name), out var key);
         (seq, terms) = (key.JobSeq, new UniqueKeyTerms(key.ContentHash));
         return isKnown && runs.LiveSeqs[key.JobSeq];
     }
@@ -90,4 +96,5 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
 /// <param name="InheritedOwner">The owner that keeps the key when an operator replaces its job; 0 for none.</param>
 /// <param name="ReplacedJobSeq">The job that the new job replaces; 0 for none.</param>
 internal readonly record struct UniqueKeyClaim(
-    long LeasedHolderSeq, UniqueKeyTerms HolderTerms, bool MustWaitForHolder, long InheritedOwner, long ReplacedJobSeq = 0);
+    long LeasedHolderSeq, UniqueKeyTerms HolderTerms, bool MustWaitForHolder, long InheritedOwner,
+    long ReplacedJobSeq = 0);

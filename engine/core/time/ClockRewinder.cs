@@ -42,7 +42,8 @@ internal sealed class ClockRewinder(
     /// became ready before the rewind and the scan has not reached it yet.
     /// </summary>
     public bool IsStillReady(in Ticket run) =>
-        _readyTicketsToScan > 0 && run.Seq <= _eraLastSeq && run.Due <= _wheelTimeBeforeMs && !_rescheduledSeqs[run.Seq];
+        _readyTicketsToScan > 0 && run.Seq <= _eraLastSeq && run.Due <= _wheelTimeBeforeMs
+        && !_rescheduledSeqs[run.Seq];
 
     /// <summary>Starts the scan after a rewind. Call <see cref="ContinueScan"/> until it finishes.</summary>
     /// <param name="byMs">How far the clock was rewound.</param>
@@ -64,7 +65,8 @@ internal sealed class ClockRewinder(
         while (ordered.Count > 0)
         {
             var ticket = ordered.RemoveFirst();
-            if (runs.IsReadyTicketValid(in ticket) && ready.IsWaitingBehindHead(in ticket) && !ReinsertReadyTicket(in ticket))
+            if (runs.IsReadyTicketValid(in ticket) && ready.IsWaitingBehindHead(in ticket)
+                && !ReinsertReadyTicket(in ticket))
             {
                 noLongerDue.Add(ticket.Seq);
             }
@@ -154,7 +156,9 @@ internal sealed class ClockRewinder(
         }
 
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
-        if (hasRow ? runs[slot].DueClockEra == RunRow.ImmediateDueEra || runs[slot].DueClockEra == _endedClockEra : StaysReadyAfterRewind(in ticket))
+        if (hasRow
+            ? runs[slot].DueClockEra == RunRow.ImmediateDueEra || runs[slot].DueClockEra == _endedClockEra
+            : StaysReadyAfterRewind(in ticket))
         {
             // The run's due time moves back with the clock, so add a row to override the stale time in its stored
             // record. A plain run submitted without a delay needs no row, because it is ready regardless of that time.
@@ -199,7 +203,8 @@ internal sealed class ClockRewinder(
         return false;
     }
 
-    private bool StaysReadyAfterRewind(in Ticket ticket) => ticket.Basis == DueTimeBase.Now || IsDelayInRewoundEra(in ticket);
+    private bool StaysReadyAfterRewind(in Ticket ticket) =>
+        ticket.Basis == DueTimeBase.Now || IsDelayInRewoundEra(in ticket);
 
     private bool IsDelayInRewoundEra(in Ticket ticket) =>
         ticket.Basis == DueTimeBase.Delay && ticket.Seq >= _eraFirstSeq && ticket.Seq <= _eraLastSeq;
@@ -230,8 +235,10 @@ internal sealed class ClockRewinder(
     private bool TryRewindDelay(in Ticket ticket)
     {
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
-        if (!runs.LiveSeqs[ticket.Seq] || ticket.Due == Ticket.DueMax
-            || !(hasRow ? runs[slot].DueClockEra == _endedClockEra && runs.IsWheelTicketValid(in ticket) : IsDelayInRewoundEra(in ticket)))
+        if (!runs.LiveSeqs[ticket.Seq] || ticket.Due == Ticket.MaxDue
+            || !(hasRow
+                ? runs[slot].DueClockEra == _endedClockEra && runs.IsWheelTicketValid(in ticket)
+                : IsDelayInRewoundEra(in ticket)))
         {
             return false;
         }

@@ -33,7 +33,8 @@ internal sealed class TimeAdvanceHandler(
         }
     }
 
-    private bool HasLeftoverWork => clockRewinder.IsScanUnfinished || Array.Exists(parts, static part => part.HasLeftoverWork);
+    private bool HasLeftoverWork =>
+        clockRewinder.IsScanUnfinished || Array.Exists(parts, static part => part.HasLeftoverWork);
 
     public Result Advance(AdvanceTime advance)
     {
@@ -43,7 +44,7 @@ internal sealed class TimeAdvanceHandler(
         }
 
         var fromMs = runs.TimingWheel.Time;
-        var target = Math.Clamp(Math.Min(advance.ToMs, entry.ClockMs), runs.TimingWheel.Time, Ticket.DueMax);
+        var target = Math.Clamp(Math.Min(advance.ToMs, entry.ClockMs), runs.TimingWheel.Time, Ticket.MaxDue);
         if (target > runs.TimingWheel.Time && entry.WorkUnitsLeft > 0)
         {
             var units = runs.TimingWheel.Advance(target, entry.WorkUnitsLeft, dueHandler);

@@ -14,49 +14,50 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     private int _oldestSlot = -1;
     private int _newestSlot = -1;
 
-    public VersionStamp CreateKeyStamp(NamespaceState space, ReadOnlySpan<byte> key, long version, long owner) =>
-        CreateStamp(space, isSchedule: false, key, version, owner);
+    public VersionStamp CreateKeyStamp(NamespaceState ns, ReadOnlySpan<byte> key, long version, long owner) =>
+        CreateStamp(ns, isSchedule: false, key, version, owner);
 
-    public VersionStamp CreateScheduleStamp(NamespaceState space, ReadOnlySpan<byte> name, long version, long owner) =>
-        CreateStamp(space, isSchedule: true, name, version, owner);
+    public VersionStamp CreateScheduleStamp(NamespaceState ns, ReadOnlySpan<byte> name, long version, long owner) =>
+        CreateStamp(ns, isSchedule: true, name, version, owner);
 
     public bool IsSuperseded(in VersionStamp stamp) =>
         _slotByNameHash.TryGetSlot(stamp.NameHash, out var slot) && _rows.GetReadOnly(slot).Version >= stamp.Version;
 
     /// <summary>Whether recording the version would add a row.</summary>
-    public bool NeedsNewRow(in VersionStamp stamp) => !stamp.IsNone && !_slotByNameHash.TryGetSlot(stamp.NameHash, out _);
+    public bool NeedsNewRow(in VersionStamp stamp) =>
+        !stamp.IsNone && !_slotByNameHash.TryGetSlot(stamp.NameHash, out _);
 
     /// <summary>
     /// Checks the quotas for an operation that neither submits nor removes anything. A new row counts as a submission.
     /// </summary>
-    /// <param name="space">The version's namespace.</param>
+    /// <param name="ns">The version's namespace.</param>
     /// <param name="stamp">The version.</param>
     /// <param name="needsBytes">Whether the byte quota can reject a new row.</param>
-    public ResultCode CheckQuotas(NamespaceState space, in VersionStamp stamp, bool needsBytes = true) =>
+    public ResultCode CheckQuotas(NamespaceState ns, in VersionStamp stamp, bool needsBytes = true) =>
         NeedsNewRow(in stamp)
-        && space.CheckChangeQuotas(needsBytes ? Limits.QuotaBytesPerVersion : 0, entry.SteadyMs)
+        && ns.CheckChangeQuotas(needsBytes ? Limits.QuotaBytesPerVersion : 0, entry.SteadyMs)
             is not ResultCode.Done and var rejection
             ? rejection
-            : CheckRowQuota(space, in stamp);
+            : CheckRowQuota(ns, in stamp);
 
     /// <summary>Checks only the number of versions.</summary>
-    /// <param name="space">The version's namespace.</param>
+    /// <param name="ns">The version's namespace.</param>
     /// <param name="stamp">The version.</param>
     /// <param name="isRemoval">
     /// Whether the operation cancels a job or deletes a schedule. It may then use twice the quota, so that a full
     /// namespace can be emptied, but creating and removing in a loop cannot add versions without bound.
     /// </param>
-    public ResultCode CheckRowQuota(NamespaceState space, in VersionStamp stamp, bool isRemoval = false) =>
+    public ResultCode CheckRowQuota(NamespaceState ns, in VersionStamp stamp, bool isRemoval = false) =>
         !NeedsNewRow(in stamp) ? ResultCode.Done
         : _rows.Count >= Limits.MaxLiveJobs ? ResultCode.TooManyJobs
-        : space.RetainedVersionCount >= space.Quotas.MaxVersions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
+        : ns.RetainedVersionCount >= ns.Quotas.MaxVersions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
         : ResultCode.Done;
 
     /// <summary>Records the version of an operation that was applied. Does nothing if it has no version.</summary>
-    /// <param name="space">The version's namespace.</param>
+    /// <param name="ns">The version's namespace.</param>
     /// <param name="stamp">The version.</param>
     /// <param name="isSubmission">Whether a new row counts toward the submission rate.</param>
-    public void RecordVersion(NamespaceState space, in VersionStamp stamp, bool isSubmission)
+    public void RecordVersion(NamespaceState ns, in VersionStamp stamp, bool isSubmission)
     {
         if (stamp.IsNone)
         {
@@ -70,7 +71,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         }
         else if (isSubmission)
         {
-            space.ChargeSubmitRate(entry.SteadyMs);
+            ns.ChargeSubmitRate(entry.SteadyMs);
         }
 
         // One entry can add more rows than it expires at its start, so each new row also removes an expired row.
@@ -81,7 +82,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
             NameHash = stamp.NameHash,
             Version = stamp.Version,
             ExpiresMs = entry.SteadyMs + Limits.KeyVersionRetentionMs,
-            NamespaceId = space.Number,
+            NamespaceId = ns.Number,
             PreviousSlot = _newestSlot,
             NextSlot = -1,
         };
@@ -91,9 +92,10 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         entry.ToggleStateHash(ComputeRowHash(slot));
     }
 
-    public void RemoveExpired(int countMax = MaxExpiredPerEntry)
+    public void RemoveExpired(int maxCount = MaxExpiredPerEntry)
     {
-        for (var i = 0; i < countMax && _oldestSlot >= 0 && _rows.GetReadOnly(_oldestSlot).ExpiresMs <= entry.SteadyMs; i++)
+        for (var i = 0;
+            i < maxCount && _oldestSlot >= 0 && _rows.GetReadOnly(_oldestSlot).ExpiresMs <= entry.SteadyMs; i++)
         {
             RemoveRow(_oldestSlot);
         }
@@ -113,10 +115,10 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     }
 
     private VersionStamp CreateStamp(
-        NamespaceState space, bool isSchedule, ReadOnlySpan<byte> name, long version, long owner) =>
+        NamespaceState ns, bool isSchedule, ReadOnlySpan<byte> name, long version, long owner) =>
         version == 0
             ? default
-            : new VersionStamp(JobIds.HashVersionName(entry.HashKey, space.Number, isSchedule, owner, name), version);
+            : new VersionStamp(JobIds.HashVersionName(entry.HashKey, ns.Number, isSchedule, owner, name), version);
 
     private void IndexRow(int slot)
     {
@@ -142,5 +144,6 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         (next < 0 ? ref _newestSlot : ref _rows[next].PreviousSlot) = previous;
     }
 
-    private ulong ComputeRowHash(int slot) => HashMixer.Combine((ulong)_rows.GetReadOnly(slot).NameHash, (ulong)_rows.GetReadOnly(slot).Version);
+    private ulong ComputeRowHash(int slot) =>
+        HashMixer.Combine((ulong)_rows.GetReadOnly(slot).NameHash, (ulong)_rows.GetReadOnly(slot).Version);
 }

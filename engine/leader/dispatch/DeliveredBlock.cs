@@ -54,7 +54,9 @@ public sealed record DeliveredBlock(
 }
 
 /// <summary>A leased run and its job.</summary>
-/// <param name="LeaseRemainingMs">The time in milliseconds until the lease's deadline. Keep-alives do not extend it.</param>
+/// <param name="LeaseRemainingMs">
+/// The time in milliseconds until the lease's deadline. Keep-alives do not extend it.
+/// </param>
 public sealed record DeliveredRun(LeaseView Lease, JobRecord Job, long LeaseRemainingMs)
 {
     /// <summary>The name of the job's batch; empty for none.</summary>

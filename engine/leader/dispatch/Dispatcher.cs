@@ -102,7 +102,8 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
 
         foreach (var command in applied.Entry.Commands)
         {
-            MarkSessionNotFull(command switch { AckRuns ack => ack.Session, ReleaseRuns release => release.Session, _ => 0 });
+            MarkSessionNotFull(
+                command switch { AckRuns ack => ack.Session, ReleaseRuns release => release.Session, _ => 0 });
         }
 
         foreach (var notice in applied.Effects.LeaseNotices)
@@ -181,7 +182,8 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
     private void AddLeaseGrants(JobEngine engine, PendingEntry entry)
     {
         Span<uint> upcomingQueues = stackalloc uint[MaxUpcomingQueues];
-        foreach (var queue in upcomingQueues[..(entry.HasTimeAdvance ? engine.DueRuns.GetNextDueQueues(upcomingQueues) : 0)])
+        foreach (var queue
+            in upcomingQueues[..(entry.HasTimeAdvance ? engine.DueRuns.GetNextDueQueues(upcomingQueues) : 0)])
         {
             if (_demandsByQueueId.TryGetValue(queue, out var demand))
             {
@@ -189,17 +191,23 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             }
         }
 
-        for (var queuesLeft = _candidateQueues.Count; queuesLeft > 0 && entry.GrantedSessions.Count < options.GrantsPerEntry; queuesLeft--)
+        for (var queuesLeft = _candidateQueues.Count;
+            queuesLeft > 0 && entry.GrantedSessions.Count < options.GrantsPerEntry;
+            queuesLeft--)
         {
             // Each namespace gets a fair share of the entry's grants, so one with many workers cannot starve the rest.
-            var share = Math.Max(1, (options.GrantsPerEntry - entry.GrantedSessions.Count) / _candidateQueues.OwnerCount);
+            var share =
+                Math.Max(1, (options.GrantsPerEntry - entry.GrantedSessions.Count) / _candidateQueues.OwnerCount);
             var demand = _candidateQueues.Dequeue();
-            var jobs = demand.SessionCount > 0 ? engine.Queues.CountLeasableRuns(demand.QueueId) + demand.ExpectedJobCount : 0;
+            var jobs = demand.SessionCount > 0
+                ? engine.Queues.CountLeasableRuns(demand.QueueId) + demand.ExpectedJobCount
+                : 0;
             demand.MayHaveReadyJobs = jobs > 0;
             if (demand.MayHaveReadyJobs)
             {
                 _candidateQueues.Enqueue(demand.NamespaceId, demand);
-                demand.AddLeaseGrants(engine, entry, jobs, share, (session, grant) => AddGrantCommand(entry, session, grant));
+                demand.AddLeaseGrants(
+                    engine, entry, jobs, share, (session, grant) => AddGrantCommand(entry, session, grant));
             }
 
             demand.ExpectedJobCount = 0;
@@ -255,7 +263,8 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             demand = host.Read(engine =>
             {
                 var view = engine.Queues.GetView(queue);
-                return new QueueDemand(queue, view.NamespaceNumber, (engine.Namespaces.GetName(view.NamespaceNumber), view.Name));
+                return new QueueDemand(
+                    queue, view.NamespaceNumber, (engine.Namespaces.GetName(view.NamespaceNumber), view.Name));
             });
             _demandsByQueueId.Add(queue, demand);
             _demandsByName.Add(demand.QualifiedName, demand);

@@ -48,7 +48,8 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
         BackgroundTasks tasks,
         ILogger logger)
     {
-        (_engineHost, _dispatcher, _reader, _clock, _backgroundTasks, _logger) = (host, dispatcher, reader, clock, tasks, logger);
+        (_engineHost, _dispatcher, _reader, _clock, _backgroundTasks, _logger) =
+            (host, dispatcher, reader, clock, tasks, logger);
         _scanTimer = tasks.CreateTimer(OnTimer);
     }
 
@@ -114,10 +115,12 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
     private int ScanUpcomingJobs(JobEngine engine)
     {
         var maxBytes = _engineHost.JobCache.MaxBytes / CacheShareDivisor;
-        var count = engine.DueRuns.GetNextDueRuns(_clock.NowMs() + LookaheadMs, _scannedSeqs.AsSpan(0, MaxDueJobsPerScan), maxBytes);
+        var count = engine.DueRuns.GetNextDueRuns(
+            _clock.NowMs() + LookaheadMs, _scannedSeqs.AsSpan(0, MaxDueJobsPerScan), maxBytes);
         foreach (var queue in _dispatcher.CandidateQueueIds.Take(MaxQueuesPerScan))
         {
-            count += engine.Queues.PeekReadyRuns(queue, _scannedSeqs.AsSpan(count, MaxReadyJobsPerQueue), maxBytes / MaxQueuesPerScan);
+            count += engine.Queues.PeekReadyRuns(
+                queue, _scannedSeqs.AsSpan(count, MaxReadyJobsPerQueue), maxBytes / MaxQueuesPerScan);
         }
 
         return count;

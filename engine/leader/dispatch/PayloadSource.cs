@@ -17,7 +17,8 @@ internal sealed partial class PayloadSource(
     /// Loads the jobs for a block of leases. Retries failed reads until the worker disconnects, because giving up would
     /// leave the runs leased but undelivered.
     /// </summary>
-    public async Task<DeliveredBlock> LoadLeasedJobsAsync(FencingToken firstToken, LeaseView[] leases, Func<bool> isConnected)
+    public async Task<DeliveredBlock> LoadLeasedJobsAsync(
+        FencingToken firstToken, LeaseView[] leases, Func<bool> isConnected)
     {
         // Look up the names now rather than caching them, because queue IDs can be reused.
         var queue = leases[0].QueueNumber;
@@ -105,7 +106,8 @@ internal sealed partial class PayloadSource(
     private DeliveredRun[] PairLeasesWithJobs(LeaseView[] leases, JobRecord[] jobs)
     {
         var nowMs = clock.NowMs();
-        var batches = host.Read(engine => Array.ConvertAll(leases, lease => engine.Batches.GetBatchNameOfRun(lease.Run.Seq)));
+        var batches = host.Read(
+            engine => Array.ConvertAll(leases, lease => engine.Batches.GetBatchNameOfRun(lease.Run.Seq)));
         var runs = new List<DeliveredRun>(leases.Length);
         for (var i = 0; i < leases.Length; i++)
         {

@@ -36,7 +36,8 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
     /// before any worker prefetches, so that no job waits on a busy worker while another is idle. Workers that recently
     /// rejected a job as an unsupported type come last, because another worker may support that type.
     /// </summary>
-    public void AddLeaseGrants(JobEngine engine, PendingEntry entry, long jobsLeft, int grantsLeft, Action<LiveSession, Command> addGrant)
+    public void AddLeaseGrants(
+        JobEngine engine, PendingEntry entry, long jobsLeft, int grantsLeft, Action<LiveSession, Command> addGrant)
     {
         // Rotate the starting session for each log entry. The job count may be an overestimate, so with a fixed order
         // the later sessions could starve.
@@ -54,7 +55,8 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
             for (var i = 0; i < _sessions.Count && jobsLeft > 0 && grantsLeft > 0; i++)
             {
                 var session = _sessions[(int)((_roundRobinOffset + i) % _sessions.Count)];
-                if (!session.IsGrantProposed && !session.HasNoFreeSlots && session.HasRecentlyRejectedType(entry.NowMs) == toRejecters
+                if (!session.IsGrantProposed && !session.HasNoFreeSlots
+                    && session.HasRecentlyRejectedType(entry.NowMs) == toRejecters
                     && engine.Sessions.CanLeaseFromQueue(session.Number, queue, ExpectedJobCount, entry.NowMs))
                 {
                     var leased = (engine.Sessions.Find(session.Number)?.LeasedCount ?? 0)

@@ -139,7 +139,8 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
         }
     }
 
-    private void AddFreedLeases(uint session, int count) => _freedLeasesBySession[session] = CountLeasesFreedBy(session) + count;
+    private void AddFreedLeases(uint session, int count) =>
+        _freedLeasesBySession[session] = CountLeasesFreedBy(session) + count;
 
     private static int CountSetBits(ReadOnlySpan<byte> bitmap)
     {

@@ -44,7 +44,8 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         SubmitBlock submit => submit.Jobs.Bytes + (submit.Jobs.Count * OverheadBytesPerJob),
         OpenBatch open => open.Batch.Spec.VariableFieldBytes,
         PutSchedules put => put.Schedules.Sum(
-            static schedule => schedule.Name.Length + schedule.Definition.Length + schedule.Job.Spec.VariableFieldBytes),
+            static schedule =>
+                schedule.Name.Length + schedule.Definition.Length + schedule.Job.Spec.VariableFieldBytes),
         InstallTimeZoneData install => install.Data.Length,
         _ => 0,
     };
@@ -114,7 +115,8 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         {
             if (_originalCommand is SubmitBlock block)
             {
-                (_originalCommand, _appliedItemCount, maxItems) = (block.Split(), results.Length, maxItems * JobBlock.JobsPerPart);
+                (_originalCommand, _appliedItemCount, maxItems) =
+                    (block.Split(), results.Length, maxItems * JobBlock.JobsPerPart);
             }
 
             maxItems = RejectOutOfOrderJobs((SubmitJobs)_originalCommand, maxItems);
@@ -139,7 +141,8 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         return Enumerable.Range(_appliedItemCount, Math.Min(maxJobs, results.Length - _appliedItemCount))
             .TakeWhile(job => RejectionOf(job) == ResultCode.Done).Count();
 
-        ResultCode RejectionOf(int job) => SubmitOrder.FindEarlierRejection(submit, results.AsSpan(0, _appliedItemCount), job);
+        ResultCode RejectionOf(int job) =>
+            SubmitOrder.FindEarlierRejection(submit, results.AsSpan(0, _appliedItemCount), job);
     }
 
     private static int EstimateBytes(SubmitJobs submit)

@@ -45,7 +45,7 @@ internal sealed partial class ProposalLanes : IDisposable
         (_replicatedLog, _backgroundTasks, _clock, _options, _logger) = (log, tasks, clock, options, logger);
         _submitBacklog = new SubmitBacklog(options);
         _resumeTimer = tasks.CreateTimer(ResumeProposing);
-        for (var i = 0; i < options.EntriesInFlightMax; i++)
+        for (var i = 0; i < options.MaxEntriesInFlight; i++)
         {
             _freeEntryWriters.Push(new EntryWriter());
         }
@@ -145,7 +145,8 @@ internal sealed partial class ProposalLanes : IDisposable
         return await ProposeAsync(entry);
     }
 
-    public Proposal CreateLeaderProposal(Command command) => new(++_lastProposalId, EntryHeader.LeaderCallerName, command);
+    public Proposal CreateLeaderProposal(Command command) =>
+        new(++_lastProposalId, EntryHeader.LeaderCallerName, command);
 
     /// <summary>
     /// Schedules the queued commands to be proposed. This runs after the tasks already waiting on the scheduler, so
@@ -187,7 +188,9 @@ internal sealed partial class ProposalLanes : IDisposable
     // While cluster time is known to be wrong, adjusts due times so that jobs do not run early after the clock is
     // corrected. Content hashes stay unchanged, so retried submits are still deduplicated.
     private Command AdjustDueTimesForSkew(Command command) =>
-        _clock.AgreedMsIfFarAhead is { } baseMs ? ConvertDueTimesToDelays(command, baseMs, _clock.NowMs()) : ConvertDelaysToDueTimes(command);
+        _clock.AgreedMsIfFarAhead is { } baseMs
+            ? ConvertDueTimesToDelays(command, baseMs, _clock.NowMs())
+            : ConvertDelaysToDueTimes(command);
 
     private static Command ConvertDueTimesToDelays(Command command, long baseMs, long clockMs) => command switch
     {
@@ -228,8 +231,8 @@ internal sealed partial class ProposalLanes : IDisposable
 
     private void EnqueueControl(Proposal proposal)
     {
-        if (_controlQueue.Count >= _options.ControlWaitingMax
-            || (proposal.EstimatedBytes > 0 && _controlQueueBytes >= _options.ControlBytesWaitingMax))
+        if (_controlQueue.Count >= _options.MaxControlWaiting
+            || (proposal.EstimatedBytes > 0 && _controlQueueBytes >= _options.MaxControlBytesWaiting))
         {
             throw new OverloadedException();
         }
@@ -265,7 +268,7 @@ internal sealed partial class ProposalLanes : IDisposable
     {
         // The last free in-flight slot is reserved for control commands, so that acks and time advances never wait
         // behind entries full of submits.
-        var canAddSubmits = _freeEntryWriters.Count > 1 || _options.EntriesInFlightMax == 1;
+        var canAddSubmits = _freeEntryWriters.Count > 1 || _options.MaxEntriesInFlight == 1;
         var entry = new PendingEntry(_term, _clock.NowMs(), _freeEntryWriters.Pop());
         try
         {
@@ -288,7 +291,8 @@ internal sealed partial class ProposalLanes : IDisposable
 
     private void BuildEntry(PendingEntry entry, bool canAddSubmits)
     {
-        entry.Writer.Begin(entry.Term, _clock.IsPaused ? _clock.GetEntryTimeMs() : entry.NowMs, _featureLevel, _clock.RewindCount);
+        entry.Writer.Begin(
+            entry.Term, _clock.IsPaused ? _clock.GetEntryTimeMs() : entry.NowMs, _featureLevel, _clock.RewindCount);
         foreach (var source in _commandSources)
         {
             source.AddLeadingCommands(entry);
@@ -327,7 +331,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private async Task ReplicateEntryAsync(PendingEntry entry)
     {
         var outcome = await ProposeAsync(entry);
-        Invariant.Holds(_freeEntryWriters.Count < _options.EntriesInFlightMax);
+        Invariant.Holds(_freeEntryWriters.Count < _options.MaxEntriesInFlight);
         _freeEntryWriters.Push(entry.Writer);
         NotifyEntryFinished(entry);
         if (outcome != ProposalOutcome.Applied && entry.Term == _term)

@@ -23,7 +23,8 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     {
         var namespaceName = GetNamespace(proposal);
         var isNew = !_sizesByNamespace.TryGetValue(namespaceName, out var size);
-        if (IsShareFull(_totalSize, shareCount: 1) && IsShareFull(size, shareCount: _sizesByNamespace.Count + (isNew ? 1 : 0)))
+        if (IsShareFull(_totalSize, shareCount: 1)
+            && IsShareFull(size, shareCount: _sizesByNamespace.Count + (isNew ? 1 : 0)))
         {
             throw new OverloadedException();
         }
@@ -53,7 +54,7 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
             (entrySize, turnSize) = (newEntrySize, turnSize.Plus(next));
             DequeueProposal(out var isLast);
             if (isLast || turnSize.JobCount * NamespaceTurnsPerEntry >= options.JobsPerEntry
-                || turnSize.Bytes * NamespaceTurnsPerEntry >= EntryWriter.BytesMax)
+                || turnSize.Bytes * NamespaceTurnsPerEntry >= EntryWriter.MaxBytes)
             {
                 turnSize = default;
                 if (!isLast)
@@ -105,12 +106,15 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     }
 
     private bool IsShareFull(BacklogSize backlogSize, int shareCount) =>
-        backlogSize.JobCount >= options.JobsWaitingMax / shareCount || backlogSize.Bytes >= options.BytesWaitingMax / shareCount;
+        backlogSize.JobCount >= options.MaxJobsWaiting / shareCount
+        || backlogSize.Bytes >= options.MaxBytesWaiting / shareCount;
 
     private readonly record struct BacklogSize(int JobCount, long Bytes)
     {
-        public BacklogSize Plus(Proposal proposal) => new(JobCount + proposal.ItemCount, Bytes + proposal.EstimatedBytes);
+        public BacklogSize Plus(Proposal proposal) =>
+            new(JobCount + proposal.ItemCount, Bytes + proposal.EstimatedBytes);
 
-        public BacklogSize Minus(Proposal proposal) => new(JobCount - proposal.ItemCount, Bytes - proposal.EstimatedBytes);
+        public BacklogSize Minus(Proposal proposal) =>
+            new(JobCount - proposal.ItemCount, Bytes - proposal.EstimatedBytes);
     }
 }

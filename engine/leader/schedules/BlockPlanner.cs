@@ -63,7 +63,8 @@ internal sealed partial class BlockPlanner(
     {
         try
         {
-            var schedule = calendar.ParseSchedule(template.Definition, isQuick: !block.IsExpensiveRetry, request.Calendar);
+            var schedule =
+                calendar.ParseSchedule(template.Definition, isQuick: !block.IsExpensiveRetry, request.Calendar);
             schedule = request.FiredRanges.Count == 0 || template.Policy.HasFixedDelay
                 ? schedule
                 : new RewoundSchedule(schedule, request.FiredRanges, block.EpochUnixMs);

@@ -66,7 +66,8 @@ internal sealed class MovedOccurrencePlanner(
         {
             return step with
             {
-                Skipped = ToSkippedRange(_unmovedTimeGroups.Take(CountMovedTimesUpTo(long.MaxValue)).SelectMany(static group => group)),
+                Skipped = ToSkippedRange(
+                    _unmovedTimeGroups.Take(CountMovedTimesUpTo(long.MaxValue)).SelectMany(static group => group)),
                 Calendar = step.Calendar with { SkippedOutcome = ScheduleOutcome.SkippedPaused },
             };
         }
@@ -77,7 +78,8 @@ internal sealed class MovedOccurrencePlanner(
             : null;
     }
 
-    public bool TryGetNext(long afterMs, out long fireTimeMs) => TryGetMovedTime(CountMovedTimesUpTo(afterMs - epochUnixMs), out fireTimeMs);
+    public bool TryGetNext(long afterMs, out long fireTimeMs) =>
+        TryGetMovedTime(CountMovedTimesUpTo(afterMs - epochUnixMs), out fireTimeMs);
 
     public bool TryGetPrevious(long beforeMs, out long fireTimeMs) =>
         TryGetMovedTime(CountMovedTimesUpTo(beforeMs - epochUnixMs - 1) - 1, out fireTimeMs);
@@ -106,7 +108,8 @@ internal sealed class MovedOccurrencePlanner(
         return step with
         {
             Skipped = moved.Skipped is { } skipped
-                ? ToSkippedRange(_unmovedTimeGroups.Take(CountMovedTimesUpTo(skipped.LastMs)).SelectMany(static group => group))
+                ? ToSkippedRange(
+                    _unmovedTimeGroups.Take(CountMovedTimesUpTo(skipped.LastMs)).SelectMany(static group => group))
                 : null,
             SkippedDays = moved.SkippedDays,
             Occurrences = occurrences,

@@ -72,7 +72,10 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
     {
         var fromMs = Math.Max(nowMs, step.AfterMs + 1) - schedule.FixedDelayMs;
         return TryGetNext(finishedMs == 0 ? fromMs : Math.Max(fromMs, finishedMs), out var ms) && ms <= Limits.MaxDueMs
-            ? step with { Occurrences = [new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime) { Day = GetLocalDay(ms) }] }
+            ? step with
+            {
+                Occurrences = [new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime) { Day = GetLocalDay(ms) }],
+            }
             : step with { IsLast = true };
     }
 
@@ -113,10 +116,13 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
             var skipped = SkipOccurrences(in step, firstMs, skippedToMs);
             return runsFromMs > lastMs
                 ? skipped
-                : SpreadCatchUpRuns(PlanOccurrencesUntil(in skipped, runsFromMs, GetMissedOccurrenceKind(lastMs), lastMs), lastMs, missedDueMs);
+                : SpreadCatchUpRuns(
+                    PlanOccurrencesUntil(in skipped, runsFromMs, GetMissedOccurrenceKind(lastMs), lastMs),
+                    lastMs, missedDueMs);
         }
 
-        return SpreadCatchUpRuns(PlanOccurrencesUntil(in step, firstMs, GetMissedOccurrenceKind(lastMs), lastMs), lastMs, missedDueMs);
+        return SpreadCatchUpRuns(
+            PlanOccurrencesUntil(in step, firstMs, GetMissedOccurrenceKind(lastMs), lastMs), lastMs, missedDueMs);
     }
 
     // Sets the due times of catch-up runs. The first is due now plus jitter, so that schedules do not all catch up at
@@ -163,7 +169,7 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
 
         var windowMs = Math.Max(MisfireThresholdMs, policy.WindowMs == 0 ? DefaultCatchUpWindowMs : policy.WindowMs);
         var runsFromMs = lastMs + 1;
-        var maxCatchUps = policy.MissedMax == 0 ? Limits.DefaultCatchUpOccurrences : policy.MissedMax;
+        var maxCatchUps = policy.MaxMissed == 0 ? Limits.DefaultCatchUpOccurrences : policy.MaxMissed;
         for (var count = 0; count < maxCatchUps; count++)
         {
             if (!TryGetPrevious(runsFromMs, out var earlierMs) || earlierMs < firstMs
@@ -199,7 +205,8 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
     private ScheduleStep SkipOccurrences(in ScheduleStep step, long firstMs, long lastMs)
     {
         var days = new Stack<int>();
-        for (var (ms, hasMore) = (lastMs, true); hasMore && ms >= firstMs && days.Count < Limits.MaxSkippedDaysPerPlanStep;)
+        for (var (ms, hasMore) = (lastMs, true);
+            hasMore && ms >= firstMs && days.Count < Limits.MaxSkippedDaysPerPlanStep;)
         {
             var day = GetLocalDay(ms);
             if (!days.TryPeek(out var later) || day < later)

@@ -82,7 +82,8 @@ internal sealed partial class ScheduleDriver(
     /// Completes when the next block of schedules is planned, or immediately if none needs planning. Schedules with no
     /// armed occurrence are planned first.
     /// </summary>
-    public Task WhenNextBlockPlannedAsync() => _runningBlockCount > 0 || _isScanScheduled ? _blockCompletion.Task : Task.CompletedTask;
+    public Task WhenNextBlockPlannedAsync() =>
+        _runningBlockCount > 0 || _isScanScheduled ? _blockCompletion.Task : Task.CompletedTask;
 
     // Schedules a scan for schedules that need planning. The scan is posted rather than run inline, because the async
     // methods that it starts call Wake again, sometimes synchronously, and could recurse until the stack overflows.
@@ -133,7 +134,8 @@ internal sealed partial class ScheduleDriver(
     {
         var isBusy = dispatcher.HasCandidateQueues;
         var block = host.Read(engine => new PlanningBlock(
-            engine.SchedulePlanning.ListUnplanned(MaxSchedulesPerBlock, _scheduleIdsInProgress, unarmedOnly: isBusy, EntryWriter.BytesMax),
+            engine.SchedulePlanning.ListUnplanned(
+                MaxSchedulesPerBlock, _scheduleIdsInProgress, unarmedOnly: isBusy, EntryWriter.MaxBytes),
             engine.EpochUnixMs, engine.SchedulePlanning.TimeZoneData));
         _outdatedScanCursor = block.TimeZoneData.InstallCount == _zoneDataNumber ? _outdatedScanCursor : 0;
         _zoneDataNumber = block.TimeZoneData.InstallCount;
@@ -180,8 +182,8 @@ internal sealed partial class ScheduleDriver(
         IReadOnlyList<PlanningRequest> outdated = [];
         while (_outdatedScanCursor >= 0 && outdated.Count == 0)
         {
-            (outdated, _outdatedScanCursor) =
-                host.Read(engine => engine.SchedulePlanning.ListWithStaleTimeZoneData(_outdatedScanCursor, MaxSchedulesPerBlock));
+            (outdated, _outdatedScanCursor) = host.Read(
+                engine => engine.SchedulePlanning.ListWithStaleTimeZoneData(_outdatedScanCursor, MaxSchedulesPerBlock));
         }
 
         return outdated;

@@ -18,8 +18,8 @@ public interface IWorkerSink
 
     /// <summary>
     /// Nothing more will be sent over this connection. The reason is one of <see cref="DisconnectReason"/>; only
-    /// <see cref="DisconnectReason.SessionExpired"/> and <see cref="DisconnectReason.WorkerShutdown"/> mean that the session
-    /// is closed too.
+    /// <see cref="DisconnectReason.SessionExpired"/> and <see cref="DisconnectReason.WorkerShutdown"/> mean that the
+    /// session is closed too.
     /// </summary>
     void OnClosed(string reason);
 }

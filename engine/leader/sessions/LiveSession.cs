@@ -60,8 +60,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public bool HasConnected { get; private set; }
 
     /// <summary>
-    /// Whether a lease that is missing from <see cref="StartedTokens"/> has not started. That is unknown for a session from
-    /// an earlier term until the worker has sent credit: its hello may be older than its last report to another leader.
+    /// Whether a lease that is missing from <see cref="StartedTokens"/> has not started. That is unknown for a session
+    /// from an earlier term until the worker has sent credit: its hello may be older than its last report to another
+    /// leader.
     /// </summary>
     public bool AreStartedTokensComplete { get; set; }
 

@@ -17,7 +17,8 @@ internal sealed partial class SessionTracker
     {
         var now = _timeProvider.GetTimestamp();
         wait = wait > MinTimerDelay ? wait : MinTimerDelay;
-        if (_expiryTimerDelay is null || wait < _expiryTimerDelay - _timeProvider.GetElapsedTime(_expiryTimerSetAt, now))
+        if (_expiryTimerDelay is null
+            || wait < _expiryTimerDelay - _timeProvider.GetElapsedTime(_expiryTimerSetAt, now))
         {
             _expiryTimerDelay = wait;
             _expiryTimerSetAt = now;
@@ -35,7 +36,8 @@ internal sealed partial class SessionTracker
         }
     }
 
-    private TimeSpan GetTimeUntilExpiry(LiveSession session) => session.ExpiryTimeout - _timeProvider.GetElapsedTime(session.LastSeenTimestamp);
+    private TimeSpan GetTimeUntilExpiry(LiveSession session) =>
+        session.ExpiryTimeout - _timeProvider.GetElapsedTime(session.LastSeenTimestamp);
 
     private void OnTick()
     {
@@ -49,7 +51,8 @@ internal sealed partial class SessionTracker
     private void ExtendDeadlinesAfterStall()
     {
         var now = _timeProvider.GetTimestamp();
-        var stalled = _timeProvider.GetElapsedTime(_lastTickTimestamp, now) - (_options.Disk.IsHung ? TimeSpan.Zero : TickInterval);
+        var stalled = _timeProvider.GetElapsedTime(_lastTickTimestamp, now)
+            - (_options.Disk.IsHung ? TimeSpan.Zero : TickInterval);
         if (stalled < MinTimerDelay)
         {
             return;

@@ -25,7 +25,9 @@ internal sealed partial class SessionTracker
         var applied = await ProposeAsync(ack);
         session?.RecordAck(ack, applied.ClockMs);
         OnLeaseEnded(session);
-        return AckOutcome.FromResult(ack, applied.Result).RejectedTokens is [var rejected, ..] ? rejected.Code : ResultCode.Done;
+        return AckOutcome.FromResult(ack, applied.Result).RejectedTokens is [var rejected, ..]
+            ? rejected.Code
+            : ResultCode.Done;
     }
 
     /// <summary>Releases a lease whose handler was interrupted.</summary>

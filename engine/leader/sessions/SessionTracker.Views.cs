@@ -23,7 +23,8 @@ internal sealed partial class SessionTracker
     ];
 
     /// <summary>Counts the abandoned sessions of each namespace. See <see cref="WorkerView.IsAbandoned"/>.</summary>
-    public Dictionary<uint, int> CountAbandonedSessions() => _sessions.Values.Where(static session => session.IsAbandoned)
+    public Dictionary<uint, int> CountAbandonedSessions() => _sessions.Values
+        .Where(static session => session.IsAbandoned)
         .CountBy(static session => session.NamespaceId).ToDictionary();
 
     // A worker gives up its session when an outage lasts longer than the TTL, but a new leader grants every session a

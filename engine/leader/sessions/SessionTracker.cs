@@ -50,7 +50,8 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         ILogger logger)
     {
         (_engineHost, _proposalLanes, _dispatcher, _payloadSource, _clock) = (host, lanes, dispatcher, payloads, clock);
-        (_backgroundTasks, _timeProvider, _options, _logger) = (tasks, options.SessionClock ?? tasks.Time, options, logger);
+        (_backgroundTasks, _timeProvider, _options, _logger) =
+            (tasks, options.SessionClock ?? tasks.Time, options, logger);
         _expiryTimer = tasks.CreateTimer(ExpireUnresponsiveSessions, _timeProvider);
         _keepAliveRetryTimer = tasks.CreateTimer(AcknowledgeKeepAlives, _timeProvider);
         _tickTimer = tasks.CreateTimer(OnTick, _timeProvider);
@@ -88,7 +89,8 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             _sessions.Add(view.Number, new LiveSession(view, now) { IsExpiring = view.IsExpiring });
         }
 
-        _inheritedByWorkerName = _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
+        _inheritedByWorkerName =
+            _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
         _lastTickTimestamp = now;
         _tickTimer.Change(TickInterval, TickInterval);
         foreach (var expiring in _sessions.Values.Where(static session => session.IsExpiring).ToArray())
@@ -149,7 +151,8 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     public Task<AppliedCommand> ProposeAsync(Command command) => _proposalLanes.ProposeAsync(command);
 
     /// <summary>Resumes the requested session, or opens one with a new ID.</summary>
-    public async Task<SessionConnection> OpenOrResumeAsync(string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
+    public async Task<SessionConnection> OpenOrResumeAsync(
+        string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
     {
         if (SessionIds.TryParse(hello.ResumeSessionId, out var id)
             && _sessions.GetValueOrDefault(FindSessionNumber(id)) is { IsExpiring: false } known)
@@ -318,9 +321,13 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
                 var number = (uint)applied.Results[i].ReturnValue;
                 if (_engineHost.Read(engine => engine.Sessions.Find(number)) is { } view)
                 {
-                    var session = new LiveSession(view, _timeProvider.GetTimestamp()) { AreStartedTokensComplete = true };
+                    var session = new LiveSession(view, _timeProvider.GetTimestamp())
+                    {
+                        AreStartedTokensComplete = true,
+                    };
                     _sessions.TryAdd(number, session);
-                    ScheduleExpiryCheck(session.ExpiryTimeout < IdleSessionTimeout ? session.ExpiryTimeout : IdleSessionTimeout);
+                    ScheduleExpiryCheck(
+                        session.ExpiryTimeout < IdleSessionTimeout ? session.ExpiryTimeout : IdleSessionTimeout);
                 }
             }
         }
@@ -356,7 +363,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
     private bool HasRecentQuorumContact() =>
         _proposalLanes.LastQuorumTimestamp != long.MinValue
-        && _timeProvider.GetElapsedTime(_proposalLanes.LastQuorumTimestamp) <= _options.QuorumAgeMax;
+        && _timeProvider.GetElapsedTime(_proposalLanes.LastQuorumTimestamp) <= _options.MaxQuorumAge;
 
     private void AcknowledgeKeepAlives()
     {

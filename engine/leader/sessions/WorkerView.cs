@@ -33,7 +33,8 @@ public sealed record WorkerView(uint SessionNumber, string Address, IReadOnlyLis
     /// How many of the session's leases have a running handler. The result is at most the slot count, although finished
     /// handlers keep their leases until their results are committed.
     /// </summary>
-    public int CountRunning(int leased) => Math.Min(Math.Min(leased, StartedTokens.Count), Slots > 0 ? Slots : int.MaxValue);
+    public int CountRunning(int leased) =>
+        Math.Min(Math.Min(leased, StartedTokens.Count), Slots > 0 ? Slots : int.MaxValue);
 
     /// <summary>Whether a leased job is still waiting for a free slot on the worker.</summary>
     public bool IsPrefetched(FencingToken token) => HasReportedToLeader && !StartedTokens.Contains(token.Value);

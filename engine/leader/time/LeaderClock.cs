@@ -75,8 +75,8 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
 
     /// <summary>
     /// Starts a term from the last known cluster time, capped at the members' agreed time. The cap is needed because a
-    /// follower extrapolates cluster time at full speed even if the leader had slowed it down. <see cref="SetEpochAndSync"/> then
-    /// ensures that the clock is not behind the latest time in the log.
+    /// follower extrapolates cluster time at full speed even if the leader had slowed it down.
+    /// <see cref="SetEpochAndSync"/> then ensures that the clock is not behind the latest time in the log.
     /// </summary>
     public void StartTerm(ClusterTime lastKnown, ClockReading? agreed)
     {
@@ -169,7 +169,8 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
         }
 
         // Measurements vary, and a slightly lower one would let a job overtake its predecessor in an ordered queue.
-        var isNoise = ms < _lastEntryTimeMs && _lastEntryTimeMs - ms <= (long)ClusterTime.SkewTolerance.TotalMilliseconds;
+        var isNoise = ms < _lastEntryTimeMs
+            && _lastEntryTimeMs - ms <= (long)ClusterTime.SkewTolerance.TotalMilliseconds;
         return _lastEntryTimeMs = isNoise ? _lastEntryTimeMs : ms;
     }
 
@@ -186,7 +187,8 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
         {
             // This clock runs at half speed until the error is corrected, so the wait is longer.
             var frozenTicks = Math.Max(0, -LagBehindAgreedTime.Ticks - ClusterTime.MaxLeadForHalfSpeed.Ticks);
-            remainingTicks += frozenTicks + Math.Clamp(remainingTicks, 0, Math.Max(0, TicksAheadOfAgreedTime - frozenTicks));
+            remainingTicks += frozenTicks
+                + Math.Clamp(remainingTicks, 0, Math.Max(0, TicksAheadOfAgreedTime - frozenTicks));
         }
 
         var ms = (remainingTicks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;

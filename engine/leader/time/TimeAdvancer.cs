@@ -48,7 +48,9 @@ internal sealed class TimeAdvancer : ILeaderComponent, ICommandSource, IDisposab
     /// <summary>Re-arms the timer. Call this every two seconds, because the clock may have been corrected.</summary>
     public void RescheduleTimer()
     {
-        _nextAdvanceMs = _nextAdvanceMs != NeverMs && _disk.NeedsCheckpoint ? Math.Min(_nextAdvanceMs, _clock.NowMs()) : _nextAdvanceMs;
+        _nextAdvanceMs = _nextAdvanceMs != NeverMs && _disk.NeedsCheckpoint
+            ? Math.Min(_nextAdvanceMs, _clock.NowMs())
+            : _nextAdvanceMs;
         _timerDueMs = NeverMs;
         ScheduleNextAdvance();
     }

@@ -29,9 +29,10 @@ internal static class CheckpointFiles
     /// </summary>
     public static HashedFile[] RehashSegmentsFrom(string directory, StoreCheckpoint checkpoint, long from) =>
     [
-        .. checkpoint.Files.Select(file => StoreDirectory.ParseSegmentNumber(file.Path) >= from >> StoreFormat.SegmentSizeBits
-            ? HashedFile.FromFile(directory, Path.Combine(directory, file.Path), file.Length)
-            : file),
+        .. checkpoint.Files.Select(file =>
+            StoreDirectory.ParseSegmentNumber(file.Path) >= from >> StoreFormat.SegmentSizeBits
+                ? HashedFile.FromFile(directory, Path.Combine(directory, file.Path), file.Length)
+                : file),
     ];
 
     /// <summary>Hashes the files of one FASTER log or index checkpoint.</summary>

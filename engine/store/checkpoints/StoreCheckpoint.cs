@@ -7,8 +7,8 @@ namespace Sched.Store;
 
 /// <summary>
 /// Describes a store checkpoint, which holds the records of all Raft log entries up to and including
-/// <see cref="AppliedIndex"/>. The description is saved only in the Raft checkpoint manifest; the store itself does not track
-/// which checkpoint is current.
+/// <see cref="AppliedIndex"/>. The description is saved only in the Raft checkpoint manifest; the store itself does not
+/// track which checkpoint is current.
 /// </summary>
 public sealed record StoreCheckpoint
 {
@@ -46,7 +46,8 @@ public sealed record StoreCheckpoint
     /// True if the hash index is overloaded, so that reads have to probe several buckets. The index is enlarged the
     /// next time the store is opened.
     /// </summary>
-    public bool IsIndexOverloaded => IndexEntryCount > IndexBucketCount * JobStoreOptions.EntriesPerBucket * IndexOverloadFactor;
+    public bool IsIndexOverloaded =>
+        IndexEntryCount > IndexBucketCount * JobStoreOptions.EntriesPerBucket * IndexOverloadFactor;
 
     public required IReadOnlyList<HashedFile> Files { get; init; }
 
@@ -135,7 +136,8 @@ public sealed record StoreCheckpoint
     private static void VerifyChecksum(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length <= sizeof(uint)
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]) != ComputeChecksum(bytes[..^sizeof(uint)]))
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..])
+                != ComputeChecksum(bytes[..^sizeof(uint)]))
         {
             throw new StoreFailedException("The store's checkpoint metadata is corrupt.");
         }

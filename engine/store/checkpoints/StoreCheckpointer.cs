@@ -13,8 +13,8 @@ using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunct
 /// needs. Only <see cref="BeginCheckpoint"/> must run on the apply thread.
 /// </summary>
 internal sealed class StoreCheckpointer(
-    Faster faster, ICheckpointManager checkpointManager, FaultLatch faultLatch, string directory, TimeSpan checkpointTimeout,
-    StoreCheckpoint? openedCheckpoint)
+    Faster faster, ICheckpointManager checkpointManager, FaultLatch faultLatch, string directory,
+    TimeSpan checkpointTimeout, StoreCheckpoint? openedCheckpoint)
 {
     private volatile RunningCheckpoint? _runningCheckpoint;
     private volatile StoreCheckpoint? _lastCheckpoint = openedCheckpoint;
@@ -49,13 +49,15 @@ internal sealed class StoreCheckpointer(
         }
 
         WaitForEndAddress(version, session);
-        _runningCheckpoint = new RunningCheckpoint(index, token, _latestIndexFiles, begin, withIndex || _latestIndexFiles.Token == Guid.Empty);
+        _runningCheckpoint = new RunningCheckpoint(
+            index, token, _latestIndexFiles, begin, withIndex || _latestIndexFiles.Token == Guid.Empty);
     }
 
     /// <summary>Waits until the checkpoint is complete, then syncs and hashes its files.</summary>
     public async Task<StoreCheckpoint> CompleteCheckpointAsync(CancellationToken cancellationToken)
     {
-        var running = _runningCheckpoint ?? throw new InvalidOperationException("No store checkpoint has been started.");
+        var running = _runningCheckpoint
+            ?? throw new InvalidOperationException("No store checkpoint has been started.");
         await WaitForFasterAsync(cancellationToken).ConfigureAwait(false);
         var checkpoint = CreateDescription(running);
         FsyncFiles(GetFilesToSync(checkpoint));
@@ -121,7 +123,8 @@ internal sealed class StoreCheckpointer(
         }
 
         await WaitForFasterAsync(cancellationToken).ConfigureAwait(false);
-        var files = CheckpointFiles.HashTokenDirectory(directory, StoreDirectory.GetIndexTokenDir(directory, token)).ToArray();
+        var files =
+            CheckpointFiles.HashTokenDirectory(directory, StoreDirectory.GetIndexTokenDir(directory, token)).ToArray();
         FsyncFiles(files);
         faultLatch.ThrowIfTripped();
         return new IndexFiles(token, faster.EntryCount, files);
@@ -165,8 +168,10 @@ internal sealed class StoreCheckpointer(
     {
         var final = ReadFinalAddress(running.LogToken);
         Invariant.Holds(final >= running.BeginAddress);
-        var segments = CheckpointFiles.HashLogSegments(directory, running.BeginAddress, final, _lastCheckpoint?.Files ?? []);
-        var logToken = CheckpointFiles.HashTokenDirectory(directory, StoreDirectory.GetLogTokenDir(directory, running.LogToken));
+        var segments =
+            CheckpointFiles.HashLogSegments(directory, running.BeginAddress, final, _lastCheckpoint?.Files ?? []);
+        var logToken =
+            CheckpointFiles.HashTokenDirectory(directory, StoreDirectory.GetLogTokenDir(directory, running.LogToken));
         return new StoreCheckpoint
         {
             AppliedIndex = running.AppliedIndex,

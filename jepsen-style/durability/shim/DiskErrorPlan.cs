@@ -8,7 +8,7 @@ namespace Sched.JepsenStyle.Durability.Shim;
 /// <param name="IsOnLeader">Whether the leader's disk fails, or a follower's.</param>
 internal sealed record DiskErrorPlan(DiskFault Fault, string Place, int Spared, bool IsOnce, bool IsOnLeader)
 {
-    private const int SparedMax = 2;
+    private const int MaxSpared = 2;
     private const string Vote = "vote";
     private const string Opening = "OPENING";
     private const string Incoming = "incoming/";
@@ -41,7 +41,7 @@ internal sealed record DiskErrorPlan(DiskFault Fault, string Place, int Spared, 
 
         // Short writes skip the last target, the OPENING marker file, because that file is empty.
         var place = places[random.Next(fault == DiskFault.ShortWrite ? places.Length - 1 : places.Length)];
-        var spared = place is Vote or Opening ? 0 : random.Next(SparedMax + 1);
+        var spared = place is Vote or Opening ? 0 : random.Next(MaxSpared + 1);
         return new DiskErrorPlan(fault, place, spared, IsOnce: random.Next(2) == 0, IsOnLeader: random.Next(2) == 0);
     }
 

@@ -18,7 +18,9 @@ internal static class LocalAddress
         IReadOnlyList<IPAddress> all = [.. SelfIssuedCertificate.GetMachineAddresses()];
         if (given is null)
         {
-            return member is null ? ChooseOrPrompt([.. all.Where(IsNonLoopbackIPv4)], terminal) : GetSourceAddressFor(member);
+            return member is null
+                ? ChooseOrPrompt([.. all.Where(IsNonLoopbackIPv4)], terminal)
+                : GetSourceAddressFor(member);
         }
 
         var address = IPAddress.Parse(given);
@@ -46,7 +48,8 @@ internal static class LocalAddress
         terminal.Error.Write($"{prompt}\nWhich one should other machines use? ");
         return IPAddress.TryParse(terminal.Input.ReadLine()?.Trim(), out var chosen) && found.Contains(chosen)
             ? chosen
-            : throw new InvalidDataException($"That is not one of its addresses. Run the command again. {AddressOptionHint}");
+            : throw new InvalidDataException(
+                $"That is not one of its addresses. Run the command again. {AddressOptionHint}");
     }
 
     // Returns the source address of the route to the member. Connecting a UDP socket sends no packets.

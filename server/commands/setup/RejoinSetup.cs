@@ -35,8 +35,9 @@ internal static class RejoinSetup
         if (DataDirectory.HasCluster(data))
         {
             throw new InvalidDataException(
-                $"A node is already configured in {options.ConfigPath}, and its directory '{data}' belongs to a cluster. "
-                + "Nothing was changed. If you no longer need its data, stop it, empty the directory, and retry.");
+                $"A node is already configured in {options.ConfigPath}, and its directory '{data}' belongs to a "
+                + "cluster. Nothing was changed. If you no longer need its data, stop it, empty the directory, "
+                + "and retry.");
         }
 
         var secrets = new NodeKeyFiles { SecretPath = TextOf(SettingKeys.SecretFile) }.ReadSecrets();
@@ -54,8 +55,8 @@ internal static class RejoinSetup
         string TextOf(string key) => settings[key] is JsonValue value && value.TryGetValue(out string? text)
             ? text
             : throw new InvalidDataException(
-                $"A node is already configured in {options.ConfigPath}, without the setting '{key}'. Nothing was changed. "
-                + "Start it with an empty directory, and add it: schedctl cluster add.");
+                $"A node is already configured in {options.ConfigPath}, without the setting '{key}'. "
+                + "Nothing was changed. Start it with an empty directory, and add it: schedctl cluster add.");
     }
 
     // Replaces the file atomically, and keeps its owner, its permissions and any symbolic link to it.

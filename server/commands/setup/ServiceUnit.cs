@@ -22,13 +22,15 @@ internal static class ServiceUnit
         }
 
         await RunProgramAsync(
-            $"There is no user '{ServiceUser}'. Install the package first: apt install ./sched_*.deb", "id", ServiceUser);
+            $"There is no user '{ServiceUser}'. Install the package first: apt install ./sched_*.deb",
+            "id", ServiceUser);
     }
 
     /// <summary>Makes the service user the owner of the node's files, then enables and starts the unit.</summary>
     public static async Task StartAsync(params string[] files)
     {
-        await RunProgramAsync("Cannot change the owner of the node's files.", "chown", ["-R", "-h", $"{ServiceUser}:", .. files]);
+        await RunProgramAsync(
+            "Cannot change the owner of the node's files.", "chown", ["-R", "-h", $"{ServiceUser}:", .. files]);
         await RunProgramAsync(
             $"The node is set up, but failed to start. Check 'journalctl -u {UnitName}', and then run: systemctl "
             + $"enable --now {UnitName}", "systemctl", "enable", "--now", "--quiet", UnitName);

@@ -21,11 +21,11 @@ internal static class SetupCommand
     private const string HelpText = "Sets up this machine as the first node of a cluster, or adds it to one. "
         + "With --join, it prompts for the cluster secret or reads it from standard input.";
 
-    private const UnixFileMode WorldReadableFileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead
-        | UnixFileMode.OtherRead;
+    private const UnixFileMode WorldReadableFileMode =
+        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    private const UnixFileMode WorldReadableDirectoryMode = WorldReadableFileMode | UnixFileMode.UserExecute | UnixFileMode.GroupExecute
-        | UnixFileMode.OtherExecute;
+    private const UnixFileMode WorldReadableDirectoryMode =
+        WorldReadableFileMode | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     public static Command CreateCommand(Terminal terminal)
     {
@@ -35,8 +35,10 @@ internal static class SetupCommand
                 + "address. PORT is that node's peer port; by default, the same as this node's."),
             Arguments.CreateOption("name", "NAME", "This node's name. Default: the host name."),
             Arguments.CreateOption("address", "ADDRESS", "The IP address at which other machines reach this machine."),
-            Arguments.CreateOption("config", "FILE", $"The settings file to write. Default {SetupOptions.DefaultConfigPath}."),
-            Arguments.CreateOption("data-dir", "DIR", $"This node's data directory. Default {SetupOptions.DefaultDataDirectory}."),
+            Arguments.CreateOption(
+                "config", "FILE", $"The settings file to write. Default {SetupOptions.DefaultConfigPath}."),
+            Arguments.CreateOption(
+                "data-dir", "DIR", $"This node's data directory. Default {SetupOptions.DefaultDataDirectory}."),
         };
         Array.ForEach(SetupPorts.CreateCliOptions(), command.Add);
         command.SetAction((parsed, _) => RunAsync(parsed, terminal));
@@ -103,7 +105,8 @@ internal static class SetupCommand
             directory.MarkReadyToBootstrap(Guid.NewGuid());
         }
 
-        CheckedFile.WriteAtomically(options.ConfigPath, Encoding.UTF8.GetBytes(SetupSettingsWriter.CreateConfigJson(options, address)));
+        CheckedFile.WriteAtomically(
+            options.ConfigPath, Encoding.UTF8.GetBytes(SetupSettingsWriter.CreateConfigJson(options, address)));
         SetPermissions(options.ConfigPath, WorldReadableFileMode);
         if (isService)
         {

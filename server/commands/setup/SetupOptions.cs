@@ -17,7 +17,9 @@ internal sealed record SetupOptions
     public string? JoinAddress { get; private init; }
 
     /// <summary>The peer address of that node. Unless it was given, its port is this node's peer port.</summary>
-    public string? JoinPeerAddress => JoinAddress is null || !IsHostWithoutPort(JoinAddress) ? JoinAddress : SetupSettingsWriter.FormatEndPoint(JoinAddress, Ports.Peer);
+    public string? JoinPeerAddress => JoinAddress is null || !IsHostWithoutPort(JoinAddress)
+        ? JoinAddress
+        : SetupSettingsWriter.FormatEndPoint(JoinAddress, Ports.Peer);
 
     public required SetupPorts Ports { get; init; }
 
@@ -61,8 +63,8 @@ internal sealed record SetupOptions
         if (!ClusterMember.IsValidName(NodeName))
         {
             throw new InvalidDataException(
-                $"'{NodeName}' is not a valid node name: it may contain only letters, digits, '-', '_' and '.', at most "
-                + $"{ClusterMember.MaxNameLength} characters. Choose another one: --name NAME.");
+                $"'{NodeName}' is not a valid node name: it may contain only letters, digits, '-', '_' and '.', "
+                + $"at most {ClusterMember.MaxNameLength} characters. Choose another one: --name NAME.");
         }
 
         if (JoinAddress is not null && !IsHostWithoutPort(JoinAddress) && !MemberAddress.IsHostAndPort(JoinAddress))

@@ -32,10 +32,11 @@ internal sealed record SetupPorts(int Api, int Raft, int Peer, int Http)
             : throw new InvalidDataException(
                 $"{string.Join(" and ", shared)} share the port {shared.Key}. Give each listener its own port.");
 
-        (string, int) Of(string name, int defaultPort) => ($"--{name}", Arguments.GetLastValue(parsed, name) is not { } text
-            ? defaultPort
-            : ParsePort(text) ?? throw new InvalidDataException(
-                $"--{name}: '{text}' is not a port from 1 to {IPEndPoint.MaxPort}."));
+        (string, int) Of(string name, int defaultPort) =>
+            ($"--{name}", Arguments.GetLastValue(parsed, name) is not { } text
+                ? defaultPort
+                : ParsePort(text) ?? throw new InvalidDataException(
+                    $"--{name}: '{text}' is not a port from 1 to {IPEndPoint.MaxPort}."));
     }
 
     /// <summary>Returns null if the text is not a port.</summary>

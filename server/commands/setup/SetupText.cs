@@ -5,7 +5,8 @@ namespace Sched.Server.Commands;
 /// <summary>The final output of <c>schedd setup</c>, with the next steps.</summary>
 internal static class SetupText
 {
-    public static string FormatNextSteps(SetupOptions options, IPAddress address, bool isRunning) => options.JoinAddress is null
+    public static string FormatNextSteps(
+        SetupOptions options, IPAddress address, bool isRunning) => options.JoinAddress is null
         ? $"""
             {options.NodeName} is the first node, at {address}. For three nodes, run on two other machines:
 
@@ -18,8 +19,8 @@ internal static class SetupText
         : FormatJoinMessage(options, isRunning);
 
     public static string FormatJoinMessage(SetupOptions options, bool isRunning) =>
-        $"{options.NodeName} is joining the cluster at {options.JoinAddress}. It is a member once '{FormatStatusCommand(options)}' "
-        + $"lists it.{FormatStartHint(options, isRunning)}";
+        $"{options.NodeName} is joining the cluster at {options.JoinAddress}. "
+        + $"It is a member once '{FormatStatusCommand(options)}' lists it.{FormatStartHint(options, isRunning)}";
 
     // The other machines get the same ports, so that --join needs none.
     private static string FormatPortOptions(SetupPorts ports) => ports == SetupPorts.Default

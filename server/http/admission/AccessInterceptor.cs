@@ -80,15 +80,15 @@ internal sealed class AccessInterceptor(Authenticator authenticator, StreamToken
         V1.Access access, IMessage request, ServerCallContext context)
     {
         var caller = await authenticator.AuthenticateRpcAsync(context);
-        var space = access.ClusterScoped ? null : MethodPermissions.ResolveNamespace(request, caller.Principal);
-        ApiErrors.ThrowIf(MethodPermissions.Authorize(access, caller.Principal, space));
-        if (space is null)
+        var ns = access.ClusterScoped ? null : MethodPermissions.ResolveNamespace(request, caller.Principal);
+        ApiErrors.ThrowIf(MethodPermissions.Authorize(access, caller.Principal, ns));
+        if (ns is null)
         {
             return (caller, new ResponseRedaction());
         }
 
-        caller = caller with { IsLimitedToOwnJobs = !caller.Principal.HasRole(access.RequiredRole, space) };
-        var redaction = new ResponseRedaction { IsEnabled = !caller.HasOperateRole(space) };
+        caller = caller with { IsLimitedToOwnJobs = !caller.Principal.HasRole(access.RequiredRole, ns) };
+        var redaction = new ResponseRedaction { IsEnabled = !caller.HasOperateRole(ns) };
         context.GetHttpContext().Features.Set(caller);
         context.GetHttpContext().Features.Set(redaction);
         return (caller, redaction);
@@ -98,7 +98,8 @@ internal sealed class AccessInterceptor(Authenticator authenticator, StreamToken
     private async Task<IServerStreamWriter<T>> AuthorizeWatchAsync<T>(
         IMessage request, IServerStreamWriter<T> responses, ServerCallContext context)
     {
-        var (_, redaction) = await AuthorizeAsync(MethodPermissions.GetRequiredAccess(context.Method)!, request, context);
+        var (_, redaction) =
+            await AuthorizeAsync(MethodPermissions.GetRequiredAccess(context.Method)!, request, context);
         return new MessageStream<T>(update =>
         {
             if (redaction.IsEnabled)
@@ -118,7 +119,7 @@ internal sealed class AccessInterceptor(Authenticator authenticator, StreamToken
         }
 
         var caller = await authenticator.AuthenticateRpcAsync(context);
-        ApiErrors.ThrowIf(MethodPermissions.Authorize(access, caller.Principal, space: null));
+        ApiErrors.ThrowIf(MethodPermissions.Authorize(access, caller.Principal, ns: null));
         return streams.RegisterStream(caller.Principal, onRevoked);
     }
 }

@@ -48,7 +48,8 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
 
         // Wait for a leader only during a normal election. If the outage has lasted longer, serve stale reads
         // immediately.
-        if (!route.IsLocalLeader && route.ResolveRemoteLeader() is null && route.TimeWithoutLeader >= ElectionTimeout && IsStaleReadAllowed(context))
+        if (!route.IsLocalLeader && route.ResolveRemoteLeader() is null && route.TimeWithoutLeader >= ElectionTimeout
+            && IsStaleReadAllowed(context))
         {
             return await ServeStaleAsync(request, context, continuation);
         }
@@ -60,7 +61,8 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
             return await continuation(request, context);
         }
 
-        return leader is var (link, leaderChanged) ? await ForwardAsync<TRequest, TResponse>(request, context, link, leaderChanged)
+        return leader is var (link, leaderChanged)
+            ? await ForwardAsync<TRequest, TResponse>(request, context, link, leaderChanged)
             : IsStaleReadAllowed(context) ? await ServeStaleAsync(request, context, continuation)
             : throw route.CreateNoLeaderError().ToException();
     }
@@ -71,9 +73,11 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
-        if (WaitInterceptor.IsWatchRequest(request) && !route.IsLocalLeader && !route.IsServedWhileStalled(OptionsOf(context)))
+        if (WaitInterceptor.IsWatchRequest(request) && !route.IsLocalLeader
+            && !route.IsServedWhileStalled(OptionsOf(context)))
         {
-            var leader = CallerHeaders.IsForwarded(context) ? null : await route.WaitForLeaderAsync(context.CancellationToken);
+            var leader =
+                CallerHeaders.IsForwarded(context) ? null : await route.WaitForLeaderAsync(context.CancellationToken);
             if (!route.IsLocalLeader)
             {
                 var (link, leaderChanged) = leader ?? throw route.CreateNoLeaderError().ToException();
@@ -106,13 +110,15 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         where TRequest : class
         where TResponse : class
     {
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(WaitScope.GetCancellationToken(context), leaderChanged);
+        using var linked =
+            CancellationTokenSource.CreateLinkedTokenSource(WaitScope.GetCancellationToken(context), leaderChanged);
         route.BeginForward();
         try
         {
             using var call = leader.Invoker.AsyncServerStreamingCall(
                 ProtobufMethod<TRequest, TResponse>.Create(context.Method, MethodType.ServerStreaming), host: null,
-                new CallOptions(CallerHeaders.CreateForwardingHeaders(context), cancellationToken: linked.Token), request);
+                new CallOptions(CallerHeaders.CreateForwardingHeaders(context), cancellationToken: linked.Token),
+                request);
 
             // The leader checks job ownership and redacts the updates.
             ResponseRedaction.Of(context).IsEnabled = false;
@@ -140,8 +146,8 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
 
     // Whether a stale read is allowed. Never for a wait.
     private bool IsStaleReadAllowed(ServerCallContext context) =>
-        context.RequestHeaders.GetValue(AllowStaleHeader) is not null && route.HasLoadedState && CanCallerReadStale(context)
-        && WaitScope.FromContext(context.GetHttpContext()) is null
+        context.RequestHeaders.GetValue(AllowStaleHeader) is not null && route.HasLoadedState
+        && CanCallerReadStale(context) && WaitScope.FromContext(context.GetHttpContext()) is null
         && OptionsOf(context) is { IsReadOnly: true, Forwarding.StaleReads: not StaleReads.Never };
 
     /// <summary>
@@ -187,7 +193,8 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
 
             // If the target is no longer the leader, delay a poll's error until this node sees the leader change. Other
             // requests fail immediately, because their callers find the new leader sooner by trying another node.
-            if (request is PollJobsRequest && ErrorTrailer.Read(e)?.Reason == ApiErrors.GetReasonName(ErrorReason.NoLeader))
+            if (request is PollJobsRequest
+                && ErrorTrailer.Read(e)?.Reason == ApiErrors.GetReasonName(ErrorReason.NoLeader))
             {
                 await route.WaitForLeaderChangeAsync(leaderChanged);
             }
@@ -211,7 +218,8 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         where TResponse : class
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(
-            WaitScope.GetCancellationToken(context), OptionsOf(context).Forwarding.ChangesLeader ? CancellationToken.None : leaderChanged);
+            WaitScope.GetCancellationToken(context),
+            OptionsOf(context).Forwarding.ChangesLeader ? CancellationToken.None : leaderChanged);
         var headers = CallerHeaders.CreateForwardingHeaders(context);
         if (NodeTracing.CurrentTraceParent is { } traceParent)
         {

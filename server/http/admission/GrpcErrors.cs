@@ -70,7 +70,8 @@ internal static class GrpcErrors
         StatusCode.ResourceExhausted => ApiErrors.MessageTooLarge(),
         StatusCode.Unimplemented => ApiErrors.NotSupported(
             message.Contains(EncodingHeader, StringComparison.Ordinal) ? EncodingHeader : method),
-        StatusCode.Unknown when message.Contains("levels of nesting", StringComparison.Ordinal) => ApiErrors.NestingTooDeep(),
+        StatusCode.Unknown when message.Contains("levels of nesting", StringComparison.Ordinal) =>
+            ApiErrors.NestingTooDeep(),
         StatusCode.Unknown when message.Contains(nameof(InvalidProtocolBufferException), StringComparison.Ordinal) =>
             ApiErrors.MalformedRequest(),
         StatusCode.Unknown => ApiErrors.Internal("The request failed with an internal error. See the node's log."),

@@ -22,7 +22,7 @@ internal static class JsonMemoryEstimate
         var bom = Encoding.UTF8.Preamble;
         var hasBom = new SequenceReader<byte>(body).IsNext(bom);
         var reader = new Utf8JsonReader(
-            body.Slice(hasBom ? bom.Length : 0), new JsonReaderOptions { MaxDepth = Nesting.LevelsMax });
+            body.Slice(hasBom ? bom.Length : 0), new JsonReaderOptions { MaxDepth = Nesting.MaxLevels });
         var bytes = 0L;
         try
         {

@@ -16,7 +16,8 @@ namespace Sched.Server.Http;
 /// The memory reserved for the previous message. It is released on the next read, because the message may be in use
 /// until then.
 /// </param>
-internal sealed class MessageReader(PipeReader reader, Func<PipeReader, ValueTask> receive, MemoryReservation reservation)
+internal sealed class MessageReader(
+    PipeReader reader, Func<PipeReader, ValueTask> receive, MemoryReservation reservation)
     : PipeReader, IRequestBodyPipeFeature
 {
     /// <summary>The gRPC message header: a compression flag and a four-byte length.</summary>

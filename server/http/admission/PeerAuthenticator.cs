@@ -127,7 +127,8 @@ internal sealed class PeerAuthenticator
         }
 
         context.Features.Set(new PeerMember(member.Name, removed));
-        await using var aborting = context.Request.Path == RemoveMemberMethod ? default : removed.Register(context.Abort);
+        await using var aborting =
+            context.Request.Path == RemoveMemberMethod ? default : removed.Register(context.Abort);
         await next(context);
     }
 
@@ -141,10 +142,12 @@ internal sealed class PeerAuthenticator
 
     private RpcException? CheckNonMemberAccess(PeerCertificate certificate, string? method) => certificate switch
     {
-        { IsTrusted: false } => CreatePreconditionError($"Node '{_localNode.Settings.Name}' no longer trusts this node's certificate."),
-        { IsFromClusterSecret: true } when !CallersOf(method).RemovedMembers && certificate.SubjectNames.Any(_raft.IsNodeRemoved) =>
-            CreatePreconditionError("This node was removed from its cluster. To use it again, empty its directory, start it, "
-                + "and add it: schedctl cluster add."),
+        { IsTrusted: false } =>
+            CreatePreconditionError($"Node '{_localNode.Settings.Name}' no longer trusts this node's certificate."),
+        { IsFromClusterSecret: true } when !CallersOf(method).RemovedMembers
+            && certificate.SubjectNames.Any(_raft.IsNodeRemoved) =>
+            CreatePreconditionError("This node was removed from its cluster. To use it again, empty its directory, "
+                + "start it, and add it: schedctl cluster add."),
         _ when CallersOf(method).NonMembers => null,
         _ when CallersOf(method).UnlistedLeaders && _peerAccess.CanUpdateMemberList(certificate) => null,
         _ => _peerAccess.CreateNotMemberError(certificate),
@@ -152,5 +155,6 @@ internal sealed class PeerAuthenticator
 
     private static V1.PeerCallers CallersOf(string? path) => CallersByPath.GetValueOrDefault(path ?? "", MembersOnly);
 
-    private static RpcException CreatePreconditionError(string message) => new(new Status(StatusCode.FailedPrecondition, message));
+    private static RpcException CreatePreconditionError(string message) =>
+        new(new Status(StatusCode.FailedPrecondition, message));
 }

@@ -102,7 +102,8 @@ internal static class RequestMemoryEstimate
             bytes += field switch
             {
                 { IsKnown: false } => BytesPerObject,
-                { Message: { } inner } when depth < MaxParserDepth => EstimateMessageBytes(ref reader, next, inner, depth + 1),
+                { Message: { } inner } when depth < MaxParserDepth =>
+                    EstimateMessageBytes(ref reader, next, inner, depth + 1),
                 { IsPacked: true } => BytesPerValue + (sizeof(long) * (next - reader.Consumed)),
                 _ => BytesPerValue,
             };
@@ -132,7 +133,8 @@ internal static class RequestMemoryEstimate
         if (!ShapesByMessageType.TryGetValue(type, out var shape))
         {
             var fields = type.Fields.InFieldNumberOrder();
-            ShapesByMessageType[type] = shape = new Shape(new Field[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
+            ShapesByMessageType[type] =
+                shape = new Shape(new Field[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
             foreach (var field in fields)
             {
                 shape.Fields[field.FieldNumber] = new Field(

@@ -80,13 +80,15 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     private ValueTask ReserveForFormAsync(HttpContext context, MemoryReservation held) =>
         HttpMethods.IsPost(context.Request.Method)
         ? ReserveSmallAsync(
-            context, held, Math.Clamp(context.Request.ContentLength ?? SmallRequestBytes, SmallRequestBytes, Forms.BytesMax))
+            context, held,
+            Math.Clamp(context.Request.ContentLength ?? SmallRequestBytes, SmallRequestBytes, Forms.BytesMax))
         : ValueTask.CompletedTask;
 
     /// <summary>
     /// Waits until a request, or a stream's next message, is complete. The data stays in the pipe for the gRPC library.
     /// </summary>
-    private async ValueTask BufferRequestAsync(HttpContext context, PipeReader reader, MemoryReservation held, bool isStream)
+    private async ValueTask BufferRequestAsync(
+        HttpContext context, PipeReader reader, MemoryReservation held, bool isStream)
     {
         // Fast path: most requests are already fully buffered and need no timeout.
         var (seen, bytes) = (0L, (long)SmallRequestBytes);
@@ -173,7 +175,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         var principal = await authenticator.AuthenticateAsync(context);
         RoleFilter.ThrowIfDenied(GetRpcPath(context), principal);
         var client = CallerHeaders.GetQuotaKey(context, principal);
-        ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes) ? null : ApiErrors.MemoryQuotaExceeded(client, _authenticatedQuota.MaxPerClient));
+        ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes)
+            ? null
+            : ApiErrors.MemoryQuotaExceeded(client, _authenticatedQuota.MaxPerClient));
     }
 
     // Authenticating every small request would be slow, so it happens only when the unauthenticated quota is exhausted.

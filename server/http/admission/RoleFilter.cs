@@ -17,8 +17,8 @@ internal sealed class RoleFilter(Authenticator authenticator)
         var method = context.Request.Path.Value!;
         try
         {
-            if (RequestClass.FromContext(context).Listener != ListenerKind.Peer && !MethodPermissions.IsHealthCheck(method)
-                && method != StreamingWorkerService.WorkRpcPath)
+            if (RequestClass.FromContext(context).Listener != ListenerKind.Peer
+                && !MethodPermissions.IsHealthCheck(method) && method != StreamingWorkerService.WorkRpcPath)
             {
                 ThrowIfDenied(method, await authenticator.AuthenticateAsync(context));
             }
@@ -42,8 +42,8 @@ internal sealed class RoleFilter(Authenticator authenticator)
             && !principal.HasRoleAnywhere(access.RequiredRole)
             && (access.OwnerRole == Role.Unspecified || !principal.HasRoleAnywhere(access.OwnerRole)))
         {
-            var space = !access.ClusterScoped && principal.Namespaces.ToArray() is [var only] ? only : "";
-            throw AuthErrors.PermissionDenied(principal, access.RequiredRole, space).ToException();
+            var ns = !access.ClusterScoped && principal.Namespaces.ToArray() is [var only] ? only : "";
+            throw AuthErrors.PermissionDenied(principal, access.RequiredRole, ns).ToException();
         }
     }
 }

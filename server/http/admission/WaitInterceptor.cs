@@ -42,7 +42,8 @@ internal sealed class WaitInterceptor : Interceptor
     public WaitInterceptor(LocalNode node, NodeStatus status, StreamTokenMonitor streams, MemoryBudget budget)
     {
         (_time, _status, _openStreams) = (node.Time, status, streams);
-        var fitting = budget.ScaleToLimit(MaxWaitsAtFullMemory) is < MaxWaitsAtFullMemory and var fewer ? fewer : long.MaxValue;
+        var fitting =
+            budget.ScaleToLimit(MaxWaitsAtFullMemory) is < MaxWaitsAtFullMemory and var fewer ? fewer : long.MaxValue;
         _waitQuota = new PerClientQuota(Math.Min(node.Settings.MaxWaiters, fitting));
         status.StopBegan += AbortAllWaits;
     }
@@ -61,14 +62,16 @@ internal sealed class WaitInterceptor : Interceptor
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
         IsWatchRequest(request)
-            ? ServeWatchAsync((IMessage)request, responseStream, context, stream => continuation(request, stream, context))
+            ? ServeWatchAsync(
+                (IMessage)request, responseStream, context, stream => continuation(request, stream, context))
             : continuation(request, responseStream, context);
 
     /// <param name="request">The request's message.</param>
     /// <param name="wait">The request's field, which is set to the remaining time for each attempt.</param>
     /// <param name="context">The request.</param>
     /// <param name="serve">Makes one attempt.</param>
-    private async Task<T> ServeLongPollAsync<T>(IMessage request, Duration wait, ServerCallContext context, Func<Task<T>> serve)
+    private async Task<T> ServeLongPollAsync<T>(
+        IMessage request, Duration wait, ServerCallContext context, Func<Task<T>> serve)
     {
         var (total, startedAt) = (WaitScope.ParseWaitDuration(wait), _time.GetTimestamp());
         T response = default!;
@@ -104,7 +107,8 @@ internal sealed class WaitInterceptor : Interceptor
     {
         // The node holds the update's objects and their encoding. In JSON, one byte can take six.
         using var reservation = new MemoryReservation();
-        var fits = reservation.TryReserve(_waitQuota, CallerHeaders.GetQuotaKey(context.GetHttpContext()), 8L * updateBytes / BytesPerWait);
+        var fits = reservation.TryReserve(
+            _waitQuota, CallerHeaders.GetQuotaKey(context.GetHttpContext()), 8L * updateBytes / BytesPerWait);
         using var timeout = new CancellationTokenSource(RequestMemoryGuard.GetSendTimeout(fits), _time);
         using var unread = timeout.Token.Register(() => Streams.Abort(context));
         using var ended = WaitScope.GetCancellationToken(context).Register(() => Streams.Abort(context));
@@ -115,7 +119,8 @@ internal sealed class WaitInterceptor : Interceptor
     private static long ComputeQuotaWeight(IMessage request, HttpRequest http)
     {
         var chars = http.Headers.Sum(static header => 32L + header.Key.Length + header.Value.ToString().Length);
-        return 1 + ((RequestMemoryEstimate.EstimateUnknownFieldBytes(request) + (2 * sizeof(char) * chars)) / BytesPerWait);
+        return 1 + ((RequestMemoryEstimate.EstimateUnknownFieldBytes(request) + (2 * sizeof(char) * chars))
+            / BytesPerWait);
     }
 
     private async Task RunWithinQuotaAsync(IMessage request, ServerCallContext context, Func<Task> attempt)
@@ -123,16 +128,20 @@ internal sealed class WaitInterceptor : Interceptor
         var http = context.GetHttpContext();
         var (client, weight) = (CallerHeaders.GetQuotaKey(http), ComputeQuotaWeight(request, http.Request));
         using var scope = new WaitScope(context.CancellationToken);
-        ApiErrors.ThrowIf(_waitQuota.TryAcquire(client, weight) ? null : ApiErrors.TooManyWaiters(client, _waitQuota.MaxPerClient));
+        ApiErrors.ThrowIf(
+            _waitQuota.TryAcquire(client, weight) ? null : ApiErrors.TooManyWaiters(client, _waitQuota.MaxPerClient));
         try
         {
             UpdateOpenWaits(scope, isOpen: true);
             http.Features.Set(scope);
             ApiErrors.ThrowIf(_status.IsStopping ? ApiErrors.NodeStopping() : null);
-            using var revocation = _openStreams.RegisterStream(Caller.FromContext(context).Principal, () => scope.Abort(AuthErrors.UnknownToken()));
+            using var revocation = _openStreams.RegisterStream(
+                Caller.FromContext(context).Principal, () => scope.Abort(AuthErrors.UnknownToken()));
 
             // Only the node that the client called resumes, because it can route the request to the next leader.
-            await (CallerHeaders.IsForwarded(context) ? attempt() : RetryWhileUnavailableAsync(context, attempt, scope.Token));
+            await (CallerHeaders.IsForwarded(context)
+                ? attempt()
+                : RetryWhileUnavailableAsync(context, attempt, scope.Token));
         }
         catch (Exception) when (scope.AbortError is { } error)
         {
@@ -145,7 +154,8 @@ internal sealed class WaitInterceptor : Interceptor
         }
     }
 
-    private async Task RetryWhileUnavailableAsync(ServerCallContext context, Func<Task> attempt, CancellationToken token)
+    private async Task RetryWhileUnavailableAsync(
+        ServerCallContext context, Func<Task> attempt, CancellationToken token)
     {
         var redaction = ResponseRedaction.Of(context);
         var wasEnabled = redaction.IsEnabled;

@@ -58,10 +58,12 @@ internal sealed class DashboardAuthenticator(Replica node, TokenLookup tokens, I
         CreateCookieOptions(context.Request, login.Token.ExpiresAt?.ToDateTimeOffset()));
 
     public void DeleteLoginCookie(HttpContext context) =>
-        context.Response.Cookies.Delete(GetLoginCookieName(context.Request), CreateCookieOptions(context.Request, expires: null));
+        context.Response.Cookies.Delete(
+            GetLoginCookieName(context.Request), CreateCookieOptions(context.Request, expires: null));
 
     /// <summary>Browsers accept a cookie with the __Host- prefix only from this host, and only over TLS.</summary>
-    public static string PrefixCookieName(HttpRequest request, string name) => request.IsHttps ? $"__Host-{name}" : name;
+    public static string PrefixCookieName(HttpRequest request, string name) =>
+        request.IsHttps ? $"__Host-{name}" : name;
 
     // Uses SameSite=Lax. With Strict, identity provider redirects and notification links would not carry the cookie.
     public static CookieOptions CreateCookieOptions(HttpRequest request, DateTimeOffset? expires) => new()

@@ -9,7 +9,8 @@ namespace Sched.Server.Http;
 /// Dashboard login and logout: with an API token, the link that <c>schedctl dashboard</c> prints, or single sign-on.
 /// </summary>
 internal sealed class LoginPage(
-    string cluster, DashboardAuthenticator authenticator, DashboardSettingsStore settingsStore, Func<SchedDashboard> getDashboard)
+    string cluster, DashboardAuthenticator authenticator, DashboardSettingsStore settingsStore,
+    Func<SchedDashboard> getDashboard)
 {
     private const string LoginPath = "/login";
 

@@ -28,7 +28,8 @@ internal sealed partial class OidcLogin(
     {
         var state = OidcFlowState.Create(LoginPage.SanitizeReturnPath(context.Request.Query["to"]));
         var address = await oidcClient.GetAuthorizationUrlAsync(state, context.RequestAborted);
-        var options = DashboardAuthenticator.CreateCookieOptions(context.Request, node.Time.GetUtcNow() + StateCookieLifetime);
+        var options =
+            DashboardAuthenticator.CreateCookieOptions(context.Request, node.Time.GetUtcNow() + StateCookieLifetime);
         context.Response.Cookies.Append(
             DashboardAuthenticator.PrefixCookieName(context.Request, StateCookieName), state.ToString(), options);
         LoginPage.Redirect(context, address);
@@ -36,9 +37,11 @@ internal sealed partial class OidcLogin(
 
     private async Task HandleCallbackAsync(HttpContext context, OidcClient oidcClient)
     {
-        var (query, cookie) = (context.Request.Query, DashboardAuthenticator.PrefixCookieName(context.Request, StateCookieName));
+        var (query, cookie) =
+            (context.Request.Query, DashboardAuthenticator.PrefixCookieName(context.Request, StateCookieName));
         var state = OidcFlowState.Parse(context.Request.Cookies[cookie]);
-        context.Response.Cookies.Delete(cookie, DashboardAuthenticator.CreateCookieOptions(context.Request, expires: null));
+        context.Response.Cookies.Delete(
+            cookie, DashboardAuthenticator.CreateCookieOptions(context.Request, expires: null));
         if (state is null || query["state"] != state.State)
         {
             throw OidcClient.CreateLoginException("The login took too long, or started in another browser. Try again.");
@@ -46,7 +49,8 @@ internal sealed partial class OidcLogin(
 
         if (query["code"].ToString() is not { Length: > 0 } code)
         {
-            throw OidcClient.CreateLoginException($"It returned: {query["error_description"].FirstOrDefault() ?? query["error"]}.");
+            throw OidcClient.CreateLoginException(
+                $"It returned: {query["error_description"].FirstOrDefault() ?? query["error"]}.");
         }
 
         // Rate-limit failed callbacks. Each one sends a request to the identity provider, and too many could get the
@@ -54,10 +58,12 @@ internal sealed partial class OidcLogin(
         var address = CallerHeaders.GetNetworkKey(context.Connection.RemoteIpAddress);
         if (!failures.IsBelowFailureLimit(address))
         {
-            throw OidcClient.CreateLoginException("Too many logins from your address have failed. Try again in a minute.");
+            throw OidcClient.CreateLoginException(
+                "Too many logins from your address have failed. Try again in a minute.");
         }
 
-        var (name, grants) = await TrackLoginFailureAsync(oidcClient.RedeemCodeAsync(code, state, context.RequestAborted), address);
+        var (name, grants) =
+            await TrackLoginFailureAsync(oidcClient.RedeemCodeAsync(code, state, context.RequestAborted), address);
         using var client = authenticator.CreateAdminClient(context);
         var provider = DashboardSettingsStore.HashOidcProvider(oidcClient.Settings);
         var issued = await IssuedToken.CreateAsync(hash => new AccessService.AccessServiceClient(client.Invoker)
@@ -123,7 +129,8 @@ internal sealed partial class OidcLogin(
         var settings = settingsStore.GetSettings();
         var redirectUri = $"{settings.Url}/login/callback";
         return _oidcClient = settings.Oidc is null ? null
-            : _oidcClient?.Settings.Equals(settings.Oidc) == true && _oidcClient.RedirectUri == redirectUri ? _oidcClient
+            : _oidcClient?.Settings.Equals(settings.Oidc) == true && _oidcClient.RedirectUri == redirectUri
+                ? _oidcClient
             : new OidcClient(settings.Oidc, redirectUri, http);
     }
 

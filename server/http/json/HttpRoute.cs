@@ -89,7 +89,8 @@ internal sealed class HttpRoute
 
     /// <summary>Builds the RPC request from the HTTP path, query and body.</summary>
     /// <exception cref="JsonFieldException">A field is invalid.</exception>
-    public IMessage CreateRequest(IReadOnlyDictionary<string, string> path, IQueryCollection query, ReadOnlyMemory<byte> body)
+    public IMessage CreateRequest(
+        IReadOnlyDictionary<string, string> path, IQueryCollection query, ReadOnlyMemory<byte> body)
     {
         var request = RpcMethod.InputType.Parser.ParseFrom(ByteString.Empty);
         QueryReader.PopulateRequest(query, request);
@@ -118,5 +119,6 @@ internal sealed class HttpRoute
     private static HttpRule? GetHttpRule(MethodDescriptor method) =>
         method.GetOptions().GetExtension(AnnotationsExtensions.Http);
 
-    private IMessage GetBodyMessage(IMessage request) => JsonField.GetOrAdd(request, RpcMethod.InputType.FindFieldByName(BodyField));
+    private IMessage GetBodyMessage(IMessage request) =>
+        JsonField.GetOrAdd(request, RpcMethod.InputType.FindFieldByName(BodyField));
 }

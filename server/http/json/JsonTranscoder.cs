@@ -24,7 +24,8 @@ internal sealed class JsonTranscoder(
     private const string IdempotencyKeyHeader = "Idempotency-Key";
     private const string IdFieldName = "id";
 
-    private static readonly Lazy<SharedBytes> OpenApiDocument = new(static () => new SharedBytes(OpenApiGenerator.GenerateJson()));
+    private static readonly Lazy<SharedBytes> OpenApiDocument =
+        new(static () => new SharedBytes(OpenApiGenerator.GenerateJson()));
 
     public async Task HandleAsync(HttpContext context)
     {

@@ -56,7 +56,8 @@ internal static class OpenApiGenerator
 
         private JsonObject Operation(HttpRoute route)
         {
-            var inPath = route.PathTemplate.Split('/').Select(HttpRoute.GetSegmentFieldName).OfType<string>().ToHashSet();
+            var inPath =
+                route.PathTemplate.Split('/').Select(HttpRoute.GetSegmentFieldName).OfType<string>().ToHashSet();
             var parameters = new JsonArray();
             foreach (var field in JsonShape.Of(route.RpcMethod.InputType).Fields)
             {

@@ -36,7 +36,9 @@ internal sealed class BatchRateTracker
         {
             Finished = finished,
             Window = Times.ToDuration(windowMs),
-            EstimatedFinishAt = remainingMs > MaxFinishEstimateMs ? null : Times.ToTimestamp(epochUnixMs, nowMs + (long)remainingMs),
+            EstimatedFinishAt = remainingMs > MaxFinishEstimateMs
+                ? null
+                : Times.ToTimestamp(epochUnixMs, nowMs + (long)remainingMs),
         };
     }
 
@@ -51,7 +53,8 @@ internal sealed class BatchRateTracker
             }
 
             // A batch that is done has unfinished jobs only after a requeue, whose time is not known.
-            _samplesByBatch[batch.Number] = samples = [batch.CompletedAtMs == 0 ? (batch.OpenedAtMs, 0) : (nowMs, finished)];
+            _samplesByBatch[batch.Number] = samples =
+                [batch.CompletedAtMs == 0 ? (batch.OpenedAtMs, 0) : (nowMs, finished)];
         }
 
         // A requeue lowers the count, and a clock correction may lower the time.

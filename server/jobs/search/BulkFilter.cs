@@ -28,9 +28,13 @@ internal static class BulkFilter
     }
 
     /// <summary>The filter of a started operation. If its batch no longer exists, it matches nothing.</summary>
-    public static JobFilter ToJobFilter(StartBulkOperation operation, EngineHost host) => operation.Scope.BatchNumber == 0
-        ? JobFilter.Parser.ParseFrom(operation.Filter.Span)
-        : new JobFilter { Batch = host.Read(engine => engine.Batches.Find(operation.Scope.BatchNumber))?.Name ?? "/" };
+    public static JobFilter ToJobFilter(StartBulkOperation operation, EngineHost host) =>
+        operation.Scope.BatchNumber == 0
+            ? JobFilter.Parser.ParseFrom(operation.Filter.Span)
+            : new JobFilter
+            {
+                Batch = host.Read(engine => engine.Batches.Find(operation.Scope.BatchNumber))?.Name ?? "/",
+            };
 
     /// <summary>Removes the states that the operation does not apply to. At least one state must remain.</summary>
     public static JobFilter RestrictToChangeableStates(BulkKind kind, JobFilter filter)

@@ -23,16 +23,18 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
     public async Task<BulkStep> NextAsync(BulkView change)
     {
         var kind = change.StartCommand.Change.Kind;
-        var filter = BulkFilter.RestrictToChangeableStates(kind, BulkFilter.ToJobFilter(change.StartCommand, node.Host));
+        var filter = BulkFilter.RestrictToChangeableStates(
+            kind, BulkFilter.ToJobFilter(change.StartCommand, node.Host));
         if (filter.Batch.Length > 0 && !node.Host.Read(engine =>
-            engine.Namespaces.TryGetNumber(change.StartCommand.Namespace, out var space)
-            && engine.Batches.Find(space, filter.Batch) is not null))
+            engine.Namespaces.TryGetNumber(change.StartCommand.Namespace, out var ns)
+            && engine.Batches.Find(ns, filter.Batch) is not null))
         {
             // The batch has been purged, along with its jobs.
             return new BulkStep(change.Number, change.AppliedStepCount + 1, [], default);
         }
 
-        var condition = node.Host.Read(engine => JobCondition.FromFilter(filter, change.StartCommand.Namespace, engine));
+        var condition =
+            node.Host.Read(engine => JobCondition.FromFilter(filter, change.StartCommand.Namespace, engine));
         (condition.MaxJobSeq, condition.MaxFailedMs) = (change.LastRunSeqAtStart, change.StartedAtMs);
         if (!SearchCursor.TryRead(change.SearchCursor.Span, out var cursor))
         {

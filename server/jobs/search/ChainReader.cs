@@ -33,7 +33,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
         {
             if (await FindJobAsync(parentId) is not { } parent)
             {
-                TryAddStep(CreateMissingStep(parentId, first.GetHeader("sched-parent-type")), parent: null, isOnDead: false);
+                TryAddStep(
+                    CreateMissingStep(parentId, first.GetHeader("sched-parent-type")), parent: null, isOnDead: false);
                 break;
             }
 
@@ -46,7 +47,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
             first = parent;
         }
 
-        await AddSubmittedJobAsync(first, _chain.Steps.Count == 0 ? null : 0, _chain.Steps.Count > 0 && first.IsOnDeadFollowUp);
+        await AddSubmittedJobAsync(
+            first, _chain.Steps.Count == 0 ? null : 0, _chain.Steps.Count > 0 && first.IsOnDeadFollowUp);
         return _chain.Steps.Count > 1 ? _chain : null;
     }
 
@@ -82,7 +84,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
     {
         // Read the engine first, then the store, so that a follow-up that is submitted in between is found.
         var isPending = node.Host.Read(engine => engine.History.HasPendingFollowUp(parent.Record.Seq));
-        var (id, template) = (_originReader.GetFollowUpId(parent.Record, parent.Outcome), parent.GetFollowUpTemplate(isOnDead));
+        var (id, template) =
+            (_originReader.GetFollowUpId(parent.Record, parent.Outcome), parent.GetFollowUpTemplate(isOnDead));
         if (await FindJobAsync(id) is { } next && next.Body.Owner == parent.Body.Owner)
         {
             await AddSubmittedJobAsync(next, index, isOnDead);
@@ -93,7 +96,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
         }
         else
         {
-            TryAddStep(CreateMissingStep(id, JobBody.Read(FollowUpTemplate.Read(template).Job.Body).Type), index, isOnDead);
+            TryAddStep(
+                CreateMissingStep(id, JobBody.Read(FollowUpTemplate.Read(template).Job.Body).Type), index, isOnDead);
         }
     }
 
@@ -103,7 +107,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
         while (!template.IsEmpty && parent is not null)
         {
             var job = FollowUpTemplate.Read(template).Job;
-            parent = TryAddStep(new ChainStep { Type = JobBody.Read(job.Body).Type, Status = status }, parent, isOnDead);
+            parent = TryAddStep(
+                new ChainStep { Type = JobBody.Read(job.Body).Type, Status = status }, parent, isOnDead);
             (template, isOnDead) = (job.OnSuccess, false);
         }
     }
@@ -132,7 +137,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
     private ChainStep ToChainStep(StoredJob stored)
     {
         var isLive = stored.Run.State != RunState.None;
-        var queue = node.Host.Read(engine => engine.Queues.GetView(isLive ? stored.Run.QueueNumber : stored.Outcome.QueueId).Name);
+        var queue = node.Host.Read(
+            engine => engine.Queues.GetView(isLive ? stored.Run.QueueNumber : stored.Outcome.QueueId).Name);
         var job = isLive
             ? mapper.MapUnfinishedJob(stored.Record, queue, stored.Run)
             : mapper.MapFinishedJob(stored.Record, queue, stored.Outcome);
@@ -182,7 +188,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
 
         public string GetHeader(string name) => Array.Find(Body.Headers, header => header.Key == name).Value ?? "";
 
-        public ReadOnlyMemory<byte> GetFollowUpTemplate(bool isOnDead) => isOnDead ? Record.Spec.OnDead : Record.Spec.OnSuccess;
+        public ReadOnlyMemory<byte> GetFollowUpTemplate(bool isOnDead) =>
+            isOnDead ? Record.Spec.OnDead : Record.Spec.OnSuccess;
 
         // A submitter can set any header, and must not learn about another owner's jobs that way.
         public bool CanBeParentOf(StoredJob child) =>

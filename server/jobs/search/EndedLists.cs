@@ -12,14 +12,16 @@ internal sealed class FinishedList(HistoryPages pages, JobCondition condition) :
     // The maximum number of history pages read per call. Reading one from memory takes about 20 microseconds.
     private const int MaxPagesPerCall = 64;
 
-    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
         var before = place.PrimaryPosition > 0
             ? Math.Min(place.PrimaryPosition, pages.NewestOutcomeNumber + 1)
             : await pages.FindUpperBoundAsync(condition.UntilMs);
         for (var read = 0; read < MaxPagesPerCall; read++)
         {
-            if (before <= 1 || await pages.ReadPageAsync(OutcomePage.GetPageNumber(before - 1)) is not { Outcomes: { } outcomes } page
+            if (before <= 1
+                || await pages.ReadPageAsync(OutcomePage.GetPageNumber(before - 1))
+                    is not { Outcomes: { } outcomes } page
                 || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedMs))
             {
                 return null;
@@ -29,7 +31,7 @@ internal sealed class FinishedList(HistoryPages pages, JobCondition condition) :
             var isWanted = pages.MatchOutcomes(outcomes, condition);
             for (; before > first; before--)
             {
-                if (into.Count == runsMax)
+                if (into.Count == maxRuns)
                 {
                     return into[^1].NextCursor;
                 }
@@ -37,7 +39,8 @@ internal sealed class FinishedList(HistoryPages pages, JobCondition condition) :
                 if (isWanted[before - 1 - first])
                 {
                     into.Add(new ListedRun(
-                        outcomes[before - 1 - first].RunSeq, before - 1, new SearchCursor(1, before - 1, page.LastFinishedAtMs)));
+                        outcomes[before - 1 - first].RunSeq, before - 1,
+                        new SearchCursor(1, before - 1, page.LastFinishedAtMs)));
                 }
             }
 
@@ -62,11 +65,15 @@ internal sealed class ScheduleOutcomeList(HistoryPages pages, JobCondition condi
     /// Whether this list can resume from the cursor. A cursor created by another list may point at an outcome of a
     /// different schedule.
     /// </summary>
-    public static bool CanResumeFrom(SearchCursor cursor) => cursor.ListIndex == 0 || cursor.PrimaryPosition == 0 || cursor.TertiaryPosition == OwnCursorTag;
+    public static bool CanResumeFrom(SearchCursor cursor) =>
+        cursor.ListIndex == 0 || cursor.PrimaryPosition == 0 || cursor.TertiaryPosition == OwnCursorTag;
 
-    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
-        for (var number = place.PrimaryPosition > 0 ? Math.Min(place.PrimaryPosition - 1, pages.NewestOutcomeNumber) : newest; number > 0;)
+        for (var number = place.PrimaryPosition > 0
+                ? Math.Min(place.PrimaryPosition - 1, pages.NewestOutcomeNumber)
+                : newest;
+            number > 0;)
         {
             if (await pages.ReadPageAsync(OutcomePage.GetPageNumber(number)) is not { Outcomes: { } outcomes } page
                 || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedMs))
@@ -76,9 +83,10 @@ internal sealed class ScheduleOutcomeList(HistoryPages pages, JobCondition condi
 
             var outcome = outcomes[number - OutcomePage.GetFirstOutcomeNumber(page.PageNumber)];
             var next = outcome.PreviousOutcomeDistance == 0 ? 0 : number - outcome.PreviousOutcomeDistance;
-            var after = next == 0 ? (SearchCursor?)null : new SearchCursor(1, next + 1, page.LastFinishedAtMs, OwnCursorTag);
+            var after =
+                next == 0 ? (SearchCursor?)null : new SearchCursor(1, next + 1, page.LastFinishedAtMs, OwnCursorTag);
             into.Add(new ListedRun(outcome.RunSeq, number, after));
-            if (next > 0 && into.Count >= runsMax)
+            if (next > 0 && into.Count >= maxRuns)
             {
                 return after;
             }
@@ -101,7 +109,7 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
 
     private uint[]? _queueIds;
 
-    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
         _queueIds ??= FindQueuesToSearch();
         var last = place.PrimaryPosition > 0 ? place.PrimaryPosition
@@ -111,7 +119,8 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
         var nearest = 0L;
         foreach (var chunk in _queueIds.Chunk(QueuesPerLock))
         {
-            var next = node.Host.Read(engine => engine.History.ListDeadRuns(chunk, last, isOldestFirst, runsMax, found));
+            var next = node.Host.Read(
+                engine => engine.History.ListDeadRuns(chunk, last, isOldestFirst, maxRuns, found));
             nearest = next == 0 || (nearest != 0 && IsBeforeInListOrder(nearest, next)) ? nearest : next;
         }
 
@@ -125,9 +134,9 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
             found.RemoveAll(run => IsBeforeInListOrder(nearest, run.Number));
         }
 
-        if (found.Count > runsMax)
+        if (found.Count > maxRuns)
         {
-            found.RemoveRange(runsMax, found.Count - runsMax);
+            found.RemoveRange(maxRuns, found.Count - maxRuns);
             nearest = found[^1].Number;
         }
 
@@ -141,5 +150,6 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
 
     private uint[] FindQueuesToSearch() => node.Host.Read(engine => condition.QueueId != 0
         ? [condition.QueueId]
-        : engine.Queues.ListNumbersInNamespace(condition.NamespaceId).Where(queue => engine.Queues.HasDeadRuns(queue)).ToArray());
+        : engine.Queues.ListNumbersInNamespace(condition.NamespaceId)
+            .Where(queue => engine.Queues.HasDeadRuns(queue)).ToArray());
 }

@@ -63,8 +63,11 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         group.CountByState[job.State] = group.CountByState.GetValueOrDefault(job.State) + 1;
         if (job.IsUnfinished)
         {
-            group.FinalAttemptMs = Math.Max(group.FinalAttemptMs, node.Host.Read(engine => JobLookup.EstimateFinalAttemptMs(
-                engine, job.Job.Seq, job.UnfinishedRun, engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber))));
+            group.FinalAttemptMs = Math.Max(
+                group.FinalAttemptMs,
+                node.Host.Read(engine => JobLookup.EstimateFinalAttemptMs(
+                    engine, job.Job.Seq, job.UnfinishedRun,
+                    engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber))));
         }
 
         if (job.FinishedOrFailedMs > group.LastFailureMs)
@@ -96,10 +99,12 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
     {
         var firstMs = job.FinishedOrFailedMs;
         var newest = job.IsUnfinished ? job.LastFailedAttempt.PreviousToken : job.Outcome.LastAttemptToken;
-        await foreach (var attempt in node.RecordReader.ReadAttemptsAsync(newest, ErrorFingerprinter.MaxAttemptsScanned))
+        await foreach (var attempt in
+            node.RecordReader.ReadAttemptsAsync(newest, ErrorFingerprinter.MaxAttemptsScanned))
         {
             if (ErrorFingerprinter.IsFailedOutcome(attempt.Outcome)
-                && ErrorFingerprinter.ComputeFingerprint(type, JobMapper.GetOutcomeText(attempt.ErrorMessage, attempt.Outcome)) == fingerprint)
+                && ErrorFingerprinter.ComputeFingerprint(
+                    type, JobMapper.GetOutcomeText(attempt.ErrorMessage, attempt.Outcome)) == fingerprint)
             {
                 firstMs = attempt.EndedMs;
             }

@@ -6,10 +6,13 @@ namespace Sched.Server.Jobs;
 /// <param name="Job">The job's record.</param>
 /// <param name="UnfinishedRun">The unfinished run; its state is None if the job has finished.</param>
 /// <param name="Outcome">The outcome, if the job has finished.</param>
-/// <param name="LastFailedAttempt">The last failed attempt of an unfinished job; a default record if there is none.</param>
+/// <param name="LastFailedAttempt">
+/// The last failed attempt of an unfinished job; a default record if there is none.
+/// </param>
 /// <param name="NextCursor">The cursor after this job; null if this is the last one.</param>
 internal readonly record struct FoundJob(
-    JobRecord Job, RunView UnfinishedRun, OutcomeRecord Outcome, AttemptRecord LastFailedAttempt, SearchCursor? NextCursor)
+    JobRecord Job, RunView UnfinishedRun, OutcomeRecord Outcome, AttemptRecord LastFailedAttempt,
+    SearchCursor? NextCursor)
 {
     public bool IsUnfinished => UnfinishedRun.State != RunState.None;
 

@@ -25,7 +25,9 @@ internal sealed class HistoryPages(Replica node)
             engine => OutcomePage.GetPageNumber(engine.History.LastOutcomeNumber + 1) == page
                 ? (true, engine.History.GetUnpagedOutcomes(), engine.Clock.NowMs)
                 : (false, [], 0));
-        return _cachedPage = newest ? new OutcomePage(page, clockMs, outcomes) : (await node.RecordReader.ReadOutcomePagesAsync([page]))[0];
+        return _cachedPage = newest
+            ? new OutcomePage(page, clockMs, outcomes)
+            : (await node.RecordReader.ReadOutcomePagesAsync([page]))[0];
     }
 
     /// <summary>
@@ -53,12 +55,15 @@ internal sealed class HistoryPages(Replica node)
         // If the time is within or before the oldest retained page, start from 0, because dead jobs outlive their
         // history pages.
         var page = sinceMs <= 0 ? 0 : await FindFirstPageSinceAsync(sinceMs);
-        return page == 0 || (await ReadPageAsync(page - 1)).Outcomes is null ? 0 : OutcomePage.GetFirstOutcomeNumber(page) - 1;
+        return page == 0 || (await ReadPageAsync(page - 1)).Outcomes is null
+            ? 0
+            : OutcomePage.GetFirstOutcomeNumber(page) - 1;
     }
 
     // Returns the first page number of each history segment. Finish times increase within a segment, and a new segment
     // starts whenever cluster time is rewound.
-    private long[] GetSegmentStartPages() => node.Host.Read(static engine => (long[])[0, .. engine.History.RewindSegmentStartPages]);
+    private long[] GetSegmentStartPages() =>
+        node.Host.Read(static engine => (long[])[0, .. engine.History.RewindSegmentStartPages]);
 
     private async Task<long> FindFirstPageSinceAsync(long timeMs)
     {
@@ -89,9 +94,10 @@ internal sealed class HistoryPages(Replica node)
     }
 
     /// <summary>Returns, for each outcome, whether its state and queue match the condition.</summary>
-    public bool[] MatchOutcomes(OutcomeRef[] outcomes, JobCondition condition) => node.Host.Read(engine => Array.ConvertAll(
-        outcomes,
-        outcome => outcome.State != RunState.None
-            && condition.MatchesState(outcome.State)
-            && condition.MatchesQueue(outcome.QueueNumber, engine)));
+    public bool[] MatchOutcomes(OutcomeRef[] outcomes, JobCondition condition) =>
+        node.Host.Read(engine => Array.ConvertAll(
+            outcomes,
+            outcome => outcome.State != RunState.None
+                && condition.MatchesState(outcome.State)
+                && condition.MatchesQueue(outcome.QueueNumber, engine)));
 }

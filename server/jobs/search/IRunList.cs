@@ -5,10 +5,10 @@ internal interface IRunList
 {
     /// <summary>Lists the next runs.</summary>
     /// <param name="place">The cursor to resume from.</param>
-    /// <param name="runsMax">The maximum number of runs to list.</param>
+    /// <param name="maxRuns">The maximum number of runs to list.</param>
     /// <param name="into">Receives the runs.</param>
     /// <returns>The next cursor; null at the end of the list.</returns>
-    Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into);
+    Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into);
 
     /// <summary>Whether the search can stop after a run with this time, because no later entry can match.</summary>
     bool IsPastTimeRange(long atMs);

@@ -12,15 +12,16 @@ internal sealed class JobCondition
 {
     private const int MaxTextChars = 256;
 
-    private static readonly MessageParser<JobFilter> KnownFieldsParser = JobFilter.Parser.WithDiscardUnknownFields(true);
+    private static readonly MessageParser<JobFilter> KnownFieldsParser =
+        JobFilter.Parser.WithDiscardUnknownFields(true);
 
     private readonly JobFilter _filter;
     private readonly byte[] _payloadSubstring;
 
-    private JobCondition(JobFilter filter, uint space, long epochUnixMs)
+    private JobCondition(JobFilter filter, uint ns, long epochUnixMs)
     {
         (_filter, _payloadSubstring) = (filter, Encoding.UTF8.GetBytes(filter.Payload));
-        NamespaceId = space;
+        NamespaceId = ns;
         SinceMs = filter.Since is { } since ? Times.ToMsRoundedUp(since) - epochUnixMs : long.MinValue;
         UntilMs = filter.Until is { } until ? Times.ToMsRoundedUp(until) - epochUnixMs : long.MaxValue;
     }
@@ -57,7 +58,9 @@ internal sealed class JobCondition
     /// <summary>Whether jobs whose last attempt failed are excluded.</summary>
     public bool ExcludesFailedJobs => _filter.WithoutFailed;
 
-    /// <summary>Whether running and prefetched jobs must be told apart: see <see cref="MatchesPrefetchState"/>.</summary>
+    /// <summary>
+    /// Whether running and prefetched jobs must be told apart: see <see cref="MatchesPrefetchState"/>.
+    /// </summary>
     public bool FiltersByPrefetchState => _filter.Running || _filter.Prefetched;
 
     /// <summary>Whether only jobs that block their key match. <see cref="Matches"/> does not check this.</summary>
@@ -73,16 +76,18 @@ internal sealed class JobCondition
         int.IsPow2(StateMask & UnfinishedStateMask) ? (RunState)int.Log2(StateMask & UnfinishedStateMask) : null;
 
     /// <summary>Whether a finished job must be DEAD or UNKNOWN in order to match.</summary>
-    public bool FinishedMustBeDead => (StateMask & FinishedStateMask & ~DeadStateMask) == 0 && (StateMask & DeadStateMask) != 0;
+    public bool FinishedMustBeDead =>
+        (StateMask & FinishedStateMask & ~DeadStateMask) == 0 && (StateMask & DeadStateMask) != 0;
 
     public bool FiltersByError => _filter.Text.Length > 0 || _filter.Fingerprint.Length > 0;
 
     /// <summary>Whether the number of matches can be computed from the queue counters.</summary>
-    public bool CanUseQueueCounters => !HasTimeRange && !FiltersByError && _filter.Type.Length == 0 && !_filter.WithoutCommands
+    public bool CanUseQueueCounters =>
+        !HasTimeRange && !FiltersByError && _filter.Type.Length == 0 && !_filter.WithoutCommands
         && _filter.Key.Length == 0 && !(FiltersByPrefetchState && (RequiresFailedAttempt || ExcludesFailedJobs))
-        && ScheduleName.Length == 0 && _filter.Labels.Count == 0 && _payloadSubstring.Length == 0 && !_filter.MaybeDuplicated
-        && IdPrefix.Length == 0 && BatchId is null && WorkerName.Length == 0 && _filter.IdOrKeyContains.Length == 0
-        && !OnlyKeyBlockingJobs;
+        && ScheduleName.Length == 0 && _filter.Labels.Count == 0 && _payloadSubstring.Length == 0
+        && !_filter.MaybeDuplicated && IdPrefix.Length == 0 && BatchId is null && WorkerName.Length == 0
+        && _filter.IdOrKeyContains.Length == 0 && !OnlyKeyBlockingJobs;
 
     public bool IncludesUnfinished => StateMask == 0 || (StateMask & UnfinishedStateMask) != 0;
 
@@ -98,15 +103,16 @@ internal sealed class JobCondition
     // A state mask that matches no job.
     private const int MatchNothingMask = 1 << (int)RunState.None;
 
-    private const int FinishedStateMask = DeadStateMask | (1 << (int)RunState.Succeeded) | (1 << (int)RunState.Cancelled)
-        | (1 << (int)RunState.Expired);
+    private const int FinishedStateMask =
+        DeadStateMask | (1 << (int)RunState.Succeeded) | (1 << (int)RunState.Cancelled) | (1 << (int)RunState.Expired);
 
     /// <summary>Validates a filter. The namespace and the queue must exist.</summary>
-    public static JobCondition FromFilter(JobFilter? requested, string space, JobEngine engine, bool searchesResults = true)
+    public static JobCondition FromFilter(
+        JobFilter? requested, string ns, JobEngine engine, bool searchesResults = true)
     {
         var filter = requested ?? new JobFilter();
         ApiErrors.ThrowIf(ValidateFilter(filter));
-        var number = RequestDefaults.GetNamespaceId(engine, space);
+        var number = RequestDefaults.GetNamespaceId(engine, ns);
         var queue = 0U;
         if (filter.Queue.Length > 0 && !engine.Queues.TryGetNumberIncludingDeleted(number, filter.Queue, out queue))
         {
@@ -126,15 +132,16 @@ internal sealed class JobCondition
 
     // Builds the mask of states to search. Finding expired jobs takes a full history scan, so a search for failed or
     // expired jobs includes Expired only if one of the queues has expired jobs.
-    private static int ComputeStateMask(JobFilter filter, uint space, uint queue, JobEngine engine)
+    private static int ComputeStateMask(JobFilter filter, uint ns, uint queue, JobEngine engine)
     {
         const int Expired = 1 << (int)RunState.Expired;
         var requested = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
-        var allowed = filter.Running || filter.Prefetched ? 1 << (int)RunState.Leased : UnfinishedStateMask | FinishedStateMask;
+        var allowed =
+            filter.Running || filter.Prefetched ? 1 << (int)RunState.Leased : UnfinishedStateMask | FinishedStateMask;
         allowed &= filter.Failed ? UnfinishedStateMask | DeadStateMask | Expired : allowed;
         allowed &= filter.Blocking ? DeadStateMask : allowed;
         allowed &= filter.WithoutFailed ? ~(DeadStateMask | Expired) : allowed;
-        if ((filter.Failed || requested == Expired) && !HasExpiredJobs(space, queue, engine))
+        if ((filter.Failed || requested == Expired) && !HasExpiredJobs(ns, queue, engine))
         {
             allowed &= ~Expired;
         }
@@ -144,9 +151,9 @@ internal sealed class JobCondition
             : MatchNothingMask;
     }
 
-    private static bool HasExpiredJobs(uint space, uint queue, JobEngine engine) => queue != 0
+    private static bool HasExpiredJobs(uint ns, uint queue, JobEngine engine) => queue != 0
         ? engine.Queues.HasExpiredRuns(queue)
-        : engine.Queues.ListNumbersInNamespace(space).Any(engine.Queues.HasExpiredRuns);
+        : engine.Queues.ListNumbersInNamespace(ns).Any(engine.Queues.HasExpiredRuns);
 
     public static ApiError? ValidateFilter(JobFilter filter)
     {
@@ -233,7 +240,8 @@ internal sealed class JobCondition
     /// <summary>Whether a job meets all conditions.</summary>
     public bool Matches(in FoundJob found)
     {
-        if (found.Job.NamespaceId != NamespaceId || (QueueId != 0 && found.QueueId != QueueId) || !MatchesState(found.State)
+        if (found.Job.NamespaceId != NamespaceId || (QueueId != 0 && found.QueueId != QueueId)
+            || !MatchesState(found.State)
             || (!found.HasFailed && (_filter.Failed || (found.IsUnfinished && RequiresFailedAttempt)))
             || (found.HasFailed && ExcludesFailedJobs)
             || (_filter.MaybeDuplicated && !found.MayHaveRunTwice)
@@ -255,7 +263,8 @@ internal sealed class JobCondition
         if ((_filter.Key.Length > 0 && !EqualsUtf8(job.Spec.Key, _filter.Key))
             || (IdPrefix.Length > 0 && !job.FormatId().StartsWith(IdPrefix, StringComparison.Ordinal))
             || (_filter.IdOrKeyContains.Length > 0 && !MatchesIdOrKeySubstring(in job))
-            || (ScheduleName.Length > 0 && (job.Occurrence is not { } occurrence || !EqualsUtf8(occurrence.ScheduleName, ScheduleName))))
+            || (ScheduleName.Length > 0
+                && (job.Occurrence is not { } occurrence || !EqualsUtf8(occurrence.ScheduleName, ScheduleName))))
         {
             return false;
         }

@@ -73,7 +73,8 @@ internal sealed class JobSearch
         var found = await (cursor.ListIndex == 0 ? ReadUnfinishedJobsAsync() : ReadFinishedJobsAsync());
         if (cursor.ListIndex == 1)
         {
-            ScannedBackToMs = found.Count > 0 ? found[^1].FinishedOrFailedMs : next?.SecondaryPosition ?? ScannedBackToMs;
+            ScannedBackToMs =
+                found.Count > 0 ? found[^1].FinishedOrFailedMs : next?.SecondaryPosition ?? ScannedBackToMs;
         }
 
         var isPast = found.Count > 0 && list.IsPastTimeRange(found[^1].FinishedOrFailedMs);
@@ -87,7 +88,8 @@ internal sealed class JobSearch
 
         if (_condition.FiltersByPrefetchState)
         {
-            found.RemoveAll(job => !_condition.MatchesPrefetchState(PrefetchedJobs.IsPrefetched(_node, job.UnfinishedRun)));
+            found.RemoveAll(
+                job => !_condition.MatchesPrefetchState(PrefetchedJobs.IsPrefetched(_node, job.UnfinishedRun)));
         }
 
         if (_condition.OnlyKeyBlockingJobs)
@@ -130,7 +132,8 @@ internal sealed class JobSearch
         ScannedBackToMs = job.IsUnfinished ? null : job.FinishedOrFailedMs;
     }
 
-    private SearchCursor? GetNextListCursor(int list) => list == 0 && _finishedList is not null ? new SearchCursor(1) : null;
+    private SearchCursor? GetNextListCursor(int list) =>
+        list == 0 && _finishedList is not null ? new SearchCursor(1) : null;
 
     // Returns the sequence number of the schedule's newest outcome; null if the filter has no schedule or the schedule
     // was deleted. A deleted schedule's jobs are found by scanning for its name instead.
@@ -161,7 +164,8 @@ internal sealed class JobSearch
     {
         // Read the engine first, then the store. Otherwise a job that finishes again in between would show its old
         // outcome.
-        ListedRun[] listed = _node.Host.Read(engine => _candidateRuns.Where(run => !engine.Runs.IsLive(run.Seq)).ToArray());
+        ListedRun[] listed =
+            _node.Host.Read(engine => _candidateRuns.Where(run => !engine.Runs.IsLive(run.Seq)).ToArray());
         var outcomes = listed.Length == 0
             ? []
             : await _node.RecordReader.ReadOutcomesAsync(Array.ConvertAll(listed, static run => run.Seq));
@@ -174,7 +178,8 @@ internal sealed class JobSearch
         var jobs = await ReadJobsAsync([.. visibleIndexes.Select(i => listed[i])]);
         return
         [
-            .. visibleIndexes.Zip(jobs, (i, job) => new FoundJob(job, default, outcomes[i], default, listed[i].NextCursor))
+            .. visibleIndexes
+                .Zip(jobs, (i, job) => new FoundJob(job, default, outcomes[i], default, listed[i].NextCursor))
                 .Where(static found => found.Job.Seq > 0),
         ];
     }
@@ -184,7 +189,8 @@ internal sealed class JobSearch
 
     private async Task<AttemptRecord> ReadLastFailureAsync(FencingToken newest)
     {
-        await foreach (var attempt in _node.RecordReader.ReadAttemptsAsync(newest, ErrorFingerprinter.MaxAttemptsScanned))
+        await foreach (var attempt in
+            _node.RecordReader.ReadAttemptsAsync(newest, ErrorFingerprinter.MaxAttemptsScanned))
         {
             if (ErrorFingerprinter.IsFailedOutcome(attempt.Outcome))
             {

@@ -105,7 +105,10 @@ internal sealed class JobSearchRunner(Replica node)
     {
         if (condition.CanUseQueueCounters && !withErrors)
         {
-            return new CountJobsResponse { States = { ToStateCounts(await new JobStateCounter(node, condition).CountByStateAsync()) } };
+            return new CountJobsResponse
+            {
+                States = { ToStateCounts(await new JobStateCounter(node, condition).CountByStateAsync()) },
+            };
         }
 
         var search = new JobSearch(node, condition, cursor);
@@ -123,7 +126,8 @@ internal sealed class JobSearchRunner(Replica node)
                 }
             }
         }
-        while (search.Cursor is not null && errors.GroupCount < MaxErrorGroups && node.Time.GetElapsedTime(startedAt) < PageTimeLimit);
+        while (search.Cursor is not null && errors.GroupCount < MaxErrorGroups
+            && node.Time.GetElapsedTime(startedAt) < PageTimeLimit);
 
         return new CountJobsResponse
         {
@@ -149,7 +153,8 @@ internal sealed class JobSearchRunner(Replica node)
             live.Prefetched = PrefetchedJobs.IsPrefetched(node, found.UnfinishedRun);
             if (found.LastFailedAttempt.Session != 0)
             {
-                live.History.Add(mapper.ToMessage(found.LastFailedAttempt, await search.GetWorkerNameAsync(found.LastFailedAttempt.Session)));
+                live.History.Add(mapper.ToMessage(
+                    found.LastFailedAttempt, await search.GetWorkerNameAsync(found.LastFailedAttempt.Session)));
                 live.History[0].Error = "";
             }
 

@@ -32,7 +32,8 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
         {
             foreach (var view in node.Host.Read(engine => Array.ConvertAll(chunk, engine.Queues.GetView)))
             {
-                AddCounts(in view, Math.Min(view.LeasedCount, prefetched.GetValueOrDefault(view.Number).PrefetchedCount));
+                AddCounts(
+                    in view, Math.Min(view.LeasedCount, prefetched.GetValueOrDefault(view.Number).PrefetchedCount));
             }
 
             await Task.Yield();
@@ -63,7 +64,9 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
             AddCounts(RunState.Scheduled, queue.ScheduledCount);
             AddCounts(RunState.Ready, queue.ReadyCount);
             AddCounts(RunState.Leased, condition.MatchesPrefetchState(isPrefetched: true) ? prefetched : 0);
-            AddCounts(RunState.Leased, condition.MatchesPrefetchState(isPrefetched: false) ? queue.LeasedCount - prefetched : 0);
+            AddCounts(
+                RunState.Leased,
+                condition.MatchesPrefetchState(isPrefetched: false) ? queue.LeasedCount - prefetched : 0);
         }
 
         _retentionByQueue.Add(queue.Number, new Queue(queue.Retention));
@@ -100,7 +103,8 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
     private async Task AddFinishedCountsAsync()
     {
         var (ends, last, clockMs) = node.Host.Read(
-            static engine => (engine.History.GetUnpagedOutcomes(), engine.History.LastOutcomeNumber, engine.Clock.NowMs));
+            static engine =>
+                (engine.History.GetUnpagedOutcomes(), engine.History.LastOutcomeNumber, engine.Clock.NowMs));
         var page = new OutcomePage(OutcomePage.GetPageNumber(last + 1), clockMs, ends);
         for (var next = page.PageNumber - 1; next >= 0; next -= PagesPerRead)
         {
@@ -189,7 +193,8 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
     private static OutcomeRef[] ClearDeletedOutcomes(OutcomePage page, JobEngine engine)
     {
         var (first, ends) = (OutcomePage.GetFirstOutcomeNumber(page.PageNumber), page.Outcomes!);
-        for (var number = engine.History.FindNextDeletedOutcome(first - 1); number != 0 && number < first + ends.Length;)
+        for (var number = engine.History.FindNextDeletedOutcome(first - 1);
+            number != 0 && number < first + ends.Length;)
         {
             ends[number - first] = default;
             number = engine.History.FindNextDeletedOutcome(number);

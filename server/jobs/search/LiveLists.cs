@@ -7,12 +7,12 @@ namespace Sched.Server.Jobs;
 /// <summary>All unfinished jobs, ordered by sequence number.</summary>
 internal sealed class UnfinishedList(EngineHost host, JobCondition condition) : IRunList
 {
-    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
         var next = host.Read(engine =>
         {
             var seq = engine.Runs.FindNextLiveSeq(Math.Max(place.PrimaryPosition, condition.MinJobSeq - 1));
-            for (; into.Count < runsMax && IsWanted(seq); seq = engine.Runs.FindNextLiveSeq(seq))
+            for (; into.Count < maxRuns && IsWanted(seq); seq = engine.Runs.FindNextLiveSeq(seq))
             {
                 into.Add(new ListedRun(seq, 0, new SearchCursor(0, seq)));
             }
@@ -34,14 +34,15 @@ internal sealed class RetryingJobList(EngineHost host, JobCondition condition, b
     // of work.
     private const int MaxRunsScannedPerLock = 2_048;
 
-    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
-        var from = place != default ? new FailedRunCursor(place.PrimaryPosition, place.SecondaryPosition, place.TertiaryPosition)
+        var from = place != default
+            ? new FailedRunCursor(place.PrimaryPosition, place.SecondaryPosition, place.TertiaryPosition)
             : isOldestFirst ? FailedRunCursor.CreateSince(condition.SinceMs)
             : FailedRunCursor.CreateBefore(condition.UntilMs);
         var found = new List<FailedRunCursor>();
         var next = ToSearchCursor(host.Read(engine => engine.Runs.ListFailed(
-            from, isOldestFirst, MaxRunsScannedPerLock, runsMax,
+            from, isOldestFirst, MaxRunsScannedPerLock, maxRuns,
             (queue, state) => condition.MatchesState(state) && condition.MatchesQueue(queue, engine), found)));
 
         // Check the time bound before reading the records, because a run may fail again in the meantime and get a new
@@ -69,11 +70,11 @@ internal sealed class RetryingJobList(EngineHost host, JobCondition condition, b
 /// <summary>The unfinished runs of a schedule, oldest first.</summary>
 internal sealed class ScheduleRunList(EngineHost host, JobCondition condition) : IRunList
 {
-    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
         var name = Encoding.UTF8.GetBytes(condition.ScheduleName);
         var runs = host.Read(engine => engine.Schedules.Find(condition.NamespaceId, name))?.LiveRunSeqs ?? [];
-        into.AddRange(runs.Where(run => run > place.PrimaryPosition).Take(runsMax)
+        into.AddRange(runs.Where(run => run > place.PrimaryPosition).Take(maxRuns)
             .Select(static run => new ListedRun(run, 0, new SearchCursor(0, run))));
         var isEnd = into.Count == 0 || runs[^1] == into[^1].Seq;
         return Task.FromResult(isEnd ? (SearchCursor?)null : into[^1].NextCursor);

@@ -21,20 +21,21 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
     private bool _hasUncachedRuns;
     private UnfinishedList? _fallbackList;
 
-    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int runsMax, List<ListedRun> into)
+    public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
         var afterSeq = Math.Max(place.PrimaryPosition, condition.MinJobSeq - 1);
-        if (_fallbackList is null && (afterSeq < _cacheStartAfterSeq || (_hasUncachedRuns && afterSeq >= _cachedSeqs[^1])))
+        if (_fallbackList is null
+            && (afterSeq < _cacheStartAfterSeq || (_hasUncachedRuns && afterSeq >= _cachedSeqs[^1])))
         {
             RefillCache(afterSeq);
         }
 
         if (_fallbackList is not null)
         {
-            return _fallbackList.ListNextRunsAsync(place, runsMax, into);
+            return _fallbackList.ListNextRunsAsync(place, maxRuns, into);
         }
 
-        long[] next = [.. _cachedSeqs.SkipWhile(seq => seq <= afterSeq).Take(runsMax)];
+        long[] next = [.. _cachedSeqs.SkipWhile(seq => seq <= afterSeq).Take(maxRuns)];
         into.AddRange(node.Host.Read(engine => Array.FindAll(next, seq => IsUnfinishedMatch(seq, engine)))
             .Select(static seq => new ListedRun(seq, 0, new SearchCursor(0, seq))));
         var isEnd = next.Length == 0 || (next[^1] == _cachedSeqs[^1] && !_hasUncachedRuns);
@@ -44,7 +45,8 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
     public bool IsPastTimeRange(long atMs) => false;
 
     private bool IsUnfinishedMatch(long seq, JobEngine engine) =>
-        engine.Runs.IsLive(seq) && (condition.BatchId is null || engine.Batches.GetBatchNameOfRun(seq) == condition.BatchName);
+        engine.Runs.IsLive(seq)
+        && (condition.BatchId is null || engine.Batches.GetBatchNameOfRun(seq) == condition.BatchName);
 
     private void RefillCache(long afterSeq)
     {
@@ -52,8 +54,10 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
         {
             RunState.Leased => ListLeasedSeqs(afterSeq),
             RunState.Ready => node.Host.Read(
-                engine => engine.Queues.ListReadyRuns(condition.NamespaceId, condition.QueueId, afterSeq, MaxTicketsPerScan)),
-            _ => node.Host.Read(engine => engine.DueRuns.ListScheduledRuns(condition.QueueId, afterSeq, MaxTicketsPerScan)),
+                engine => engine.Queues.ListReadyRuns(
+                    condition.NamespaceId, condition.QueueId, afterSeq, MaxTicketsPerScan)),
+            _ => node.Host.Read(
+                engine => engine.DueRuns.ListScheduledRuns(condition.QueueId, afterSeq, MaxTicketsPerScan)),
         };
         if (found is null)
         {
@@ -62,7 +66,8 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
         }
 
         long[] first = [.. found.Where(seq => seq <= condition.MaxJobSeq).Order().Take(MaxCachedRuns)];
-        (_cachedSeqs, _cacheStartAfterSeq, _hasUncachedRuns) = ([.. first.Distinct()], afterSeq, first.Length == MaxCachedRuns);
+        (_cachedSeqs, _cacheStartAfterSeq, _hasUncachedRuns) =
+            ([.. first.Distinct()], afterSeq, first.Length == MaxCachedRuns);
     }
 
     private List<long> ListLeasedSeqs(long afterSeq)
@@ -75,10 +80,12 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
             node.Host.RunLocked(engine =>
             {
                 engine.Sessions.ListLeases(session.Number, leases);
-                leases.RemoveAll(lease => lease.Run.Seq <= afterSeq || !condition.MatchesQueue(lease.QueueNumber, engine));
+                leases.RemoveAll(
+                    lease => lease.Run.Seq <= afterSeq || !condition.MatchesQueue(lease.QueueNumber, engine));
             });
             var worker = node.Runtime.FindWorker(session.Number);
-            seqs.AddRange(leases.Where(lease => condition.MatchesPrefetchState(worker?.IsPrefetched(lease.Token) == true))
+            seqs.AddRange(leases
+                .Where(lease => condition.MatchesPrefetchState(worker?.IsPrefetched(lease.Token) == true))
                 .Select(static lease => lease.Run.Seq));
         }
 

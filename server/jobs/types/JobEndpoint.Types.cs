@@ -11,14 +11,16 @@ internal sealed partial class JobEndpoint
         GetJobTypeStatsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            var windowMs = request.Window is null ? JobTypeReport.DefaultWindowMs : Times.ToMsOrMinusOne(request.Window);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var windowMs =
+                request.Window is null ? JobTypeReport.DefaultWindowMs : Times.ToMsOrMinusOne(request.Window);
             ThrowIf(windowMs is >= JobTypeReport.MinWindowMs and <= JobTypeReport.MaxWindowMs
                 ? null
                 : InvalidField("window", $"it is {request.Window!.Seconds} s, but must be from 1 minute to 7 days."));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var condition = CreateCondition(JobTypeReport.CreateRetryingFilter(request.Queue), space, Caller.FromContext(context));
+            var condition = CreateCondition(
+                JobTypeReport.CreateRetryingFilter(request.Queue), ns, Caller.FromContext(context));
             var response = await _searchRunner.RunLimitedAsync(
                 context, () => JobTypeReport.ComputeStatsAsync(node, condition, windowMs, epoch));
             response.Revision = index;

@@ -26,7 +26,9 @@ internal static class JobTypeReport
     };
 
     /// <param name="node">The node.</param>
-    /// <param name="condition">The condition for <see cref="CreateRetryingFilter"/>, which also selects the queues.</param>
+    /// <param name="condition">
+    /// The condition for <see cref="CreateRetryingFilter"/>, which also selects the queues.
+    /// </param>
     /// <param name="windowMs">The length of each window.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
     public static async Task<GetJobTypeStatsResponse> ComputeStatsAsync(
@@ -39,7 +41,8 @@ internal static class JobTypeReport
         var end = new HistoryPosition(node.Runtime.NowMs, newest + 1);
         var middle = await sampler.FindPositionAsync(end.TimeMs - windowMs);
         var current = await sampler.SampleWindowAsync(middle, end);
-        var previous = await sampler.SampleWindowAsync(await sampler.FindPositionAsync(middle.TimeMs - windowMs), middle);
+        var previous = await sampler.SampleWindowAsync(
+            await sampler.FindPositionAsync(middle.TimeMs - windowMs), middle);
         var (retrying, isPartial) = await CountRetryingAsync(node, condition);
         var (currentByType, previousByType) = (SummarizeByType(current.Jobs), SummarizeByType(previous.Jobs));
         return new GetJobTypeStatsResponse
@@ -63,7 +66,8 @@ internal static class JobTypeReport
         };
     }
 
-    private static Dictionary<string, JobTypeWindow> SummarizeByType(SampledJob[] jobs) => jobs.GroupBy(static job => job.Type)
+    private static Dictionary<string, JobTypeWindow> SummarizeByType(SampledJob[] jobs) => jobs
+        .GroupBy(static job => job.Type)
         .ToDictionary(static type => type.Key, static type => JobTypeSummary.Summarize([.. type]));
 
     private static async Task<(Dictionary<string, long> Counts, bool IsPartial)> CountRetryingAsync(

@@ -7,8 +7,12 @@ namespace Sched.Server.Jobs;
 /// <param name="DurationMs">The duration of the successful attempt; null if the job is dead.</param>
 /// <param name="FailedAttemptCount">How many of its attempts failed.</param>
 /// <param name="SamplingWeight">How many jobs it represents.</param>
-/// <param name="IsWindowIncomplete">Whether other jobs of its queue and window were deleted or are no longer retained.</param>
-/// <param name="IsOutcomeReplaced">Whether a requeue replaced this outcome, so that its time and attempts are lost.</param>
+/// <param name="IsWindowIncomplete">
+/// Whether other jobs of its queue and window were deleted or are no longer retained.
+/// </param>
+/// <param name="IsOutcomeReplaced">
+/// Whether a requeue replaced this outcome, so that its time and attempts are lost.
+/// </param>
 internal readonly record struct SampledJob(
     string Type, long? DurationMs, int FailedAttemptCount, double SamplingWeight = 1, bool IsWindowIncomplete = false,
     bool IsOutcomeReplaced = false);

@@ -51,7 +51,8 @@ internal sealed class OutcomeSample(int maxSize)
 
     /// <summary>Lists the sample in an order in which every prefix is also a stratified random sample.</summary>
     public IEnumerable<SampledOutcome> ListSampledOutcomes() => _strata.Values
-        .SelectMany(static stratum => stratum.SampledOutcomes.UnorderedItems.OrderByDescending(static item => item.Priority)
+        .SelectMany(static stratum => stratum.SampledOutcomes.UnorderedItems
+            .OrderByDescending(static item => item.Priority)
             .Select(static (item, rank) => (item.Element, Rank: rank)))
         .OrderBy(static item => item.Rank)
         .Select(static item => item.Element);

@@ -35,7 +35,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
     /// <summary>Finds the position of a time in the history.</summary>
     public async Task<HistoryPosition> FindPositionAsync(long timeMs)
     {
-        var page = await _historyPages.ReadPageAsync(OutcomePage.GetPageNumber(Math.Max(1, await _historyPages.FindUpperBoundAsync(timeMs) - 1)));
+        var page = await _historyPages.ReadPageAsync(
+            OutcomePage.GetPageNumber(Math.Max(1, await _historyPages.FindUpperBoundAsync(timeMs) - 1)));
         var first = OutcomePage.GetFirstOutcomeNumber(page.PageNumber);
         var (number, next) = (first, first);
         foreach (var chunk in (page.Outcomes ?? []).Chunk(JobsPerRead))
@@ -53,7 +54,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
         return new HistoryPosition(timeMs, number, isTruncated);
     }
 
-    public async Task<(StatsWindow Window, SampledJob[] Jobs)> SampleWindowAsync(HistoryPosition from, HistoryPosition to)
+    public async Task<(StatsWindow Window, SampledJob[] Jobs)> SampleWindowAsync(
+        HistoryPosition from, HistoryPosition to)
     {
         var (sample, scale) = await SampleOutcomesAsync(from, to);
         var (read, bytes) = (new List<Reading>(), 0L);
@@ -65,7 +67,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
         // Retention differs by state. Leave out all of a queue's jobs up to its last expired job, because otherwise
         // only its dead jobs would remain from that time.
         var expired = read.Where(static each => each.IsExpired).GroupBy(static each => each.Entry.Outcome.QueueNumber)
-            .ToDictionary(static queue => queue.Key, static queue => queue.Max(static each => each.Entry.OutcomeNumber));
+            .ToDictionary(
+                static queue => queue.Key, static queue => queue.Max(static each => each.Entry.OutcomeNumber));
         var partial = read.Where(static each => each.Job is null).Select(static each => each.Entry.Outcome.QueueNumber)
             .ToHashSet();
         var sizes = read.CountBy(static each => each.Entry.Stratum).ToDictionary();
@@ -91,7 +94,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
     }
 
     // Returns the sample, and how many pages each scanned page represents.
-    private async Task<(OutcomeSample Sample, double Scale)> SampleOutcomesAsync(HistoryPosition from, HistoryPosition to)
+    private async Task<(OutcomeSample Sample, double Scale)> SampleOutcomesAsync(
+        HistoryPosition from, HistoryPosition to)
     {
         var sample = new OutcomeSample(MaxSampleSize);
         if (to.OutcomeNumber <= from.OutcomeNumber)
@@ -112,7 +116,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
                 var page = stored.Outcomes is null ? await _historyPages.ReadPageAsync(number) : stored;
                 if (page.Outcomes is not null)
                 {
-                    OfferPageOutcomes(sample, page, from.OutcomeNumber, to.OutcomeNumber, page.LastFinishedAtMs - sinceMs);
+                    OfferPageOutcomes(
+                        sample, page, from.OutcomeNumber, to.OutcomeNumber, page.LastFinishedAtMs - sinceMs);
                     sinceMs = page.LastFinishedAtMs;
                 }
             }
@@ -147,7 +152,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
     {
         // A requeued job can have several outcomes, and the store requires distinct keys.
         long[] seqs = [.. entries.Select(static entry => entry.Outcome.RunSeq).Distinct()];
-        var (outcomesTask, jobsTask) = (node.RecordReader.ReadOutcomesAsync(seqs), node.RecordReader.ReadJobsAsync(seqs));
+        var (outcomesTask, jobsTask) =
+            (node.RecordReader.ReadOutcomesAsync(seqs), node.RecordReader.ReadJobsAsync(seqs));
         await Task.WhenAll(outcomesTask, jobsTask);
         var (outcomes, jobs) = (await outcomesTask, await jobsTask);
         var retained = node.Host.Read(engine =>
@@ -156,7 +162,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
         {
             var i = Array.BinarySearch(seqs, entry.Outcome.RunSeq);
             var isShown = retained[i] && !outcomes[i].IsDeleted && jobs[i].Seq != 0;
-            into.Add(new Reading(entry, isShown ? ToSampledJob(entry, in outcomes[i], in jobs[i]) : null, !retained[i]));
+            into.Add(new Reading(
+                entry, isShown ? ToSampledJob(entry, in outcomes[i], in jobs[i]) : null, !retained[i]));
         }
 
         return outcomes.Sum(static end => (long)end.ResultOrError.Length)
@@ -173,7 +180,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
                 : new SampledJob(type, null, 1, IsOutcomeReplaced: true);
         }
 
-        var durationMs = outcome.DurationMs > 0 ? outcome.DurationMs : Math.Max(0, outcome.FinishedMs - outcome.LeasedMs);
+        var durationMs =
+            outcome.DurationMs > 0 ? outcome.DurationMs : Math.Max(0, outcome.FinishedMs - outcome.LeasedMs);
         return new SampledJob(type, durationMs, Math.Max(0, outcome.AttemptCount - 1));
     }
 

@@ -30,7 +30,8 @@ internal sealed class ChangeNotifier
                 entries.Post(applied);
             }
         };
-        node.Runtime.ProgressReported += token => _subscriptionsByLease.GetValueOrDefault(token.Value)?.Notify(isFinal: false);
+        node.Runtime.ProgressReported += token =>
+            _subscriptionsByLease.GetValueOrDefault(token.Value)?.Notify(isFinal: false);
         node.Runtime.TermEnded += NotifyAll;
     }
 
@@ -40,7 +41,9 @@ internal sealed class ChangeNotifier
 
     /// <summary>Subscribes to the creation of a job. A generated ID contains the number of its run.</summary>
     public Subscription SubscribeToSubmit(string id) =>
-        JobIds.TryGetSeq(Encoding.UTF8.GetBytes(id), out var seq) ? SubscribeToRun(seq) : Subscribe(_subscriptionsByJobId, id);
+        JobIds.TryGetSeq(Encoding.UTF8.GetBytes(id), out var seq)
+            ? SubscribeToRun(seq)
+            : Subscribe(_subscriptionsByJobId, id);
 
     /// <summary>Makes progress reports for this lease, instead of an earlier one, count as changes of a run.</summary>
     public void TrackLeaseProgress(Subscription run, FencingToken lease)
@@ -62,7 +65,8 @@ internal sealed class ChangeNotifier
             {
                 table.Remove(key);
                 TrackLeaseProgress(unused, FencingToken.None);
-                _node.Host.ReportsChanges = _subscriptionsByRun.Count + _subscriptionsByBatch.Count + _subscriptionsByJobId.Count > 0;
+                _node.Host.ReportsChanges =
+                    _subscriptionsByRun.Count + _subscriptionsByBatch.Count + _subscriptionsByJobId.Count > 0;
             });
         }
 
@@ -74,10 +78,12 @@ internal sealed class ChangeNotifier
     {
         foreach (var change in applied.Effects.StateChanges!)
         {
-            (change.IsBatch ? _subscriptionsByBatch : _subscriptionsByRun).GetValueOrDefault(change.RunOrBatchSeq)?.Notify(change.IsFinal);
+            (change.IsBatch ? _subscriptionsByBatch : _subscriptionsByRun)
+                .GetValueOrDefault(change.RunOrBatchSeq)?.Notify(change.IsFinal);
         }
 
-        if (applied.Effects.StateChanges.Exists(static change => change is { IsBatch: false, RunOrBatchSeq: StateChange.AnyRunSeq }))
+        if (applied.Effects.StateChanges.Exists(
+            static change => change is { IsBatch: false, RunOrBatchSeq: StateChange.AnyRunSeq }))
         {
             Array.ForEach([.. _subscriptionsByRun.Values], static run => run.Notify(isFinal: false));
         }
@@ -110,7 +116,9 @@ internal sealed class ChangeNotifier
 
     private void NotifyAll()
     {
-        foreach (var subscription in _subscriptionsByRun.Values.Concat(_subscriptionsByBatch.Values).Concat(_subscriptionsByJobId.Values))
+        foreach (var subscription in _subscriptionsByRun.Values
+            .Concat(_subscriptionsByBatch.Values)
+            .Concat(_subscriptionsByJobId.Values))
         {
             subscription.Notify(isFinal: true);
         }

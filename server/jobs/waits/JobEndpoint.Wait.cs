@@ -15,10 +15,10 @@ internal sealed partial class JobEndpoint
         WatchJobRequest request, IServerStreamWriter<Job> responseStream, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateId("id", request.Id));
             var loop = new WaitLoop(node, WaitScope.GetCancellationToken(context));
-            var seq = await FindJobSeqAsync(loop, space, request.Id);
+            var seq = await FindJobSeqAsync(loop, ns, request.Id);
             using var run = _changeNotifier.SubscribeToRun(seq);
             await loop.StreamUpdatesAsync(
                 run,
@@ -26,7 +26,7 @@ internal sealed partial class JobEndpoint
                 {
                     var lease = node.Host.Read(engine => engine.Runs.FindStarted(seq)?.LeaseToken ?? FencingToken.None);
                     _changeNotifier.TrackLeaseProgress(run, lease);
-                    var job = await ReadJobAsync(space, request.Id, context) ?? throw JobNotFoundException(request.Id);
+                    var job = await ReadJobAsync(ns, request.Id, context) ?? throw JobNotFoundException(request.Id);
                     (job.Spec.Payload, job.Spec.OnSuccess, job.Spec.OnDead) = (ByteString.Empty, null, null);
                     return job;
                 },
@@ -39,67 +39,71 @@ internal sealed partial class JobEndpoint
         WatchBatchRequest request, IServerStreamWriter<Batch> responseStream, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var loop = new WaitLoop(node, WaitScope.GetCancellationToken(context));
-            using var batch = await SubscribeToBatchAsync(loop, space, request.Name, context);
+            using var batch = await SubscribeToBatchAsync(loop, ns, request.Name, context);
             await loop.StreamUpdatesAsync(
-                batch, () => ReadBatchAsync(space, request.Name, context), static message => message, responseStream);
+                batch, () => ReadBatchAsync(ns, request.Name, context), static message => message, responseStream);
         });
 
     private async Task<Job> WaitForJobAsync(GetJobRequest request, ServerCallContext context)
     {
-        var (space, id) = (RequestDefaults.NamespaceOrDefault(request.Namespace), request.Id);
+        var (ns, id) = (RequestDefaults.NamespaceOrDefault(request.Namespace), request.Id);
         ThrowIf(FieldValidator.ValidateId("id", id));
-        var (loop, wait) = (new WaitLoop(node, WaitScope.GetCancellationToken(context)), WaitScope.ParseWaitDuration(request.Wait));
+        var (loop, wait) =
+            (new WaitLoop(node, WaitScope.GetCancellationToken(context)), WaitScope.ParseWaitDuration(request.Wait));
         if (request.WaitForSubmit)
         {
             // Another owner's job reads as missing, so the wait for it times out like the wait for an unused ID.
             using var submit = _changeNotifier.SubscribeToSubmit(id);
             await loop.ReadUntilAsync(
-                submit.WaitForChangeAsync, () => ReadJobAsync(space, id, context), static job => job is not null, wait);
+                submit.WaitForChangeAsync, () => ReadJobAsync(ns, id, context), static job => job is not null, wait);
         }
 
-        using var run = _changeNotifier.SubscribeToRun(await FindJobSeqAsync(loop, space, id));
+        using var run = _changeNotifier.SubscribeToRun(await FindJobSeqAsync(loop, ns, id));
         return await loop.ReadUntilAsync<Job>(
-            run.WaitForFinishAsync, async () => await ReadJobAsync(space, id, context) ?? throw JobNotFoundException(id),
+            run.WaitForFinishAsync, async () => await ReadJobAsync(ns, id, context) ?? throw JobNotFoundException(id),
             WaitLoop.IsInFinalState, wait);
     }
 
     private async Task<Batch> WaitForBatchAsync(GetBatchRequest request, ServerCallContext context)
     {
-        var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
-        var (loop, wait) = (new WaitLoop(node, WaitScope.GetCancellationToken(context)), WaitScope.ParseWaitDuration(request.Wait));
-        using var batch = await SubscribeToBatchAsync(loop, space, request.Name, context);
+        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var (loop, wait) =
+            (new WaitLoop(node, WaitScope.GetCancellationToken(context)), WaitScope.ParseWaitDuration(request.Wait));
+        using var batch = await SubscribeToBatchAsync(loop, ns, request.Name, context);
         return await loop.ReadUntilAsync<Batch>(
-            batch.WaitForFinishAsync, () => ReadBatchAsync(space, request.Name, context), WaitLoop.IsInFinalState, wait);
+            batch.WaitForFinishAsync, () => ReadBatchAsync(ns, request.Name, context), WaitLoop.IsInFinalState, wait);
     }
 
-    private async Task<long> FindJobSeqAsync(WaitLoop loop, string space, string id)
+    private async Task<long> FindJobSeqAsync(WaitLoop loop, string ns, string id)
     {
         await loop.EnsureFreshReadAsync();
-        return (await _jobLookup.FindRecordAsync(space, id)).Seq is > 0 and var seq ? seq : throw JobNotFoundException(id);
+        return (await _jobLookup.FindRecordAsync(ns, id)).Seq is > 0 and var seq ? seq : throw JobNotFoundException(id);
     }
 
     private async Task<Subscription> SubscribeToBatchAsync(
-        WaitLoop loop, string space, string name, ServerCallContext context)
+        WaitLoop loop, string ns, string name, ServerCallContext context)
     {
         await loop.EnsureFreshReadAsync();
-        return _changeNotifier.SubscribeToBatch((await GetAuthorizedBatchAsync(space, name, Caller.FromContext(context), isRead: true)).Number);
+        return _changeNotifier.SubscribeToBatch(
+            (await GetAuthorizedBatchAsync(ns, name, Caller.FromContext(context), isRead: true)).Number);
     }
 
-    private async Task<Job?> ReadJobAsync(string space, string id, ServerCallContext context)
+    private async Task<Job?> ReadJobAsync(string ns, string id, ServerCallContext context)
     {
         var (index, epoch) = (node.Host.AppliedIndex, await node.GetEpochUnixMsAsync(context.CancellationToken));
-        var job = await _jobLookup.FindJobAsync(space, id, epoch, context);
+        var job = await _jobLookup.FindJobAsync(ns, id, epoch, context);
         job?.Revision = index;
         return job;
     }
 
-    private async Task<Batch> ReadBatchAsync(string space, string name, ServerCallContext context)
+    private async Task<Batch> ReadBatchAsync(string ns, string name, ServerCallContext context)
     {
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        return ToMessage(await GetAuthorizedBatchAsync(space, name, Caller.FromContext(context), isRead: true), space, epoch);
+        return ToMessage(await GetAuthorizedBatchAsync(ns, name, Caller.FromContext(context), isRead: true), ns, epoch);
     }
 
-    private static RpcException JobNotFoundException(string id) => ApiErrors.FromResultCode(ResultCode.JobNotFound, id)!.ToException();
+    private static RpcException JobNotFoundException(string id) =>
+        ApiErrors.FromResultCode(ResultCode.JobNotFound, id)!.ToException();
 }

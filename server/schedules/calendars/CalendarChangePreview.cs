@@ -24,7 +24,8 @@ internal sealed class CalendarChangePreview(
 
     /// <param name="schedules">Each schedule's revision, and the Unix time up to which it has fired.</param>
     /// <param name="into">Receives the changes.</param>
-    public void AddChangesToResponse(IEnumerable<(JobRecord Revision, long FiredUnixMs)> schedules, PutCalendarResponse into)
+    public void AddChangesToResponse(
+        IEnumerable<(JobRecord Revision, long FiredUnixMs)> schedules, PutCalendarResponse into)
     {
         var changes = new List<OccurrenceChange>();
         try

@@ -12,7 +12,7 @@ internal static class CalendarCodec
 {
     /// <summary>Validates a calendar and normalizes it, so that equal calendars are stored as equal bytes.</summary>
     /// <exception cref="Grpc.Core.RpcException">A field is invalid.</exception>
-    public static PutCalendar ToPutCommand(string space, CalendarSpec? calendar)
+    public static PutCalendar ToPutCommand(string ns, CalendarSpec? calendar)
     {
         calendar ??= new CalendarSpec();
         ApiErrors.ThrowIf(ScheduleRequestConverter.ValidateName("calendar.name", calendar.Name)
@@ -35,7 +35,7 @@ internal static class CalendarCodec
                 ? ApiErrors.InvalidField(
                     "calendar.dates", $"the last date, {stored.Dates[^1]}, is before 1970. Add current dates.")
                 : null);
-            return new PutCalendar(space, calendar.Name, stored.ToByteArray()) { LastDay = lastDay };
+            return new PutCalendar(ns, calendar.Name, stored.ToByteArray()) { LastDay = lastDay };
         }
         catch (CalendarException e)
         {
@@ -49,7 +49,8 @@ internal static class CalendarCodec
         Compile(CalendarSpec.Parser.ParseFrom(data.Span));
 
     /// <summary>Compiles a schedule's calendar; null if it has none.</summary>
-    public static BusinessCalendar? Compile(CalendarView? calendar) => calendar is null ? null : Compile(calendar.EncodedDays);
+    public static BusinessCalendar? Compile(CalendarView? calendar) =>
+        calendar is null ? null : Compile(calendar.EncodedDays);
 
     public static CalendarInfo ToCalendarInfo(CalendarView calendar, int schedules, long epochUnixMs)
     {
@@ -61,7 +62,8 @@ internal static class CalendarCodec
             Spec = spec,
             LastDate = calendar.LastListedUnixDay == 0
                 ? ""
-                : DateTime.UnixEpoch.AddDays(calendar.LastListedUnixDay).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
+                : DateTime.UnixEpoch.AddDays(calendar.LastListedUnixDay)
+                    .ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
             ChangedAt = Times.ToTimestamp(epochUnixMs, calendar.UpdatedAtMs),
             ScheduleCount = schedules,
             Etag = ScheduleRequestConverter.FormatEtag(calendar.Revision),

@@ -15,15 +15,15 @@ internal sealed partial class ScheduleEndpoint
     public override Task<PutCalendarResponse> PutCalendar(PutCalendarRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(ScheduleRequestConverter.TryParseEtag(request.Etag, out var revision)
                 ? null
                 : InvalidField("etag", "it is not valid. Read the calendar again and send its current etag."));
             var put = await RunCalendarQueryAsync(
-                context, () => CalendarCodec.ToPutCommand(space, request.Calendar) with { Revision = revision });
+                context, () => CalendarCodec.ToPutCommand(ns, request.Calendar) with { Revision = revision });
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var (known, code) = node.Host.Read(
-                engine => (engine.Calendars.Find(space, put.Name), engine.Calendars.ValidatePut(put)));
+                engine => (engine.Calendars.Find(ns, put.Name), engine.Calendars.ValidatePut(put)));
             if (code == ResultCode.Done && !request.ValidateOnly)
             {
                 ThrowIf(node.NewWorkRejection);
@@ -32,7 +32,7 @@ internal sealed partial class ScheduleEndpoint
 
             ThrowIf(code == ResultCode.RevisionConflict
                 ? CalendarEtagMismatchError(put.Name)
-                : FromResultCode(code, code == ResultCode.NamespaceNotFound ? space : put.Name));
+                : FromResultCode(code, code == ResultCode.NamespaceNotFound ? ns : put.Name));
             var response = new PutCalendarResponse { Created = known is null };
             response.Unchanged = code == ResultCode.Duplicate;
             if (request.ValidateOnly && known is not null && !response.Unchanged)
@@ -46,13 +46,14 @@ internal sealed partial class ScheduleEndpoint
     public override Task<CalendarInfo> GetCalendar(CalendarRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var calendar = node.Host.Read(engine => engine.Calendars.Find(space, request.Name))
+            var calendar = node.Host.Read(engine => engine.Calendars.Find(ns, request.Name))
                 ?? throw CalendarNotFoundError(request.Name).ToException();
-            var (count, users) = await ReadSchedulesUsingCalendarAsync(space, request.Name, MaxListedCalendarSchedules);
-            var info = CalendarCodec.ToCalendarInfo(calendar, count, await node.GetEpochUnixMsAsync(context.CancellationToken));
+            var (count, users) = await ReadSchedulesUsingCalendarAsync(ns, request.Name, MaxListedCalendarSchedules);
+            var info = CalendarCodec.ToCalendarInfo(
+                calendar, count, await node.GetEpochUnixMsAsync(context.CancellationToken));
             info.Schedules.Add(users.Select(static user => Encoding.UTF8.GetString(user.Revision.Id.Span)));
             return info;
         });
@@ -61,16 +62,16 @@ internal sealed partial class ScheduleEndpoint
         ListCalendarsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            ThrowIf(node.Host.Read(engine => engine.Namespaces.TryGetNumber(space, out _))
+            ThrowIf(node.Host.Read(engine => engine.Namespaces.TryGetNumber(ns, out _))
                 ? null
-                : FromResultCode(ResultCode.NamespaceNotFound, space));
+                : FromResultCode(ResultCode.NamespaceNotFound, ns));
             var response = new ListCalendarsResponse();
             foreach (var (calendar, count) in node.Host.Read(engine => engine.Calendars.List()
-                .Where(each => each.Namespace == space)
-                .Select(each => (each, engine.Calendars.GetSchedulesUsing(space, each.Name, 0).Count)).ToArray()))
+                .Where(each => each.Namespace == ns)
+                .Select(each => (each, engine.Calendars.GetSchedulesUsing(ns, each.Name, 0).Count)).ToArray()))
             {
                 response.Calendars.Add(CalendarCodec.ToCalendarInfo(calendar, count, epoch));
                 response.Calendars[^1].Spec.Dates.Clear();
@@ -82,15 +83,15 @@ internal sealed partial class ScheduleEndpoint
     public override Task<DeleteCalendarResponse> DeleteCalendar(CalendarRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var space = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
             var applied = await node.Runtime.ProposeAsync(
-                Caller.FromContext(context).DisplayName, new DeleteCalendar(space, request.Name));
+                Caller.FromContext(context).DisplayName, new DeleteCalendar(ns, request.Name));
             ThrowIf(applied.Result.Code switch
             {
                 ResultCode.CalendarNotFound => null,
                 ResultCode.CalendarInUse => FromResultCode(ResultCode.CalendarInUse, request.Name),
-                var code => FromResultCode(code, space),
+                var code => FromResultCode(code, ns),
             });
             return new DeleteCalendarResponse { Existed = applied.Result.Code != ResultCode.CalendarNotFound };
         });
@@ -106,10 +107,10 @@ internal sealed partial class ScheduleEndpoint
         ("calendar", name));
 
     // Returns a lookup that compiles each calendar once.
-    private Func<string, BusinessCalendar?> CreateCalendarLookup(string space)
+    private Func<string, BusinessCalendar?> CreateCalendarLookup(string ns)
     {
         var calendars = node.Host.Read(static engine => engine.Calendars.List())
-            .Where(calendar => calendar.Namespace == space)
+            .Where(calendar => calendar.Namespace == ns)
             .ToDictionary(
                 static calendar => calendar.Name,
                 static calendar => new Lazy<BusinessCalendar>(() => CalendarCodec.Compile(calendar.EncodedDays)));
@@ -117,9 +118,9 @@ internal sealed partial class ScheduleEndpoint
     }
 
     private async Task<(int Count, (ScheduleView View, JobRecord Revision)[] Users)> ReadSchedulesUsingCalendarAsync(
-        string space, string name, int listedMax)
+        string ns, string name, int maxListed)
     {
-        var (count, ids) = node.Host.Read(engine => engine.Calendars.GetSchedulesUsing(space, name, listedMax));
+        var (count, ids) = node.Host.Read(engine => engine.Calendars.GetSchedulesUsing(ns, name, maxListed));
         ScheduleView[] views =
             [.. ids.Select(id => node.Host.Read(engine => engine.Schedules.Find(id))).OfType<ScheduleView>()];
         Array.Sort(views, static (one, other) => one.Revision.CompareTo(other.Revision));
@@ -133,16 +134,18 @@ internal sealed partial class ScheduleEndpoint
         CalendarView known, PutCalendar put, PutCalendarResponse into, ServerCallContext context)
     {
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var (count, users) = await ReadSchedulesUsingCalendarAsync(put.Namespace, put.Name, CalendarChangePreview.MaxPreviewedSchedules);
+        var (count, users) = await ReadSchedulesUsingCalendarAsync(
+            put.Namespace, put.Name, CalendarChangePreview.MaxPreviewedSchedules);
         var (zones, nowUnixMs) = (node.TimeZones, epoch + node.Runtime.NowMs);
         into.IsPartial = count > CalendarChangePreview.MaxPreviewedSchedules;
         await RunCalendarQueryAsync(context, () =>
         {
             new CalendarChangePreview(
-                CalendarCodec.Compile(known.EncodedDays), CalendarCodec.Compile(put.Data), zones, nowUnixMs).AddChangesToResponse(
-                users.Where(static user => !user.View.IsBackfill)
-                    .Select(user => (user.Revision, epoch + user.View.PlannedUntilMs)),
-                into);
+                CalendarCodec.Compile(known.EncodedDays), CalendarCodec.Compile(put.Data), zones, nowUnixMs)
+                .AddChangesToResponse(
+                    users.Where(static user => !user.View.IsBackfill)
+                        .Select(user => (user.Revision, epoch + user.View.PlannedUntilMs)),
+                    into);
             return into;
         });
     }

@@ -28,7 +28,8 @@ internal sealed record AppliedDeclarations(long[] Hashes)
         long[] added = [.. accepted.Select(static declared => HashOf(declared)), HashOfBuild(build)];
         return
         [
-            .. Hashes.ExceptBy(added.Select(NamePartOf), NamePartOf).Concat(added).TakeLast(Limits.MaxStateValuesPerScheduleSet),
+            .. Hashes.ExceptBy(added.Select(NamePartOf), NamePartOf).Concat(added)
+                .TakeLast(Limits.MaxStateValuesPerScheduleSet),
         ];
     }
 
@@ -36,8 +37,10 @@ internal sealed record AppliedDeclarations(long[] Hashes)
 
     private static long HashOfBuild(string build) => HashOf("", Encoding.UTF8.GetBytes(build));
 
-    private static long HashOf(ScheduleSpec declared) => HashOf(declared.Name, ScheduleRequestConverter.Serialize(declared));
+    private static long HashOf(ScheduleSpec declared) =>
+        HashOf(declared.Name, ScheduleRequestConverter.Serialize(declared));
 
     private static long HashOf(string name, byte[] content) =>
-        unchecked((long)((ContentHash.HashBytes(Encoding.UTF8.GetBytes(name)) << 32) | (ContentHash.HashBytes(content) >> 32)));
+        unchecked((long)((ContentHash.HashBytes(Encoding.UTF8.GetBytes(name)) << 32)
+            | (ContentHash.HashBytes(content) >> 32)));
 }

@@ -70,7 +70,8 @@ internal sealed partial class ScheduleEndpoint
         var declared = request.Schedules.Select(static schedule => schedule.Name).Concat(request.Keep);
         foreach (var name in candidates.Except(declared))
         {
-            if (await FindStoredAsync(Caller.FromContext(context), request.Namespace, name) is not { IsBackfill: false } stored
+            if (await FindStoredAsync(Caller.FromContext(context), request.Namespace, name)
+                is not { IsBackfill: false } stored
                 || stored.Set != request.Set)
             {
                 continue;
@@ -150,17 +151,18 @@ internal sealed partial class ScheduleEndpoint
     }
 
     /// <summary>Returns null if the schedule does not exist, or the caller may not see it.</summary>
-    private async Task<StoredSchedule?> FindStoredAsync(Caller caller, string space, string name)
+    private async Task<StoredSchedule?> FindStoredAsync(Caller caller, string ns, string name)
     {
-        if (await _scheduleLookup.FindScheduleAsync(space, name) is not var (view, revision, _)
-            || !_authorizer.CanSee(caller, space, in revision))
+        if (await _scheduleLookup.FindScheduleAsync(ns, name) is not var (view, revision, _)
+            || !_authorizer.CanSee(caller, ns, in revision))
         {
             return null;
         }
 
         var spec = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
         return new StoredSchedule(
-            spec.Set, ScheduleRequestConverter.FormatEtag(view.Revision), ScheduleMapper.GetScheduleState(view, spec.Times.Manual))
+            spec.Set, ScheduleRequestConverter.FormatEtag(view.Revision),
+            ScheduleMapper.GetScheduleState(view, spec.Times.Manual))
         {
             IsPausedBySet = view.IsPausedBySet,
             IsBackfill = view.IsBackfill,
@@ -183,8 +185,10 @@ internal sealed partial class ScheduleEndpoint
 
         // The hashes are stored after the puts, so a failed request may have omitted them. The history then shows the
         // deletion. Only the times are compared, because the stored job has defaults that the declaration lacks.
-        var newest = await _changeHistory.ReadChangesAsync([.. _changeHistory.GetChangeSeqs(request.Namespace, declared.Name).Take(1)]);
-        if (newest is not [{ Change.Kind: ScheduleChangeKind.Delete, PreviousRevision.ScheduleTemplate: not null } deletion])
+        var newest = await _changeHistory.ReadChangesAsync(
+            [.. _changeHistory.GetChangeSeqs(request.Namespace, declared.Name).Take(1)]);
+        if (newest is not
+            [{ Change.Kind: ScheduleChangeKind.Delete, PreviousRevision.ScheduleTemplate: not null } deletion])
         {
             return false;
         }

@@ -89,17 +89,17 @@ internal sealed partial class ScheduleEndpoint
     /// <param name="hashes">The new <see cref="AppliedDeclarations.Hashes"/>; empty keeps the stored hashes.</param>
     private async Task<bool> ClaimSetAsync(ApplyScheduleSetRequest request, long[] hashes, ServerCallContext context)
     {
-        var (space, caller) = (request.Namespace, Caller.FromContext(context));
-        ThrowIf(await _authorizer.AuthorizeSetClaimAsync(caller, space, request.Set, context.CancellationToken));
+        var (ns, caller) = (request.Namespace, Caller.FromContext(context));
+        ThrowIf(await _authorizer.AuthorizeSetClaimAsync(caller, ns, request.Set, context.CancellationToken));
         var applied = await node.Runtime.ProposeAsync(
-            caller.DisplayName, new ClaimScheduleSet(space, request.Set, request.Build)
+            caller.DisplayName, new ClaimScheduleSet(ns, request.Set, request.Build)
             {
-                Owner = caller.GetUniqueKeyOwner(space),
+                Owner = caller.GetUniqueKeyOwner(ns),
                 Process = request.Process,
                 IsStopping = request.Stopping,
                 State = hashes,
             });
-        ThrowIf(node.CreateNamespaceErrors(space).FromResultCode(applied.Result.Code, request.Set, queue: ""));
+        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, request.Set, queue: ""));
         return applied.Result.ReturnValue == 1;
     }
 
@@ -139,15 +139,15 @@ internal sealed partial class ScheduleEndpoint
 
     private async Task<ApiError?> DeclareQueueAsync(ApplyScheduleSetRequest request, DeclaredQueue queue, Caller caller)
     {
-        var space = request.Namespace;
+        var ns = request.Namespace;
         var put = new PutQueueRequest { Name = queue.Name, Limits = queue.Limits, Set = request.Set };
-        var error = QueueRequests.Validate(node, caller, space, put);
+        var error = QueueRequests.Validate(node, caller, ns, put);
         if (error is not null || request.ValidateOnly)
         {
             return error;
         }
 
-        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, QueueRequests.ToCommand(space, put));
-        return node.CreateNamespaceErrors(space).FromResultCode(applied.Result.Code, queue.Name, queue.Name);
+        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, QueueRequests.ToCommand(ns, put));
+        return node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, queue.Name, queue.Name);
     }
 }

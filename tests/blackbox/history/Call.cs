@@ -12,7 +12,7 @@ internal readonly record struct Reply(IMessage? Response, string? Rejection = nu
 /// <summary>One call of a client, expressed as the equivalent RPC.</summary>
 internal sealed class Call(string client, string method, IMessage request, DateTimeOffset start)
 {
-    private const int DescriptionCharsMax = 300;
+    private const int MaxDescriptionChars = 300;
 
     public string Method => method;
 
@@ -32,5 +32,5 @@ internal sealed class Call(string client, string method, IMessage request, DateT
         + (Reply.IsDefinite ? $"{Cut(result ?? Reply.Rejection ?? $"{Response}")} at {End:HH:mm:ss.fff}" : "no reply");
 
     private static string Cut(object value) =>
-        $"{value}" is { Length: > DescriptionCharsMax } text ? $"{text[..DescriptionCharsMax]}..." : $"{value}";
+        $"{value}" is { Length: > MaxDescriptionChars } text ? $"{text[..MaxDescriptionChars]}..." : $"{value}";
 }

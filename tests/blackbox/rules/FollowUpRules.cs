@@ -50,8 +50,8 @@ internal static class FollowUpRules
 
             if (job.Spec.OnDead is not null)
             {
-                var deathsMax = MayHaveDied(job) ? 1 + job.Requeues.Count() : 0;
-                yield return new(job.Id, Labels.OnDead, job.IsFailed && isKept, deathsMax, [job]);
+                var maxDeaths = MayHaveDied(job) ? 1 + job.Requeues.Count() : 0;
+                yield return new(job.Id, Labels.OnDead, job.IsFailed && isKept, maxDeaths, [job]);
             }
         }
 

@@ -98,7 +98,7 @@ internal static class OccurrenceRule
     // only if the schedule did not exist yet, or if its fire times change before those occurrences' own time.
     private static (long Fewer, long More) UncertaintyOf(List<Period> periods, TimeSpan day)
     {
-        const int Days = ScheduleActor.HolidaysInRowMax;
+        const int Days = ScheduleActor.MaxHolidaysInRow;
         var changes = periods.Count(period => period.MovesEarlier
             && periods.Exists(next =>
                 next.From >= period.To && next.From <= period.To + (Days * day) && next.IntervalOf(day) != day));

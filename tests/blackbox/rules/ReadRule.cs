@@ -6,14 +6,14 @@ namespace Sched.Tests.BlackBox;
 internal static class ReadRule
 {
     // A finished job is retained for at least this long.
-    private static readonly TimeSpan RetentionMin = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinRetention = TimeSpan.FromHours(1);
 
     public static IEnumerable<Finding> Fresh(Observations seen) => FindOldRevisions(seen).Concat(
         from job in seen.Jobs
         from read in job.Reads
         where JobHistory.FoundBy(read) is { } found
             ? IsOutdated(found, read.Start, job)
-            : job.Final is not null && job.Accepted < read.Start && read.End - job.Accepted < RetentionMin
+            : job.Final is not null && job.Accepted < read.Start && read.End - job.Accepted < MinRetention
         select new Finding(
             $"A read of {job.Id} missed an earlier change.", job.Describe().Append((read.Start, read.Describe()))));
 

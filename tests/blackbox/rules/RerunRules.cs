@@ -9,7 +9,7 @@ internal static class RerunRules
     private const int LeasesShown = 16;
 
     // How long the report that a handler has started may take to reach the leader.
-    private static readonly TimeSpan ReportTimeMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxReportTime = TimeSpan.FromSeconds(1);
 
     public static IEnumerable<Finding> Visible(Observations seen) =>
         from job in seen.Jobs
@@ -65,6 +65,6 @@ internal static class RerunRules
     private static bool MayRepeat(HandlerRun run, JobHistory job, History history) =>
         run.Outcome == HandlerOutcome.Snooze
         || (job.RecordOf(run) == AttemptOutcome.WorkerLostBeforeStart
-            && history.Faults.Exists(fault => fault.From < run.Start + ReportTimeMax
-                && run.Start < fault.To + ReportTimeMax));
+            && history.Faults.Exists(fault => fault.From < run.Start + MaxReportTime
+                && run.Start < fault.To + MaxReportTime));
 }

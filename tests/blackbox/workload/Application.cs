@@ -8,7 +8,7 @@ namespace Sched.Tests.BlackBox;
 internal sealed class Application
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan UnavailableMax = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxUnavailable = TimeSpan.FromMinutes(5);
 
     private readonly HashSet<Feature> _features;
     private int _lastNumber;
@@ -107,7 +107,7 @@ internal sealed class Application
     /// <exception cref="TimeoutException">The cluster stays unavailable.</exception>
     public async Task<Call> RetryAsync(IMessage request, string? method = null)
     {
-        for (var start = History.Now(); History.Now() - start < UnavailableMax; await WaitAsync(RetryPause))
+        for (var start = History.Now(); History.Now() - start < MaxUnavailable; await WaitAsync(RetryPause))
         {
             if (await CallAsync(request, Clients[0], method) is { Reply.IsDefinite: true } call)
             {
@@ -115,7 +115,7 @@ internal sealed class Application
             }
         }
 
-        throw new TimeoutException($"The cluster did not respond for {UnavailableMax} to {request}.");
+        throw new TimeoutException($"The cluster did not respond for {MaxUnavailable} to {request}.");
     }
 
     /// <summary>Like <see cref="RetryAsync"/>, for a request that has no reason to be rejected.</summary>

@@ -7,12 +7,12 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
 {
     private const int ConcurrentReads = 16;
 
-    private static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
 
     // The time in which the cluster must finish its work. A job that is due later than this may keep waiting.
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromMinutes(4);
 
-    private TimeSpan Interval => app.QuietTime < IntervalMax ? app.QuietTime : IntervalMax;
+    private TimeSpan Interval => app.QuietTime < MaxInterval ? app.QuietTime : MaxInterval;
 
     /// <summary>Returns null if the cluster came to rest, and otherwise what kept it busy.</summary>
     public async Task<string?> ReadAsync()

@@ -12,7 +12,7 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
     public const string RareInterval = "21600s";
 
     /// <summary>The most consecutive non-business days of the calendar.</summary>
-    public const int HolidaysInRowMax = 3;
+    public const int MaxHolidaysInRow = 3;
 
     // The calendar lists the first days of 1970, which the simulator repeats with this period.
     private const int CalendarDays = 16;
@@ -47,7 +47,7 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
         if (HasCalendar)
         {
             await PutAsync(Daily());
-            await app.WaitAsync((HolidaysInRowMax + 1) * app.History.CalendarDay);
+            await app.WaitAsync((MaxHolidaysInRow + 1) * app.History.CalendarDay);
         }
 
         await PutAsync(new ScheduleTimes { Every = { RareInterval } });
@@ -144,7 +144,7 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
         var calendar = new CalendarSpec { Name = app.Calendar, Weekend = { "none" } };
         for (var (day, inRow) = (2, 0); day <= CalendarDays; day++)
         {
-            inRow = inRow < HolidaysInRowMax && app.OneIn(2) ? inRow + 1 : 0;
+            inRow = inRow < MaxHolidaysInRow && app.OneIn(2) ? inRow + 1 : 0;
             calendar.Dates.Add(inRow > 0 ? [$"1970-01-{day:00}"] : Array.Empty<string>());
         }
 

@@ -102,7 +102,8 @@ internal sealed class FactReader(Counts counts)
         SubmitJobs submit => submit.Jobs.Zip(result.Items, static (job, item) => (job.Spec.Unique, Item: item))
             .Where(static set => set.Unique is { Version: > 0 })
             .Select(set => new KeyOperation(
-                NameOf(submit.Namespace, set.Unique!.Key), set.Unique.Version, set.Item.Code, set.Item.RunSeq, steadyMs)),
+                NameOf(submit.Namespace, set.Unique!.Key), set.Unique.Version, set.Item.Code, set.Item.RunSeq,
+                steadyMs)),
         _ => [],
     };
 

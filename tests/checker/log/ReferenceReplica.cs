@@ -114,7 +114,8 @@ internal sealed class ReferenceReplica : IDisposable
 
     private QueueSeen[] CountQueues()
     {
-        return [.. _check.State.Queues.Select(queue => Count(queue.ToString(), _engine.Queues.GetView(NumberOf(queue))))];
+        return [.. _check.State.Queues
+            .Select(queue => Count(queue.ToString(), _engine.Queues.GetView(NumberOf(queue))))];
     }
 
     private uint NumberOf(ModelQueue queue)
@@ -127,5 +128,6 @@ internal sealed class ReferenceReplica : IDisposable
     }
 
     private static QueueSeen Count(string name, in QueueView queue) => new(
-        name, queue.ScheduledCount, queue.ReadyCount, queue.LeasedCount, queue.SucceededCount, queue.DeadCount, queue.CancelledCount);
+        name, queue.ScheduledCount, queue.ReadyCount, queue.LeasedCount, queue.SucceededCount, queue.DeadCount,
+        queue.CancelledCount);
 }

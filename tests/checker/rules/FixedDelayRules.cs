@@ -10,8 +10,8 @@ internal sealed class FixedDelayRules(Counts counts)
 {
     // A run may be overdue for this long under one leader. Each entry counts for at most StepMsMax, so that an outage
     // or a clock correction does not count as time in which the leader could have planned the run.
-    private const long OverdueMsMax = 5_000;
-    private const long StepMsMax = 250;
+    private const long MaxOverdueMs = 5_000;
+    private const long MaxStepMs = 250;
 
     private readonly Dictionary<long, ScheduleFacts> _schedules = [];
     private long _term;
@@ -57,8 +57,8 @@ internal sealed class FixedDelayRules(Counts counts)
         schedule.Seen = seen;
         var isOverdue = applies && seen is { Live: [], IsPaused: false } && entry.Term == _term && entry.RewindMs == 0
             && (schedule.FinishedMs is null || entry.ClockMs >= schedule.FinishedMs + seen.DelayMs);
-        schedule.OverdueMs = isOverdue ? schedule.OverdueMs + Math.Min(entry.ClockMs - _clockMs, StepMsMax) : 0;
-        Rule.Hold("P16", schedule.OverdueMs <= OverdueMsMax, $"Schedule {seen.Schedule} has stopped.");
+        schedule.OverdueMs = isOverdue ? schedule.OverdueMs + Math.Min(entry.ClockMs - _clockMs, MaxStepMs) : 0;
+        Rule.Hold("P16", schedule.OverdueMs <= MaxOverdueMs, $"Schedule {seen.Schedule} has stopped.");
     }
 
     private void CheckStarts(ScheduleFacts schedule, ScheduleSeen seen, EntryApplied entry)

@@ -15,13 +15,13 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
     private readonly Dictionary<string, ProcessChanged> _processes = new(StringComparer.Ordinal);
 
     // The furthest that a majority of clocks has been ahead of true time. Cluster time may be ahead by the same amount.
-    private long _aheadMax;
+    private long _maxAhead;
     private long? _correctedAt;
 
     // Total time the machines were suspended.
     private long _slept;
 
-    public void Check(ClocksSet set) => _aheadMax = Math.Max(_aheadMax, set.Ahead);
+    public void Check(ClocksSet set) => _maxAhead = Math.Max(_maxAhead, set.Ahead);
 
     public void Check(ClocksCorrected corrected) => _correctedAt = corrected.At;
 
@@ -70,7 +70,7 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
     // Returns how far cluster time may still be ahead of true time. After the clocks are corrected, cluster time runs
     // at half speed or slower until true time has caught up with it.
     private long AheadMaxAt(long at) =>
-        Math.Max(0, _aheadMax - (Math.Max(0, at - (_correctedAt ?? at) - DetectionTicks) / 2));
+        Math.Max(0, _maxAhead - (Math.Max(0, at - (_correctedAt ?? at) - DetectionTicks) / 2));
 
     // Returns whether a handler on another worker may still rely on its lease, in which case the new start is a
     // violation. Handlers on suspended workers are exempt, because they cannot be stopped; only the fencing token
@@ -90,7 +90,7 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
         var lease = jobs.FindLease(handler.Token)!;
 
         // Allow 2% extra, because the worker's clock may run 1% slow.
-        var awakeMax = lease.RunTimeoutMs * TimeSpan.TicksPerMillisecond / 100 * 102;
-        return slept > 0 && lease.IsOverdue && at - handler.StartedAt - slept <= awakeMax;
+        var maxAwake = lease.RunTimeoutMs * TimeSpan.TicksPerMillisecond / 100 * 102;
+        return slept > 0 && lease.IsOverdue && at - handler.StartedAt - slept <= maxAwake;
     }
 }

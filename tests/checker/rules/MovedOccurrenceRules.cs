@@ -13,9 +13,9 @@ internal sealed class MovedOccurrenceRules(Counts counts)
     public const long DayMs = 1_000;
 
     /// <summary>The most consecutive non-business days of a simulated calendar.</summary>
-    public const int GapDaysMax = 3;
+    public const int MaxGapDays = 3;
 
-    private const long MoveMsMax = GapDaysMax * DayMs;
+    private const long MaxMoveMs = MaxGapDays * DayMs;
 
     private readonly Dictionary<long, ScheduleFacts> _schedules = [];
 
@@ -25,7 +25,7 @@ internal sealed class MovedOccurrenceRules(Counts counts)
         {
             foreach (var each in _schedules.Values)
             {
-                each.Rewound.Add((entry.ClockMs - MoveMsMax, entry.LatestMs + MoveMsMax));
+                each.Rewound.Add((entry.ClockMs - MaxMoveMs, entry.LatestMs + MaxMoveMs));
             }
         }
 
@@ -49,7 +49,9 @@ internal sealed class MovedOccurrenceRules(Counts counts)
     private void Check(ScheduleFacts schedule, OccurrencesEnded ended)
     {
         var line = ended.Line;
-        Rule.Hold("P17", line.FirstFireTimeMs % DayMs == 0 && line.LastFireTimeMs % DayMs == 0, $"{ended} is no unmoved occurrence.");
+        Rule.Hold(
+            "P17", line.FirstFireTimeMs % DayMs == 0 && line.LastFireTimeMs % DayMs == 0,
+            $"{ended} is no unmoved occurrence.");
         for (var ms = line.FirstFireTimeMs; ms <= line.LastFireTimeMs; ms += DayMs)
         {
             Rule.Hold("P17", schedule.Ended.Add(ms) || schedule.IsRewound(ms), $"{ms} ended twice: {ended}.");
@@ -61,7 +63,7 @@ internal sealed class MovedOccurrenceRules(Counts counts)
     // An occurrence that is moved to before the schedule's creation does not exist.
     private static void Check(ScheduleFacts schedule, ScheduleGone gone)
     {
-        for (var ms = ((schedule.CreatedMs + MoveMsMax) / DayMs * DayMs) + DayMs;
+        for (var ms = ((schedule.CreatedMs + MaxMoveMs) / DayMs * DayMs) + DayMs;
             ms <= gone.PlannedUntilMs;
             ms += DayMs)
         {

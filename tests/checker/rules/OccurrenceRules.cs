@@ -88,7 +88,8 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
         }
 
         Rule.Hold("P13", count == line.Count || line.IsCountLowerBound, $"{ended} are {count} occurrences.");
-        Rule.Hold("P13", schedule.Ended.Contains(line.FirstFireTimeMs), $"{ended}: {line.FirstFireTimeMs} is no occurrence.");
+        Rule.Hold(
+            "P13", schedule.Ended.Contains(line.FirstFireTimeMs), $"{ended}: {line.FirstFireTimeMs} is no occurrence.");
         if (line.Outcome == ScheduleOutcome.FiredLate)
         {
             // Two late runs in one log entry are a violation only if their occurrences are consecutive. Otherwise one

@@ -117,8 +117,10 @@ public sealed class CorruptionTests
         await node.StartAsync();
 
         // If members were identified by address, DotNext would treat the two candidates as the same member.
-        Assert.False(await VotesForAsync(new ClusterMember(other.Name, other.NodeId, one.RaftEndPoint, one.PeerEndPoint)));
-        Assert.True(await VotesForAsync(new ClusterMember(one.Name, one.NodeId, other.RaftEndPoint, other.PeerEndPoint)));
+        Assert.False(await VotesForAsync(
+            new ClusterMember(other.Name, other.NodeId, one.RaftEndPoint, one.PeerEndPoint)));
+        Assert.True(await VotesForAsync(
+            new ClusterMember(one.Name, one.NodeId, other.RaftEndPoint, other.PeerEndPoint)));
 
         async Task<bool> VotesForAsync(ClusterMember candidate)
         {

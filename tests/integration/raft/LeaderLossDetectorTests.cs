@@ -52,7 +52,8 @@ public sealed class LeaderLossDetectorTests
         await cluster.AppendAsync(100);
         await cluster.AgreeAsync();
         Assert.Equal(term, leader.Node.LeaderTerm);
-        await Eventually.Holds(() => follower.Node.LeaderName == leader.Self.Name, "the follower knows its leader again");
+        await Eventually.Holds(
+            () => follower.Node.LeaderName == leader.Self.Name, "the follower knows its leader again");
         Array.ForEach([.. relays.Where(relay => relay != rejecting)], static relay => relay.Dispose());
     }
 

@@ -50,7 +50,10 @@ public sealed class ListTests
         FakeLeader.Entry[] lists =
         [
             .. Enumerable.Range(1, 2).Select(count => new FakeLeader.Entry(
-                5, new MemberSet(cluster.Nodes[..(count + 1)].Select(static it => it.Self)).EncodedBytes) { IsList = true }),
+                5, new MemberSet(cluster.Nodes[..(count + 1)].Select(static it => it.Self)).EncodedBytes)
+            {
+                IsList = true,
+            }),
         ];
         Assert.Equal(1, (await leader.AskAsync(leader.Message(5, 0, 0, lists[0])))?.LastIndex);
         await node.StopAsync();

@@ -73,7 +73,8 @@ public sealed class PeerTransportTests
             "the newcomer is removed");
         await cluster.AppendAsync(5);
         var node = cluster.Followers.First();
-        await Eventually.Holds(() => node.Node.IsNodeRemoved(newcomer.NodeId), "the follower knows that it was removed");
+        await Eventually.Holds(
+            () => node.Node.IsNodeRemoved(newcomer.NodeId), "the follower knows that it was removed");
 
         var answer = await AskAsync(node, TlsOf(_secret, newcomer.NodeId), Greeting(newcomer));
 

@@ -15,7 +15,7 @@ namespace Sched.Tests.Integration.Server;
 /// </summary>
 public sealed class MemoryExhaustionTests
 {
-    private const string HeapBytesMax = "0x18000000";
+    private const string MaxHeapBytes = "0x18000000";
 
     // The memory that a node may still use after an attack, in bytes. It is high because Kestrel keeps the buffers in a
     // pool and releases only 5% of them every ten seconds.
@@ -186,7 +186,7 @@ public sealed class MemoryExhaustionTests
     {
         using var cluster = new ScheddCluster(1);
         var node = cluster[0];
-        node.Environment["DOTNET_GCHeapHardLimit"] = HeapBytesMax;
+        node.Environment["DOTNET_GCHeapHardLimit"] = MaxHeapBytes;
         node.Start([.. cluster.Members, "--bootstrap"]);
         await cluster.LeaderAsync();
         var clients = await Task.WhenAll(

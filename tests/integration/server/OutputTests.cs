@@ -15,7 +15,7 @@ namespace Sched.Tests.Integration.Server;
 public sealed class OutputTests(OneNode shared)
 {
     private const int PartBytes = 64 * 1_024;
-    private const int SlotsMax = 100;
+    private const int MaxSlots = 100;
     private const int BytesPerWrite = 1_000;
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -61,7 +61,7 @@ public sealed class OutputTests(OneNode shared)
         string[] endpoints = [.. cluster.Nodes.Select(static node => $"http://{node.Address}")];
         using var client = new SchedClient(new SchedClientOptions { Endpoints = endpoints });
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);
-        var (slots, half, killed) = (Math.Min(jobs, SlotsMax), 0, new TaskCompletionSource());
+        var (slots, half, killed) = (Math.Min(jobs, MaxSlots), 0, new TaskCompletionSource());
         var allHalf = new TaskCompletionSource();
         var options = new JobWorkerOptions { Endpoints = endpoints, Slots = slots, Logger = NullLogger.Instance };
         var working = new JobWorker(options, async (job, _) =>

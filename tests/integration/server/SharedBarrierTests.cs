@@ -15,14 +15,14 @@ public sealed class SharedBarrierTests
 
     // The barriers take about 10 s on two idle cores. If the spinning thread shares a core with the readers, each
     // barrier costs a time slice instead.
-    private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task Each_reader_gets_a_barrier_that_started_after_its_call()
     {
         using var log = new CountingLog();
         var (barrier, scheduler) = (new SharedBarrier(log), new SerialScheduler(usesThreadPool: true));
-        using var deadline = new CancellationTokenSource(DurationMax);
+        using var deadline = new CancellationTokenSource(MaxDuration);
 
         var outdated = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => ReadAsync()));
 

@@ -11,7 +11,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
 
     // The most work units that one timer in the timing wheel can cost over its lifetime: up to three moves between
     // tiers, firing, being granted or dropped, and expiring its run (16 units).
-    private const int UnitsPerEntryMadeMax = 24;
+    private const int MaxUnitsPerEntryMade = 24;
     private const long LastOccurrenceMs = (1L << 40) - 2;
 
     public void Check(AdvanceTime advance, Result result, EffectsReader effects, in EngineFacts facts)
@@ -30,7 +30,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
             Expect.Code(result, ResultCode.Partial);
         }
 
-        if (!isDone && state.EntriesMade * UnitsPerEntryMadeMax < Limits.MaxWorkUnitsPerEntry)
+        if (!isDone && state.EntriesMade * MaxUnitsPerEntryMade < Limits.MaxWorkUnitsPerEntry)
         {
             throw new ModelMismatchException(
                 $"Time stopped at {reached} before {target}; there cannot be so much to do.");

@@ -58,7 +58,8 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
                 : (command.GetType().Name, ids);
             Add(new Row(action, caller, string.Join(' ', names.Take(3)), ids.Length, state.SteadyMs)
             {
-                Target = command is SubmitJobs { Jobs: [var run] } && run.ContentHash != ContentHash.ComputeForTrigger(null)
+                Target = command is SubmitJobs { Jobs: [var run] }
+                    && run.ContentHash != ContentHash.ComputeForTrigger(null)
                     ? "override"
                     : (command as MoveJobs)?.Queue ?? "",
                 Namespace = NamespaceOf(command),
@@ -73,7 +74,9 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
     {
         _rows.RemoveAll(row => state.SteadyMs - row.AtMs >= TimeSpan.FromDays(90).TotalMilliseconds);
         var shown = listAudit("", long.MaxValue, RowsCompared)
-            .Select(static row => (row.Caller, row.ChangedJobCount, row.ChangedJobCount > 0 ? string.Join(' ', row.ObjectNames) : "")).ToArray();
+            .Select(static row =>
+                (row.Caller, row.ChangedJobCount, row.ChangedJobCount > 0 ? string.Join(' ', row.ObjectNames) : ""))
+            .ToArray();
         var expected = Enumerable.Reverse(_rows).Take(RowsCompared)
             .Select(static row => (row.Caller, row.Jobs, row.Ids)).ToArray();
         if (!shown.SequenceEqual(expected))
@@ -138,7 +141,8 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
         var jobs = command switch
         {
             CancelJobs { IsByOwner: true } or RescheduleJobs { IsByOwner: true } => [],
-            CancelByKey { Owner: 0 } => [.. result.Items.Select(static job => new JobRef(JobIds.FormatFromSeq(job.RunSeq)))],
+            CancelByKey { Owner: 0 } =>
+                [.. result.Items.Select(static job => new JobRef(JobIds.FormatFromSeq(job.RunSeq)))],
             SubmitJobs { Jobs: [{ TriggeredScheduleName.IsEmpty: false } run] } => [new JobRef(run.Id)],
             CancelJobs cancel => cancel.Jobs,
             RequeueJobs requeue => requeue.Jobs,

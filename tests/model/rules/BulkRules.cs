@@ -44,7 +44,8 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         Find(space, id) is { } change ? $"{change.EndedMs is null}" : "none";
 
     /// <summary>Removes the finished bulk operations whose retention period has ended.</summary>
-    public void Expire() => _changes.RemoveAll(change => state.ClockMs - change.EndedMs >= Limits.BulkOperationRetentionMs);
+    public void Expire() =>
+        _changes.RemoveAll(change => state.ClockMs - change.EndedMs >= Limits.BulkOperationRetentionMs);
 
     /// <summary>Deleting a namespace removes its bulk operations.</summary>
     public void Note(Command command, Result result)

@@ -6,7 +6,7 @@ namespace Sched.Tests.Model;
 /// <summary>Rules for changing schedules.</summary>
 internal sealed partial class ScheduleCommandRules(ModelState state)
 {
-    private const int UnitsPerEntryMadeMax = 24;
+    private const int MaxUnitsPerEntryMade = 24;
 
     private readonly ScheduleTransitions _moves = new(state);
 
@@ -82,7 +82,8 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         view is null
         || view.WaitingOccurrenceCount != schedule.Waiting.Count
         || view.UpcomingOccurrences.Count != schedule.Armed.Count
-        || (view.UpcomingOccurrences.Count > 0 && view.UpcomingOccurrences[0].FireTimeMs != schedule.Armed[0].FireTimeMs);
+        || (view.UpcomingOccurrences.Count > 0
+            && view.UpcomingOccurrences[0].FireTimeMs != schedule.Armed[0].FireTimeMs);
 
     private void Check(PutSchedules put, Result result, RecordRules records)
     {
@@ -244,7 +245,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     // Resets what belonged to the old definition.
     private void Restart(ModelSchedule known, bool hasMoved, RecordRules records)
     {
-        known.RunsLeft = known.Spec.Rules.RunsMax;
+        known.RunsLeft = known.Spec.Rules.MaxRuns;
         known.Failures = 0;
         known.IsExhausted = known.HasReachedRunLimit = known.IsSettling = false;
         if (!hasMoved)
@@ -413,7 +414,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         ModelSchedule schedule, ScheduleChange change, Func<long, ScheduleView?> findSchedule)
     {
         if (change is not (ScheduleChange.Delete or ScheduleChange.DeleteAndCancel)
-            || state.EntriesMade * UnitsPerEntryMadeMax < Limits.MaxWorkUnitsPerEntry)
+            || state.EntriesMade * MaxUnitsPerEntryMade < Limits.MaxWorkUnitsPerEntry)
         {
             throw new ModelMismatchException($"{change} of {schedule} cannot end in part.");
         }

@@ -31,7 +31,8 @@ internal sealed class SessionRules(ModelState state)
         }
 
         Expect.Code(result, ResultCode.Done);
-        if (result.ReturnValue is <= 0 or > uint.MaxValue || !state.SessionIds.TryAdd((uint)result.ReturnValue, open.Id))
+        if (result.ReturnValue is <= 0 or > uint.MaxValue
+            || !state.SessionIds.TryAdd((uint)result.ReturnValue, open.Id))
         {
             throw new ModelMismatchException($"{result.ReturnValue} cannot be the number of a new session.");
         }

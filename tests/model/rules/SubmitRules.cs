@@ -10,7 +10,7 @@ namespace Sched.Tests.Model;
 internal sealed class SubmitRules(ModelState state)
 {
     // Due times are 40-bit millisecond values.
-    private const long DueMsMax = (1L << 40) - 2;
+    private const long MaxDueMs = (1L << 40) - 2;
 
     public void Check(Command command, Result result, RecordRules records)
     {
@@ -25,7 +25,8 @@ internal sealed class SubmitRules(ModelState state)
             {
                 var named = state.FindBatch(submit.Namespace, Encoding.UTF8.GetString(spec.BatchName.Span));
                 var earlier = EarlierLimitOf(submit, result, i);
-                CheckItem(space, spec, submit.Queues[spec.QueueIndex], named, itemResult, $"item {i}", records, earlier);
+                CheckItem(
+                    space, spec, submit.Queues[spec.QueueIndex], named, itemResult, $"item {i}", records, earlier);
                 continue;
             }
 
@@ -104,7 +105,7 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         var dueMs = spec.DueIsDelay ? state.ClockMs + spec.DueMs : spec.DueMs;
-        if (earlier is not null || dueMs > DueMsMax)
+        if (earlier is not null || dueMs > MaxDueMs)
         {
             Expect.Answer(result, earlier ?? ResultCode.DueOutOfRange, null, about);
             return;
@@ -217,7 +218,8 @@ internal sealed class SubmitRules(ModelState state)
 
     private bool TakeOffList(FollowUp owed)
     {
-        var isOwed = state.Owed.TryGetValue((owed.ParentSeq, owed.Kind), out var number) && number == owed.OutcomeNumber;
+        var isOwed =
+            state.Owed.TryGetValue((owed.ParentSeq, owed.Kind), out var number) && number == owed.OutcomeNumber;
         return isOwed && state.Owed.Remove((owed.ParentSeq, owed.Kind));
     }
 

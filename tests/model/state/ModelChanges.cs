@@ -3,7 +3,7 @@ namespace Sched.Tests.Model;
 /// <summary>A single list of all schedule changes that can still be undone.</summary>
 internal sealed class ModelChanges
 {
-    private const int PerScheduleMax = 100;
+    private const int MaxPerSchedule = 100;
     private static readonly TimeSpan Kept = TimeSpan.FromDays(30);
 
     private readonly List<Change> _all = [];
@@ -19,7 +19,7 @@ internal sealed class ModelChanges
     {
         var of = (schedule.Namespace, schedule.Name);
         _all.Add(new Change(of, seq, ended, atMs, space, ended == 0 ? 0 : ModelNamespace.BytesOf(schedule.Spec)));
-        if (_all.Count(change => change.Of == of) > PerScheduleMax)
+        if (_all.Count(change => change.Of == of) > MaxPerSchedule)
         {
             _all.Remove(_all.First(change => change.Of == of));
         }

@@ -8,7 +8,7 @@ namespace Sched.Tests.Model;
 /// </summary>
 internal sealed class ModelDays
 {
-    private const int OpenMax = 40;
+    private const int MaxOpen = 40;
 
     private readonly SortedDictionary<int, ScheduleDay> _days = [];
 
@@ -31,7 +31,7 @@ internal sealed class ModelDays
             return;
         }
 
-        if (day <= Newest - OpenMax)
+        if (day <= Newest - MaxOpen)
         {
             _days.Clear();
             HasGap = true;
@@ -60,7 +60,7 @@ internal sealed class ModelDays
         }
     }
 
-    private bool IsClosed(int day) => day - (day % 30) + OpenMax <= Newest;
+    private bool IsClosed(int day) => day - (day % 30) + MaxOpen <= Newest;
 
     public static DayOutcome OutcomeOf(ScheduleOutcome outcome) => outcome switch
     {

@@ -135,10 +135,12 @@ internal sealed class ModelNamespace(string name)
     public bool HasCapacityForSchedule(ModelState state) =>
         state.Schedules.Keys.Count(key => key.Namespace == Name) + SetOwners.Count < Limits.Schedules;
 
-    public static long BytesOf(ScheduleSpec schedule) => schedule.Job.Spec.VariableFieldBytes + schedule.Definition.Length;
+    public static long BytesOf(ScheduleSpec schedule) =>
+        schedule.Job.Spec.VariableFieldBytes + schedule.Definition.Length;
 
     private bool IsFullFor(ModelVersion version, int times) => Versions.BytesFor(version) > 0
         && Versions.Count >= times * (Limits.Jobs == 1_000_000_000 ? 10_000_000 : 100 * Limits.Jobs);
 
-    private static long BytesOf(NewJob job) => Math.Max(1, BitOperations.RoundUpToPowerOf2((uint)job.Spec.VariableFieldBytes));
+    private static long BytesOf(NewJob job) =>
+        Math.Max(1, BitOperations.RoundUpToPowerOf2((uint)job.Spec.VariableFieldBytes));
 }

@@ -6,7 +6,7 @@ namespace Sched.Tests.Model;
 internal sealed class ModelSchedule(string @namespace, string name, long seq)
 {
     // The maximum number of occurrences that one history entry can count. Larger counts are capped at this value.
-    private const int CountMax = 65_535;
+    private const int MaxCount = 65_535;
 
     public string Namespace { get; } = @namespace;
     public string Name { get; } = name;
@@ -93,7 +93,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 
     public int ConcurrentMax => Spec.Rules.Overlap == ScheduleOverlap.AllowAll
         ? Limits.MaxLiveRunsPerSchedule
-        : Math.Max(1, Spec.Rules.ConcurrentMax);
+        : Math.Max(1, Spec.Rules.MaxConcurrent);
 
     public bool HasCapacity => Running.Count < ConcurrentMax;
 
@@ -216,8 +216,8 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
             History.RemoveAt(History.Count - 1);
         }
 
-        isAtLeast |= count > CountMax;
-        History.Add(new OccurrenceEntry(outcome, firstMs, lastMs, Math.Min(count, CountMax), isAtLeast, run));
+        isAtLeast |= count > MaxCount;
+        History.Add(new OccurrenceEntry(outcome, firstMs, lastMs, Math.Min(count, MaxCount), isAtLeast, run));
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ namespace Sched.Tests.Replica;
 internal sealed class Lane
 {
     private const int Outstanding = 4;
-    private const int EntryBytesMax = 256 << 10;
+    private const int MaxEntryBytes = 256 << 10;
 
     private readonly Channel<Record> _queue = Channel.CreateBounded<Record>(65536);
     private readonly RaftNode _node;
@@ -45,7 +45,7 @@ internal sealed class Lane
             bytes.ResetWrittenCount();
             answers.Clear();
             while (_queue.Reader.TryPeek(out var next)
-                && (answers.Count == 0 || bytes.WrittenCount + RecordingState.BytesOf(next.Padding) <= EntryBytesMax)
+                && (answers.Count == 0 || bytes.WrittenCount + RecordingState.BytesOf(next.Padding) <= MaxEntryBytes)
                 && _queue.Reader.TryRead(out var record))
             {
                 RecordingState.Write(bytes, record.Client, record.Number, record.Padding);

@@ -10,7 +10,7 @@ namespace Sched.Tests.StoreVictim;
 internal sealed class CrashTarget(string directory, JobStore store, List<StoreCheckpoint> kept)
 {
     private const int EntriesPerPulse = 64;
-    private const int ReportedMax = 5;
+    private const int MaxReported = 5;
     private const long PageBytes = 1L << StoreFormat.PageSizeBits;
 
     private static readonly TimeSpan Pulse = TimeSpan.FromMilliseconds(4);
@@ -23,7 +23,7 @@ internal sealed class CrashTarget(string directory, JobStore store, List<StoreCh
 
     public bool Verify()
     {
-        var faults = StoreModel.Faults(store, _index).Take(ReportedMax).ToList();
+        var faults = StoreModel.Faults(store, _index).Take(MaxReported).ToList();
         faults.ForEach(fault => Console.WriteLine($"BROKEN {fault}"));
         Console.WriteLine(faults.Count == 0 ? $"VERIFIED {_index}" : $"BROKEN {_index}");
         return faults.Count == 0;

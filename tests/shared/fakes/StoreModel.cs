@@ -17,7 +17,7 @@ internal static class StoreModel
     public const int SeqsBeyond = 3_000;
 
     private const int Block = 256;
-    private const int DelayMax = 512;
+    private const int MaxDelay = 512;
     private const int BigPayloadBytes = 60_000;
     private const int NeededEntries = 6_000;
     private const int SeenEntries = 12_000;
@@ -40,7 +40,7 @@ internal static class StoreModel
             store.Put(NameOf(index));
         }
 
-        for (var seq = Math.Max(1, index - (2 * DelayMax)); seq < index; seq++)
+        for (var seq = Math.Max(1, index - (2 * MaxDelay)); seq < index; seq++)
         {
             if (EndOf(seq) == index || SecondEndOf(seq) == index)
             {
@@ -150,7 +150,8 @@ internal static class StoreModel
     }
 
     private static bool IsSame(in NameRecord left, in NameRecord right) =>
-        left with { FullJobId = default } == right with { FullJobId = default } && left.FullJobId.Span.SequenceEqual(right.FullJobId.Span);
+        left with { FullJobId = default } == right with { FullJobId = default }
+        && left.FullJobId.Span.SequenceEqual(right.FullJobId.Span);
 
     private static bool IsSame(in OutcomeRecord left, in OutcomeRecord right) =>
         left with { ResultOrError = default } == right with { ResultOrError = default }
@@ -198,11 +199,11 @@ internal static class StoreModel
 
     // Returns the index of the entry that finishes the job. One job in ten never finishes. About one in sixteen
     // finishes twice: it dies, is requeued manually, and then succeeds.
-    private static long EndOf(long seq) => seq % 10 == 0 ? long.MaxValue : seq + 1 + (Mix(seq + 1) % DelayMax);
+    private static long EndOf(long seq) => seq % 10 == 0 ? long.MaxValue : seq + 1 + (Mix(seq + 1) % MaxDelay);
 
     private static long SecondEndOf(long seq) =>
         seq % 16 == 0 && EndOf(seq) != long.MaxValue
-            ? seq + DelayMax + 1 + (Mix(seq + 2) % (DelayMax - 1))
+            ? seq + MaxDelay + 1 + (Mix(seq + 2) % (MaxDelay - 1))
             : long.MaxValue;
 
     private static long Mix(long value)

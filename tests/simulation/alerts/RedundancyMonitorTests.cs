@@ -32,7 +32,8 @@ public sealed class RedundancyMonitorTests
         Assert.Equal(raised, string.Concat(members.Select(count =>
         {
             leader.Rest(TimeSpan.FromSeconds(seconds));
-            peers.ReplaceMembers([.. Enumerable.Range(1, count - '0').Select(i => peers.Members[0] with { Name = $"n{i}" })]);
+            peers.ReplaceMembers(
+                [.. Enumerable.Range(1, count - '0').Select(i => peers.Members[0] with { Name = $"n{i}" })]);
             monitor.CheckMemberCount();
             return status.Alerts.IsRaised(NodeAlerts.RedundancyLow) ? '!' : '.';
         })));

@@ -55,7 +55,8 @@ public sealed class CostlyScheduleTests : IDisposable
         {
         }
 
-        public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
+        public ISchedule ParseSchedule(
+            ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
         {
             IsOverBudget = isQuick && !definition.IsEmpty;
             return IsOverBudget ? throw new InvalidOperationException("It takes too long.") : _calendar;

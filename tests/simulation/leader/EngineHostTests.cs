@@ -59,7 +59,8 @@ public sealed class EngineHostTests : IDisposable
         var needs = new EngineRecordLiveness(empty);
 
         Assert.Throws<InvalidOperationException>(() => needs.AreRunsNeeded(new long[] { 1 }));
-        Assert.Throws<InvalidOperationException>(() => needs.AreOutcomesRetained(new OutcomeRecord[] { new() { Seq = 1 } }));
+        Assert.Throws<InvalidOperationException>(
+            () => needs.AreOutcomesRetained(new OutcomeRecord[] { new() { Seq = 1 } }));
         Assert.Throws<InvalidOperationException>(() => needs.IsRetained(default(SessionRecord)));
         Assert.False(new EngineRecordLiveness(_host).AreRunsNeeded(new long[] { 1 })[0]);
     }

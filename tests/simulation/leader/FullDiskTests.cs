@@ -9,7 +9,7 @@ namespace Sched.Tests.Simulation.Leader;
 /// </summary>
 public sealed class FullDiskTests : IDisposable
 {
-    private const int ArmedMax = 2;
+    private const int MaxArmed = 2;
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
     private readonly FaultFreeLeader _leader = new(new PeriodicCalendar((long)Period.TotalMilliseconds));
@@ -24,13 +24,13 @@ public sealed class FullDiskTests : IDisposable
         _leader.IsFull = true;
         _leader.Rest(10 * Period);
         Assert.Empty(_leader.Schedules()[0].UpcomingOccurrences);
-        Assert.Equal(ArmedMax, OccurrencesOf(_leader));
+        Assert.Equal(MaxArmed, OccurrencesOf(_leader));
 
         _leader.IsFull = false;
         _leader.Rest(TimeSpan.FromSeconds(5));
 
         var schedule = _leader.Schedules()[0];
-        Assert.Equal(ArmedMax, schedule.UpcomingOccurrences.Count);
+        Assert.Equal(MaxArmed, schedule.UpcomingOccurrences.Count);
         Assert.Equal(10, OccurrencesOf(_leader));
         Assert.True(schedule.CountsByOutcome[(int)ScheduleOutcome.SkippedMisfire] > 0);
     }
@@ -48,7 +48,7 @@ public sealed class FullDiskTests : IDisposable
             _leader.Log.Elect();
         });
         _leader.Rest(2 * Period);
-        Assert.Equal(ArmedMax, _leader.Schedules()[0].UpcomingOccurrences.Count);
+        Assert.Equal(MaxArmed, _leader.Schedules()[0].UpcomingOccurrences.Count);
     }
 
     // Returns the number of occurrences so far, by summing the schedule's outcome totals. Each occurrence has exactly

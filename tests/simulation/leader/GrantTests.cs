@@ -45,7 +45,7 @@ public sealed class GrantTests
     public void Grants_of_another_namespace_delay_a_job_by_at_most_one_entry()
     {
         const int Jobs = 20;
-        const int GrantsOfAnEntryMax = 64 * Limits.MaxRunsPerGrant;
+        const int MaxGrantsOfAnEntry = 64 * Limits.MaxRunsPerGrant;
         using var leader = new FaultFreeLeader();
         var monitor = new GrantMonitor();
         leader.Applied += monitor.Note;
@@ -74,6 +74,6 @@ public sealed class GrantTests
         });
 
         Assert.Equal(Jobs, monitor.Waits.Count);
-        Assert.InRange(monitor.Waits.Max(), 0, GrantsOfAnEntryMax);
+        Assert.InRange(monitor.Waits.Max(), 0, MaxGrantsOfAnEntry);
     }
 }

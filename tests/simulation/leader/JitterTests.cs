@@ -49,7 +49,9 @@ public sealed class JitterTests : IDisposable
         Propose(Put(version: 2));
         _leader.Rest(29 * Minute);
 
-        Assert.All(_leader.Schedules(), static schedule => Assert.Equal(1, schedule.CountsByOutcome.Sum() + schedule.WaitingOccurrenceCount));
+        Assert.All(
+            _leader.Schedules(),
+            static schedule => Assert.Equal(1, schedule.CountsByOutcome.Sum() + schedule.WaitingOccurrenceCount));
         Assert.InRange(Fired(), Schedules * 95 / 100, Schedules);
     }
 
@@ -89,7 +91,8 @@ public sealed class JitterTests : IDisposable
 
     private int Fired() => (int)_leader.Schedules().Sum(static schedule =>
         schedule.CountsByOutcome.Count == 0 ? 0
-            : schedule.CountsByOutcome[(int)ScheduleOutcome.Fired] + schedule.CountsByOutcome[(int)ScheduleOutcome.FiredLate]);
+            : schedule.CountsByOutcome[(int)ScheduleOutcome.Fired]
+                + schedule.CountsByOutcome[(int)ScheduleOutcome.FiredLate]);
 
     private void Propose(Command command) => _leader.Run(async () =>
     {

@@ -14,7 +14,7 @@ namespace Sched.Tests.Simulation.Leader;
 public sealed class LargeRequestTests : IDisposable
 {
     private const int Items = Limits.MaxJobsPerSubmit;
-    private const int EntryBytesMax = 262_144;
+    private const int MaxEntryBytes = 262_144;
 
     private static readonly byte[] Payload = new byte[Limits.MaxPayloadBytes];
 
@@ -48,7 +48,7 @@ public sealed class LargeRequestTests : IDisposable
         var command = Largest[name];
         var applied = Propose(command);
 
-        Assert.InRange(_leader.Log.LongestEntry, 1, EntryBytesMax);
+        Assert.InRange(_leader.Log.LongestEntry, 1, MaxEntryBytes);
         Assert.Equal(ResultCode.Done, applied.Result.Code);
         Assert.Equal(command.CountItems(), applied.Result.Items.Length);
         Assert.Equal(AnswersTo(command.GetType()), applied.Result.Items);
@@ -65,7 +65,8 @@ public sealed class LargeRequestTests : IDisposable
         NewJob[] large = [Job("a", Payload), .. Enumerable.Repeat(Job("", Payload), jobsBetween)];
         NewJob[] small =
         [
-            Job("a"), Job("b"), Job("a") with { QueueIndex = 1 }, Job("a", rule: unique), Job(""), Job("", rule: unique),
+            Job("a"), Job("b"), Job("a") with { QueueIndex = 1 }, Job("a", rule: unique), Job(""),
+            Job("", rule: unique),
         ];
 
         var results = Propose(new SubmitJobs("default", ["q", "other"], [.. large, .. small])).Result.Items;
@@ -115,7 +116,8 @@ public sealed class LargeRequestTests : IDisposable
     {
         var batch = new NewJob { Spec = new JobSpec { OnSuccess = Payload } };
 
-        Assert.InRange(new Proposal(1, "test", new OpenBatch("default", batch)).EstimatedBytes, Payload.Length, int.MaxValue);
+        Assert.InRange(
+            new Proposal(1, "test", new OpenBatch("default", batch)).EstimatedBytes, Payload.Length, int.MaxValue);
     }
 
     [Fact]
@@ -130,7 +132,7 @@ public sealed class LargeRequestTests : IDisposable
             new PutQueue(LongName(0), LongName(1), new RunPolicy(5, 1, 1) { Delays = delays }),
         ];
         Assert.All(commands, command => Assert.NotEqual(ResultCode.None, Propose(command).Result.Code));
-        Assert.InRange(_leader.Log.LongestEntry, 1, EntryBytesMax);
+        Assert.InRange(_leader.Log.LongestEntry, 1, MaxEntryBytes);
     }
 
     [Fact]
@@ -149,7 +151,7 @@ public sealed class LargeRequestTests : IDisposable
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(10)));
 
         Assert.Equal(Items, _leader.Schedules().Count(static schedule => schedule.UpcomingOccurrences.Count == 2));
-        Assert.InRange(_leader.Log.LongestEntry, 1, EntryBytesMax);
+        Assert.InRange(_leader.Log.LongestEntry, 1, MaxEntryBytes);
     }
 
     [Fact]
@@ -218,13 +220,15 @@ public sealed class LargeRequestTests : IDisposable
         _leader.Applied += entry =>
         {
             arrived += entry.Entry.Commands.OfType<InstallTimeZoneData>().Sum(static part => part.Data.Length);
-            Assert.Equal(arrived == data.Length, _leader.Read(static engine => engine.SchedulePlanning.TimeZoneData.InstallCount) == 1);
+            Assert.Equal(
+                arrived == data.Length,
+                _leader.Read(static engine => engine.SchedulePlanning.TimeZoneData.InstallCount) == 1);
         };
         var applied = Propose(new InstallTimeZoneData("2026a", data));
 
         Assert.Equal((ResultCode.Done, 1), (applied.Result.Code, applied.Result.ReturnValue));
         Assert.True(_leader.Read(static engine => engine.SchedulePlanning.TimeZoneData.Data).Span.SequenceEqual(data));
-        Assert.InRange(_leader.Log.LongestEntry, 1, EntryBytesMax);
+        Assert.InRange(_leader.Log.LongestEntry, 1, MaxEntryBytes);
     }
 
     [Fact]
@@ -249,7 +253,7 @@ public sealed class LargeRequestTests : IDisposable
         }
 
         Assert.Equal(callers + 1 + 64, entry.Proposals.Count);
-        Assert.InRange(entry.Writer.Finish().Length, EntryBytesMax - 4_096, EntryBytesMax);
+        Assert.InRange(entry.Writer.Finish().Length, MaxEntryBytes - 4_096, MaxEntryBytes);
     }
 
     [Fact]

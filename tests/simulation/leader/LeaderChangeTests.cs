@@ -13,7 +13,8 @@ public sealed class LeaderChangeTests
     {
         const int Jobs = 20;
         using var cluster = new FaultFreeLeader(nextBulkStep: static bulk => Task.FromResult(new BulkStep(
-            bulk.Number, bulk.AppliedStepCount + 1, [bulk.AppliedStepCount + 1], bulk.AppliedStepCount + 1 == Jobs ? default : new byte[] { 1 })));
+            bulk.Number, bulk.AppliedStepCount + 1, [bulk.AppliedStepCount + 1],
+            bulk.AppliedStepCount + 1 == Jobs ? default : new byte[] { 1 })));
         cluster.Run(() => cluster.SubmitAsync(Namespace, "q", Jobs));
         cluster.Run(() => cluster.Runtime.ProposeAsync("test", new StartBulkOperation(
             Namespace, "all", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, IsFailedOnly: false), default)));
@@ -50,7 +51,8 @@ public sealed class LeaderChangeTests
 
         Open("q");
         Open("q");
-        Assert.Equal([4U, 5U, 6U], cluster.Runtime.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
+        Assert.Equal(
+            [4U, 5U, 6U], cluster.Runtime.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
 
         void Open(string queue) =>
             cluster.Run(() => cluster.OpenAsync(Namespace, queue, slots: 1, prefetch: 0, TimeSpan.Zero));

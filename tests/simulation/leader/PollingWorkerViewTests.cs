@@ -18,7 +18,9 @@ public sealed class PollingWorkerViewTests
     [InlineData(3, 3)]
     [InlineData(null, 1)]
     public void A_busy_worker_is_shown_with_its_declared_slots(int? declared, int shown) =>
-        WithBusyWorker(declared, (_, counts) => Assert.Equal((1, shown), (counts().AcceptingWorkerCount, (int)counts().AcceptingSlotCount)));
+        WithBusyWorker(
+            declared,
+            (_, counts) => Assert.Equal((1, shown), (counts().AcceptingWorkerCount, (int)counts().AcceptingSlotCount)));
 
     [Fact]
     public void A_keep_alive_shows_a_new_leader_the_slots_and_running_jobs() => WithBusyWorker(3, (leader, counts) =>
@@ -28,7 +30,10 @@ public sealed class PollingWorkerViewTests
 
         Assert.True(Renew(leader, slots: 3));
 
-        Assert.Equal((1, 3L, 3L, false), (counts().AcceptingWorkerCount, counts().AcceptingSlotCount, counts().RunningHandlerCount, counts().HasFreeSlot));
+        Assert.Equal(
+            (1, 3L, 3L, false),
+            (counts().AcceptingWorkerCount, counts().AcceptingSlotCount, counts().RunningHandlerCount,
+                counts().HasFreeSlot));
     });
 
     [Fact]
@@ -70,7 +75,8 @@ public sealed class PollingWorkerViewTests
         leader.Run(async () =>
         {
             await leader.SubmitAsync("default", "q", jobs: 3, type: "t");
-            var poll = await new LongPoll(parts.Replica, maxJobs: 3).PollAsync("test", hello, Ttl, CancellationToken.None);
+            var poll = await new LongPoll(parts.Replica, maxJobs: 3)
+                .PollAsync("test", hello, Ttl, CancellationToken.None);
             Assert.Equal(3, poll.Jobs.Count);
         });
 

@@ -68,8 +68,8 @@ public sealed class RejectedStepTests : IDisposable
         {
         }
 
-        public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) =>
-            this;
+        public ISchedule ParseSchedule(
+            ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
 
         public int GetLocalDay(long ms) => Day;
 
@@ -81,6 +81,7 @@ public sealed class RejectedStepTests : IDisposable
             return IsStuck || _calendar.TryGetNext(afterMs, out fireTimeMs);
         }
 
-        public bool TryGetPrevious(long beforeMs, out long fireTimeMs) => _calendar.TryGetPrevious(beforeMs, out fireTimeMs);
+        public bool TryGetPrevious(long beforeMs, out long fireTimeMs) =>
+            _calendar.TryGetPrevious(beforeMs, out fireTimeMs);
     }
 }

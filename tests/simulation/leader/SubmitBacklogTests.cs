@@ -7,16 +7,16 @@ namespace Sched.Tests.Simulation.Leader;
 
 public sealed class SubmitBacklogTests
 {
-    private const int JobsMax = 100;
+    private const int MaxJobs = 100;
 
-    private readonly SubmitBacklog _lane = new(new LeaderOptions { JobsWaitingMax = JobsMax, JobsPerEntry = 8 });
+    private readonly SubmitBacklog _lane = new(new LeaderOptions { MaxJobsWaiting = MaxJobs, JobsPerEntry = 8 });
     private ulong _ids;
 
     [Fact]
     public void One_namespace_can_use_the_whole_capacity()
     {
-        Assert.Equal(JobsMax, AddUntilFull("busy"));
-        Assert.Equal(JobsMax, _lane.Count());
+        Assert.Equal(MaxJobs, AddUntilFull("busy"));
+        Assert.Equal(MaxJobs, _lane.Count());
     }
 
     [Fact]
@@ -24,8 +24,8 @@ public sealed class SubmitBacklogTests
     {
         AddUntilFull("busy");
 
-        Assert.Equal(JobsMax / 2, AddUntilFull("late"));
-        Assert.Equal(JobsMax / 3, AddUntilFull("later"));
+        Assert.Equal(MaxJobs / 2, AddUntilFull("late"));
+        Assert.Equal(MaxJobs / 3, AddUntilFull("later"));
         Assert.Throws<OverloadedException>(() => Add("busy", 1));
     }
 
@@ -41,7 +41,7 @@ public sealed class SubmitBacklogTests
     [Fact]
     public void A_large_request_counts_all_its_jobs_and_is_proposed_alone()
     {
-        Add("busy", JobsMax);
+        Add("busy", MaxJobs);
 
         Assert.Throws<OverloadedException>(() => Add("busy", 1));
         Assert.Single(Fill());
@@ -66,7 +66,7 @@ public sealed class SubmitBacklogTests
         AddUntilFull("busy");
         _lane.Clear();
 
-        Assert.Equal(JobsMax, AddUntilFull("busy"));
+        Assert.Equal(MaxJobs, AddUntilFull("busy"));
     }
 
     [Fact]

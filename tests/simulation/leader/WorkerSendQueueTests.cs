@@ -121,7 +121,8 @@ public sealed class WorkerSendQueueTests : IDisposable
             names.Add($"{block.NamespaceName}/{block.QueueName}");
         }
 
-        public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => sent.Add($"notice {Assert.Single(notices).RunSeq}");
+        public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) =>
+            sent.Add($"notice {Assert.Single(notices).RunSeq}");
 
         public void SendDrain() => sent.Add("drain");
 

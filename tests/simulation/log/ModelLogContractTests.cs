@@ -14,7 +14,7 @@ public sealed class ModelLogContractTests : ReplicatedLogContract
     /// <summary>A cluster of modeled logs, with random faults disabled.</summary>
     private sealed class ModelCluster : ILogCluster
     {
-        private const int EventsMax = 1_000_000;
+        private const int MaxEvents = 1_000_000;
         private readonly Timeline _timeline = new();
         private readonly ModelRaft _raft;
         private readonly ulong _seed;
@@ -62,7 +62,7 @@ public sealed class ModelLogContractTests : ReplicatedLogContract
         {
             for (var i = 0; !holds(); i++)
             {
-                Assert.True(i < EventsMax && _timeline.RunNext(), $"It never came true: {what}.");
+                Assert.True(i < MaxEvents && _timeline.RunNext(), $"It never came true: {what}.");
             }
 
             return Task.CompletedTask;

@@ -147,7 +147,8 @@ public sealed class MemberChangeTests : IDisposable
     private static string? ReasonOf(Action call) => ErrorTrailer.Read(Assert.Throws<RpcException>(call))?.Reason;
 
     private NodeReport Start(string name) =>
-        _running[name] = new NodeReport { Name = name, NodeId = name[1..], NewestFeatureLevel = FeatureLevels.MaxSupported };
+        _running[name] =
+            new NodeReport { Name = name, NodeId = name[1..], NewestFeatureLevel = FeatureLevels.MaxSupported };
 
     private NodeReport StartWaiting(string name, bool isAdmitted = false)
     {

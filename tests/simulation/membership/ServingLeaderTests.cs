@@ -91,10 +91,12 @@ public sealed class ServingLeaderTests : IDisposable
         (_log.LeaderName, _log.LeaderTerm, _log.Term) = ("n2", -1, term);
         Assert.Null(_readiness.GetNotReadyReason());
 
-        _peers.PeerLinks[0].RecordReport(new NodeReport { IsLeader = isLeader, Term = term, AppliedIndex = index - reportLag });
+        _peers.PeerLinks[0].RecordReport(
+            new NodeReport { IsLeader = isLeader, Term = term, AppliedIndex = index - reportLag });
         _log.Term += newTerms;
 
-        Assert.Equal((isServing, isServing), (_route.ServingLeaderName == "n2", _readiness.GetNotReadyReason() is null));
+        Assert.Equal(
+            (isServing, isServing), (_route.ServingLeaderName == "n2", _readiness.GetNotReadyReason() is null));
     }
 
     // Ends the term for the leader runtime only. The member log still reports this node as elected.

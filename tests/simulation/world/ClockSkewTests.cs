@@ -18,7 +18,7 @@ public sealed class ClockSkewTests
     [InlineData(-5, "[Ended] CLUSTER_TIME_AHEAD", 595, 605)]
     [InlineData(-300, "[Rewind]", 600, 605)]
     public void Cluster_time_is_corrected_within_the_documented_time(
-        int aheadMinutes, string logEvent, int secondsMin, int secondsMax)
+        int aheadMinutes, string logEvent, int minSeconds, int maxSeconds)
     {
         var options = new Options
         {
@@ -41,7 +41,7 @@ public sealed class ClockSkewTests
         });
 
         Assert.True(report.IsGreen, $"{report.Fault}");
-        Assert.InRange(seconds[0], secondsMin, secondsMax);
+        Assert.InRange(seconds[0], minSeconds, maxSeconds);
     }
 
     // A single-node cluster takes a minute to accept a clock jump, so that case keeps the clock ahead for longer.

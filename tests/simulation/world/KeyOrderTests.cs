@@ -18,7 +18,7 @@ public sealed class KeyOrderTests
             await PutAsync(script.Client, QueueOrdering.Block);
             await script.Client.SubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(
                 static i => new JobRequest { Id = $"{i:D3}", Type = "t", Key = $"{i % Keys}", Priority = i % 7 })]);
-            var (steps, running, runningMax) = (new List<int>(), 0, 0);
+            var (steps, running, maxRunning) = (new List<int>(), 0, 0);
             var options = script.WorkerOptions with { Slots = 2, Prefetch = 50 };
             _ = new JobWorker(options, HandleAsync).RunAsync(CancellationToken.None);
             _ = new JobWorker(options with { Name = "other" }, HandleAsync).RunAsync(CancellationToken.None);
@@ -26,13 +26,13 @@ public sealed class KeyOrderTests
 
             // Each attempt adds its job's number twice, so an overlap or an overtaking job breaks the sort order.
             Assert.All(steps.GroupBy(static job => job % Keys), static key => Assert.Equal(key.Order(), key));
-            Assert.Equal((Jobs, 4), ((int)(await QueueAsync(script)).Succeeded, runningMax));
+            Assert.Equal((Jobs, 4), ((int)(await QueueAsync(script)).Succeeded, maxRunning));
 
             async ValueTask<JobResult> HandleAsync(JobContext job, CancellationToken stop)
             {
                 var number = int.Parse(job.Id, System.Globalization.CultureInfo.InvariantCulture);
                 steps.Add(number);
-                runningMax = Math.Max(runningMax, ++running);
+                maxRunning = Math.Max(maxRunning, ++running);
                 await script.WaitAsync(number % 11 == 10 ? Second : Second / 1_000);
                 running--;
                 steps.Add(number);

@@ -18,7 +18,7 @@ public sealed class ShrinkerTests
     {
         var (first, second) = (Failing.Faults[3], Failing.Faults[20]);
 
-        var smallest = new Shrinker(plan => Run(plan, first, second), runsMax: 1_000).Shrink(Failing, "P1");
+        var smallest = new Shrinker(plan => Run(plan, first, second), maxRuns: 1_000).Shrink(Failing, "P1");
 
         Assert.Equal([first, second], smallest.Faults);
         Assert.Equal(Failing.Operations[7], Assert.Single(smallest.Operations));
@@ -38,7 +38,7 @@ public sealed class ShrinkerTests
     {
         var smallest = new Shrinker(
             plan => new Report(1, 1, 1, new Counts(), plan.Faults.Length == Failing.Faults.Length ? "P1" : "P3", null),
-            runsMax: 1_000).Shrink(Failing, "P1");
+            maxRuns: 1_000).Shrink(Failing, "P1");
 
         Assert.Equal(Failing.Faults, smallest.Faults);
     }

@@ -18,7 +18,7 @@ internal sealed partial class ClientActor
         // The first day of the cycle is a business day, so that no gap spans two cycles.
         for (var day = 1; day < ShortDayCalendar.CycleDays; day++)
         {
-            gap = gap < MovedOccurrenceRules.GapDaysMax && random.Happens(1, 2) ? gap + 1 : 0;
+            gap = gap < MovedOccurrenceRules.MaxGapDays && random.Happens(1, 2) ? gap + 1 : 0;
             dates.AddRange(gap > 0 ? [ShortDayCalendar.DateOf(day)] : []);
         }
 

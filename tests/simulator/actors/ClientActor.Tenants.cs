@@ -11,7 +11,7 @@ internal sealed partial class ClientActor
 {
     private const string Batch = "bills";
 
-    private static readonly TimeSpan RetentionMin = TimeSpan.FromHours(Engine.Limits.DefaultSuccessRetentionHours);
+    private static readonly TimeSpan MinRetention = TimeSpan.FromHours(Engine.Limits.DefaultSuccessRetentionHours);
 
     private async Task LiveAsync()
     {
@@ -95,7 +95,7 @@ internal sealed partial class ClientActor
             // This client already cancelled the batch before it restarted, or the batch's jobs have already finished.
             return true;
         }
-        catch (SchedException error) when (error.Reason == ErrorReasons.BatchNotFound && Now >= RetentionMin.Ticks)
+        catch (SchedException error) when (error.Reason == ErrorReasons.BatchNotFound && Now >= MinRetention.Ticks)
         {
             // The batch finished and expired during a machine suspension. Only a suspension makes a simulation outlast
             // the retention period, so in any other case a missing batch fails the test.

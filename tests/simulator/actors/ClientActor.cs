@@ -14,7 +14,7 @@ internal sealed partial class ClientActor
 {
     // The maximum number of sequential store reads that a node needs to return one job, including up to 16 attempts and
     // their sessions.
-    private const int ReadsPerJobMax = 40;
+    private const int MaxReadsPerJob = 40;
 
     private static readonly Sdk.QueueLimits Limits = new()
     {
@@ -46,7 +46,7 @@ internal sealed partial class ClientActor
     public static SchedClientOptions OptionsOf(World world, Process process)
     {
         var timeout = TimeSpan.FromMilliseconds(Math.Max(
-            world.Options.ClientTimeoutMs / 4, ReadsPerJobMax * world.Options.ReadUsMax / 1_000));
+            world.Options.ClientTimeoutMs / 4, MaxReadsPerJob * world.Options.ReadUsMax / 1_000));
         return new SchedClientOptions
         {
             Endpoints = [.. Enumerable.Range(1, world.Options.AllNodes).Select(SchedNode.ApiOf)],

@@ -23,7 +23,7 @@ internal sealed class JobRegistry(Plan.Options options)
 
     // The minimum number of jobs that the server stores as one block. Smaller groups are always split into individual
     // jobs.
-    private const int AlikeMin = 64;
+    private const int MinAlike = 64;
 
     // The UUIDs of jobs submitted as a block, by job number. They are consecutive, like the SDK's. All other jobs have
     // text IDs.
@@ -87,14 +87,15 @@ internal sealed class JobRegistry(Plan.Options options)
     /// </summary>
     public IEnumerable<JobRequest> RequestsOf(int first, int count, DateTimeOffset now)
     {
-        if (count >= AlikeMin && !Knows(IdOf(first)) && new SeededRandom(options.Seed, $"block-{first}").Happens(2, 3))
+        if (count >= MinAlike && !Knows(IdOf(first)) && new SeededRandom(options.Seed, $"block-{first}").Happens(2, 3))
         {
             // A large block with one ordered key would take too long, because its jobs run one at a time.
             var drawn = Draw(IdOf(first), now);
             var common = drawn with { Unique = null, Key = options.IsOrdered && count > 100 ? null : drawn.Key };
             for (var i = 0; i < count; i++)
             {
-                var id = Encoding.UTF8.GetString(JobIds.FormatUuid(SeriesHigh, SeriesLow + ((ulong)first << 10) + (uint)i));
+                var id =
+                    Encoding.UTF8.GetString(JobIds.FormatUuid(SeriesHigh, SeriesLow + ((ulong)first << 10) + (uint)i));
                 _ids.Add(first + i, id);
                 _requests.Add(id, common with { Id = id, Payload = new byte[i % 60] });
             }

@@ -69,7 +69,8 @@ internal sealed partial class SchedNode
     private PeerTable NewPeers(NodeSettings settings)
     {
         var peers = new PeerTable(
-            settings, Process.Clock, tls: null, member => _world.Network.Connect(Process, member.PeerEndPoint.ToString()))
+            settings, Process.Clock, tls: null,
+            member => _world.Network.Connect(Process, member.PeerEndPoint.ToString()))
         {
             GetClusterId = () => Disk.IsAdmitted ? Group : null,
         };

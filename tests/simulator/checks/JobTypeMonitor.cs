@@ -17,7 +17,7 @@ internal sealed class JobTypeMonitor(World world)
     // The maximum number of times a run may be rejected as an unsupported type while a capable worker is idle. The
     // highest count seen in 200 seeds was three. If the leader did not track rejections, one seed in sixteen would
     // exceed this limit.
-    private const int RejectionsMax = 5;
+    private const int MaxRejections = 5;
 
     private readonly Dictionary<string, int> _rejections = new(StringComparer.Ordinal);
 
@@ -31,7 +31,7 @@ internal sealed class JobTypeMonitor(World world)
     public void Rejected(string run, string worker, string idle)
     {
         var rejections = _rejections[run] = _rejections.GetValueOrDefault(run) + 1;
-        if (rejections > RejectionsMax)
+        if (rejections > MaxRejections)
         {
             world.Fail(new PropertyViolationException(
                 "liveness", $"{run} keeps going to {worker}, which does not support its type; {idle} is idle."));

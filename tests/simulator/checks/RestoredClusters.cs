@@ -13,8 +13,8 @@ namespace Sched.Tests.Simulator.Checks;
 /// </summary>
 internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts counts) : IDisposable
 {
-    private const int GroupsMax = 5;
-    private const int JobsMax = 40;
+    private const int MaxGroups = 5;
+    private const int MaxJobs = 40;
 
     // The maximum number of jobs per restored cluster. Restores are at least 100 ms apart, so their first sequence
     // numbers differ by at least 6,400. Staying below that keeps the numbers unique.
@@ -46,7 +46,7 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
             _backup = () => new Restored(snapshot, store.Copy(length));
         }
 
-        if (_groups.Count < GroupsMax && timeline.Now - _restoredAt >= RestoreTime && _random.Happens(1, 2))
+        if (_groups.Count < MaxGroups && timeline.Now - _restoredAt >= RestoreTime && _random.Happens(1, 2))
         {
             _restoredAt = timeline.Now;
             var group = _backup();
@@ -61,7 +61,7 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
 
         for (var i = 0; i < _groups.Count; i++)
         {
-            var jobs = Math.Min(1 + _random.Below(JobsMax), JobsPerGroup - _groups[i].Jobs);
+            var jobs = Math.Min(1 + _random.Below(MaxJobs), JobsPerGroup - _groups[i].Jobs);
             var (commands, results, effects) = _groups[i].Work(jobs);
             Note(i + 1, commands, results, effects);
         }
@@ -146,7 +146,8 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
         {
             var (results, effects) = (new Result[commands.Length], new Effects());
             _host.RunLocked(engine => engine.Apply(
-                new EntryHeader(engine.LastAppliedIndex + 1, engine.LastAppliedTerm, engine.Clock.NowMs, engine.FeatureLevel)
+                new EntryHeader(
+                    engine.LastAppliedIndex + 1, engine.LastAppliedTerm, engine.Clock.NowMs, engine.FeatureLevel)
                 {
                     ClockRewindCount = (byte)engine.Clock.RewindCount,
                 },

@@ -6,7 +6,7 @@ namespace Sched.Tests.Simulator.FailedEntries;
 /// <content>Exchanges reports between nodes, runs the production skip policy, and ends the simulation.</content>
 internal sealed partial class ClusterModel
 {
-    private const int RoundsMax = 300;
+    private const int MaxRounds = 300;
     private const int LastCommands = 5;
     private const long LongAgo = -TimeSpan.MillisecondsPerDay;
 
@@ -102,7 +102,7 @@ internal sealed partial class ClusterModel
     private bool ComesToRest()
     {
         var first = _nodes.Max(static node => node.LastIndex);
-        for (var round = 0; round < RoundsMax; round++)
+        for (var round = 0; round < MaxRounds; round++)
         {
             _now++;
             foreach (var node in Living.Where(static node => !node.IsUp))

@@ -148,7 +148,8 @@ internal sealed partial class ModelLog
         {
             if (!_followers.TryGetValue(node, out var follower))
             {
-                _followers.Add(node, follower = new Follower { Next = _disk.LastIndex + 1, SentAt = LastQuorumTimestamp });
+                _followers.Add(
+                    node, follower = new Follower { Next = _disk.LastIndex + 1, SentAt = LastQuorumTimestamp });
             }
 
             follower.IsNewcomer = false;

@@ -260,8 +260,8 @@ internal sealed class CaseGenerator(ulong seed)
     private Operation[] DrawOperations(Options options)
     {
         var operations = new List<Operation>();
-        var jobsMax = _isSpike ? 1_000 : Pick(_options, 1, 20, 60, 150);
-        var everyMs = Math.Max(Pick(_options, 50, 150, 300), (jobsMax + 1) * 350 / JobsPerSecond(options));
+        var maxJobs = _isSpike ? 1_000 : Pick(_options, 1, 20, 60, 150);
+        var everyMs = Math.Max(Pick(_options, 50, 150, 300), (maxJobs + 1) * 350 / JobsPerSecond(options));
         var jobs = 0;
         for (var at = 100; at < options.SafetyMs; at += (int)_operations.Between(1, 2 * everyMs))
         {
@@ -271,7 +271,7 @@ internal sealed class CaseGenerator(ulong seed)
             switch (kind)
             {
                 case < Submits - 2:
-                    var count = _operations.Below(jobsMax) + 1;
+                    var count = _operations.Below(maxJobs) + 1;
                     operations.Add(new Operation(at, client, OperationKind.Submit, jobs, count));
                     jobs += count;
                     break;

@@ -4,7 +4,7 @@ namespace Sched.Tests.Simulator.Plan;
 /// Shrinks a failing case while it still violates the same property: fewer faults and operations, simpler options, a
 /// shorter run. Random streams are independent, so removing one thing changes little else.
 /// </summary>
-internal sealed class Shrinker(Func<Case, Report> run, int runsMax)
+internal sealed class Shrinker(Func<Case, Report> run, int maxRuns)
 {
     private int _runs;
 
@@ -12,7 +12,7 @@ internal sealed class Shrinker(Func<Case, Report> run, int runsMax)
     public Case Shrink(Case failing, string property)
     {
         var smallest = failing;
-        for (var before = long.MaxValue; SizeOf(smallest) < before && _runs < runsMax;)
+        for (var before = long.MaxValue; SizeOf(smallest) < before && _runs < maxRuns;)
         {
             before = SizeOf(smallest);
             smallest = Shorten(smallest, property);
@@ -116,5 +116,5 @@ internal sealed class Shrinker(Func<Case, Report> run, int runsMax)
         return plan;
     }
 
-    private bool StillFails(Case plan, string property) => _runs++ < runsMax && run(plan).Property == property;
+    private bool StillFails(Case plan, string property) => _runs++ < maxRuns && run(plan).Property == property;
 }

@@ -8,7 +8,7 @@ namespace Sched.Tests.Simulator.Store;
 /// Simulates store reads that run concurrently with writes. A result may reflect the store at any point during the
 /// call, results arrive late and out of order, and some reads fail.
 /// </summary>
-internal sealed class LateReader(Process process, SeededRandom random, long latenessMax, int failures) : IRecordReader
+internal sealed class LateReader(Process process, SeededRandom random, long maxLateness, int failures) : IRecordReader
 {
     public ListStore Store { get; set; } = new();
 
@@ -42,7 +42,8 @@ internal sealed class LateReader(Process process, SeededRandom random, long late
         return found;
     });
 
-    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => ReadAsync(() => Array.ConvertAll(pages, Store.PageOf));
+    public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) =>
+        ReadAsync(() => Array.ConvertAll(pages, Store.PageOf));
 
     public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) =>
         ReadAsync(() => Array.ConvertAll(keys, Store.PeriodOf));
@@ -60,11 +61,11 @@ internal sealed class LateReader(Process process, SeededRandom random, long late
     {
         var answer = new TaskCompletionSource<T>();
         var isFailing = random.Happens(failures, 1_000);
-        var before = random.Between(0, latenessMax);
+        var before = random.Between(0, maxLateness);
         process.After(before, () =>
         {
             var found = read();
-            process.After(random.Between(0, latenessMax), () =>
+            process.After(random.Between(0, maxLateness), () =>
             {
                 if (isFailing)
                 {

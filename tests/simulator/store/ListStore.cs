@@ -82,7 +82,8 @@ internal sealed class ListStore : IJobStore
 
     public void Put(in OutcomePage record) => _entry.Add(record);
 
-    public void Put(in PeriodRecord record) => _entry.Add(record with { SerializedStats = Own(record.SerializedStats) });
+    public void Put(in PeriodRecord record) =>
+        _entry.Add(record with { SerializedStats = Own(record.SerializedStats) });
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found) => _tables.ReadNames(keys, found);
 

@@ -11,10 +11,10 @@ namespace Sched.Tests.Architecture;
 /// </summary>
 internal static partial class LintRules
 {
-    public const int LineColumnsMax = 120;
-    public const int MethodLinesMax = 70;
-    public const int FileLinesMax = 600;
-    public const int PartsMax = 8;
+    public const int MaxLineColumns = 120;
+    public const int MaxMethodLines = 70;
+    public const int MaxFileLines = 600;
+    public const int MaxParts = 8;
 
     private static readonly string[] UnorderedOrInexact = ["Dictionary", "HashSet", "double", "Double", "float"];
 
@@ -22,8 +22,8 @@ internal static partial class LintRules
     public static IEnumerable<string> Lines_are_short(SourceFile file) =>
         from line in Numbered(file)
         where file.IsCSharp || file.Path.EndsWith(".proto", StringComparison.Ordinal)
-        where line.Text.Length > LineColumnsMax
-        select file.Fault(line.Number, $"the line has {line.Text.Length} columns, at most {LineColumnsMax}");
+        where line.Text.Length > MaxLineColumns
+        select file.Fault(line.Number, $"the line has {line.Text.Length} columns, at most {MaxLineColumns}");
 
     /// <summary>Usings are sorted, System first. The compiler does not check this.</summary>
     public static IEnumerable<string> Usings_are_in_order(SourceFile file)
@@ -45,8 +45,8 @@ internal static partial class LintRules
         where node is BaseMethodDeclarationSyntax or LocalFunctionStatementSyntax or AccessorDeclarationSyntax
         let span = node.GetLocation().GetLineSpan()
         let lines = span.EndLinePosition.Line - span.StartLinePosition.Line + 1
-        where lines > MethodLinesMax
-        select file.Fault(node, $"the method has {lines} lines, at most {MethodLinesMax}");
+        where lines > MaxMethodLines
+        select file.Fault(node, $"the method has {lines} lines, at most {MaxMethodLines}");
 
     /// <summary>
     /// Limits the number of constructor parameters, because a type with many dependencies has more than one
@@ -56,13 +56,13 @@ internal static partial class LintRules
         from node in CSharp(file)
         let parts = (node as TypeDeclarationSyntax)?.ParameterList
             ?? (node as ConstructorDeclarationSyntax)?.ParameterList
-        where !file.IsUnder("tests") && parts?.Parameters.Count > PartsMax
-        select file.Fault(node, $"the constructor has {parts.Parameters.Count} parameters, at most {PartsMax}");
+        where !file.IsUnder("tests") && parts?.Parameters.Count > MaxParts
+        select file.Fault(node, $"the constructor has {parts.Parameters.Count} parameters, at most {MaxParts}");
 
     /// <summary>A file over 600 lines covers more than one concern.</summary>
     public static IEnumerable<string> Files_are_short(SourceFile file) =>
-        file.IsCSharp && file.Lines.Length > FileLinesMax
-            ? [file.Fault(1, $"the file has {file.Lines.Length} lines, at most {FileLinesMax}")]
+        file.IsCSharp && file.Lines.Length > MaxFileLines
+            ? [file.Fault(1, $"the file has {file.Lines.Length} lines, at most {MaxFileLines}")]
             : [];
 
     /// <summary>

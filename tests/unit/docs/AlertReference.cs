@@ -28,7 +28,8 @@ internal static class AlertReference
             return alert;
         });
         AddAlerts(
-            page, "Node alerts", typeof(NodeAlerts), static kind => NodeAlertCatalog.AddGuidance(new() { Kind = kind }));
+            page, "Node alerts", typeof(NodeAlerts),
+            static kind => NodeAlertCatalog.AddGuidance(new() { Kind = kind }));
         return page;
     }
 

@@ -43,7 +43,8 @@ internal static class ConfigurationReference
             var constant = DocComments.ConstantsOf(typeof(SettingKeys))
                 .Single(field => key.Name.Equals(field.GetRawConstantValue()));
             page.Heading(3, key.Name);
-            page.Paragraph($"`--{key.Name}{(key.IsSwitch ? "" : $" {key.ValuePlaceholder}")}` or `{key.EnvironmentVariable}`."
+            page.Paragraph(
+                $"`--{key.Name}{(key.IsSwitch ? "" : $" {key.ValuePlaceholder}")}` or `{key.EnvironmentVariable}`."
                 + (key.Default is null ? "" : $" Default: `{key.Default}`."));
             page.Paragraph($"{ReferencePage.Escape(key.Description)} {DocComments.Find(constant, "summary")}");
         }

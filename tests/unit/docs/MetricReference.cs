@@ -42,7 +42,8 @@ internal static class MetricReference
 
         page.Heading(2, "Histogram buckets");
         page.Paragraph("The upper bounds of the Raft and request histograms, in seconds, are "
-            + $"{string.Join(", ", MetricsPipeline.LatencyBucketSeconds)} and `+Inf`. Those of the queue histograms are "
+            + $"{string.Join(", ", MetricsPipeline.LatencyBucketSeconds)} and `+Inf`. "
+            + "Those of the queue histograms are "
             + $"{string.Join(", ", Histogram.BucketBoundsMs.ToArray().Select(static ms => ms / 1_000m))} and `+Inf`.");
         return page;
     }

@@ -56,7 +56,8 @@ internal static partial class RouteReference
             .Where(static (sentence, index) => index == 0 || RoleName().IsMatch(sentence))
             .Select(static sentence => $"{sentence.TrimEnd('.')}."));
 
-    private static string NameOf(Role role) => role == Role.Unspecified ? "any token" : $"`{AuthErrors.GetRoleName(role)}`";
+    private static string NameOf(Role role) =>
+        role == Role.Unspecified ? "any token" : $"`{AuthErrors.GetRoleName(role)}`";
 
     [GeneratedRegex(@"\b(role|ADMIN|OPERATE)\b")]
     private static partial Regex RoleName();

@@ -9,7 +9,7 @@ namespace Sched.Tests.Fakes;
 internal sealed class PumpedScheduler : TaskScheduler
 {
     // Exceeding this many tasks in one run indicates an infinite loop.
-    private const int TasksPerRunMax = 100_000;
+    private const int MaxTasksPerRun = 100_000;
     private readonly Queue<Task> _queue = new();
 
     public override int MaximumConcurrencyLevel => 1;
@@ -17,7 +17,7 @@ internal sealed class PumpedScheduler : TaskScheduler
     /// <summary>Runs tasks until the queue is empty, including newly queued tasks.</summary>
     public void RunAll()
     {
-        for (var i = 0; i < TasksPerRunMax; i++)
+        for (var i = 0; i < MaxTasksPerRun; i++)
         {
             if (!_queue.TryDequeue(out var task))
             {

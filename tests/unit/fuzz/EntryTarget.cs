@@ -21,7 +21,7 @@ internal static class EntryTarget
     {
         var bytes = input.ToArray();
         var isTaken = IsTaken(bytes);
-        return isTaken | (bytes.Length >= EntryLayout.BytesMin && IsTaken(Corruptor.Resealed(bytes)));
+        return isTaken | (bytes.Length >= EntryLayout.MinBytes && IsTaken(Corruptor.Resealed(bytes)));
     }
 
     private static bool IsTaken(byte[] bytes)

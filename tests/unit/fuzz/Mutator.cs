@@ -7,10 +7,10 @@ namespace Sched.Tests.Fuzz;
 /// </summary>
 internal sealed class Mutator(IReadOnlyList<byte[]> inputs, int seed)
 {
-    private const int ChangesMax = 4;
+    private const int MaxChanges = 4;
 
     // The maximum size of a mutated input. It must hold a whole snapshot, or every mutated snapshot would be truncated.
-    private const int BytesMax = 16_384;
+    private const int MaxBytes = 16_384;
 
     private static readonly ulong[] Borders =
     [
@@ -23,12 +23,12 @@ internal sealed class Mutator(IReadOnlyList<byte[]> inputs, int seed)
     public byte[] Next()
     {
         var bytes = new List<byte>(Any());
-        for (var left = _random.Next(ChangesMax) + 1; left > 0; left--)
+        for (var left = _random.Next(MaxChanges) + 1; left > 0; left--)
         {
             Change(bytes);
         }
 
-        return [.. bytes.Take(BytesMax)];
+        return [.. bytes.Take(MaxBytes)];
     }
 
     private void Change(List<byte> bytes)

@@ -110,7 +110,8 @@ internal static class WorkerTarget
         var command = new AckRuns(
             Session, new FencingToken((long)ack.FirstToken), ack.Count, ack.Succeeded.Memory,
             WorkerMapper.ToAckItems(ack, static session => session.Length < 9 ? (uint)session.Length : null));
-        _ = WorkerMapper.MapMessage(Leader.AckOutcome.FromResult(command, engine.Apply(command)), ack.Sequence).ToByteArray();
+        _ = WorkerMapper.MapMessage(Leader.AckOutcome.FromResult(command, engine.Apply(command)), ack.Sequence)
+            .ToByteArray();
         return true;
     }
 

@@ -98,7 +98,8 @@ public sealed class FailedEntryPolicyTests
 
         Decides(FailedEntryStep.TryAgain, "2|17", mended);
         Assert.Equal(
-            FailedEntryStep.SkipEntry, FailedEntryPolicy.DecideNextStep(mended with { OtherMembers = [Stopped("b")] }).NextStep);
+            FailedEntryStep.SkipEntry,
+            FailedEntryPolicy.DecideNextStep(mended with { OtherMembers = [Stopped("b")] }).NextStep);
     }
 
     private static MemberStatus Stopped(string name) => new(name, "1", 16, IsServingLeader: false, Entry);

@@ -7,13 +7,13 @@ namespace Sched.Tests.Raft;
 /// <summary>Framing without a network: the reader returns only complete, intact messages.</summary>
 public sealed class FrameTests
 {
-    private const int BytesMax = 10_000;
+    private const int MaxBytes = 10_000;
 
     [Property]
     public bool A_message_is_reassembled_however_its_bytes_are_split(byte[] text, byte pieceBytes)
     {
         byte[] message = [1, .. text];
-        var reader = new FrameReader { MaxMessageBytes = BytesMax };
+        var reader = new FrameReader { MaxMessageBytes = MaxBytes };
 
         // Read it twice, because the reader is reused for the next message.
         return Feed(reader, FrameOf(message), pieceBytes + 1).SequenceEqual(message)
@@ -29,7 +29,7 @@ public sealed class FrameTests
         try
         {
             // If the flipped bit increased the length, the reader waits for more bytes.
-            return Feed(new FrameReader { MaxMessageBytes = BytesMax }, frame, frame.Length).Length == 0;
+            return Feed(new FrameReader { MaxMessageBytes = MaxBytes }, frame, frame.Length).Length == 0;
         }
         catch (InvalidDataException)
         {
@@ -38,14 +38,14 @@ public sealed class FrameTests
     }
 
     [Theory]
-    [InlineData(BytesMax + 1)]
+    [InlineData(MaxBytes + 1)]
     [InlineData(int.MaxValue)]
     [InlineData(0)]
     [InlineData(-1)]
     public void An_impossible_length_is_rejected_before_memory_is_allocated(int length)
     {
         byte[] head = [.. BitConverter.GetBytes(length), .. new byte[8]];
-        var reader = new FrameReader { MaxMessageBytes = BytesMax };
+        var reader = new FrameReader { MaxMessageBytes = MaxBytes };
         var before = GC.GetAllocatedBytesForCurrentThread();
 
         Assert.Throws<InvalidDataException>(() => Feed(reader, head, head.Length));
@@ -55,7 +55,7 @@ public sealed class FrameTests
     [Fact]
     public void A_second_message_before_the_response_is_rejected() =>
         Assert.Throws<InvalidDataException>(() => Feed(
-            new FrameReader { MaxMessageBytes = BytesMax }, [.. FrameOf([1]), .. FrameOf([2])], BytesMax));
+            new FrameReader { MaxMessageBytes = MaxBytes }, [.. FrameOf([1]), .. FrameOf([2])], MaxBytes));
 
     private static byte[] FrameOf(byte[] message)
     {

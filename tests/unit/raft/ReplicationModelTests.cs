@@ -122,7 +122,8 @@ public sealed class ReplicationModelTests
         {
             var term = candidate.Term + 1;
             var voters = _nodes.Where(node => node == candidate || _random.Next(3) > 0)
-                .Where(node => node.Term < term && candidate.Log.LastEntry.CompareByTerm(node.Log.LastEntry) >= 0).ToArray();
+                .Where(node => node.Term < term && candidate.Log.LastEntry.CompareByTerm(node.Log.LastEntry) >= 0)
+                .ToArray();
             if (!voters.Contains(candidate))
             {
                 return;

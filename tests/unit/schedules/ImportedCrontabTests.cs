@@ -100,7 +100,8 @@ public sealed class ImportedCrontabTests : IDisposable
             epochMs, JobEngine.DefaultNamespace, Sched.Calendar.ZoneData.Embedded, AnyCaller.Anna);
         var specs = schedules.Select(schedule =>
         {
-            Assert.Null(requests.ValidateAndConvert(new PutSchedule { Schedule = schedule }, "schedule", out EngineSpec spec));
+            Assert.Null(
+                requests.ValidateAndConvert(new PutSchedule { Schedule = schedule }, "schedule", out EngineSpec spec));
             return spec;
         }).ToArray();
         var put = Apply(0, new PutSchedules(JobEngine.DefaultNamespace, requests.QueueNames, specs));

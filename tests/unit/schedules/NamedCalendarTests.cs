@@ -123,7 +123,8 @@ public sealed class NamedCalendarTests : IDisposable
         Assert.Equal((firstRun, missed), (Runs[0].At, CountOf(ScheduleOutcome.SkippedMisfire)));
 
         void PutEveryDayExcept(string dates) => Apply(
-            CalendarCodec.ToPutCommand("default", new V1.CalendarSpec { Name = "c", Dates = { dates }, Weekend = { "none" } }));
+            CalendarCodec.ToPutCommand(
+                "default", new V1.CalendarSpec { Name = "c", Dates = { dates }, Weekend = { "none" } }));
     }
 
     [Fact]

@@ -261,7 +261,7 @@ public sealed class OccurrencePlannerTests
         {
             ScheduleMisfire.Skip => newer == 0 && isOnTime,
             ScheduleMisfire.Latest => newer == 0 && (isOnTime || rules.WindowMs == 0 || lateMs <= rules.WindowMs),
-            _ => newer < (rules.MissedMax == 0 ? 100 : rules.MissedMax)
+            _ => newer < (rules.MaxMissed == 0 ? 100 : rules.MaxMissed)
                 && (isOnTime || lateMs <= (rules.WindowMs == 0 ? HourMs : rules.WindowMs)),
         };
     }
@@ -271,7 +271,7 @@ public sealed class OccurrencePlannerTests
         Misfire = (ScheduleMisfire)random.Next(3),
         MisfireThresholdMs = random.Next(2) == 0 ? 0 : random.NextInt64(1_000, HourMs),
         WindowMs = random.Next(2) == 0 ? 0 : random.NextInt64(1_000, 4 * HourMs),
-        MissedMax = random.Next(2) == 0 ? 0 : random.Next(1, 50),
+        MaxMissed = random.Next(2) == 0 ? 0 : random.Next(1, 50),
     };
 
     private static Occurrences RandomOccurrences(Random random)

@@ -20,9 +20,9 @@ namespace Sched.Tests.Schedules;
 /// </summary>
 public sealed class ScheduleYearTests(ITestOutputHelper output)
 {
-    private const int TogetherMax = 400;
+    private const int MaxTogether = 400;
     private const long DayMs = 24 * 60 * 60_000;
-    private const long OccurrencesMax = 5_000_000;
+    private const long MaxOccurrences = 5_000_000;
 
     private static readonly bool IsLong = Environment.GetEnvironmentVariable("SCHED_LONG") == "1";
     private static readonly DateTimeOffset Start = new(2026, IsLong ? 1 : 3, 8, 0, 0, 0, TimeSpan.Zero);
@@ -72,8 +72,8 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
         var (from, to) = (Start.ToUnixTimeSeconds() + 1, Start.ToUnixTimeSeconds() + (untilMs / 1_000) + 1);
         // Split the occurrence budget equally among the schedules, with 50 spare shares so that a frequent schedule can
         // still fit.
-        const int PartsMax = 50;
-        long Budget(int taken) => OccurrencesMax / (count + PartsMax) * (taken + PartsMax);
+        const int MaxParts = 50;
+        long Budget(int taken) => MaxOccurrences / (count + MaxParts) * (taken + MaxParts);
 
         var samples = new List<Sample>();
         var occurrences = 0L;
@@ -128,7 +128,7 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
 
         public void Refill()
         {
-            while (engine.SchedulePlanning.ListUnplanned(TogetherMax) is { Count: > 0 } needed)
+            while (engine.SchedulePlanning.ListUnplanned(MaxTogether) is { Count: > 0 } needed)
             {
                 Apply(engine, engine.Clock.NowMs, new PlanOccurrences([.. needed.Select(Step)]));
             }

@@ -49,7 +49,8 @@ public sealed class DigestMonitorTests
     [InlineData(8, 9, nameof(DigestComparison.MismatchWithoutMajority))]
     public void Among_three_nodes_the_one_with_a_different_state_is_wrong(ulong second, ulong third, string expected)
     {
-        var (mark, decision) = DigestMonitor.CompareLatestDigests((4, [1, 7]), [NewReport(5, second), NewReport(3, 0, 1, third)]);
+        var (mark, decision) =
+            DigestMonitor.CompareLatestDigests((4, [1, 7]), [NewReport(5, second), NewReport(3, 0, 1, third)]);
 
         Assert.Equal((5, expected), (mark, decision.ToString()));
     }
@@ -58,8 +59,11 @@ public sealed class DigestMonitorTests
     public void Only_states_at_the_same_index_are_compared()
     {
         Assert.Equal(
-            (0, DigestComparison.NoCommonDigest), DigestMonitor.CompareLatestDigests((4, [1, 7]), [NewReport(9, 3), NewReport(0)]));
-        Assert.Equal((4, DigestComparison.MismatchWithoutMajority), DigestMonitor.CompareLatestDigests((4, [1, 7]), [NewReport(4, 2)]));
+            (0, DigestComparison.NoCommonDigest),
+            DigestMonitor.CompareLatestDigests((4, [1, 7]), [NewReport(9, 3), NewReport(0)]));
+        Assert.Equal(
+            (4, DigestComparison.MismatchWithoutMajority),
+            DigestMonitor.CompareLatestDigests((4, [1, 7]), [NewReport(4, 2)]));
     }
 
     private static NodeReport NewReport(long first, params ulong[] marks) =>

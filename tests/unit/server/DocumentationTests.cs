@@ -13,7 +13,8 @@ public sealed class DocumentationTests
 
         Assert.All(SettingKeys.All, key =>
         {
-            Assert.Contains($"  --{key.Name} {(key.IsSwitch ? "" : $"<{key.ValuePlaceholder}>")}", help, StringComparison.Ordinal);
+            Assert.Contains(
+                $"  --{key.Name} {(key.IsSwitch ? "" : $"<{key.ValuePlaceholder}>")}", help, StringComparison.Ordinal);
             Assert.Contains($"({key.EnvironmentVariable})", help, StringComparison.Ordinal);
             Assert.Contains(
                 key.Default is null ? key.Description : $"{key.Description} Default {key.Default}.", help,

@@ -84,7 +84,8 @@ public sealed class OutputStoreTests : IDisposable
         await AppendAsync(store, Token, 10, 10);
         await AppendAsync(store, Token + 1, 0, 10);
 
-        Assert.Equal(["2031-07-02", "2031-07-01"], store.DayDirectories.All.Select(static day => Path.GetFileName(day.Path)));
+        Assert.Equal(
+            ["2031-07-02", "2031-07-01"], store.DayDirectories.All.Select(static day => Path.GetFileName(day.Path)));
         Assert.Equal(20, (await ReadAsync(store)).Length);
     }
 
@@ -117,7 +118,7 @@ public sealed class OutputStoreTests : IDisposable
 
         using var host = new EngineHost(new InMemoryJobStore());
         var budget = new OutputBudget(
-            store.DayDirectories, host, bytesMax: 3 * 4_096, () => _isDiskLow, NullLogger<OutputBudget>.Instance);
+            store.DayDirectories, host, maxBytes: 3 * 4_096, () => _isDiskLow, NullLogger<OutputBudget>.Instance);
         budget.DeleteOldOutput();
 
         var last = Assert.Single(store.DayDirectories.All);

@@ -27,7 +27,9 @@ public sealed class QueueRuleTests
 
     [Theory, MemberData(nameof(Rejected))]
     public void A_malformed_limit_is_reported(string field, WireLimits limits) =>
-        Assert.Contains(field, PolicyValidator.ValidateQueueLimits("limits", limits)!.FieldViolations.Select(static each => each.Path));
+        Assert.Contains(
+            field,
+            PolicyValidator.ValidateQueueLimits("limits", limits)!.FieldViolations.Select(static each => each.Path));
 
     [Fact]
     public void Limits_round_trip()

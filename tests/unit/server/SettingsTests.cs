@@ -71,7 +71,9 @@ public sealed class SettingsTests
 
         Assert.Empty(faults);
         var member = Assert.Single(settings!.Members);
-        Assert.Equal(("n1", "127.0.0.1:7071", "127.0.0.1:7072"), (member.Name, $"{member.RaftEndPoint}", $"{member.PeerEndPoint}"));
+        Assert.Equal(
+            ("n1", "127.0.0.1:7071", "127.0.0.1:7072"),
+            (member.Name, $"{member.RaftEndPoint}", $"{member.PeerEndPoint}"));
         Assert.True(settings.Bootstrap);
         Assert.False(Check(["--data-dir", "data"], out _)!.Bootstrap);
     }
@@ -215,7 +217,8 @@ public sealed class SettingsTests
 
         var settings = Check([.. Good, "--raft", "127.0.0.9:7071", .. Members], out faults);
         Assert.Empty(faults);
-        Assert.Equal(("127.0.0.1:7071", "127.0.0.9:7071"), ($"{settings!.RaftEndPoint}", $"{settings.RaftListenEndPoint}"));
+        Assert.Equal(
+            ("127.0.0.1:7071", "127.0.0.9:7071"), ($"{settings!.RaftEndPoint}", $"{settings.RaftListenEndPoint}"));
     }
 
     [Fact]
@@ -296,7 +299,9 @@ public sealed class SettingsTests
         var settings = Check(["--name", "n2", "--data-dir", "data", .. Members], out var faults);
 
         Assert.Empty(faults);
-        Assert.Equal((settings!.Members[1].RaftEndPoint, settings.Members[1].PeerEndPoint), (settings.RaftListenEndPoint, settings.PeerEndPoint));
+        Assert.Equal(
+            (settings!.Members[1].RaftEndPoint, settings.Members[1].PeerEndPoint),
+            (settings.RaftListenEndPoint, settings.PeerEndPoint));
     }
 
     [Fact]

@@ -51,8 +51,11 @@ public sealed class SetupTests : IDisposable
         var settings = new SettingsValidator(raw).Validate();
 
         Assert.Empty(raw.Errors);
-        Assert.Equal(("n7", "10.0.0.7:7070", Data), (settings!.Name, $"{settings.ApiEndPoint}", settings.DataDirectory));
-        Assert.Equal(("10.0.0.7:7071", "10.0.0.7:7072"), ($"{settings.LocalAddress.RaftEndPoint}", $"{settings.LocalAddress.PeerEndPoint}"));
+        Assert.Equal(
+            ("n7", "10.0.0.7:7070", Data), (settings!.Name, $"{settings.ApiEndPoint}", settings.DataDirectory));
+        Assert.Equal(
+            ("10.0.0.7:7071", "10.0.0.7:7072"),
+            ($"{settings.LocalAddress.RaftEndPoint}", $"{settings.LocalAddress.PeerEndPoint}"));
         Assert.True(settings is { IssuesOwnCertificate: true, RequiresApiTokens: true, NodeKeys.IsConfigured: true });
         Assert.Equal((false, asked), (settings.Bootstrap, settings.JoinAddress));
     }
@@ -74,10 +77,12 @@ public sealed class SetupTests : IDisposable
         var settings = new SettingsValidator(ScheddArguments.Read(["--config", Config], new Hashtable()));
         Assert.Equal((8070, 8071, 8072, 8073), PortsOf(settings.Validate()!));
         string[] join = ["setup", .. Files, "--join", "10.0.0.1"];
-        Assert.Equal("10.0.0.1:8072", SetupOptions.FromArguments(ScheddArguments.Parse([.. join, .. ports])).JoinPeerAddress);
+        Assert.Equal(
+            "10.0.0.1:8072", SetupOptions.FromArguments(ScheddArguments.Parse([.. join, .. ports])).JoinPeerAddress);
         Assert.Equal(
             "10.0.0.1:8072",
-            RejoinSetup.WithConfiguredPeerPort(SetupOptions.FromArguments(ScheddArguments.Parse(join))).JoinPeerAddress);
+            RejoinSetup.WithConfiguredPeerPort(SetupOptions.FromArguments(ScheddArguments.Parse(join)))
+                .JoinPeerAddress);
 
         static (int, int, int, int) PortsOf(NodeSettings node) =>
             (node.ApiEndPoint.Port, node.RaftEndPoint.Port, node.PeerEndPoint.Port, node.HttpEndPoint.Port);
@@ -150,13 +155,15 @@ public sealed class SetupTests : IDisposable
         IPAddress[] two = [IPAddress.Parse("10.0.0.1"), IPAddress.Parse("172.17.0.1")];
 
         Assert.Equal(two[0], LocalAddress.ChooseOrPrompt(two[..1], NewTerminal("")));
-        Assert.Equal(two[1], LocalAddress.ChooseOrPrompt(two, NewTerminal("172.17.0.1\n") with { IsInteractive = true }));
+        Assert.Equal(
+            two[1], LocalAddress.ChooseOrPrompt(two, NewTerminal("172.17.0.1\n") with { IsInteractive = true }));
         Assert.Contains("--address ADDRESS", ErrorOf([], hasPerson: true), StringComparison.Ordinal);
         Assert.Contains("10.0.0.1, 172.17.0.1", ErrorOf(two, hasPerson: false), StringComparison.Ordinal);
         Golden.Check(ErrorOf(two, hasPerson: true));
 
         static string ErrorOf(IPAddress[] found, bool hasPerson) => Assert.Throws<InvalidDataException>(
-            () => LocalAddress.ChooseOrPrompt(found, NewTerminal("10.0.0.9\n") with { IsInteractive = hasPerson })).Message;
+            () => LocalAddress.ChooseOrPrompt(found, NewTerminal("10.0.0.9\n") with { IsInteractive = hasPerson }))
+                .Message;
     }
 
     private static Terminal NewTerminal(string input) => new()

@@ -57,12 +57,12 @@ public sealed class SeqBitsTests
     {
         using var straight = new SeqBits();
         using var crooked = new SeqBits();
-        crooked.Set(Ticket.SeqMax);
+        crooked.Set(Ticket.MaxSeq);
         crooked.Set(1L << 30);
         straight.Set(7);
         crooked.Set(7);
         Assert.True(crooked.Clear(1L << 30));
-        Assert.True(crooked.Clear(Ticket.SeqMax));
+        Assert.True(crooked.Clear(Ticket.MaxSeq));
 
         Assert.Equal(Bytes(straight), Bytes(crooked));
     }

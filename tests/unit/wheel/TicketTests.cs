@@ -19,7 +19,7 @@ public sealed class TicketTests
 
     [Theory]
     [InlineData(1, 0, 0, 0, 0, TicketKind.Job, false)]
-    [InlineData(Ticket.SeqMax, Ticket.QueueMax, Ticket.DueMax, 7, 31, TicketKind.StartDeadline, true)]
+    [InlineData(Ticket.MaxSeq, Ticket.MaxQueue, Ticket.MaxDue, 7, 31, TicketKind.StartDeadline, true)]
     [InlineData(70_000, 3, 123_456_789, 2, 11, TicketKind.Retry, true)]
     public void A_ticket_returns_its_parts(
         long seq, uint queue, long due, int priority, int sizeClass, TicketKind kind, bool isPlain)

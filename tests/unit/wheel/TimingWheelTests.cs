@@ -113,13 +113,13 @@ public sealed class TimingWheelTests : IDueSink, IDisposable
     [Fact]
     public void Empty_years_take_one_step()
     {
-        Insert(Ticket.DueMax, 1);
+        Insert(Ticket.MaxDue, 1);
 
         // The ticket costs one work unit for each move from the day tier down to the millisecond tier, and one to fire.
         // Skipping empty days costs nothing.
-        Assert.InRange(_wheel.Advance(Ticket.DueMax, 100, this), 2, 4);
+        Assert.InRange(_wheel.Advance(Ticket.MaxDue, 100, this), 2, 4);
         Assert.Equal([1], _fired);
-        Assert.Equal(Ticket.DueMax, _wheel.Time);
+        Assert.Equal(Ticket.MaxDue, _wheel.Time);
     }
 
     [Theory]
@@ -135,7 +135,7 @@ public sealed class TimingWheelTests : IDueSink, IDisposable
             Insert((3 * DayMs) + (i * unitMs), i + 1);
         }
 
-        _wheel.Advance(Ticket.DueMax, int.MaxValue, this);
+        _wheel.Advance(Ticket.MaxDue, int.MaxValue, this);
         Assert.Equal(Enumerable.Range(1, units).Select(seq => (long)seq), _fired);
     }
 

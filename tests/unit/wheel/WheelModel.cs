@@ -66,9 +66,9 @@ internal sealed class WheelModel : IDueSink, IDisposable
     /// <summary>Runs the wheel to the end of time, with a limited number of work units per step.</summary>
     public void Finish(int units)
     {
-        while (_wheel.Time < Ticket.DueMax)
+        while (_wheel.Time < Ticket.MaxDue)
         {
-            Advance(Ticket.DueMax, units);
+            Advance(Ticket.MaxDue, units);
         }
 
         Assert.Equal(0, _model.Count);
@@ -133,7 +133,7 @@ internal sealed class WheelModel : IDueSink, IDisposable
         if (ticket.Queue == EchoQueue)
         {
             Insert(ticket.Due, TicketKind.Job, 0, isPlain: true);
-            Insert(Math.Min(ticket.Due + 90_000, Ticket.DueMax), TicketKind.Retry, 0, isPlain: true);
+            Insert(Math.Min(ticket.Due + 90_000, Ticket.MaxDue), TicketKind.Retry, 0, isPlain: true);
         }
     }
 

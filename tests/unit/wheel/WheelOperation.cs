@@ -32,7 +32,7 @@ public sealed record WheelOperation(
     public long Time(long earliest)
     {
         var rounded = (earliest + DistanceMs + BorderMs - 1) / BorderMs * BorderMs;
-        return Math.Clamp(rounded + Beside, earliest, Ticket.DueMax);
+        return Math.Clamp(rounded + Beside, earliest, Ticket.MaxDue);
     }
 }
 

@@ -11,7 +11,7 @@ namespace Sched.Wire.Api.Json;
 internal static class InlineJson
 {
     // Python rejects integers of more than 4,300 digits, or as few as 640 if it is configured so.
-    private const int NumberBytesMax = 300;
+    private const int MaxNumberBytes = 300;
 
     // Many parsers stop at 64 levels, and the enclosing message needs some of them.
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = 32, AllowDuplicateProperties = false };
@@ -45,7 +45,7 @@ internal static class InlineJson
         JsonValueKind.Array => value.EnumerateArray().All(IsSafe),
         JsonValueKind.String => JsonMarshal.GetRawUtf8Value(value).IndexOf("\\u"u8) < 0
             || value.GetString() is not null,
-        JsonValueKind.Number => JsonMarshal.GetRawUtf8Value(value).Length <= NumberBytesMax
+        JsonValueKind.Number => JsonMarshal.GetRawUtf8Value(value).Length <= MaxNumberBytes
             && value.TryGetDouble(out var number) && double.IsFinite(number),
         _ => true,
     };

@@ -4,7 +4,7 @@ namespace Sched.Wire.Api.Json;
 public sealed class JsonFieldException : FormatException
 {
     // Paths and texts are truncated because they echo the input, and each enclosing object copies them.
-    private const int CharsMax = 2_000;
+    private const int MaxChars = 2_000;
 
     /// <param name="path">The field path, such as <c>job.retry.backoff</c>. Empty for the whole message.</param>
     /// <param name="why">The error text, which follows the field name in the message.</param>
@@ -41,7 +41,7 @@ public sealed class JsonFieldException : FormatException
             : $"is unknown. Known fields: {string.Join(", ", names)}.");
     }
 
-    private static string Short(string text) => text.Length <= CharsMax
+    private static string Short(string text) => text.Length <= MaxChars
         ? text
-        : $"{text.AsSpan(0, char.IsLowSurrogate(text[CharsMax]) ? CharsMax - 1 : CharsMax)}...";
+        : $"{text.AsSpan(0, char.IsLowSurrogate(text[MaxChars]) ? MaxChars - 1 : MaxChars)}...";
 }

@@ -19,12 +19,12 @@ public static partial class JsonReader
     // The maximum number of items in a list or map, because a three-byte JSON item can take half a kilobyte of memory
     // once parsed. It is higher than any per-request limit, so that a moderately oversized request gets the more
     // specific validation error.
-    private const int ItemsMax = 10_000;
+    private const int MaxItems = 10_000;
 
     // The maximum number of errors to report. Each error costs time and memory, and users fix only a few at a time.
-    private const int MistakesMax = 100;
+    private const int MaxMistakes = 100;
 
-    private static readonly JsonDocumentOptions Strict = new() { MaxDepth = Nesting.LevelsMax };
+    private static readonly JsonDocumentOptions Strict = new() { MaxDepth = Nesting.MaxLevels };
 
     /// <summary>Sets a message's fields from a JSON object.</summary>
     /// <exception cref="JsonFieldException">The input is not JSON, or a field is unknown or invalid.</exception>
@@ -92,7 +92,7 @@ public static partial class JsonReader
                 mistakes.AddRange(mistake.All);
             }
 
-            if (mistakes.Count >= MistakesMax)
+            if (mistakes.Count >= MaxMistakes)
             {
                 break;
             }
@@ -112,10 +112,10 @@ public static partial class JsonReader
     // exception filter, so that counts as false.
     private static bool IsTooDeep(ReadOnlySpan<byte> utf8)
     {
-        var reader = new Utf8JsonReader(utf8, new JsonReaderOptions { MaxDepth = Nesting.LevelsMax + 1 });
+        var reader = new Utf8JsonReader(utf8, new JsonReaderOptions { MaxDepth = Nesting.MaxLevels + 1 });
         while (reader.Read())
         {
-            if (reader.CurrentDepth == Nesting.LevelsMax
+            if (reader.CurrentDepth == Nesting.MaxLevels
                 && reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
             {
                 return true;
@@ -231,9 +231,9 @@ public static partial class JsonReader
 
     private static void ThrowIfTooMany(int items, string path)
     {
-        if (items > ItemsMax)
+        if (items > MaxItems)
         {
-            throw new JsonFieldException(path, $"has {items} items; the maximum is {ItemsMax}.");
+            throw new JsonFieldException(path, $"has {items} items; the maximum is {MaxItems}.");
         }
     }
 

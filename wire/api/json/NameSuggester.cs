@@ -4,15 +4,15 @@ namespace Sched.Wire.Api.Json;
 public static class NameSuggester
 {
     // The maximum edit distance for a suggestion.
-    private const int ChangesMax = 3;
+    private const int MaxChanges = 3;
 
     // The maximum name length to compare, because the comparison is expensive and the name is untrusted input.
-    private const int LengthMax = 64;
+    private const int MaxLength = 64;
 
-    public static string? Of(string name, IEnumerable<string> known) => name.Length > LengthMax ? null : known
+    public static string? Of(string name, IEnumerable<string> known) => name.Length > MaxLength ? null : known
         .Select(
             each => (Name: each, Changes: Math.Min(IsBeginning(name, each) ? 2 : int.MaxValue, Changes(name, each))))
-        .Where(each => each.Changes <= Math.Min(ChangesMax, (each.Name.Length + 1) / 2))
+        .Where(each => each.Changes <= Math.Min(MaxChanges, (each.Name.Length + 1) / 2))
         .OrderBy(static each => each.Changes)
         .ThenBy(each => !IsBeginning(name, each.Name))
         .Select(static each => each.Name)

@@ -16,7 +16,7 @@ internal static class AckRunsLayout
     private const byte HasSession = 1 << 7;
 
     /// <summary>The minimum item size: seq, token, ack type and an empty detail.</summary>
-    private const int ItemBytesMin = 1 + 8 + 1 + 1;
+    private const int MinItemBytes = 1 + 8 + 1 + 1;
 
     public static void Write(IBufferWriter<byte> output, AckRuns command)
     {
@@ -45,7 +45,7 @@ internal static class AckRunsLayout
         var count = ReadBits(ref input);
         var bitmap = input.ReadBytes(BitmapBytes((uint)count), "bitmap");
         var meanRunUs = input.ReadVarint64("run time");
-        var items = new AckItem[input.ReadCount(ItemBytesMin, "items")];
+        var items = new AckItem[input.ReadCount(MinItemBytes, "items")];
         for (var i = 0; i < items.Length; i++)
         {
             items[i] = ReadItem(ref input);

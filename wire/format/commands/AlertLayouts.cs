@@ -12,10 +12,10 @@ internal static class AlertLayouts
     [
         CommandLayout.FromFields(34, new ChangeAlerts([], []), static (ref fields, change) => change with
         {
-            Firing = fields.SerializeList(change.Firing, itemBytesMin: 7, BlankAlert, SerializeAlert),
-            Resolved = fields.SerializeList(change.Resolved, itemBytesMin: 3, default(AlertKey), SerializeKey),
+            Firing = fields.SerializeList(change.Firing, minItemBytes: 7, BlankAlert, SerializeAlert),
+            Resolved = fields.SerializeList(change.Resolved, minItemBytes: 3, default(AlertKey), SerializeKey),
             Notifications = fields.SerializeList(
-                change.Notifications, itemBytesMin: 2, BlankNotification, SerializeNotification),
+                change.Notifications, minItemBytes: 2, BlankNotification, SerializeNotification),
         }),
         CommandLayout.FromFields(35, new SilenceAlert(default, false), static (ref fields, silence) => silence with
         {

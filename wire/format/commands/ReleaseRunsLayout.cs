@@ -6,7 +6,7 @@ namespace Sched.Wire.Format;
 /// <summary>Binary layout: <c>session 4 | n x (seq varint | token 8) | started tokens | is prefetched 1</c>.</summary>
 internal static class ReleaseRunsLayout
 {
-    private const int RunBytesMin = 1 + 8;
+    private const int MinRunBytes = 1 + 8;
 
     public static void Write(IBufferWriter<byte> output, ReleaseRuns command)
     {
@@ -25,7 +25,7 @@ internal static class ReleaseRunsLayout
     public static ReleaseRuns Read(ref ByteReader input)
     {
         var session = input.ReadUInt32("session");
-        var runs = new RunRef[input.ReadCount(RunBytesMin, "runs")];
+        var runs = new RunRef[input.ReadCount(MinRunBytes, "runs")];
         for (var i = 0; i < runs.Length; i++)
         {
             runs[i] = new RunRef(input.ReadVarint64("seq"), new FencingToken(input.ReadInt64("token")));

@@ -11,12 +11,12 @@ public static class BlockRecordLayout
 {
     public const byte Version = 1;
 
-    private const int FixedBytesMax = RecordChecksum.Bytes + 1 + (5 * 10) + 16;
+    private const int MaxFixedBytes = RecordChecksum.Bytes + 1 + (5 * 10) + 16;
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _buffer;
 
-    public static int LengthMax(in BlockRecord record) => FixedBytesMax + JobBlockLayout.LengthMax(record.Jobs);
+    public static int LengthMax(in BlockRecord record) => MaxFixedBytes + JobBlockLayout.LengthMax(record.Jobs);
 
     public static int Write(RecordKey key, in BlockRecord record, Span<byte> value)
     {

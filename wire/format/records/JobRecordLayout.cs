@@ -18,13 +18,13 @@ public static class JobRecordLayout
 
     private const int UuidBytes = 16;
     private const int UuidChars = 36;
-    private const int LengthBytesMax = 5;
-    private const int VarintBytesMax = 10;
+    private const int MaxLengthBytes = 5;
+    private const int MaxVarintBytes = 10;
 
     // Maximum size excluding strings: checksum, version, flags, four varints, ID length and hash.
-    private const int FixedBytesMax = RecordChecksum.Bytes + 2 + (4 * VarintBytesMax) + LengthBytesMax + sizeof(ulong);
-    private const int OccurrenceBytesMax = LengthBytesMax + (2 * VarintBytesMax);
-    private const int ChangeBytesMax = 2 + (2 * VarintBytesMax) + (2 * LengthBytesMax);
+    private const int MaxFixedBytes = RecordChecksum.Bytes + 2 + (4 * MaxVarintBytes) + MaxLengthBytes + sizeof(ulong);
+    private const int MaxOccurrenceBytes = MaxLengthBytes + (2 * MaxVarintBytes);
+    private const int MaxChangeBytes = 2 + (2 * MaxVarintBytes) + (2 * MaxLengthBytes);
 
     // A reusable buffer. One per thread is enough, because a thread writes one record at a time.
     [ThreadStatic]
@@ -45,13 +45,13 @@ public static class JobRecordLayout
     }
 
     public static int LengthMax(in JobRecord record) =>
-        FixedBytesMax + record.Id.Length
-        + (record.Occurrence is { } occurrence ? OccurrenceBytesMax + occurrence.ScheduleName.Length : 0)
+        MaxFixedBytes + record.Id.Length
+        + (record.Occurrence is { } occurrence ? MaxOccurrenceBytes + occurrence.ScheduleName.Length : 0)
         + (record.ScheduleTemplate is { } template
-            ? SchedulePolicyLayout.BytesOf(template.Policy) + LengthBytesMax + template.Definition.Length
+            ? SchedulePolicyLayout.BytesOf(template.Policy) + MaxLengthBytes + template.Definition.Length
             : 0)
         + (record.RecordedChange is { } change
-            ? ChangeBytesMax + Encoding.UTF8.GetMaxByteCount(change.Author.Name.Length + change.PauseNote.Length)
+            ? MaxChangeBytes + Encoding.UTF8.GetMaxByteCount(change.Author.Name.Length + change.PauseNote.Length)
             : 0)
         + JobSpecLayout.LengthMax(record.Spec);
 

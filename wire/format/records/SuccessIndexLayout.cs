@@ -3,7 +3,7 @@ namespace Sched.Wire.Format;
 /// <summary>The IDs of the success records for a group of consecutive runs, oldest first.</summary>
 public readonly record struct SuccessIndex
 {
-    public const int RecordsMax = 4;
+    public const int MaxRecords = 4;
 
     private readonly long[]? _ids;
 
@@ -20,7 +20,7 @@ public readonly record struct SuccessIndex
 public static class SuccessIndexLayout
 {
     public const byte Version = 1;
-    public const int LengthMax = RecordChecksum.Bytes + 1 + (SuccessIndex.RecordsMax * sizeof(long));
+    public const int MaxLength = RecordChecksum.Bytes + 1 + (SuccessIndex.MaxRecords * sizeof(long));
 
     public static int Write(RecordKey key, in SuccessIndex place, Span<byte> value)
     {

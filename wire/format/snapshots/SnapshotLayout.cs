@@ -21,7 +21,7 @@ internal static class SnapshotLayout
     public const int BlockHeadBytes = 8;
 
     /// <summary>The maximum block size, which bounds a reader's memory use. Larger blocks are not faster.</summary>
-    public const int BlockBytesMax = 64 * 1024;
+    public const int MaxBlockBytes = 64 * 1024;
 
     public static ReadOnlySpan<byte> Magic => "SCHDSNAP"u8;
 }

@@ -10,7 +10,7 @@ public sealed class SnapshotReader
 {
     private readonly Stream _stream;
     private readonly SectionKind[] _known;
-    private readonly byte[] _block = new byte[SnapshotLayout.BlockBytesMax];
+    private readonly byte[] _block = new byte[SnapshotLayout.MaxBlockBytes];
     private string _section = "header";
     private long _length;
     private uint _crc;
@@ -79,7 +79,7 @@ public sealed class SnapshotReader
         Span<byte> head = stackalloc byte[SnapshotLayout.BlockHeadBytes];
         Fill(head);
         var length = BinaryPrimitives.ReadUInt32LittleEndian(head);
-        if (length > SnapshotLayout.BlockBytesMax) { throw Corrupt($"a block of {length} bytes is too large"); }
+        if (length > SnapshotLayout.MaxBlockBytes) { throw Corrupt($"a block of {length} bytes is too large"); }
 
         var block = _block.AsSpan(0, (int)length);
         Fill(block);

@@ -12,7 +12,7 @@ public sealed class SnapshotWriter : IBufferWriter<byte>
     private readonly Stream _stream;
 
     // The current block, with its header.
-    private readonly byte[] _block = new byte[SnapshotLayout.BlockHeadBytes + SnapshotLayout.BlockBytesMax];
+    private readonly byte[] _block = new byte[SnapshotLayout.BlockHeadBytes + SnapshotLayout.MaxBlockBytes];
     private int _end = SnapshotLayout.BlockHeadBytes;
     private uint _crc;
     private bool _isFinished;
@@ -59,7 +59,7 @@ public sealed class SnapshotWriter : IBufferWriter<byte>
 
     Memory<byte> IBufferWriter<byte>.GetMemory(int sizeHint)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(sizeHint, SnapshotLayout.BlockBytesMax);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(sizeHint, SnapshotLayout.MaxBlockBytes);
         if (_block.Length - _end < Math.Max(sizeHint, 1))
         {
             PutBlock();

@@ -9,7 +9,7 @@ namespace Sched.Hosting;
 /// </summary>
 internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IServiceProvider services)
 {
-    private const int KeyCharsMax = 128;
+    private const int MaxKeyChars = 128;
 
     public JobRequest For(Type type, object? message, Func<JobRequest, JobRequest>? change = null)
     {
@@ -53,10 +53,10 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
     public static void CheckKey(string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        if (key.EnumerateRunes().Count() is var length and > KeyCharsMax)
+        if (key.EnumerateRunes().Count() is var length and > MaxKeyChars)
         {
             throw new ArgumentException(
-                $"The key '{key}' has {length} characters; the maximum is {KeyCharsMax}. Shorten it.", nameof(key));
+                $"The key '{key}' has {length} characters; the maximum is {MaxKeyChars}. Shorten it.", nameof(key));
         }
     }
 

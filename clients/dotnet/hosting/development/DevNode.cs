@@ -16,7 +16,7 @@ internal sealed partial class DevNode(
 {
     // The maximum number of attempts to verify that the process listening on the port is a Sched node. Each attempt
     // takes up to SchedOptions.Timeout.
-    private const int NamingTriesMax = 6;
+    private const int MaxNamingTries = 6;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -159,7 +159,7 @@ internal sealed partial class DevNode(
                 Log.Uses(_log, Address);
                 return;
             }
-            catch (SchedException) when (tries < NamingTriesMax)
+            catch (SchedException) when (tries < MaxNamingTries)
             {
                 // Retry: on a busy machine, the node may still be starting.
             }

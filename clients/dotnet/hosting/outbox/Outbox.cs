@@ -17,10 +17,10 @@ internal sealed class Outbox(
     SchedClient client, SchedOptions settings, IServiceScopeFactory scopes, TimeProvider time) : IDisposable
 {
     // How far the application's clock may be ahead of the cluster's before a start deadline changes a key's order.
-    private static readonly TimeSpan ClockSkewMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(2);
 
     // Extending a longer start deadline could exceed the cluster's limit of a year.
-    private static readonly TimeSpan ExtendedDeadlineMax = TimeSpan.FromDays(364);
+    private static readonly TimeSpan MaxExtendedDeadline = TimeSpan.FromDays(364);
 
     public IReadOnlyList<OutboxDatabase> Databases { get; } =
         [.. (settings.Outbox?.GetInvocationList() ?? []).Select(
@@ -267,9 +267,9 @@ internal sealed class Outbox(
         // the start deadline is extended to end at the same time.
         { Key: not null, StartDeadline: { Ticks: > 0 } deadline } => job with
         {
-            Due = time.GetUtcNow() - ClockSkewMax,
+            Due = time.GetUtcNow() - MaxClockSkew,
             Delay = null,
-            StartDeadline = deadline < ExtendedDeadlineMax ? deadline + ClockSkewMax : deadline,
+            StartDeadline = deadline < MaxExtendedDeadline ? deadline + MaxClockSkew : deadline,
         },
         _ => job with { Due = time.GetUtcNow(), Delay = null },
     };

@@ -10,13 +10,13 @@ namespace Sched.Hosting;
 internal sealed class OutboxArrival(SchedClient client, OutboxOperation operation)
 {
     // A job normally leaves the outbox within the first pause, so most waits read the database once.
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
 
     /// <exception cref="JobNotSubmittedException">The job did not reach the cluster.</exception>
     public async Task WaitAsync(CancellationToken cancellationToken)
     {
-        for (var pause = PauseMin; ; pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, PauseMax.Ticks)))
+        for (var pause = MinPause; ; pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, MaxPause.Ticks)))
         {
             await Task.Delay(pause, cancellationToken);
             try

@@ -12,10 +12,10 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 {
     // The initial polling interval after a job is added. The relay is notified of the insert but not the commit, so it
     // polls for the commit with exponential backoff.
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10);
 
     // The maximum polling interval. Only jobs left behind by an exited process wait this long.
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
 
     // Versions are kept for a day, so an hourly cleanup adds little to the table's size.
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
@@ -37,19 +37,19 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     /// <summary>Relays jobs until the application stops.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var pause = PauseMin;
+        var pause = MinPause;
         while (!cancellationToken.IsCancellationRequested)
         {
             var (count, hasFailed) = await TryRelayAsync();
-            pause = count > 0 ? PauseMin : TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, PauseMax.Ticks));
+            pause = count > 0 ? MinPause : TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, MaxPause.Ticks));
             if (hasFailed)
             {
                 // Back off after an error, even if new jobs are added in the meantime.
                 await WaitAsync(pause, cancellationToken);
             }
-            else if (count < OutboxSql.RowsPerReadMax && await database.IsAddedWithinAsync(pause, cancellationToken))
+            else if (count < OutboxSql.MaxRowsPerRead && await database.IsAddedWithinAsync(pause, cancellationToken))
             {
-                pause = PauseMin;
+                pause = MinPause;
                 await WaitAsync(pause, cancellationToken);
             }
         }
@@ -65,12 +65,12 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     public async Task CleanUpAsync(CancellationToken cancellationToken)
     {
         // The first cleanup is early, so that it also runs in an application that restarts often.
-        await WaitAsync(PauseMax, cancellationToken);
+        await WaitAsync(MaxPause, cancellationToken);
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
-                while (await database.RemoveOldVersionsAsync(cancellationToken) == OutboxSql.RowsPerReadMax)
+                while (await database.RemoveOldVersionsAsync(cancellationToken) == OutboxSql.MaxRowsPerRead)
                 {
                 }
             }
@@ -103,7 +103,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             _hasBegun = true;
             (count, after, delay) = (count + page.Settled, page.LastPosition, page.Delay ?? delay);
         }
-        while (page.HasMore && (delay is null ? page.Settled < OutboxSql.RowsPerReadMax : IsOutOfCapacity(delay)));
+        while (page.HasMore && (delay is null ? page.Settled < OutboxSql.MaxRowsPerRead : IsOutOfCapacity(delay)));
 
         return (count, delay);
     }
@@ -147,7 +147,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         return new Page(
             sent - delays.Count,
             mustCommit ? after : rows[^1].Position,
-            mustCommit || rows.Count == OutboxSql.RowsPerReadMax,
+            mustCommit || rows.Count == OutboxSql.MaxRowsPerRead,
             delays.Find(static error => !IsOutOfCapacity(error)) ?? delays.FirstOrDefault());
     }
 

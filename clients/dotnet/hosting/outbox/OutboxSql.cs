@@ -11,7 +11,7 @@ namespace Sched.Hosting;
 /// </summary>
 internal sealed record OutboxSql
 {
-    public const int RowsPerReadMax = 256;
+    public const int MaxRowsPerRead = 256;
 
     public const string Reject = "UPDATE sched_outbox SET rejected = @why WHERE position = @position AND id = @id";
 
@@ -112,7 +112,7 @@ internal sealed record OutboxSql
         $"SELECT position FROM sched_outbox {Lock.Hint} WHERE namespace = @namespace AND {IsRetryable} {Lock.Clause}";
 
     /// <summary>The text before and after a query's columns and clauses that limits its rows.</summary>
-    public (string Before, string After) Limit { get; init; } = ("", $"LIMIT {RowsPerReadMax}");
+    public (string Before, string After) Limit { get; init; } = ("", $"LIMIT {MaxRowsPerRead}");
 
     /// <summary>Reads old versions. A key keeps its version as long as it has a row in the outbox.</summary>
     public string ReadOldVersions => $"""
@@ -264,7 +264,7 @@ internal sealed record OutboxSql
         ReadHint = "WITH (READPAST, READCOMMITTEDLOCK)",
         ReadAllHint = "WITH (READUNCOMMITTED)",
         Lock = ("WITH (UPDLOCK, ROWLOCK, READPAST)", ""),
-        Limit = ($"TOP ({RowsPerReadMax})", ""),
+        Limit = ($"TOP ({MaxRowsPerRead})", ""),
         BeforeTable = "EXEC sp_getapplock @Resource = 'sched_outbox', @LockMode = 'Exclusive';",
         RequireTransaction = "IF @@TRANCOUNT = 0 THROW 50000, 'The transaction has ended.', 1;",
         Exists = "SELECT COUNT(OBJECT_ID('sched_outbox'))",

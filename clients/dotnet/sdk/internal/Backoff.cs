@@ -8,12 +8,12 @@ internal sealed class Backoff(Func<ulong> random)
 {
     private const double FirstMs = 25;
     private const double LongestMs = 1_000;
-    private const int DoublingsMax = 6;
+    private const int MaxDoublings = 6;
     private int _failures;
 
     public TimeSpan Next()
     {
-        var range = Math.Min(LongestMs, FirstMs * (1 << Math.Min(_failures, DoublingsMax)));
+        var range = Math.Min(LongestMs, FirstMs * (1 << Math.Min(_failures, MaxDoublings)));
         _failures++;
         var share = (random() >> 11) * (1.0 / (1UL << 53));
         return TimeSpan.FromMilliseconds(range * (0.5 + (share / 2)));

@@ -15,8 +15,8 @@ internal static class Telemetry
     private const string TraceState = "tracestate";
 
     // The cluster's limits on a job's headers.
-    private const int HeadersMax = 32;
-    private const int HeaderBytesMax = 4_096;
+    private const int MaxHeaders = 32;
+    private const int MaxHeaderBytes = 4_096;
 
     private static readonly ActivitySource Source = new(SchedTelemetry.Name);
     private static readonly Meter Meter = new(SchedTelemetry.Name);
@@ -195,7 +195,7 @@ internal static class Telemetry
     private static bool TryAdd(MapField<string, string> headers, string name, string value)
     {
         var bytes = headers.Sum(static each => Encoding.UTF8.GetByteCount(each.Key + each.Value));
-        if (headers.Count >= HeadersMax || bytes + name.Length + value.Length > HeaderBytesMax)
+        if (headers.Count >= MaxHeaders || bytes + name.Length + value.Length > MaxHeaderBytes)
         {
             return false;
         }

@@ -14,7 +14,7 @@ public static class ErrorText
     private const string InnerEnd = "   --- End of inner exception stack trace ---";
 
     // The maximum number of lines in a Python exception message. Later lines are treated as separate output.
-    private const int MessageLinesMax = 5;
+    private const int MaxMessageLines = 5;
 
     private static readonly string[] ForeignFrames =
         ["   at System.", "   at Microsoft.", "   at Sched.Sdk.", "   at Sched.Hosting."];
@@ -45,7 +45,7 @@ public static class ErrorText
     public static string LastErrorLine(string output)
     {
         var lines = LinesOf(output);
-        if (RaisedAt(lines) is { } raised && lines.Length - raised <= MessageLinesMax)
+        if (RaisedAt(lines) is { } raised && lines.Length - raised <= MaxMessageLines)
         {
             return lines[raised].Trim(' ', '|');
         }

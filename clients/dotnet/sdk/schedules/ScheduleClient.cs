@@ -13,7 +13,7 @@ public sealed class ScheduleClient
 {
     // The maximum number of read-modify-write attempts in UpdateAsync. It is reached only if other callers keep
     // changing the schedule.
-    private const int UpdateTriesMax = 10;
+    private const int MaxUpdateTries = 10;
 
     private readonly ClientCore _core;
     private readonly string _namespace;
@@ -76,7 +76,7 @@ public sealed class ScheduleClient
         return _core.Executor.RunAsync(async () =>
         {
             var results = new List<ScheduleResult>(puts.Length);
-            foreach (var part in RequestChunker.Cut(puts, RequestChunker.ItemsMax))
+            foreach (var part in RequestChunker.Cut(puts, RequestChunker.MaxItems))
             {
                 var request = new V1.PutSchedulesRequest
                 {
@@ -127,7 +127,7 @@ public sealed class ScheduleClient
             {
                 return await PutAsync(changed, cancellationToken);
             }
-            catch (SchedException e) when (e.Reason == ErrorReasons.EtagMismatch && tries < UpdateTriesMax)
+            catch (SchedException e) when (e.Reason == ErrorReasons.EtagMismatch && tries < MaxUpdateTries)
             {
                 // Another caller changed the schedule first. Reread it and retry.
             }
@@ -186,7 +186,7 @@ public sealed class ScheduleClient
         var request = new V1.ListSchedulesRequest
         {
             Namespace = _namespace,
-            PageSize = RequestChunker.ItemsMax,
+            PageSize = RequestChunker.MaxItems,
             Late = lateOnly,
             Failed = failedOnly,
             Contains = contains,

@@ -6,7 +6,7 @@ namespace Sched.Sdk;
 /// <summary>The job that a handler works on.</summary>
 public sealed class JobContext
 {
-    private const int NoteCharsMax = 256;
+    private const int MaxNoteChars = 256;
 
     // The columnar batch of leases that contains this job; null if the job arrived as its own Lease message. For a
     // columnar job, a Lease message is built only when a rarely used property is read.
@@ -257,6 +257,6 @@ public sealed class JobContext
     internal V1.Progress? TakeProgress() => Interlocked.Exchange(ref _progress, null);
 
     // Truncates the note without splitting a surrogate pair.
-    private static string Cut(string note) => note.Length <= NoteCharsMax ? note
-        : note[..(char.IsHighSurrogate(note[NoteCharsMax - 1]) ? NoteCharsMax - 1 : NoteCharsMax)];
+    private static string Cut(string note) => note.Length <= MaxNoteChars ? note
+        : note[..(char.IsHighSurrogate(note[MaxNoteChars - 1]) ? MaxNoteChars - 1 : MaxNoteChars)];
 }

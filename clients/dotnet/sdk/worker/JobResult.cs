@@ -18,8 +18,8 @@ public sealed class JobResult
     /// </summary>
     public const int MaxErrorBytes = 5 * 1_024;
 
-    private static readonly TimeSpan SnoozeMin = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan DelayMax = TimeSpan.FromDays(7);
+    private static readonly TimeSpan MinSnooze = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(7);
 
     private static readonly JobResult Plain = new(JobResultKind.Success);
 
@@ -88,7 +88,7 @@ public sealed class JobResult
     /// <param name="after">The delay, clamped to between 1 s and 7 days.</param>
     /// <param name="reason">A human-readable reason, truncated to 5 KiB. Default: empty.</param>
     public static JobResult Snooze(TimeSpan after, string reason = "") =>
-        new(JobResultKind.Snooze, reason) { Delay = Within(SnoozeMin, after) };
+        new(JobResultKind.Snooze, reason) { Delay = Within(MinSnooze, after) };
 
     /// <summary>
     /// Reports that this worker cannot run the job and that the handler did nothing. The job is redelivered after 1 s
@@ -117,5 +117,5 @@ public sealed class JobResult
     // Clamps a delay to the allowed range. It does not throw, because the handler has already done its work, and an
     // exception would make the job run again.
     private static TimeSpan Within(TimeSpan least, TimeSpan delay) =>
-        delay < least ? least : delay > DelayMax ? DelayMax : delay;
+        delay < least ? least : delay > MaxDelay ? MaxDelay : delay;
 }

@@ -22,11 +22,11 @@ namespace Sched.Sdk;
 /// </example>
 public sealed class JobWorker
 {
-    internal const int LeasesPerSessionMax = 4_096;
+    internal const int MaxLeasesPerSession = 4_096;
 
     // The maximum number of thread pool threads to reserve for handlers. More threads would only add contention when
     // handlers are short.
-    private const int BusyHandlersMax = 64;
+    private const int MaxBusyHandlers = 64;
 
     private readonly JobWorkerOptions _options;
     private readonly HandlerTable _handlers;
@@ -103,7 +103,7 @@ public sealed class JobWorker
 
         if (_options.HandlerScheduler == TaskScheduler.Default)
         {
-            MakeCapacityFor(Math.Min(_options.Slots, BusyHandlersMax));
+            MakeCapacityFor(Math.Min(_options.Slots, MaxBusyHandlers));
         }
 
         return _executor.RunAsync(async () =>
@@ -129,10 +129,10 @@ public sealed class JobWorker
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Slots, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(options.MaxLostSlots);
         ArgumentOutOfRangeException.ThrowIfNegative(options.Prefetch ?? 0, nameof(options.Prefetch));
-        if (options.Slots + (long)(options.Prefetch ?? 0) > LeasesPerSessionMax)
+        if (options.Slots + (long)(options.Prefetch ?? 0) > MaxLeasesPerSession)
         {
             throw new ArgumentException(
-                $"Slots and Prefetch must total at most {LeasesPerSessionMax}. For more, add a worker.",
+                $"Slots and Prefetch must total at most {MaxLeasesPerSession}. For more, add a worker.",
                 nameof(options));
         }
 

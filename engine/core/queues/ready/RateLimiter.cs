@@ -19,13 +19,16 @@ internal struct RateLimiter
 
     /// <summary>Whether this many leases are allowed now.</summary>
     public readonly bool CanAcquire(in Rate rate, long nowMs, int count = 1) =>
-        !rate.IsSet || Math.Max(0, RefilledAtFixedPoint - (nowMs << FractionBits)) <= (rate.Burst - count) * GetEmissionInterval(in rate);
+        !rate.IsSet
+        || Math.Max(0, RefilledAtFixedPoint - (nowMs << FractionBits))
+            <= (rate.Burst - count) * GetEmissionInterval(in rate);
 
     public void ConsumePermits(in Rate rate, long nowMs, int count = 1)
     {
         if (rate.IsSet)
         {
-            RefilledAtFixedPoint = Math.Max(RefilledAtFixedPoint, nowMs << FractionBits) + (count * GetEmissionInterval(in rate));
+            RefilledAtFixedPoint =
+                Math.Max(RefilledAtFixedPoint, nowMs << FractionBits) + (count * GetEmissionInterval(in rate));
         }
     }
 
@@ -47,8 +50,9 @@ internal struct RateLimiter
     /// <summary>The time at which the bucket is full again. The limiter can then be discarded.</summary>
     public readonly long RefilledAtMs => RoundUpToMs(RefilledAtFixedPoint);
 
-    private static long GetEmissionInterval(in Rate rate) => ((rate.PeriodMs << FractionBits) + rate.Count - 1) / rate.Count;
+    private static long GetEmissionInterval(in Rate rate) =>
+        ((rate.PeriodMs << FractionBits) + rate.Count - 1) / rate.Count;
 
     private static long RoundUpToMs(long fixedPointTime) =>
-        Math.Min((Math.Max(0, fixedPointTime) + (1L << FractionBits) - 1) >> FractionBits, Ticket.DueMax);
+        Math.Min((Math.Max(0, fixedPointTime) + (1L << FractionBits) - 1) >> FractionBits, Ticket.MaxDue);
 }

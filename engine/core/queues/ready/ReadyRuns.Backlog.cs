@@ -10,13 +10,13 @@ internal sealed partial class ReadyRuns
     private const int MaxTicketsPerKeyScan = 16_384;
 
     /// <inheritdoc cref="QueueQueries.ListFairnessKeys"/>
-    public int ListFairnessKeys(uint space, int from, int maxKeys, List<KeyView> into)
+    public int ListFairnessKeys(uint ns, int from, int maxKeys, List<KeyView> into)
     {
         var slot = _keyRows.FindNextUsedSlot(from);
         for (var i = 0; i < maxKeys && slot >= 0; i++, slot = _keyRows.FindNextUsedSlot(slot + 1))
         {
             ref readonly var key = ref _keyRows.GetReadOnly(slot);
-            if (CountReadyRunsOfKey(in key) > 0 && queues[key.QueueId] is var queue && queue.NamespaceNumber == space)
+            if (CountReadyRunsOfKey(in key) > 0 && queues[key.QueueId] is var queue && queue.NamespaceNumber == ns)
             {
                 into.Add(CreateKeyView(queue, in key));
             }
@@ -41,7 +41,8 @@ internal sealed partial class ReadyRuns
             return oldest;
         }
 
-        for (var subqueue = key.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
+        for (var subqueue = key.FirstSubqueueSlot; subqueue >= 0;
+            subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
             FindOlderRun(subqueue, key.KeyHash, ref oldest);
         }
@@ -69,7 +70,8 @@ internal sealed partial class ReadyRuns
 
     private void FindOlderRun(int subqueue, long keyHash, ref OldestKeyRun oldest) =>
         FindOlderRun(
-            _subqueues.GetReadOnly(subqueue).Tickets, isShared: _subqueues.GetReadOnly(subqueue).KeySlot == NoKey, keyHash, ref oldest);
+            _subqueues.GetReadOnly(subqueue).Tickets, isShared: _subqueues.GetReadOnly(subqueue).KeySlot == NoKey,
+            keyHash, ref oldest);
 
     private void FindOlderRun(in ChunkList tickets, bool isShared, long keyHash, ref OldestKeyRun oldest)
     {
@@ -99,9 +101,12 @@ internal sealed partial class ReadyRuns
     // The limits are evaluated here, because a key is marked as throttled only when a grant reaches it. That does not
     // happen while all workers are busy.
     private KeyView CreateKeyView(QueueState queue, in FairnessKeyRow key) =>
-        new(key.QueueId, key.KeyHash, CountReadyRunsOfKey(in key), key.LeasedCount, GetBlockReason(queue.Limits.PerKey, in key).Reason);
+        new(
+            key.QueueId, key.KeyHash, CountReadyRunsOfKey(in key), key.LeasedCount,
+            GetBlockReason(queue.Limits.PerKey, in key).Reason);
 
-    private long CountReadyRunsOfKey(in FairnessKeyRow key) => key.ReadyCount + PeekOrderedKey(key.KeyHash).WaitingCount;
+    private long CountReadyRunsOfKey(in FairnessKeyRow key) =>
+        key.ReadyCount + PeekOrderedKey(key.KeyHash).WaitingCount;
 }
 
 /// <summary>The due runs of one fairness key in one queue.</summary>
@@ -110,7 +115,8 @@ internal sealed partial class ReadyRuns
 /// <param name="ReadyCount">The number of ready runs.</param>
 /// <param name="LeasedCount">The number of leased runs.</param>
 /// <param name="ReachedLimit">The per-key limit that the key has reached, if any.</param>
-public readonly record struct KeyView(uint QueueId, long KeyHash, long ReadyCount, long LeasedCount, BlockReason ReachedLimit);
+public readonly record struct KeyView(
+    uint QueueId, long KeyHash, long ReadyCount, long LeasedCount, BlockReason ReachedLimit);
 
 /// <summary>The run at the head of a fairness key's backlog.</summary>
 /// <param name="Seq">The run; 0 if none was found.</param>

@@ -5,7 +5,8 @@ internal sealed partial class ReadyRuns
 {
     public BlockedRun GetBlockReason(QueueState queue, long seq) => PeekOrderedKey(GetKeyHash(seq)) switch
     {
-        var order when order.NextFollowUpSeq == seq => new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = order.FollowUpSeq },
+        var order when order.NextFollowUpSeq == seq =>
+            new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = order.FollowUpSeq },
         { LeasableSeq: > 0 } order when order.LeasableSeq != seq => GetBlockReason(in order),
         _ when runs.KeyTakeovers.TryFindByNewerRun(seq, out var takeover) && takeover.NewerMustWait =>
             new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = takeover.OlderRunSeq },
@@ -14,7 +15,9 @@ internal sealed partial class ReadyRuns
 
     /// <summary>The number of a live run's fairness key; 0 if it has no key.</summary>
     public long GetKeyHash(long seq) =>
-        runs.TryGetOptionSlot(seq, out var optionSlot) ? runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash : 0;
+        runs.TryGetOptionSlot(seq, out var optionSlot)
+            ? runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash
+            : 0;
 
     public BlockedRun GetKeyBlockReason(QueueState queue, long keyHash)
     {
@@ -31,7 +34,10 @@ internal sealed partial class ReadyRuns
 
         if (queue.ThrottledUntilMs > 0)
         {
-            return new BlockedRun(BlockReason.QueueRate) { RateLimitedUntilMs = queue.ThrottledUntilMs + entry.ClockCorrectionMs };
+            return new BlockedRun(BlockReason.QueueRate)
+            {
+                RateLimitedUntilMs = queue.ThrottledUntilMs + entry.ClockCorrectionMs,
+            };
         }
 
         return TryFindKey(queue, keyHash, out var key) ? GetBlockReason(limits.PerKey, in key) : default;
@@ -43,9 +49,13 @@ internal sealed partial class ReadyRuns
 
     private BlockedRun GetBlockReason(RunLimit limit, in FairnessKeyRow key) =>
         key.ReadyCount == 0 && PeekOrderedKey(key.KeyHash) is { WaitingCount: > 0 } order ? GetBlockReason(in order)
-        : !limit.HasCapacityFor(key.LeasedCount) ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { LeasedCount = key.LeasedCount }
+        : !limit.HasCapacityFor(key.LeasedCount)
+            ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { LeasedCount = key.LeasedCount }
         : !key.Limiter.CanAcquire(limit.Rate, entry.SteadyMs)
-            ? new BlockedRun(BlockReason.KeyRate) { RateLimitedUntilMs = key.Limiter.GetNextAllowedMs(limit.Rate) + entry.ClockCorrectionMs }
+            ? new BlockedRun(BlockReason.KeyRate)
+            {
+                RateLimitedUntilMs = key.Limiter.GetNextAllowedMs(limit.Rate) + entry.ClockCorrectionMs,
+            }
         : default;
 
     // Finds the row of a fairness key. Unlike KeyOf, it never creates the row or modifies a run.

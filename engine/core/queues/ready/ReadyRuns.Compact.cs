@@ -34,9 +34,9 @@ internal sealed partial class ReadyRuns
         UncountReadyRun(queue, key);
     }
 
-    private void CompactIfWasteful(int subqueue, long readyMax)
+    private void CompactIfWasteful(int subqueue, long maxReady)
     {
-        if (_subqueues.GetReadOnly(subqueue).Tickets.Count > (2 * readyMax) + MinStaleTicketsToCompact)
+        if (_subqueues.GetReadOnly(subqueue).Tickets.Count > (2 * maxReady) + MinStaleTicketsToCompact)
         {
             RemoveStaleTickets(subqueue);
         }
@@ -51,7 +51,8 @@ internal sealed partial class ReadyRuns
         for (var left = tickets.Count; left > 0; left--)
         {
             var ticket = tickets.RemoveFirst(pool);
-            if (runs.IsReadyTicketValid(in ticket) && (!runs.TryGetSlot(ticket.Seq, out _) || duplicates.TryAdd(in ticket)))
+            if (runs.IsReadyTicketValid(in ticket)
+                && (!runs.TryGetSlot(ticket.Seq, out _) || duplicates.TryAdd(in ticket)))
             {
                 tickets.Append(pool, in ticket);
             }

@@ -16,7 +16,8 @@ internal sealed partial class ReadyRuns
 
     /// <summary>Whether a ready run waits in the list of its key.</summary>
     public bool IsWaitingBehindHead(in Ticket ticket) => _orderedKeys.Count > 0 && HasOrderedKey(in ticket)
-        && !(_orderedSlotByHeadSeq.TryGetSlot(ticket.Seq, out var slot) && CanStartInOrder(in _orderedKeys.GetReadOnly(slot), ticket.Seq));
+        && !(_orderedSlotByHeadSeq.TryGetSlot(ticket.Seq, out var slot)
+            && CanStartInOrder(in _orderedKeys.GetReadOnly(slot), ticket.Seq));
 
     /// <summary>Whether a live run has a key in an ordered queue.</summary>
     public bool HasOrderedKey(in Ticket ticket) =>
@@ -92,7 +93,8 @@ internal sealed partial class ReadyRuns
     public void ReleaseKeyHead(long seq, bool isForced)
     {
         if (_orderedKeys.Count == 0 || !_orderedSlotByHeadSeq.TryGetSlot(seq, out var slot)
-            || (!isForced && (_orderedKeys.GetReadOnly(slot).HeadSeq != seq || _orderedKeys.GetReadOnly(slot).HasHeadStarted)))
+            || (!isForced
+                && (_orderedKeys.GetReadOnly(slot).HeadSeq != seq || _orderedKeys.GetReadOnly(slot).HasHeadStarted)))
         {
             return;
         }
@@ -168,7 +170,8 @@ internal sealed partial class ReadyRuns
         }
     }
 
-    private bool CanStartInOrder(in OrderedKeyRow order, long seq) => order.LeasableSeq == seq && !runs.KeyTakeovers.MustWaitForOlderRun(seq);
+    private bool CanStartInOrder(in OrderedKeyRow order, long seq) =>
+        order.LeasableSeq == seq && !runs.KeyTakeovers.MustWaitForOlderRun(seq);
 
     // Moves the first run from the key's list to its subqueue, if it is ready.
     private void MoveHeadToSubqueue(ref OrderedKeyRow order)
@@ -184,7 +187,8 @@ internal sealed partial class ReadyRuns
     // A requeued head and a second follow-up can be anywhere in the list, so the whole list is rotated to find them.
     private Ticket? TakeFirstTicket(ref OrderedKeyRow order)
     {
-        if (order.WaitingTickets.First() is var front && front.Seq == order.LeasableSeq && runs.IsReadyTicketValid(in front))
+        if (order.WaitingTickets.First() is var front && front.Seq == order.LeasableSeq
+            && runs.IsReadyTicketValid(in front))
         {
             return order.WaitingTickets.RemoveFirst(pool);
         }
@@ -240,17 +244,21 @@ internal sealed partial class ReadyRuns
     }
 
     // A stale ticket in a subqueue can match a run that has lost its place and has become ready again.
-    private bool IsInSubqueue(in Ticket ticket) => runs.IsReadyTicketValid(in ticket) && !IsWaitingBehindHead(in ticket);
+    private bool IsInSubqueue(in Ticket ticket) =>
+        runs.IsReadyTicketValid(in ticket) && !IsWaitingBehindHead(in ticket);
 
     private bool TryFindHead(long seq, out int slot)
     {
         slot = -1;
-        return _orderedKeys.Count > 0 && _orderedSlotByHeadSeq.TryGetSlot(seq, out slot) && _orderedKeys.GetReadOnly(slot).HeadSeq == seq;
+        return _orderedKeys.Count > 0 && _orderedSlotByHeadSeq.TryGetSlot(seq, out slot)
+            && _orderedKeys.GetReadOnly(slot).HeadSeq == seq;
     }
 
     // Returns an empty row if the key has no line.
     private OrderedKeyRow PeekOrderedKey(long keyHash) =>
-        _orderedKeys.Count > 0 && keyHash != 0 && _orderedSlotByKeyHash.TryGetSlot(keyHash, out var slot) ? _orderedKeys.GetReadOnly(slot) : default;
+        _orderedKeys.Count > 0 && keyHash != 0 && _orderedSlotByKeyHash.TryGetSlot(keyHash, out var slot)
+            ? _orderedKeys.GetReadOnly(slot)
+            : default;
 
     private ref OrderedKeyRow GetOrderedKey(long seq)
     {

@@ -56,7 +56,9 @@ internal sealed partial class ReadyRuns
             for (var i = 0; i < MaxSubqueuesPerScan && subqueue >= 0; i++)
             {
                 oldestMs = Math.Min(oldestMs, GetFirstReadyMs(subqueue));
-                subqueue = _subqueues.GetReadOnly(subqueue).NextInRing == band.CurrentSubqueue ? -1 : _subqueues.GetReadOnly(subqueue).NextInRing;
+                subqueue = _subqueues.GetReadOnly(subqueue).NextInRing == band.CurrentSubqueue
+                    ? -1
+                    : _subqueues.GetReadOnly(subqueue).NextInRing;
             }
         }
 

@@ -28,7 +28,8 @@ internal sealed partial class ReadyRuns
             }
 
             var subqueue = GetOrAddSkippedSubqueue(queue, session.Number);
-            if (_subqueues[subqueue].Tickets.Count >= MaxSkippedPerSession && CompactAndCountTickets(subqueue) >= MaxSkippedPerSession)
+            if (_subqueues[subqueue].Tickets.Count >= MaxSkippedPerSession
+                && CompactAndCountTickets(subqueue) >= MaxSkippedPerSession)
             {
                 return false;
             }
@@ -49,7 +50,8 @@ internal sealed partial class ReadyRuns
     public bool HasRunsForSession(QueueState queue, SessionState session, long additional, long clockMs)
     {
         var eligibleCount = queue.ReadyCount - queue.ThrottledCount + additional;
-        for (var subqueue = queue.FirstSkippedSubqueue; subqueue > 0; subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
+        for (var subqueue = queue.FirstSkippedSubqueue; subqueue > 0;
+            subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
             ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
             var skipped = 0;
@@ -66,7 +68,9 @@ internal sealed partial class ReadyRuns
                 }
             }
 
-            eligibleCount -= row.SkippingSessionId == session.Number && skipped >= MaxSkippedPerSession ? eligibleCount : skipped;
+            eligibleCount -= row.SkippingSessionId == session.Number && skipped >= MaxSkippedPerSession
+                ? eligibleCount
+                : skipped;
         }
 
         return eligibleCount > 0;
@@ -76,7 +80,8 @@ internal sealed partial class ReadyRuns
         IsRetryForOtherSession(queue, session.Number, in ticket, clockMs)
         || (session.WorkerQuarantine.HasFailures
             && queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain).EffectiveMaxAttempts == 1
-            && session.WorkerQuarantine.ForbidsAtMostOnceRuns(queue, session.LeasedCount, clockMs - entry.ClockCorrectionMs));
+            && session.WorkerQuarantine.ForbidsAtMostOnceRuns(
+                queue, session.LeasedCount, clockMs - entry.ClockCorrectionMs));
 
     // Whether this is a retry that should go to another session, because the last attempt failed on this one and the
     // retry only just became due. The ticket kind is checked first to avoid a row lookup for first attempts.
@@ -98,7 +103,8 @@ internal sealed partial class ReadyRuns
         for (var isOffered = false; link > 0 && !isOffered;)
         {
             var subqueue = link;
-            if (TryPeekValidTicket(subqueue, out var head) && !MustSessionSkipRun(queue, session, in head, entry.ClockMs))
+            if (TryPeekValidTicket(subqueue, out var head)
+                && !MustSessionSkipRun(queue, session, in head, entry.ClockMs))
             {
                 _subqueues[subqueue].Tickets.RemoveFirst(pool);
                 _subqueues[queue[head.Priority].ReturnedSubqueue].Tickets.Append(pool, in head);

@@ -17,7 +17,8 @@ internal sealed partial class ReadyRuns : ITimedPart
     /// <summary>
     /// The next time that a queue or key stops being throttled; <see cref="long.MaxValue"/> for none.
     /// </summary>
-    public long NextDueMs => _throttleTimers.Count > 0 ? _throttleTimers.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
+    public long NextDueMs =>
+        _throttleTimers.Count > 0 ? _throttleTimers.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
 
     /// <summary>Counts a new lease towards the limits.</summary>
     public void ChargeLeaseToLimits(QueueState queue, int key)
@@ -97,7 +98,8 @@ internal sealed partial class ReadyRuns : ITimedPart
 
     private void ThrottleQueueIfOverRate(QueueState queue)
     {
-        if (queue.ThrottledUntilMs == 0 && !queue.LeaseRateLimiter.CanAcquire(queue.Limits.WholeQueue.Rate, entry.SteadyMs))
+        if (queue.ThrottledUntilMs == 0
+            && !queue.LeaseRateLimiter.CanAcquire(queue.Limits.WholeQueue.Rate, entry.SteadyMs))
         {
             queue.ThrottledUntilMs = queue.LeaseRateLimiter.GetNextAllowedMs(queue.Limits.WholeQueue.Rate);
             _throttleTimers.Add((queue.ThrottledUntilMs, queue.Number, 0));
@@ -121,7 +123,8 @@ internal sealed partial class ReadyRuns : ITimedPart
     }
 
     private bool IsKeyWithinLimits(QueueState queue, in FairnessKeyRow key) =>
-        queue.Limits.PerKey.HasCapacityFor(key.LeasedCount) && key.Limiter.CanAcquire(queue.Limits.PerKey.Rate, entry.SteadyMs);
+        queue.Limits.PerKey.HasCapacityFor(key.LeasedCount)
+        && key.Limiter.CanAcquire(queue.Limits.PerKey.Rate, entry.SteadyMs);
 
     private void ThrottleKey(QueueState queue, int key)
     {
@@ -149,7 +152,8 @@ internal sealed partial class ReadyRuns : ITimedPart
             {
                 if (_subqueues[subqueue].Tickets.Count > 0)
                 {
-                    queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues).AddToRoundRobin(_subqueues, subqueue);
+                    queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues)
+                        .AddToRoundRobin(_subqueues, subqueue);
                 }
             }
         }

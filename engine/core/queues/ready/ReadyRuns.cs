@@ -60,7 +60,8 @@ internal sealed partial class ReadyRuns(
     /// Whether a due run is waiting for an older run with the same unique key to finish. Such a run is parked in the
     /// timing wheel with the maximum due time, unless it has a place in the line of an ordered key.
     /// </summary>
-    public static bool IsParkedOnUniqueKey(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.DueMax;
+    public static bool IsParkedOnUniqueKey(in RunRow run) =>
+        run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
 
     /// <summary>
     /// Adds a list of plain jobs that were due in the same minute. The list is appended in constant time, because plain
@@ -82,7 +83,8 @@ internal sealed partial class ReadyRuns(
     /// <summary>Removes the tickets of all ready runs from their subqueues. Counters are unchanged.</summary>
     public void DrainTickets(TicketList into)
     {
-        for (var subqueue = _subqueues.FindNextUsedSlot(0); subqueue >= 0; subqueue = _subqueues.FindNextUsedSlot(subqueue + 1))
+        for (var subqueue = _subqueues.FindNextUsedSlot(0); subqueue >= 0;
+            subqueue = _subqueues.FindNextUsedSlot(subqueue + 1))
         {
             into.TakeAll(ref _subqueues[subqueue].Tickets);
         }
@@ -131,11 +133,13 @@ internal sealed partial class ReadyRuns(
         }
     }
 
-    public int GetOrAddKeySlot(QueueState queue, in RunRow row) => row.HasDefaultOptions ? NoKey : GetOrAddKeySlot(queue, row.Seq);
+    public int GetOrAddKeySlot(QueueState queue, in RunRow row) =>
+        row.HasDefaultOptions ? NoKey : GetOrAddKeySlot(queue, row.Seq);
 
     public int GetOrAddKeySlot(QueueState queue, long seq)
     {
-        if (!runs.TryGetOptionSlot(seq, out var optionSlot) || runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash == 0)
+        if (!runs.TryGetOptionSlot(seq, out var optionSlot)
+            || runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash == 0)
         {
             return NoKey;
         }
@@ -170,12 +174,14 @@ internal sealed partial class ReadyRuns(
         next = default;
 
         // Without aging, use a step larger than any possible wait, so that priority always wins.
-        var stepMs = queue.PriorityAgingMs > 0 ? queue.PriorityAgingMs : Ticket.DueMax + 1;
+        var stepMs = queue.PriorityAgingMs > 0 ? queue.PriorityAgingMs : Ticket.MaxDue + 1;
         for (var priority = 0; priority < Limits.PriorityCount && priority * stepMs < bestRank; priority++)
         {
             if (queue[priority].IsCreated && TryFindNextRun(queue, ref queue[priority], out var candidate))
             {
-                var readyMs = queue.PriorityAgingMs > 0 ? GetOldestDueMsInBand(in queue[priority], in candidate) : candidate.Ticket.Due;
+                var readyMs = queue.PriorityAgingMs > 0
+                    ? GetOldestDueMsInBand(in queue[priority], in candidate)
+                    : candidate.Ticket.Due;
                 if (readyMs + (priority * stepMs) < bestRank)
                 {
                     bestRank = readyMs + (priority * stepMs);
@@ -214,7 +220,7 @@ internal sealed partial class ReadyRuns(
         var slot = runs.FindOrAddRow(in ticket);
         ref var changed = ref runs.EditRow(slot);
         changed.State = RunState.Scheduled;
-        changed.DueMs = Ticket.DueMax;
+        changed.DueMs = Ticket.MaxDue;
         queues.AdjustScheduledCount(queue, changed.DueMs, 1);
         runs.TimingWheel.Insert(changed.Ticket);
     }

@@ -37,7 +37,10 @@ internal struct SubqueueRow : ITicketListRow
     {
         var subqueue = subqueues.Add();
         subqueues[subqueue] =
-            new SubqueueRow { KeySlot = key, Priority = priority, NextSlotOfKey = -1, PreviousInRing = -1, NextInRing = -1 };
+            new SubqueueRow
+            {
+                KeySlot = key, Priority = priority, NextSlotOfKey = -1, PreviousInRing = -1, NextInRing = -1,
+            };
         return subqueue;
     }
 

@@ -16,7 +16,7 @@ public abstract partial class OutboxTests
     [Fact]
     public async Task Several_relays_keep_the_order_of_each_key_in_an_ordered_queue()
     {
-        const int Jobs = OutboxSql.RowsPerReadMax + 44;
+        const int Jobs = OutboxSql.MaxRowsPerRead + 44;
         const int Keys = 10;
         using var first = NewHost();
         using var second = NewHost();

@@ -81,7 +81,8 @@ public sealed class BlockRecordTests : IDisposable
     private void PutBlock(JobStore store, int count)
     {
         var lengths = Enumerable.Range(0, count).Select(_ => (ushort)_random.Next(200)).ToArray();
-        var (bodies, hashes) = (new byte[lengths.Sum(static length => length)], new byte[count * JobBlock.BytesPerHash]);
+        var (bodies, hashes) =
+            (new byte[lengths.Sum(static length => length)], new byte[count * JobBlock.BytesPerHash]);
         _random.NextBytes(bodies);
         _random.NextBytes(hashes);
         var id = (ulong)_random.NextInt64() & ~0x3FFUL;
@@ -129,7 +130,8 @@ public sealed class BlockRecordTests : IDisposable
         {
             var found = new NameRecord[some.Length];
             store.ReadNames(some, found);
-            Assert.Equal(some.Select(key => _names[key]), found.Select(static name => name with { FullJobId = default }));
+            Assert.Equal(
+                some.Select(key => _names[key]), found.Select(static name => name with { FullJobId = default }));
         }
     }
 

@@ -100,7 +100,7 @@ public sealed class CompactionTests : IDisposable
             store.Put(new JobRecord
             {
                 Seq = seq,
-                Spec = new JobSpec { Body = StoreModel.BodyOf(seq, JobBody.KeptPayloadMax) },
+                Spec = new JobSpec { Body = StoreModel.BodyOf(seq, JobBody.MaxKeptPayload) },
             });
             store.Put(new OutcomeRecord { Seq = seq, State = RunState.Succeeded });
         }
@@ -125,7 +125,8 @@ public sealed class CompactionTests : IDisposable
     public async Task A_period_that_is_written_again_replaces_the_expired_one()
     {
         var expired = new PeriodRecord(new PeriodKey(PeriodOwner.Queue, 1, PeriodLength.Hour, 7), 1, default);
-        var (again, gone) = (expired with { ExpiresMs = 2 }, expired with { Key = expired.Key with { PeriodIndex = 8 } });
+        var (again, gone) =
+            (expired with { ExpiresMs = 2 }, expired with { Key = expired.Key with { PeriodIndex = 8 } });
         using var store = Stores.Open(_directory.Path);
         store.Put(expired);
         store.Put(again);

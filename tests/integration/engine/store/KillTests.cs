@@ -11,8 +11,8 @@ namespace Sched.Tests.Integration.Store;
 public sealed class KillTests : IDisposable
 {
     private const int RoundsDefault = 6;
-    private const int RunMsMax = 1_200;
-    private const int OpeningMsMax = 400;
+    private const int MaxRunMs = 1_200;
+    private const int MaxOpeningMs = 400;
 
     private readonly TestDirectory _directory = new();
 
@@ -34,13 +34,13 @@ public sealed class KillTests : IDisposable
             if (round % 3 == 2)
             {
                 // Kill the process while it opens the store, or just after.
-                await Eventually.PassesAsync(TimeSpan.FromMilliseconds(random.Next(OpeningMsMax)));
+                await Eventually.PassesAsync(TimeSpan.FromMilliseconds(random.Next(MaxOpeningMs)));
             }
             else
             {
                 await victim.VerifiedAsync();
                 await (round == 0 ? victim.CheckpointedAsync() : Task.CompletedTask);
-                await Eventually.PassesAsync(TimeSpan.FromMilliseconds(random.Next(RunMsMax)));
+                await Eventually.PassesAsync(TimeSpan.FromMilliseconds(random.Next(MaxRunMs)));
             }
 
             Assert.Empty(await victim.KillAsync());

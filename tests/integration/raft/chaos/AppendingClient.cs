@@ -9,8 +9,8 @@ namespace Sched.Tests.Integration.Raft.Chaos;
 /// <param name="client">The client ID, which is stored in each record.</param>
 /// <param name="linePorts">The replicas' client ports.</param>
 /// <param name="seed">Seed for record sizes and replica choice.</param>
-/// <param name="bytesMax">Largest size of a record in bytes.</param>
-internal sealed class AppendingClient(int client, int[] linePorts, int seed, int bytesMax = 200)
+/// <param name="maxBytes">Largest size of a record in bytes.</param>
+internal sealed class AppendingClient(int client, int[] linePorts, int seed, int maxBytes = 200)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromMilliseconds(1500);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
@@ -49,7 +49,7 @@ internal sealed class AppendingClient(int client, int[] linePorts, int seed, int
             var number = _next++;
             wasSent = true;
             var question = string.Create(
-                CultureInfo.InvariantCulture, $"A {client} {number} {_random.Next(1, bytesMax)}");
+                CultureInfo.InvariantCulture, $"A {client} {number} {_random.Next(1, maxBytes)}");
             var answer = await _line.AskAsync(question);
             if (answer.StartsWith("OK", StringComparison.Ordinal))
             {

@@ -10,7 +10,7 @@ namespace Sched.Tests.Integration.Raft.Chaos;
 public sealed class LeaderKillTests(ITestOutputHelper output)
 {
     private const int Clients = 8;
-    private const int RecordBytesMax = 250_000;
+    private const int MaxRecordBytes = 250_000;
     private const int CheckpointEntries = 500;
 
     private static int Rounds => int.Parse(
@@ -29,7 +29,7 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
 
         using var stop = new CancellationTokenSource();
         var clients = Enumerable.Range(0, Clients)
-            .Select(i => new AppendingClient(i, cluster.LinePorts, seed + i, RecordBytesMax)).ToArray();
+            .Select(i => new AppendingClient(i, cluster.LinePorts, seed + i, MaxRecordBytes)).ToArray();
         var appending = Task.WhenAll(clients.Select(client => client.RunAsync(stop.Token)));
         for (var round = 0; round < Rounds; round++)
         {

@@ -35,11 +35,11 @@ internal sealed record Rejection(
     /// </summary>
     public static async Task<Rejection> OfAsync<T>(Func<Task<T>> call)
     {
-        const int TriesMax = 5;
+        const int MaxTries = 5;
         for (var tries = 1; ; tries++)
         {
             var error = await Assert.ThrowsAsync<RpcException>(call);
-            if (error.Trailers.Count > 0 || tries == TriesMax)
+            if (error.Trailers.Count > 0 || tries == MaxTries)
             {
                 return Of(error);
             }

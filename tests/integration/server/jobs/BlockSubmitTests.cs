@@ -115,18 +115,18 @@ public sealed class BlockSubmitTests(OneNode shared)
     [Fact]
     public async Task A_limit_in_the_middle_of_a_block_rejects_the_jobs_after_it()
     {
-        const int jobsMax = 100;
+        const int maxJobs = 100;
         await _node.Api.PutAsync(new PutNamespaceRequest
         {
             Name = "narrow",
-            Limits = new V1.NamespaceLimits { Jobs = jobsMax },
+            Limits = new V1.NamespaceLimits { Jobs = maxJobs },
         });
         using var client = Client("narrow");
 
         var results = await client.SubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(NewJob)], Stop);
 
-        Assert.All(results.Take(jobsMax), static result => Assert.False(result.Job!.IsDuplicate));
-        Assert.All(results.Skip(jobsMax), static result => Assert.Equal("QUOTA_EXCEEDED", result.Error!.Reason));
+        Assert.All(results.Take(maxJobs), static result => Assert.False(result.Job!.IsDuplicate));
+        Assert.All(results.Skip(maxJobs), static result => Assert.Equal("QUOTA_EXCEEDED", result.Error!.Reason));
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace Sched.Tests.Integration.Server;
 /// <summary>With too little free disk space a node rejects new jobs, but keeps all accepted ones.</summary>
 public sealed class DiskFullTests
 {
-    private const long ReserveMbMax = 1 << 20;
+    private const long MaxReserveMb = 1 << 20;
     private const int JobsTogether = 50;
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class DiskFullTests
         // Simulate a full disk by setting the reserve to 1.5 times the free space. A much larger reserve would make the
         // node leave its cluster.
         var reserveMb = (new DriveInfo(node.Directory).AvailableFreeSpace >> 20) * 3 / 2;
-        Assert.SkipWhen(reserveMb > ReserveMbMax, "no reserve is as large as the room on this disk");
+        Assert.SkipWhen(reserveMb > MaxReserveMb, "no reserve is as large as the room on this disk");
         node.Start("--disk-reserve-mb", $"{reserveMb}");
         await cluster.LeaderAsync();
         var tries = 0;
@@ -69,7 +69,7 @@ public sealed class DiskFullTests
 
         Array.ForEach(cluster.Nodes, static node => node.Process.Kill());
         var reserveMb = (new DriveInfo(cluster[0].Directory).AvailableFreeSpace >> 20) * 3 / 2;
-        Assert.SkipWhen(reserveMb > ReserveMbMax, "no reserve is as large as the room on this disk");
+        Assert.SkipWhen(reserveMb > MaxReserveMb, "no reserve is as large as the room on this disk");
         Array.ForEach(cluster.Nodes, node => node.Start([.. cluster.Members, "--disk-reserve-mb", $"{reserveMb}"]));
 
         // Wait for two checkpoints, which are taken 30 seconds apart.

@@ -16,7 +16,7 @@ public sealed class MemoryLimitTests : IDisposable
 {
     private const long LimitBytes = 512 << 20;
     private const int JobsPerRequest = 1_000;
-    private const int JobsMax = 20_000_000;
+    private const int MaxJobs = 20_000_000;
     private const string Queue = "backlog";
 
     private readonly ScheddCluster _cluster = new(3);
@@ -24,7 +24,7 @@ public sealed class MemoryLimitTests : IDisposable
     private readonly Stopwatch _watch = Stopwatch.StartNew();
 
     // The acknowledged jobs that have not run yet, by number.
-    private readonly BitArray _waiting = new(JobsMax);
+    private readonly BitArray _waiting = new(MaxJobs);
     private int _submitted;
 
     public void Dispose()
@@ -104,7 +104,7 @@ public sealed class MemoryLimitTests : IDisposable
     {
         while (await TrySubmitAsync())
         {
-            Assert.InRange(_submitted, 0, JobsMax - JobsPerRequest);
+            Assert.InRange(_submitted, 0, MaxJobs - JobsPerRequest);
         }
     }
 

@@ -10,7 +10,7 @@ namespace Sched.Tests.Integration.Server;
 public sealed class ManyWorkersTests
 {
     private const int Streams = 10_000;
-    private const int StreamsPerClientMax = 5_000;
+    private const int MaxStreamsPerClient = 5_000;
 
     // The number of streams opened at a time on one connection. It is low enough that each can send its hello within
     // the server's five-second timeout, even on a busy machine.
@@ -32,8 +32,8 @@ public sealed class ManyWorkersTests
                 rejections.AddRange(await EnterAsync(new Api(channel.CreateCallInvoker())));
             }
 
-            Assert.All(rejections.Take(StreamsPerClientMax), Assert.Null);
-            Assert.All(rejections.Skip(StreamsPerClientMax), rejection =>
+            Assert.All(rejections.Take(MaxStreamsPerClient), Assert.Null);
+            Assert.All(rejections.Skip(MaxStreamsPerClient), rejection =>
             {
                 Assert.Equal((StatusCode.ResourceExhausted, "LIMIT_REACHED"), (rejection?.Code, rejection?.Reason));
                 Assert.Equal("streams", rejection!.Facts["limit"]);

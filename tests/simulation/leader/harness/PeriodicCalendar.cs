@@ -17,7 +17,8 @@ internal sealed class PeriodicCalendar(long periodMs, long shiftMs = 0) : ICalen
 
     public bool IsOverBudget => false;
 
-    public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
+    public ISchedule ParseSchedule(
+        ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
 
     public int GetLocalDay(long ms) => (int)(ms / DayMs);
 

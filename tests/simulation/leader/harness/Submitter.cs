@@ -10,7 +10,7 @@ namespace Sched.Tests.Simulation.Leader;
 internal sealed class Submitter(World world, int number)
 {
     private const int Blocks = 8;
-    private const int JobsPerBlockMax = 6;
+    private const int MaxJobsPerBlock = 6;
 
     public async Task RunAsync()
     {
@@ -27,7 +27,7 @@ internal sealed class Submitter(World world, int number)
 
     private SubmitJobs NewBlock(int block)
     {
-        var jobs = new NewJob[world.Random.Next(1, JobsPerBlockMax + 1)];
+        var jobs = new NewJob[world.Random.Next(1, MaxJobsPerBlock + 1)];
         for (var i = 0; i < jobs.Length; i++)
         {
             jobs[i] = NewJob(string.Create(CultureInfo.InvariantCulture, $"{number}-{block}-{i}"));

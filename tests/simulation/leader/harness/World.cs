@@ -155,7 +155,8 @@ internal sealed class World : IDisposable
         }
 
         await Task.WhenAll(submitters);
-        while (_host.Read(static engine => engine.Runs.LiveCount > 0 || engine.History.ListPendingFollowUps(1).Count > 0))
+        while (_host.Read(
+            static engine => engine.Runs.LiveCount > 0 || engine.History.ListPendingFollowUps(1).Count > 0))
         {
             await PauseAsync(20, 30);
         }

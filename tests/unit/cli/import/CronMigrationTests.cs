@@ -14,7 +14,7 @@ public sealed class CronMigrationTests
     private const string Before = "MAILTO=ops\n\n# Feeds the cat\n  * * * * *  x\n* * * * * a\n@reboot start\n";
 
     // An upper bound on the number of calls that one command makes.
-    private const int CallsMax = 30;
+    private const int MaxCalls = 30;
 
     private readonly CronHost _host = new() { Crontab = Before };
 
@@ -58,7 +58,7 @@ public sealed class CronMigrationTests
     {
         for (var (call, isKilled) = (1, true); isKilled; call++)
         {
-            Assert.InRange(call, 1, CallsMax);
+            Assert.InRange(call, 1, MaxCalls);
             var host = new CronHost { Crontab = Before };
             host.WaitUntil(50);
             if (killed == "restore")
@@ -90,7 +90,7 @@ public sealed class CronMigrationTests
         var isSlow = true;
         for (var call = 1; isSlow; call++)
         {
-            Assert.InRange(call, 1, CallsMax);
+            Assert.InRange(call, 1, MaxCalls);
             var host = new CronHost { Crontab = Before };
             host.WaitUntil(20);
             if (command == "restore")

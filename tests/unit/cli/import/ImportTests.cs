@@ -14,7 +14,7 @@ namespace Sched.Tests.Cli;
 public sealed class ImportTests
 {
     // The output for each schedule is truncated after this many rows.
-    private const int RowsMax = 8;
+    private const int MaxRows = 8;
 
     private const string Own = "crontab --host web1 --user ops";
     private const string OfSystem = "crontab --host web1 --system";
@@ -92,7 +92,7 @@ public sealed class ImportTests
             string[] rows = _terminal.Out.TrimEnd().Split('\n')[1..];
             explained.AppendLine(
                 CultureInfo.InvariantCulture, $"{schedule.Name} in {schedule.Zone}: {rows.Length} from {from} to {to}");
-            foreach (var row in rows.Take(RowsMax))
+            foreach (var row in rows.Take(MaxRows))
             {
                 explained.AppendLine(CultureInfo.InvariantCulture, $"  {row}");
             }

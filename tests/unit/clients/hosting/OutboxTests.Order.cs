@@ -33,7 +33,7 @@ public sealed partial class OutboxTests
     [InlineData(StatusCode.InvalidArgument, ErrorReasons.InvalidField)]
     public void A_job_that_is_not_accepted_holds_back_only_its_key_across_pages(StatusCode code, string reason)
     {
-        const int Backlog = 2 * OutboxSql.RowsPerReadMax;
+        const int Backlog = 2 * OutboxSql.MaxRowsPerRead;
         using var shop = Start();
         Commit(shop, static jobs =>
         {

@@ -6,7 +6,7 @@ namespace Sched.Tests.Calendar;
 /// <summary>Counting occurrences arithmetically gives the same result as enumerating them.</summary>
 public sealed class CountTests
 {
-    private const int OccurrencesMax = 3_000;
+    private const int MaxOccurrences = 3_000;
 
     public static TheoryData<TimeSpec, string> Rules => new()
     {
@@ -31,7 +31,7 @@ public sealed class CountTests
             Assert.True(times.TryGetNext(random.NextInt64(0, 4_000_000_000_000), out var first));
             var last = first;
             var count = 1;
-            for (var more = random.Next(OccurrencesMax); more > 0 && times.TryGetNext(last, out var next); more--)
+            for (var more = random.Next(MaxOccurrences); more > 0 && times.TryGetNext(last, out var next); more--)
             {
                 (last, count) = (next, count + 1);
             }

@@ -164,7 +164,8 @@ public sealed class SpecTests
             };
             var occurrences = new CompiledSchedule(definition, ZoneData.Embedded);
             var (from, to) = ((first - 3) * 86_400_000L, (first + 9) * 86_400_000L);
-            long[] explained = [.. occurrences.Explain(from, to, includeSkipped: false).Select(row => row.FireTimeMs!.Value)];
+            long[] explained =
+                [.. occurrences.Explain(from, to, includeSkipped: false).Select(row => row.FireTimeMs!.Value)];
             var ahead = new List<long>();
             for (var at = from - 1; occurrences.TryGetNext(at, out at) && at < to;)
             {

@@ -184,7 +184,8 @@ public sealed class CommandEdgeTests
         SnapshotBytes.Of(engine).Restore(store).Dispose();
 
         void Apply(long clockMs, params Command[] commands) => engine.Apply(
-            new EntryHeader(engine.LastAppliedIndex + 1, 1, clockMs, 1), commands, new Result[commands.Length], effects);
+            new EntryHeader(
+                engine.LastAppliedIndex + 1, 1, clockMs, 1), commands, new Result[commands.Length], effects);
     }
 
     // Every record must be serializable, because a real store writes records while the entry is applied.

@@ -116,7 +116,8 @@ public sealed class DeadRunsTests : IDisposable
         string[] names = [.. Enumerable.Range(0, queues).Select(number => number == 0 ? "mail" : $"q{number}")];
         for (var done = 0; done < count; done += 1_000)
         {
-            var jobs = Enumerable.Range(0, 1_000).Select(i => new NewJob { DueMs = at * 60_000, QueueIndex = i % queues });
+            var jobs =
+                Enumerable.Range(0, 1_000).Select(i => new NewJob { DueMs = at * 60_000, QueueIndex = i % queues });
             Apply(new SubmitJobs("default", names, [.. jobs]));
         }
     }

@@ -146,7 +146,8 @@ public sealed class GoldenVectorTests
             job with { Spec = job.Spec with { Key = "a"u8.ToArray(), Body = "k"u8.ToArray() } },
         ];
 
-        var hashes = others.Select(other => ContentHash.Compute(other, "q")).Append(ContentHash.Compute(job, "r")).ToList();
+        var hashes =
+            others.Select(other => ContentHash.Compute(other, "q")).Append(ContentHash.Compute(job, "r")).ToList();
 
         Assert.Equal(hashes.Count, hashes.Distinct().Count());
         Assert.Equal(hashes[0], ContentHash.Compute(job with { Id = "other"u8.ToArray() }, "q"));

@@ -44,8 +44,10 @@ public sealed partial class LimitTests
         [nameof(Limits.MaxRetryDelayCount)] = n => Takes(
             new RetryPolicy { Delays = { Enumerable.Repeat(Times.ToDuration(1_000), (int)n) } }),
         [Backoff] = n => Takes(new RetryPolicy { Backoff = Times.ToDuration(n), BackoffMax = Times.ToDuration(n) }),
-        [nameof(Limits.MinRunTimeoutMs)] = n => PolicyValidator.ValidateRunTimeout("run_timeout", Times.ToDuration(n)) is null,
-        [nameof(Limits.MaxRunTimeoutMs)] = n => PolicyValidator.ValidateRunTimeout("run_timeout", Times.ToDuration(n)) is null,
+        [nameof(Limits.MinRunTimeoutMs)] = n =>
+            PolicyValidator.ValidateRunTimeout("run_timeout", Times.ToDuration(n)) is null,
+        [nameof(Limits.MaxRunTimeoutMs)] = n =>
+            PolicyValidator.ValidateRunTimeout("run_timeout", Times.ToDuration(n)) is null,
         [nameof(Limits.MaxJobsPerRatePeriod)] = n => Takes(new Rate { Count = (int)n }),
         [nameof(Limits.MaxRatePeriodMs)] = n => Takes(new Rate { Count = 1, Period = Times.ToDuration(n) }),
         [nameof(Limits.MaxCatchUpOccurrences)] = n => Takes(new SchedulePolicy { MaxMissed = (int)n }),

@@ -67,7 +67,8 @@ public sealed partial class LimitTests
         }),
         [nameof(Limits.MaxScheduleIntervalFloorMs)] = n => InGroup(cluster =>
             cluster.Apply(new PutNamespace("new", null) { ScheduleIntervalMs = n }).Code == ResultCode.Done),
-        [nameof(Limits.MaxSkippedDaysPerPlanStep)] = n => InGroup(cluster => cluster.SkipDays((int)n) == ResultCode.Done),
+        [nameof(Limits.MaxSkippedDaysPerPlanStep)] = n =>
+            InGroup(cluster => cluster.SkipDays((int)n) == ResultCode.Done),
         [nameof(Limits.MaxSchedules)] = n => InGroup(cluster =>
         {
             cluster.FillSchedules((int)n - 1);
@@ -143,9 +144,11 @@ public sealed partial class LimitTests
         [nameof(Limits.MaxLiveRunsPerSchedule)] = n => InGroup(
             cluster => cluster.Occur(ScheduleOverlap.AllowAll, (int)n, OccurrenceKind.OnTime).LiveRunSeqs.Count == n),
         [nameof(Limits.MaxWaitingOccurrences)] = n => InGroup(
-            cluster => cluster.Occur(ScheduleOverlap.BufferAll, (int)n + 1, OccurrenceKind.OnTime).WaitingOccurrenceCount == n),
+            cluster => cluster.Occur(ScheduleOverlap.BufferAll, (int)n + 1, OccurrenceKind.OnTime)
+                .WaitingOccurrenceCount == n),
         [nameof(Limits.MaxWaitingMissedOccurrences)] = n => InGroup(
-            cluster => cluster.Occur(ScheduleOverlap.Skip, (int)n + 1, OccurrenceKind.CatchUp).WaitingOccurrenceCount == n),
+            cluster => cluster.Occur(ScheduleOverlap.Skip, (int)n + 1, OccurrenceKind.CatchUp)
+                .WaitingOccurrenceCount == n),
         [nameof(Limits.MaxFiredRangesPerSchedule)] = n => InGroup(cluster => cluster.CountPassed((int)n) == n),
         [nameof(Limits.MaxUncountedReleases)] = n => InGroup(cluster =>
         {
@@ -383,7 +386,8 @@ public sealed partial class LimitTests
     };
 
     /// <summary>These constants are costs in work units, not limits.</summary>
-    private static readonly string[] Prices = [nameof(Limits.WorkUnitsPerOutcome), nameof(Limits.WorkUnitsPerOccurrence)];
+    private static readonly string[] Prices =
+        [nameof(Limits.WorkUnitsPerOutcome), nameof(Limits.WorkUnitsPerOccurrence)];
 
     public static IEnumerable<TheoryDataRow<string>> Names =>
         typeof(Limits).GetFields().Where(static limit => limit.IsLiteral).Select(static limit =>
@@ -507,7 +511,9 @@ public sealed partial class LimitTests
         Assert.Equal((ushort.MaxValue, true), (line.OccurrenceCount, line.IsCountLowerBound));
 
         line = line.MergeSkipped(new SkippedOccurrences(5, 6, int.MaxValue, IsAtLeast: false));
-        Assert.Equal((ScheduleOutcome.SkippedMisfire, ushort.MaxValue, 6), (line.Outcome, line.OccurrenceCount, line.LastFireTimeMs));
+        Assert.Equal(
+            (ScheduleOutcome.SkippedMisfire, ushort.MaxValue, 6),
+            (line.Outcome, line.OccurrenceCount, line.LastFireTimeMs));
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class ManyRunsTests : IDisposable
     [InlineData(ScheduleChange.DeleteAndCancel)]
     public void A_schedule_is_deleted_a_few_runs_at_a_time(ScheduleChange change)
     {
-        const int RunsPerEntryMax = 1 + (Limits.MaxWorkUnitsPerEntry / Limits.WorkUnitsPerOutcome);
+        const int MaxRunsPerEntry = 1 + (Limits.MaxWorkUnitsPerEntry / Limits.WorkUnitsPerOutcome);
         var runs = StartAndKill(1_000);
         while (runs.Count < 5_000)
         {
@@ -68,7 +68,7 @@ public sealed class ManyRunsTests : IDisposable
             code = Apply(new ChangeSchedules("default", ["s"u8.ToArray()], change)).Items[0].Code;
 
             var leftNow = runs.Count(run => _engine.Runs.IsLive(run));
-            Assert.InRange(left - leftNow, 1, RunsPerEntryMax);
+            Assert.InRange(left - leftNow, 1, MaxRunsPerEntry);
             Assert.Equal(leftNow == 0, code == ResultCode.Done);
             left = leftNow;
         }

@@ -68,7 +68,8 @@ public sealed class NamespaceTests : IDisposable
 
     private (bool CreatesQueues, long ScheduleIntervalMs) Shown =>
         _engine.Engine.Namespaces.TryGetNumber("shop", out var number)
-            ? (_engine.Engine.Queues.CanSubmitTo(number, "new"), _engine.Engine.Namespaces.GetMinScheduleIntervalMs("shop"))
+            ? (_engine.Engine.Queues.CanSubmitTo(number, "new"),
+                _engine.Engine.Namespaces.GetMinScheduleIntervalMs("shop"))
             : throw new InvalidOperationException("There is no namespace.");
 
     private void Put(PutNamespace put) => Assert.Equal(ResultCode.Done, _engine.Apply(0, put)[0].Code);

@@ -23,8 +23,8 @@ public sealed class PropertyTests
     private static void CheckThatEachRunIsCountedOnce(ModelCheckedEngine engine)
     {
         var counted = Queues(engine.Engine).Sum(queue =>
-            queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount + queue.SucceededCount + queue.DeadCount + queue.CancelledCount
-            + queue.ExpiredCount + queue.UnknownCount);
+            queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount + queue.SucceededCount + queue.DeadCount
+            + queue.CancelledCount + queue.ExpiredCount + queue.UnknownCount);
         counted += engine.State.Runs.Values.Count(
             run => run.KeepsPayload && !engine.Engine.History.HasDeadPayload(run.Seq));
 
@@ -70,7 +70,8 @@ public sealed class PropertyTests
 
     private static IEnumerable<QueueView> Queues(JobEngine engine) =>
         Namespaces
-            .SelectMany(name => engine.Namespaces.TryGetNumber(name, out var space) ? engine.Queues.ListNumbersInNamespace(space) : [])
+            .SelectMany(name =>
+                engine.Namespaces.TryGetNumber(name, out var space) ? engine.Queues.ListNumbersInNamespace(space) : [])
             .Select(engine.Queues.GetView);
 
     private static List<LeaseView> Leases(JobEngine engine)

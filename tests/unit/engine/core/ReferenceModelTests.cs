@@ -21,7 +21,8 @@ public sealed class ReferenceModelTests
             results[Submit].Items[1] = results[Submit].Items[1] with { Code = ResultCode.Duplicate },
         ["the wheel stops early"] = (results, _, _) =>
             results[Advance] = results[Advance] with { Code = ResultCode.Partial, ReturnValue = 4_999 },
-        ["the wheel passes the clock"] = (results, _, _) => results[Advance] = results[Advance] with { ReturnValue = 5_001 },
+        ["the wheel passes the clock"] = (results, _, _) =>
+            results[Advance] = results[Advance] with { ReturnValue = 5_001 },
         ["a cancel is not told"] = (_, effects, _) => effects.LeaseNotices.Clear(),
         ["a cancel is told twice"] = (_, effects, _) => effects.LeaseNotices.Add(effects.LeaseNotices[0]),
         ["a cancelling run is shown as cancelled"] = (results, _, _) =>

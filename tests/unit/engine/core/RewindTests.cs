@@ -65,7 +65,10 @@ public sealed class RewindTests : IDisposable
     private Result Apply(long clockMs, Command command)
     {
         var results = new Result[1];
-        var header = new EntryHeader(_engine.LastAppliedIndex + 1, 1, clockMs, 1) { ClockRewindCount = (byte)_engine.Clock.RewindCount };
+        var header = new EntryHeader(_engine.LastAppliedIndex + 1, 1, clockMs, 1)
+        {
+            ClockRewindCount = (byte)_engine.Clock.RewindCount,
+        };
         _engine.Apply(in header, [command], results, _effects);
         return results[0];
     }

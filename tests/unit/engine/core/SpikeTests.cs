@@ -11,7 +11,7 @@ namespace Sched.Tests.Engine;
 public sealed class SpikeTests
 {
     private const long DueMs = 3_600_000;
-    private const int SubmitMax = Limits.MaxJobsPerSubmit;
+    private const int MaxSubmit = Limits.MaxJobsPerSubmit;
 
     [Theory]
     [InlineData(1)]
@@ -51,7 +51,8 @@ public sealed class SpikeTests
             Fill(engine, session);
         }
 
-        Assert.Equal(6, engine.State.Sessions.Count(session => session.Value.Leased.Count == Limits.MaxLeasesPerSession));
+        Assert.Equal(
+            6, engine.State.Sessions.Count(session => session.Value.Leased.Count == Limits.MaxLeasesPerSession));
         Assert.InRange(ExpireAll(engine), 2, 10);
         engine.CheckViews();
     }
@@ -110,10 +111,10 @@ public sealed class SpikeTests
         const int queues = 40_000;
         using var engine = Bootstrapped(sessions: 0);
         engine.Apply(0, new PutNamespace("default", null) { Limits = new NamespaceLimits(Queues: queues) });
-        for (var i = 0; i < queues; i += SubmitMax)
+        for (var i = 0; i < queues; i += MaxSubmit)
         {
-            string[] names = [.. Enumerable.Range(i, SubmitMax).Select(number => $"q{number:D6}")];
-            var jobs = Enumerable.Range(0, SubmitMax).Select(queue => new NewJob { DueMs = DueMs, QueueIndex = queue });
+            string[] names = [.. Enumerable.Range(i, MaxSubmit).Select(number => $"q{number:D6}")];
+            var jobs = Enumerable.Range(0, MaxSubmit).Select(queue => new NewJob { DueMs = DueMs, QueueIndex = queue });
             engine.Apply(0, new SubmitJobs("default", names, [.. jobs]));
         }
 
@@ -146,11 +147,11 @@ public sealed class SpikeTests
 
     private static void SubmitSpike(ModelCheckedEngine engine, int count, Random random)
     {
-        for (var done = 0; done < count; done += SubmitMax)
+        for (var done = 0; done < count; done += MaxSubmit)
         {
-            var jobs = Enumerable.Range(0, SubmitMax)
+            var jobs = Enumerable.Range(0, MaxSubmit)
                 .Select(_ => new NewJob { DueMs = DueMs, Spec = new JobSpec { Priority = (byte)random.Next(8) } });
-            engine.Apply(done / SubmitMax, new SubmitJobs("default", ["mail"], [.. jobs]));
+            engine.Apply(done / MaxSubmit, new SubmitJobs("default", ["mail"], [.. jobs]));
         }
     }
 

@@ -9,7 +9,7 @@ namespace Sched.Tests.Engine;
 public sealed class UniqueKeyTests
 {
     private const int Versions = 3;
-    private const int StepsMax = 7;
+    private const int MaxSteps = 7;
 
     private static readonly string[] Steps =
     [
@@ -36,7 +36,7 @@ public sealed class UniqueKeyTests
                 return;
             }
 
-            if (steps.Count == StepsMax)
+            if (steps.Count == MaxSteps)
             {
                 orders++;
                 return;

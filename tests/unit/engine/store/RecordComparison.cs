@@ -24,7 +24,8 @@ internal sealed class RecordComparison(MemoryReplica reference, JobReader actual
         foreach (var seq in reference.Store.JobSeqs)
         {
             var outcome = One<long, OutcomeRecord>(reference.Store.ReadOutcomes, seq);
-            var (isNeeded, isVisible) = (Engine.History.MustKeepJobRecord(seq), Engine.History.MustKeepFinishedJob(in outcome));
+            var (isNeeded, isVisible) =
+                (Engine.History.MustKeepJobRecord(seq), Engine.History.MustKeepFinishedJob(in outcome));
             if (isNeeded || isVisible)
             {
                 CompareJob(seq, hasPayload: isNeeded);

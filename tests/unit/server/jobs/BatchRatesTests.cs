@@ -39,7 +39,9 @@ public sealed class BatchRatesTests
 
     // Reads a batch of 1,000 jobs that was opened at second 0.
     private (long Finished, long WindowSeconds, long? EndSecond)? Read(int second, long finished) =>
-        _rates.MeasureRate(new BatchView(1, 1, "b") { JobCount = 1_000, FinishedCountsByState = [finished] }, second * 1_000L, 0) is { } rate
+        _rates.MeasureRate(
+            new BatchView(1, 1, "b") { JobCount = 1_000, FinishedCountsByState = [finished] },
+            second * 1_000L, 0) is { } rate
             ? (rate.Finished, rate.Window.Seconds, rate.EstimatedFinishAt?.Seconds)
             : null;
 }

@@ -18,14 +18,16 @@ public sealed class DrainRateEstimateTests
     [InlineData(4, 4, 2)]
     [InlineData(1_000, 4, 500)]
     public void Jobs_share_the_slots(long jobs, long slots, int seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), new DrainTimeEstimator(Queue, slots, RunUs).EstimateDrainTime(jobs));
+        Assert.Equal(
+            TimeSpan.FromSeconds(seconds), new DrainTimeEstimator(Queue, slots, RunUs).EstimateDrainTime(jobs));
 
     [Theory]
     [InlineData(4, 4, 0)]
     [InlineData(5, 1, 8)]
     [InlineData(1_000, 4, 498)]
     public void The_last_job_starts_before_all_have_finished(long jobs, long slots, int seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), new DrainTimeEstimator(Queue, slots, RunUs).EstimateTimeToLastStart(jobs));
+        Assert.Equal(
+            TimeSpan.FromSeconds(seconds), new DrainTimeEstimator(Queue, slots, RunUs).EstimateTimeToLastStart(jobs));
 
     [Fact]
     public void Queue_limits_are_taken_into_account()

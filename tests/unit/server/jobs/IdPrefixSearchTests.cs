@@ -26,5 +26,6 @@ public sealed class IdPrefixSearchTests
     [InlineData("")]
     [InlineData("0198b1c")]
     [InlineData("order-1234")]
-    public void Other_prefixes_have_no_time(string text) => Assert.False(IdPrefixSearch.TryParseTimeRange(text, out _, out _));
+    public void Other_prefixes_have_no_time(string text) =>
+        Assert.False(IdPrefixSearch.TryParseTimeRange(text, out _, out _));
 }

@@ -201,7 +201,8 @@ public sealed class JobRequestTests
     {
         var job = Plain();
         change(job);
-        Assert.Null(new JobRequestConverter(Epoch, AnyCaller.Anna, "default").ValidateAndConvert(job, "job", out var spec));
+        Assert.Null(
+            new JobRequestConverter(Epoch, AnyCaller.Anna, "default").ValidateAndConvert(job, "job", out var spec));
         return spec;
     }
 

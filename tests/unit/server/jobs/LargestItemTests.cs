@@ -20,7 +20,7 @@ public sealed class LargestItemTests
 {
     // The number of bytes that must remain free in a log entry after an item is added. The largest job takes 84 KB and
     // the largest schedule 105 KB; no other request has items that large.
-    private const int EntryBytesLeft = EntryWriter.BytesMax / 2;
+    private const int EntryBytesLeft = EntryWriter.MaxBytes / 2;
 
     // The longest name, with three bytes per character in UTF-8.
     private static readonly string Name = new('\u20AC', Limits.MaxNameChars);

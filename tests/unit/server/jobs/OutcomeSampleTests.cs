@@ -7,9 +7,9 @@ namespace Sched.Tests.Server;
 /// <summary>The sample from which job type stats are estimated.</summary>
 public sealed class OutcomeSampleTests
 {
-    private const int SizeMax = 2_000;
+    private const int MaxSize = 2_000;
 
-    private readonly OutcomeSample _sample = new(SizeMax);
+    private readonly OutcomeSample _sample = new(MaxSize);
 
     [Fact]
     public void A_spike_does_not_crowd_out_other_queues_dead_jobs_or_quiet_times()
@@ -20,13 +20,13 @@ public sealed class OutcomeSampleTests
         Offer(10, queue: 1, RunState.Dead, pace: 0);
         Offer(100_000, queue: 1, RunState.Succeeded, pace: 0);
         Assert.Equal(
-            [(10, 10), (20, 20), (30, 30), (200_000, SizeMax - 60)],
+            [(10, 10), (20, 20), (30, 30), (200_000, MaxSize - 60)],
             _sample.ListSampledOutcomes().CountBy(static each => each.Stratum.OfferedCount)
                 .Select(static each => (each.Key, each.Value)).Order());
     }
 
     [Theory]
-    [InlineData(SizeMax)]
+    [InlineData(MaxSize)]
     [InlineData(400)]
     public void Every_prefix_is_spread_over_time_and_over_alternating_types(int size)
     {
@@ -44,9 +44,11 @@ public sealed class OutcomeSampleTests
             Offer(2, queue, RunState.Succeeded, pace: 0);
         }
 
-        Assert.Equal(SizeMax, _sample.ListSampledOutcomes().Count());
+        Assert.Equal(MaxSize, _sample.ListSampledOutcomes().Count());
         Assert.Equal(
-            10_000, _sample.ListSampledOutcomes().Select(static each => each.Stratum).Distinct().Sum(static each => each.OfferedCount));
+            10_000,
+            _sample.ListSampledOutcomes().Select(static each => each.Stratum).Distinct()
+                .Sum(static each => each.OfferedCount));
     }
 
     [Fact]
@@ -54,8 +56,8 @@ public sealed class OutcomeSampleTests
     {
         var stats = JobTypeSummary.Summarize(
         [
-            new("t", 9_000, 0), new("t", 8_000, 0), new("t", 2_000, 1, SamplingWeight: 8), new("t", 1_000, 0, SamplingWeight: 90),
-            new("t", null, 3),
+            new("t", 9_000, 0), new("t", 8_000, 0), new("t", 2_000, 1, SamplingWeight: 8),
+            new("t", 1_000, 0, SamplingWeight: 90), new("t", null, 3),
         ]);
         Assert.Equal((100, 1, 11, true), (stats.Succeeded, stats.Dead, stats.FailedAttempts, stats.IsEstimate));
         Assert.Equal((1, 2), (stats.P50.Seconds, stats.P95.Seconds));

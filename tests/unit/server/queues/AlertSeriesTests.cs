@@ -39,5 +39,6 @@ public sealed class AlertSeriesTests
 
     private static IEnumerable<string> SeriesOf(params Alert[] alerts) =>
         from series in AlertSeries.FromAlerts(alerts)
-        select $"{string.Join(' ', series.Labels.Select(static label => $"{label.Key}={label.Value}"))} {series.FiringCount}";
+        select $"{string.Join(' ', series.Labels.Select(static label => $"{label.Key}={label.Value}"))} "
+            + $"{series.FiringCount}";
 }

@@ -18,7 +18,8 @@ public sealed class HumanizedTimeTests
     [InlineData("2026-12-27 04:00")]
     [InlineData("2026-12-30 06:00")]
     [InlineData("2027-01-01 06:00")]
-    public void A_future_time_is_formatted(string time) => Golden.Check(new HumanizedTime(Morning).FormatFuture(Local(time)));
+    public void A_future_time_is_formatted(string time) =>
+        Golden.Check(new HumanizedTime(Morning).FormatFuture(Local(time)));
 
     [Fact]
     public void After_midnight_the_next_night_is_tomorrow()

@@ -23,7 +23,8 @@ public sealed class TimesTests
         var last = Timestamp.FromDateTimeOffset(DateTimeOffset.MaxValue);
         var times = new V1.ScheduleTimes { Every = { "1h" }, Start = last, End = last, Phase = last };
 
-        var description = ScheduleTimesCompiler.DescribeInEnglish(new V1.ScheduleSpec { Name = "a/b", Times = times }, 0);
+        var description =
+            ScheduleTimesCompiler.DescribeInEnglish(new V1.ScheduleSpec { Name = "a/b", Times = times }, 0);
 
         MessageAssert.Mentions(description, "9999-12-31");
     }

@@ -30,7 +30,8 @@ public sealed class ScheduleMaskTests
     {
         var into = new ScheduleSpec { Job = new() { Priority = 5, Retry = new() { MaxAttempts = 2 } } };
 
-        ScheduleMask.MergeMaskedFields(FieldMask.FromString("job.priority,job.retry.max_attempts"), new() { Job = new() }, into);
+        ScheduleMask.MergeMaskedFields(
+            FieldMask.FromString("job.priority,job.retry.max_attempts"), new() { Job = new() }, into);
 
         Assert.Equal((false, 0), (into.Job.HasPriority, into.Job.Retry.MaxAttempts));
     }
@@ -49,7 +50,8 @@ public sealed class ScheduleMaskTests
     [Fact]
     public void An_empty_mask_is_rejected()
     {
-        var error = ScheduleMask.ValidateUpdateMask(new PutSchedule { Schedule = new() { Name = "s" }, UpdateMask = new() }, "p");
+        var error = ScheduleMask.ValidateUpdateMask(
+            new PutSchedule { Schedule = new() { Name = "s" }, UpdateMask = new() }, "p");
 
         Assert.Equal("p.update_mask", Assert.Single(error!.FieldViolations).Path);
     }

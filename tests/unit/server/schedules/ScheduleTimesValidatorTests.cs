@@ -12,7 +12,7 @@ namespace Sched.Tests.Server;
 /// <summary>The work to validate a request is bounded, whatever recurrence rules it contains.</summary>
 public sealed class ScheduleTimesValidatorTests
 {
-    private const int SchedulesMax = 1_000;
+    private const int MaxSchedules = 1_000;
 
     private static readonly string Numbers = string.Join(',', Enumerable.Range(1, 200));
 
@@ -39,7 +39,7 @@ public sealed class ScheduleTimesValidatorTests
     [InlineData("FREQ=MONTHLY;BYDAY=-1FR")]
     [InlineData("FREQ=YEARLY;BYMONTH=11;BYDAY=4TH")]
     public void A_full_request_of_ordinary_rules_fits_the_budget(string rule) =>
-        Assert.All(Enumerable.Range(0, SchedulesMax), i => Assert.Null(ErrorOf(i, rule)));
+        Assert.All(Enumerable.Range(0, MaxSchedules), i => Assert.Null(ErrorOf(i, rule)));
 
     public static TheoryData<long, bool, ScheduleTimes> Intervals => new()
     {
@@ -61,16 +61,16 @@ public sealed class ScheduleTimesValidatorTests
     [Theory]
     [MemberData(nameof(Intervals))]
     public void Schedules_fire_no_more_often_than_their_namespace_allows(
-        long intervalMsMin, bool isTaken, ScheduleTimes times)
+        long minIntervalMs, bool isTaken, ScheduleTimes times)
     {
-        var error = new ScheduleTimesValidator("default", ZoneData.Embedded, intervalMsMin, _ => null).Validate(
+        var error = new ScheduleTimesValidator("default", ZoneData.Embedded, minIntervalMs, _ => null).Validate(
             "times", new ScheduleSpec { Name = "s", Times = times });
 
         Assert.Equal(isTaken, error is null);
         if (error is not null)
         {
             Assert.Equal(ErrorReason.InvalidField, error.Reason);
-            MessageAssert.Mentions(error.Message, $"min_schedule_interval|{intervalMsMin}");
+            MessageAssert.Mentions(error.Message, $"min_schedule_interval|{minIntervalMs}");
         }
     }
 
@@ -82,7 +82,8 @@ public sealed class ScheduleTimesValidatorTests
         var error = _check.Validate("times", new ScheduleSpec { Name = "s", Times = times });
 
         Assert.Equal(
-            ["times.cron[0]", "times.cron[2]", "times.every[0]"], error!.FieldViolations.Select(static field => field.Path));
+            ["times.cron[0]", "times.cron[2]", "times.every[0]"],
+            error!.FieldViolations.Select(static field => field.Path));
     }
 
     private static Timestamp At(int milliseconds) =>

@@ -9,7 +9,7 @@ namespace Sched.Tests.Unit.Api;
 /// <summary>Builds protobuf messages with every field set.</summary>
 internal static class FilledMessage
 {
-    private const int DepthMax = 6;
+    private const int MaxDepth = 6;
 
     /// <param name="type">The message type.</param>
     /// <param name="choice">Which field of each oneof is set.</param>
@@ -21,7 +21,7 @@ internal static class FilledMessage
         {
             var isChosen = field.RealContainingOneof is not { } oneof
                 || oneof.Fields[choice % oneof.Fields.Count] == field;
-            if (isChosen && depth < DepthMax)
+            if (isChosen && depth < MaxDepth)
             {
                 Fill(message, field, choice, depth);
             }

@@ -23,7 +23,7 @@ public sealed class CorruptionTests
 
     [Fact]
     public void A_truncated_entry_is_rejected_even_with_a_valid_checksum() => Assert.All(
-        Corruptor.EachPrefix(WholeEntry).Where(prefix => prefix.Length >= EntryLayout.BytesMin),
+        Corruptor.EachPrefix(WholeEntry).Where(prefix => prefix.Length >= EntryLayout.MinBytes),
         bytes => Assert.Throws<FormatException>(() => EntryReader.Read(Corruptor.Resealed(bytes))));
 
     [Property]
@@ -128,6 +128,6 @@ public sealed class CorruptionTests
         var bytes = SnapshotSamples.Write();
         bytes[16 + 4 + 3] = 0x70; // About 1.9 GB.
         Corruptor.ReadsOrIsRejected(
-            bytes.Length + (SnapshotLayout.BlockBytesMax / 16), () => SnapshotSamples.Read(bytes));
+            bytes.Length + (SnapshotLayout.MaxBlockBytes / 16), () => SnapshotSamples.Read(bytes));
     }
 }

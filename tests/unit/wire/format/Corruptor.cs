@@ -11,7 +11,7 @@ internal static class Corruptor
     /// The maximum number of bytes that a reader may allocate per input byte. Valid input needs up to 16 (an empty ID
     /// is 1 byte in the log and 16 in memory), whereas trusting a corrupt length would allocate gigabytes.
     /// </summary>
-    private const int BytesAByteMax = 32;
+    private const int MaxBytesAByte = 32;
     private const int BytesForAFault = 64 * 1024;
 
     public static void ReadsOrIsRejected(int inputBytes, Action read)
@@ -27,7 +27,7 @@ internal static class Corruptor
         }
 
         var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-        Assert.InRange(allocated, 0, ((long)inputBytes * BytesAByteMax) + BytesForAFault);
+        Assert.InRange(allocated, 0, ((long)inputBytes * MaxBytesAByte) + BytesForAFault);
     }
 
     public static IEnumerable<byte[]> EachBitFlipped(byte[] bytes)

@@ -149,15 +149,15 @@ public static class FormatGenerators
         select new SchedulePolicy
         {
             Overlap = overlap,
-            ConcurrentMax = numbers.Item1,
+            MaxConcurrent = numbers.Item1,
             Misfire = misfire,
             MisfireThresholdMs = times.Item1,
             WindowMs = times.Item2,
-            MissedMax = numbers.Item2,
+            MaxMissed = numbers.Item2,
             MissedIntervalMs = more.Item1,
             LateAfterMs = more.Item2,
             JitterMs = times.Item3,
-            RunsMax = numbers.Item3,
+            MaxRuns = numbers.Item3,
             PauseAfterFailures = numbers.Item4,
             CatchesUp = catchesUp,
             FixedDelayMs = hasFixedDelay ? times.Item1 / 2 : 0,
@@ -236,7 +236,8 @@ public static class FormatGenerators
             DueIsDelay = first.DueIsDelay,
             Spec = first.Spec with { Policy = null },
             Hashes = hashes,
-            DueOffsets = hasLater ? hashes.AsMemory(0, count * JobBlock.BytesPerDueOffset) : default(ReadOnlyMemory<byte>),
+            DueOffsets =
+                hasLater ? hashes.AsMemory(0, count * JobBlock.BytesPerDueOffset) : default(ReadOnlyMemory<byte>),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
             Bodies = new byte[lengths.Sum(static length => length)],
         };

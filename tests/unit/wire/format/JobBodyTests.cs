@@ -18,7 +18,7 @@ public sealed class JobBodyTests
     public void A_stored_body_lacks_only_a_large_payload(JobBody body)
     {
         Assert.Equal(BytesOf(body), JobBody.Kept(BytesOf(body)).ToArray());
-        var large = body with { Payload = new byte[JobBody.KeptPayloadMax + 1] };
+        var large = body with { Payload = new byte[JobBody.MaxKeptPayload + 1] };
         Assert.True(
             StructuralComparer.Are(body with { Payload = default }, JobBody.Read(JobBody.Kept(BytesOf(large)))));
     }
@@ -26,7 +26,7 @@ public sealed class JobBodyTests
     [Property]
     public void A_parent_result_round_trips_and_a_large_one_is_not_kept(JobBody body)
     {
-        var followUp = body with { ParentResult = new byte[JobBody.KeptPayloadMax + 1] };
+        var followUp = body with { ParentResult = new byte[JobBody.MaxKeptPayload + 1] };
         Assert.True(StructuralComparer.Are(followUp, JobBody.Read(BytesOf(followUp))));
         Assert.Equal(BytesOf(body), JobBody.Kept(BytesOf(followUp)).ToArray());
     }

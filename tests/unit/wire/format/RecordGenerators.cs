@@ -8,10 +8,10 @@ namespace Sched.Tests.Format;
 /// <summary>Generates store records with all kinds of IDs, optional fields and extreme values.</summary>
 public static class RecordGenerators
 {
-    private const long SeqMax = (1L << 48) - 1;
+    private const long MaxSeq = (1L << 48) - 1;
 
     private static readonly Gen<long> Seq = Gen.OneOf(
-        Gen.Choose(1, 1_000).Select(seq => (long)seq), Gen.Elements(1, 1L << 32, SeqMax));
+        Gen.Choose(1, 1_000).Select(seq => (long)seq), Gen.Elements(1, 1L << 32, MaxSeq));
 
     private static readonly Gen<long> Long = Gen.OneOf(
         Gen.Choose(0, 1_000).Select(value => (long)value),

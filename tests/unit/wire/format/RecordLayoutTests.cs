@@ -167,7 +167,8 @@ public sealed class RecordLayoutTests
         AssertFindsBadBytes(
             ValueOf(session), value => SessionRecordLayout.TryRead(RecordKey.OfSession(session.Number), value, out _));
         AssertFindsBadBytes(ValueOf(job), value => JobRecordLayout.TryRead(RecordKey.OfJob(job.Seq), value, out _));
-        AssertFindsBadBytes(ValueOf(name), value => NameRecordLayout.TryRead(RecordKey.OfName(name.LookupKey), value, out _));
+        AssertFindsBadBytes(
+            ValueOf(name), value => NameRecordLayout.TryRead(RecordKey.OfName(name.LookupKey), value, out _));
         AssertFindsBadBytes(
             ValueOf(outcome), value => OutcomeRecordLayout.TryRead(RecordKey.OfOutcome(outcome.Seq), value, out _));
     }
@@ -259,7 +260,8 @@ public sealed class RecordLayoutTests
 
     [Fact]
     public void UUID_name_bytes_never_change() => AssertGolden(
-        NameOfUuid, ValueOf(new NameRecord { LookupKey = Key, JobSeq = 0x010203040506, ContentHash = 0x0123456789abcdef }));
+        NameOfUuid,
+        ValueOf(new NameRecord { LookupKey = Key, JobSeq = 0x010203040506, ContentHash = 0x0123456789abcdef }));
 
     [Fact]
     public void Outcome_bytes_never_change() => AssertGolden(
@@ -341,7 +343,7 @@ public sealed class RecordLayoutTests
     [Fact]
     public void Success_index_bytes_never_change()
     {
-        var value = new byte[SuccessIndexLayout.LengthMax];
+        var value = new byte[SuccessIndexLayout.MaxLength];
         var length = SuccessIndexLayout.Write(RecordKey.OfSuccessPlace(3), new SuccessIndex(7, 1L << 52), value);
 
         AssertGolden(SuccessPlaces, value[..length]);

@@ -150,10 +150,10 @@ internal static class Samples
                 Job = new NewJob { ContentHash = 0xABCD, Spec = new JobSpec { Priority = 3 } },
             Rules = new SchedulePolicy
             {
-                Overlap = ScheduleOverlap.BufferOne, ConcurrentMax = 2, Misfire = ScheduleMisfire.All,
-                MisfireThresholdMs = 1_000, WindowMs = 5_000, MissedMax = 10, MissedIntervalMs = 250,
+                Overlap = ScheduleOverlap.BufferOne, MaxConcurrent = 2, Misfire = ScheduleMisfire.All,
+                MisfireThresholdMs = 1_000, WindowMs = 5_000, MaxMissed = 10, MissedIntervalMs = 250,
                 LateAfterMs = 9_000,
-                JitterMs = 300, RunsMax = 7, PauseAfterFailures = 3, CatchesUp = true, FixedDelayMs = 8_000,
+                JitterMs = 300, MaxRuns = 7, PauseAfterFailures = 3, CatchesUp = true, FixedDelayMs = 8_000,
                 Calendar = "de", MovesOccurrences = true, TimesHash = 0x1234,
             },
             Definition = "daily"u8.ToArray(), IsPaused = true, BackfillAfterMs = 5_000,

@@ -44,7 +44,7 @@ internal static class JobLayouts
     ];
 
     private static JobRef[] SerializeJobs(ref LayoutFields fields, JobRef[] jobs) => fields.SerializeList(
-        jobs, itemBytesMin: 1, default(JobRef), static (ref fields, job) => new JobRef(fields.Serialize(job.Id)));
+        jobs, minItemBytes: 1, default(JobRef), static (ref fields, job) => new JobRef(fields.Serialize(job.Id)));
 
     private static RescheduleJobs SerializeReschedule(ref LayoutFields fields, RescheduleJobs change)
     {

@@ -11,7 +11,7 @@ namespace Sched.Wire.Format;
 internal static class NewJobLayout
 {
     /// <summary>The minimum size: flags, an empty ID, hash, queue, due time and an empty spec.</summary>
-    public const int BytesMin = 1 + 1 + 8 + 1 + 1 + JobSpecLayout.BytesMin;
+    public const int MinBytes = 1 + 1 + 8 + 1 + 1 + JobSpecLayout.MinBytes;
 
     private const int DueIsDelay = 1;
     private const int IsFollowUp = 1 << 1;
@@ -21,7 +21,8 @@ internal static class NewJobLayout
 
     public static void Write(IBufferWriter<byte> output, in NewJob job, int queues)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)job.QueueIndex, (uint)queues, nameof(job.QueueIndex));
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(
+            (uint)job.QueueIndex, (uint)queues, nameof(job.QueueIndex));
 
         output.WriteByte((byte)((job.DueIsDelay ? DueIsDelay : 0) | (job.SourceFollowUp is null ? 0 : IsFollowUp)
             | (job.TriggeredScheduleName.IsEmpty ? 0 : IsOfSchedule) | (job.BatchName.IsEmpty ? 0 : IsForBatch)));

@@ -9,7 +9,7 @@ namespace Sched.Wire.Format;
 /// </summary>
 internal static class RunPolicyLayout
 {
-    public const int BytesMax = 5 + (4 * 10) + 1 + 1 + (Limits.MaxRetryDelayCount * 10);
+    public const int MaxBytes = 5 + (4 * 10) + 1 + 1 + (Limits.MaxRetryDelayCount * 10);
 
     public static void Write(IBufferWriter<byte> output, RunPolicy policy)
     {

@@ -19,14 +19,14 @@ internal static class SubmitJobsLayout
 
     public static SubmitJobs Read(ref ByteReader input)
     {
-        var space = input.ReadString("namespace");
+        var ns = input.ReadString("namespace");
         var queues = input.ReadStrings("queues");
-        var jobs = new NewJob[input.ReadCount(NewJobLayout.BytesMin, "jobs")];
+        var jobs = new NewJob[input.ReadCount(NewJobLayout.MinBytes, "jobs")];
         for (var i = 0; i < jobs.Length; i++)
         {
             jobs[i] = NewJobLayout.Read(ref input, queues.Length);
         }
 
-        return new SubmitJobs(space, queues, jobs);
+        return new SubmitJobs(ns, queues, jobs);
     }
 }

@@ -9,7 +9,7 @@ namespace Sched.Wire.Format;
 /// </summary>
 internal static class CalendarPlanLayout
 {
-    private const int MergedBytesMin = 4;
+    private const int MinMergedBytes = 4;
 
     public static void Write(IBufferWriter<byte> output, CalendarPlan plan)
     {
@@ -30,7 +30,7 @@ internal static class CalendarPlanLayout
         var plan = new CalendarPlan(input.ReadVarint64("calendar revision"))
         {
             SkippedOutcome = (ScheduleOutcome)input.ReadByte("outcome"),
-            MergedOccurrences = new SkippedOccurrences[input.ReadCount(MergedBytesMin, "merged")],
+            MergedOccurrences = new SkippedOccurrences[input.ReadCount(MinMergedBytes, "merged")],
         };
         foreach (ref var merged in plan.MergedOccurrences.AsSpan())
         {

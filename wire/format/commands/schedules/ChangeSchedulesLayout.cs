@@ -33,7 +33,7 @@ internal static class ChangeSchedulesLayout
 
     public static ChangeSchedules Read(ref ByteReader input)
     {
-        var space = input.ReadString("namespace");
+        var ns = input.ReadString("namespace");
         var call = input.ReadVarint64("call");
         var names = new ReadOnlyMemory<byte>[input.ReadCount(1, "schedules")];
         for (var i = 0; i < names.Length; i++)
@@ -45,7 +45,7 @@ internal static class ChangeSchedulesLayout
         var change = (ScheduleChange)(head & ~HasVersions);
         if (!Enum.IsDefined(change)) { throw input.Corrupt("change", $"unknown value {head}"); }
 
-        var command = new ChangeSchedules(space, names, change) { Call = call, Note = input.ReadString("note") };
+        var command = new ChangeSchedules(ns, names, change) { Call = call, Note = input.ReadString("note") };
         if ((head & HasVersions) == 0)
         {
             return command;

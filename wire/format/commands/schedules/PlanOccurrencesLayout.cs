@@ -22,8 +22,8 @@ internal static class PlanOccurrencesLayout
     private const int HasCalendar = 1 << 5;
     private const int FlagsInUse = IsLast | HasSkipped | IsAtLeast | Replaces | HasDays | HasCalendar;
 
-    private const int StepBytesMin = 1 + 1 + 1 + 1 + 1;
-    private const int OccurrenceBytesMin = 1 + 1 + 1 + 1;
+    private const int MinStepBytes = 1 + 1 + 1 + 1 + 1;
+    private const int MinOccurrenceBytes = 1 + 1 + 1 + 1;
 
     public static void Write(IBufferWriter<byte> output, PlanOccurrences command)
     {
@@ -38,7 +38,7 @@ internal static class PlanOccurrencesLayout
     public static PlanOccurrences Read(ref ByteReader input)
     {
         var zones = input.ReadVarint32("zones");
-        var steps = new ScheduleStep[input.ReadCount(StepBytesMin, "steps")];
+        var steps = new ScheduleStep[input.ReadCount(MinStepBytes, "steps")];
         for (var i = 0; i < steps.Length; i++)
         {
             steps[i] = ReadStep(ref input);
@@ -146,7 +146,7 @@ internal static class PlanOccurrencesLayout
 
     private static PlannedOccurrence[] ReadOccurrences(ref ByteReader input)
     {
-        var occurrences = new PlannedOccurrence[input.ReadCount(OccurrenceBytesMin, "occurrences")];
+        var occurrences = new PlannedOccurrence[input.ReadCount(MinOccurrenceBytes, "occurrences")];
         for (var i = 0; i < occurrences.Length; i++)
         {
             var fireTimeMs = input.ReadVarint64("fire time");

@@ -17,7 +17,7 @@ internal static class PutSchedulesLayout
     /// <summary>
     /// The minimum schedule size: flags, an empty name, revision, job, policy and an empty definition.
     /// </summary>
-    private const int ScheduleBytesMin = 1 + 1 + 1 + NewJobLayout.BytesMin + 10 + 1;
+    private const int MinScheduleBytes = 1 + 1 + 1 + NewJobLayout.MinBytes + 10 + 1;
 
     public static void Write(IBufferWriter<byte> output, PutSchedules command)
     {
@@ -46,16 +46,16 @@ internal static class PutSchedulesLayout
 
     public static PutSchedules Read(ref ByteReader input)
     {
-        var space = input.ReadString("namespace");
+        var ns = input.ReadString("namespace");
         var call = input.ReadVarint64("call");
         var queues = input.ReadStrings("queues");
-        var schedules = new ScheduleSpec[input.ReadCount(ScheduleBytesMin, "schedules")];
+        var schedules = new ScheduleSpec[input.ReadCount(MinScheduleBytes, "schedules")];
         for (var i = 0; i < schedules.Length; i++)
         {
             schedules[i] = ReadSchedule(ref input, queues.Length);
         }
 
-        return new PutSchedules(space, queues, schedules) { Call = call };
+        return new PutSchedules(ns, queues, schedules) { Call = call };
     }
 
     private static ScheduleSpec ReadSchedule(ref ByteReader input, int queues)

@@ -18,15 +18,15 @@ internal static class SchedulePolicyLayout
     private static SchedulePolicy Serialize(ref LayoutFields fields, SchedulePolicy rules) => new()
     {
         Overlap = fields.SerializeEnum(rules.Overlap),
-        ConcurrentMax = fields.SerializeVarint(rules.ConcurrentMax),
+        MaxConcurrent = fields.SerializeVarint(rules.MaxConcurrent),
         Misfire = fields.SerializeEnum(rules.Misfire),
         MisfireThresholdMs = fields.SerializeVarint(rules.MisfireThresholdMs),
         WindowMs = fields.SerializeVarint(rules.WindowMs),
-        MissedMax = fields.SerializeVarint(rules.MissedMax),
+        MaxMissed = fields.SerializeVarint(rules.MaxMissed),
         MissedIntervalMs = fields.SerializeVarint(rules.MissedIntervalMs),
         LateAfterMs = fields.SerializeVarint(rules.LateAfterMs),
         JitterMs = fields.SerializeVarint(rules.JitterMs),
-        RunsMax = fields.SerializeVarint(rules.RunsMax),
+        MaxRuns = fields.SerializeVarint(rules.MaxRuns),
         PauseAfterFailures = fields.SerializeVarint(rules.PauseAfterFailures),
         CatchesUp = fields.Serialize(rules.CatchesUp),
         FixedDelayMs = fields.SerializeVarint(rules.FixedDelayMs),

@@ -9,9 +9,9 @@ namespace Sched.Sdk.Internal;
 internal sealed class BlockCall(UnaryCaller caller)
 {
     // The cluster stores jobs as a block only if there are at least this many.
-    private const int CountMin = 64;
-    private const int PayloadMax = 65_000;
-    private const int BytesMax = 3 << 20;
+    private const int MinCount = 64;
+    private const int MaxPayload = 65_000;
+    private const int MaxBytes = 3 << 20;
 
     /// <summary>
     /// Submits the jobs as a block. Returns null if they cannot form a block or if any job failed with a transient
@@ -67,7 +67,7 @@ internal sealed class BlockCall(UnaryCaller caller)
     private static V1.JobBlock? Join(JobRequest[] jobs, Func<int, string> ids)
     {
         var (first, bytes) = (jobs[0], 0);
-        if (jobs.Length < CountMin || !first.NeedsGeneratedId || first.Unique is not null)
+        if (jobs.Length < MinCount || !first.NeedsGeneratedId || first.Unique is not null)
         {
             return null;
         }
@@ -78,7 +78,7 @@ internal sealed class BlockCall(UnaryCaller caller)
             var laterMs = CeilingMs(job.Due) - firstMs;
             bytes += job.Payload.Length;
             if (!job.IsLike(first) || laterMs is < 0 or > int.MaxValue
-                || job.Payload.Length > PayloadMax || bytes > BytesMax)
+                || job.Payload.Length > MaxPayload || bytes > MaxBytes)
             {
                 return null;
             }
@@ -95,7 +95,7 @@ internal sealed class BlockCall(UnaryCaller caller)
 
         block.Common = first.ToCommon(ids(0));
         Telemetry.Link(block.Common);
-        if (bytes + ((long)block.Common.CalculateSize() * jobs.Length) > BytesMax)
+        if (bytes + ((long)block.Common.CalculateSize() * jobs.Length) > MaxBytes)
         {
             return null;
         }

@@ -75,7 +75,7 @@ internal sealed class ClientCore : IDisposable
         return Executor.RunAsync(async () =>
         {
             var results = new List<T>(names.Count);
-            foreach (var part in names.Chunk(RequestChunker.ItemsMax))
+            foreach (var part in names.Chunk(RequestChunker.MaxItems))
             {
                 results.AddRange(await send(part));
             }
@@ -120,7 +120,7 @@ internal sealed class ClientCore : IDisposable
     private static SchedClientOptions Checked(SchedClientOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxJobsPerRequest, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.MaxJobsPerRequest, RequestChunker.ItemsMax);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.MaxJobsPerRequest, RequestChunker.MaxItems);
         return options;
     }
 }

@@ -5,7 +5,7 @@ namespace Sched.Sdk.Internal;
 /// <summary>Sums the pages of a CountJobs response.</summary>
 internal sealed class JobCounter
 {
-    private const int OtherSchedulesMax = 10;
+    private const int MaxOtherSchedules = 10;
 
     private readonly Dictionary<JobState, long> _states = [];
     private readonly Dictionary<(string Fingerprint, string Type, string Queue), V1.ErrorGroup> _errors = [];
@@ -54,7 +54,7 @@ internal sealed class JobCounter
         merged.OtherSchedules.Clear();
         merged.OtherSchedules.Add(one.OtherSchedules.Concat(other.OtherSchedules).Append(one.Schedule)
             .Append(other.Schedule).Distinct().Where(name => name.Length > 0 && name != merged.Schedule)
-            .Take(OtherSchedulesMax));
+            .Take(MaxOtherSchedules));
         return merged;
     }
 

@@ -16,23 +16,23 @@ internal interface IItemResult
 internal static class RequestChunker
 {
     /// <summary>The maximum number of items per request.</summary>
-    public const int ItemsMax = 1_000;
+    public const int MaxItems = 1_000;
 
     // The maximum size of the items in one request: the server's 4 MiB limit, minus room for the request's other
     // fields.
-    private const int BytesMax = (4 << 20) - 4_096;
+    private const int MaxBytes = (4 << 20) - 4_096;
 
     // Per-item overhead for the protobuf tag and length prefix.
     private const int FrameBytes = 8;
 
-    public static IEnumerable<ArraySegment<T>> Cut<T>(T[] items, int itemsMax)
+    public static IEnumerable<ArraySegment<T>> Cut<T>(T[] items, int maxItems)
         where T : IMessage
     {
         var (start, bytes) = (0, 0);
         for (var i = 0; i < items.Length; i++)
         {
             var size = items[i].CalculateSize() + FrameBytes;
-            if (i > start && (i - start == itemsMax || bytes + size > BytesMax))
+            if (i > start && (i - start == maxItems || bytes + size > MaxBytes))
             {
                 yield return new ArraySegment<T>(items, start, i - start);
                 (start, bytes) = (i, 0);

@@ -5,13 +5,13 @@ namespace Sched.Sdk.Internal;
 /// Otherwise it joins the next request, which is sent when it is full or when the current request completes.
 /// </summary>
 internal sealed class SubmitLane(
-    string namespaceName, SubmitCall call, SubmitInbox inbox, SerialExecutor executor, int queuedMax)
+    string namespaceName, SubmitCall call, SubmitInbox inbox, SerialExecutor executor, int maxQueued)
 {
     // The maximum number of concurrent requests. Two allow one request to be in transit while the cluster commits
     // another; more would only make each request smaller.
-    public const int RequestsInFlightMax = 2;
-    private const int JobsPerRequestMax = 256;
-    private const int BytesPerRequestMax = 1 << 20;
+    public const int MaxRequestsInFlight = 2;
+    private const int MaxJobsPerRequest = 256;
+    private const int MaxBytesPerRequest = 1 << 20;
 
     private readonly LinkedList<PendingSubmit> _queue = new();
     private int _inFlight;
@@ -23,16 +23,16 @@ internal sealed class SubmitLane(
     // Whether a request may be sent now. While one is in flight, only full requests are sent, because the overhead of a
     // request equals that of about a hundred jobs.
     private bool MaySend => _inFlight == 0 ? _queue.Count > 0
-        : _inFlight < RequestsInFlightMax && _queue.Count >= JobsPerRequestMax;
+        : _inFlight < MaxRequestsInFlight && _queue.Count >= MaxJobsPerRequest;
 
     public void Add(PendingSubmit submit)
     {
-        if (_queue.Count >= queuedMax)
+        if (_queue.Count >= maxQueued)
         {
             submit.Fail(new SchedException(
                 ErrorCode.ResourceExhausted,
                 ErrorReasons.Overloaded,
-                $"{queuedMax} submissions are waiting (SchedClientOptions.MaxQueuedSubmits). Submit more slowly."));
+                $"{maxQueued} submissions are waiting (SchedClientOptions.MaxQueuedSubmits). Submit more slowly."));
             submit.Complete();
             return;
         }
@@ -65,9 +65,9 @@ internal sealed class SubmitLane(
     {
         var block = new List<PendingSubmit>();
         var bytes = 0;
-        while (block.Count < JobsPerRequestMax && _queue.First is { } node)
+        while (block.Count < MaxJobsPerRequest && _queue.First is { } node)
         {
-            if (block.Count > 0 && bytes + node.Value.Size > BytesPerRequestMax)
+            if (block.Count > 0 && bytes + node.Value.Size > MaxBytesPerRequest)
             {
                 break;
             }

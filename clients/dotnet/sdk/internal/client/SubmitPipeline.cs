@@ -23,7 +23,7 @@ internal sealed class SubmitPipeline<T>(
         foreach (var jobs in requests)
         {
             var keys = jobs.SelectMany(KeysOf).ToHashSet();
-            while (inFlight.Count == SubmitLane.RequestsInFlightMax || inFlight.Any(each => each.Keys.Overlaps(keys)))
+            while (inFlight.Count == SubmitLane.MaxRequestsInFlight || inFlight.Any(each => each.Keys.Overlaps(keys)))
             {
                 results.AddRange(await inFlight.Dequeue().Results);
             }

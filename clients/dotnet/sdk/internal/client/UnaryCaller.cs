@@ -17,7 +17,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
 
     // This header name must match the server's ForwardingInterceptor.
     private const string OldStateHeader = "sched-allow-stale";
-    private const int ClientCharsMax = 100;
+    private const int MaxClientChars = 100;
 
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly string _clientName = HeaderOf(options.ClientName);
@@ -134,7 +134,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             var text = rune.Value is > ' ' and <= '~' and not ('(' or ')' or '%') ? $"{rune}"
                 : Rune.IsLetterOrDigit(rune) ? Uri.EscapeDataString($"{rune}")
                 : "_";
-            if (header.Length + text.Length > ClientCharsMax)
+            if (header.Length + text.Length > MaxClientChars)
             {
                 break;
             }

@@ -8,7 +8,7 @@ namespace Sched.Sdk.Internal;
 internal sealed class DeadlineTimer : IDisposable
 {
     // .NET timers can wait for 49 days at most.
-    private static readonly TimeSpan WaitMax = TimeSpan.FromDays(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromDays(30);
 
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
@@ -48,7 +48,7 @@ internal sealed class DeadlineTimer : IDisposable
         }
 
         _at = at < _at ? at : _at;
-        var millis = Math.Clamp(Math.Ceiling((_at - now).TotalMilliseconds), 0, WaitMax.TotalMilliseconds);
+        var millis = Math.Clamp(Math.Ceiling((_at - now).TotalMilliseconds), 0, MaxWait.TotalMilliseconds);
         _timer.Change(TimeSpan.FromMilliseconds(millis), Timeout.InfiniteTimeSpan);
     }
 

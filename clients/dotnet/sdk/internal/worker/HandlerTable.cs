@@ -6,13 +6,13 @@ internal sealed class HandlerTable(JobHandler? others)
 {
     // The maximum number of job types that a worker reports to the cluster. A worker with more types sends an empty
     // list, which means all types.
-    private const int AdvertisedTypesMax = 100;
+    private const int MaxAdvertisedTypes = 100;
 
     private readonly Dictionary<string, JobHandler> _byType = new(StringComparer.Ordinal);
 
     /// <summary>The types reported to the cluster, for display.</summary>
     public IEnumerable<string> AdvertisedTypes =>
-        others is null && _byType.Count <= AdvertisedTypesMax ? _byType.Keys : [];
+        others is null && _byType.Count <= MaxAdvertisedTypes ? _byType.Keys : [];
 
     public bool IsEmpty => others is null && _byType.Count == 0;
 

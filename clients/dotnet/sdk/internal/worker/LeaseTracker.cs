@@ -10,15 +10,15 @@ internal sealed partial class LeaseTracker(
     HandlerRunner runner, JobWorkerOptions options, DeadlineTimer deadlineTimer, PendingProgress progress,
     OutputSender output)
 {
-    private const int MarksPerMessageMax = 256;
-    private const int ReleasesPerMessageMax = 1_024;
+    private const int MaxMarksPerMessage = 256;
+    private const int MaxReleasesPerMessage = 1_024;
 
     // A job that waits this long for a slot is released, because another worker may be free.
-    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     // How long to snooze a job that must run in isolation if the worker stays busy. While waiting, such a job blocks
     // all others for up to WaitMax, so this delay limits the blocking to about 10% of the time.
-    private static readonly TimeSpan PauseOfAlone = 10 * WaitMax;
+    private static readonly TimeSpan PauseOfAlone = 10 * MaxWait;
 
     private readonly Dictionary<long, Lease> _jobs = [];
     private readonly Queue<Lease> _waiting = new();
@@ -28,8 +28,8 @@ internal sealed partial class LeaseTracker(
 
     // The fencing tokens of recently released leases. If a Release message is lost, the server redelivers the lease,
     // and the worker must release it again instead of starting it.
-    private readonly RecentTokens _givenBack = new(JobWorker.LeasesPerSessionMax);
-    private readonly RecentTokens _givenBackStarted = new(JobWorker.LeasesPerSessionMax);
+    private readonly RecentTokens _givenBack = new(JobWorker.MaxLeasesPerSession);
+    private readonly RecentTokens _givenBackStarted = new(JobWorker.MaxLeasesPerSession);
 
     // Leases that have ended but whose handlers are still running. These handlers occupy slots that the server
     // considers free.
@@ -129,7 +129,7 @@ internal sealed partial class LeaseTracker(
     {
         List<Lease>? marked = null;
         var now = deadlineTimer.Now;
-        while (_alone is null && _busy < options.Slots && (marked?.Count ?? 0) < MarksPerMessageMax
+        while (_alone is null && _busy < options.Slots && (marked?.Count ?? 0) < MaxMarksPerMessage
             && _waiting.TryPeek(out var job))
         {
             var isLate = job.State == LeaseState.Waiting && job.Until < now;
@@ -200,7 +200,7 @@ internal sealed partial class LeaseTracker(
         }
 
         var isPrefetched = _releases[0].IsPrefetched;
-        var items = _releases.TakeWhile(each => each.IsPrefetched == isPrefetched).Take(ReleasesPerMessageMax);
+        var items = _releases.TakeWhile(each => each.IsPrefetched == isPrefetched).Take(MaxReleasesPerMessage);
         var release = new V1.Release { Items = { items.Select(static each => each.Item) }, Prefetched = isPrefetched };
         _releases.RemoveRange(0, release.Items.Count);
         return release;
@@ -234,8 +234,8 @@ internal sealed partial class LeaseTracker(
         else
         {
             // Limit the wait for a slot, so that the lease still has a full run timeout left when the job starts.
-            var wait = runTimeoutMs > 0 ? TimeSpan.FromMilliseconds(remainingMs - runTimeoutMs) : WaitMax;
-            job.Until = now + (wait < WaitMax ? wait : WaitMax);
+            var wait = runTimeoutMs > 0 ? TimeSpan.FromMilliseconds(remainingMs - runTimeoutMs) : MaxWait;
+            job.Until = now + (wait < MaxWait ? wait : MaxWait);
             Queue(job, now);
         }
     }

@@ -11,8 +11,8 @@ internal sealed class OutputSender
 {
     // The maximum output bytes per request, unless an ack is waiting for the upload. At five requests a second, this
     // allows 640 KB/s. If handlers print faster, the middle of their output is dropped.
-    private const int CallBytesMax = 128 * 1_024;
-    private const int AwaitedBytesMax = 1_024 * 1_024;
+    private const int MaxCallBytes = 128 * 1_024;
+    private const int MaxAwaitedBytes = 1_024 * 1_024;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     // How long an ack waits for an output upload that is making no progress. Time without a leader does not count,
@@ -181,8 +181,8 @@ internal sealed class OutputSender
     {
         var (outputs, pieces) = (new List<RunOutput>(), new List<V1.OutputPiece>());
         var taken = new HashSet<RunOutput>();
-        var bytesMax = _awaited.Count > 0 ? AwaitedBytesMax : CallBytesMax;
-        for (var bytes = 0; bytes < bytesMax && TryTake(out var output);)
+        var maxBytes = _awaited.Count > 0 ? MaxAwaitedBytes : MaxCallBytes;
+        for (var bytes = 0; bytes < maxBytes && TryTake(out var output);)
         {
             // Skip duplicates: an output is posted twice if its handler printed and then finished.
             if (taken.Add(output) && output.Next() is { } piece)

@@ -10,18 +10,18 @@ namespace Sched.Sdk.Internal;
 internal sealed class PendingAcks
 {
     // The minimum number of successes that justifies a separate bitmap message.
-    private const int BitmapMin = 8;
+    private const int MinBitmap = 8;
 
     // The maximum number of acks per message. The server limits a log entry to 16,384 units of work and charges 16 per
     // ack.
-    private const int JobsPerBlockMax = 1_024;
+    private const int MaxJobsPerBlock = 1_024;
 
     // The size limit for the results and errors in one message, well below the server's limit.
-    private const int BytesPerBlockMax = 1 << 20;
+    private const int MaxBytesPerBlock = 1 << 20;
 
     // The maximum number of times to resend an ack while waiting for the server to expire its old session. At one
     // resend per keep-alive this covers three TTLs, which is enough even after a leader change.
-    private const int EarlyTriesMax = 9;
+    private const int MaxEarlyTries = 9;
 
     private readonly List<Lease> _pending = [];
     private readonly SortedDictionary<long, List<Lease>> _inFlight = [];
@@ -37,7 +37,7 @@ internal sealed class PendingAcks
     /// </summary>
     public bool TryPutOff(Lease job)
     {
-        if (++job.TooEarly > EarlyTriesMax)
+        if (++job.TooEarly > MaxEarlyTries)
         {
             return false;
         }
@@ -110,7 +110,7 @@ internal sealed class PendingAcks
         _pending.RemoveRange(0, taken.Count);
         var groups = taken.Where(static job => job.IsBitmapSuccess).GroupBy(static job => job.Group!)
             .OrderByDescending(static jobs => jobs.Count())
-            .Where(static (jobs, rank) => rank == 0 || jobs.Count() >= BitmapMin)
+            .Where(static (jobs, rank) => rank == 0 || jobs.Count() >= MinBitmap)
             .ToList();
         var inBitmaps = groups.Select(static jobs => jobs.Key).ToHashSet();
         var others = taken.FindAll(job => !job.IsBitmapSuccess || !inBitmaps.Contains(job.Group!));
@@ -189,7 +189,7 @@ internal sealed class PendingAcks
     {
         var bytes = 0;
         var count = 0;
-        while (count < _pending.Count && count < JobsPerBlockMax && bytes < BytesPerBlockMax)
+        while (count < _pending.Count && count < MaxJobsPerBlock && bytes < MaxBytesPerBlock)
         {
             var result = _pending[count].Result!;
             bytes += result.Output.Length + result.Error.Length;

@@ -12,14 +12,14 @@ internal sealed class PrefetchWindow(JobWorkerOptions options)
 
     // The maximum number of prefetched jobs. More would not improve throughput, and if the worker crashed, they would
     // all be stuck until its session expired.
-    private const int SizeMax = 2_048;
+    private const int MaxSize = 2_048;
 
     // The weight of a new measurement in the exponential moving average.
     private const double Weight = 1.0 / 32;
 
     private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(50);
 
-    private readonly int _sizeMax = Math.Min(SizeMax, JobWorker.LeasesPerSessionMax - options.Slots);
+    private readonly int _maxSize = Math.Min(MaxSize, JobWorker.MaxLeasesPerSession - options.Slots);
     private double? _meanTicks;
 
     public bool IsAdaptive => options.Prefetch is null;
@@ -55,10 +55,10 @@ internal sealed class PrefetchWindow(JobWorkerOptions options)
 
         // Round down to whole jobs per slot, so that nothing is prefetched for handlers slower than 50 ms.
         var rounds = Math.Floor(Work.Ticks / Math.Max(1, mean));
-        var target = (int)Math.Min((options.Slots - BlockedSlots) * rounds, _sizeMax);
+        var target = (int)Math.Min((options.Slots - BlockedSlots) * rounds, _maxSize);
 
         // Ignore small changes, because each resize sends a Credit message.
-        if (target >= Math.Min(2 * Size, _sizeMax) || 2 * target <= Size)
+        if (target >= Math.Min(2 * Size, _maxSize) || 2 * target <= Size)
         {
             Size = target;
         }

@@ -10,7 +10,7 @@ internal sealed partial class WorkerLoop : IDisposable
 {
     // The maximum number of consecutive leader redirects to follow without backoff. The limit is needed because two
     // nodes may briefly redirect to each other.
-    private const int HintsInARowMax = 3;
+    private const int MaxHintsInARow = 3;
     private static readonly TimeSpan WelcomeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromSeconds(2);
 
@@ -137,7 +137,7 @@ internal sealed partial class WorkerLoop : IDisposable
             && failure.Metadata.TryGetValue("leader", out var leader)
             && leader.Length > 0
             && _connections.Follow(leader)
-            && ++_hintsInARow <= HintsInARowMax)
+            && ++_hintsInARow <= MaxHintsInARow)
         {
             _hintedLeader = _connections.IsFollowingHint ? leader : null;
             return;

@@ -11,7 +11,7 @@ namespace Sched.Tests.Cli;
 /// </summary>
 internal sealed class FakeKubernetesServer : HttpMessageHandler
 {
-    private const int RequestsMax = 1_000;
+    private const int MaxRequests = 1_000;
 
     private int _version;
     private int _requests;
@@ -57,7 +57,7 @@ internal sealed class FakeKubernetesServer : HttpMessageHandler
             : request.Method == HttpMethod.Post ? "create"
             : request.Method == HttpMethod.Patch ? "patch"
             : request.Method == HttpMethod.Delete ? "delete" : "get";
-        if (++_requests > RequestsMax)
+        if (++_requests > MaxRequests)
         {
             throw new TimeoutException("The attempt does not end.");
         }

@@ -103,7 +103,8 @@ internal sealed class BatchCommands(Random random, ModelState state, JobSpecGene
 
     private NamespaceLimits Quotas() => random.Next(3) == 0
         ? new NamespaceLimits(0, 0, state.Runs.Values.Count(static run => run.IsLive) + 3, 0, random.Next(2) * 5)
-        : new NamespaceLimits(0, 0, Limits.MaxLiveJobs, Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
+        : new NamespaceLimits(
+            0, 0, Limits.MaxLiveJobs, Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
 
     private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 }

@@ -16,7 +16,7 @@ internal static class CommandEdges
     private static readonly long[] Numbers =
     [
         long.MinValue, int.MinValue, -1L << 43, -1, 0, 1, byte.MaxValue + 1, short.MaxValue + 1, ushort.MaxValue + 1,
-        int.MaxValue, uint.MaxValue, Ticket.DueMax, Ticket.DueMax + 1, 1L << 43, Ticket.SeqMax + 1,
+        int.MaxValue, uint.MaxValue, Ticket.MaxDue, Ticket.MaxDue + 1, 1L << 43, Ticket.MaxSeq + 1,
         long.MaxValue,
     ];
 

@@ -11,7 +11,7 @@ namespace Sched.Tests.Engine;
 /// </summary>
 internal sealed class CommandGenerator
 {
-    private const int SessionsMax = 5;
+    private const int MaxSessions = 5;
 
     // An outcome sequence number higher than any that a test produces.
     private const long NobodyS = 1_000_000;
@@ -35,7 +35,7 @@ internal sealed class CommandGenerator
         _random = new Random(seed);
         _state = state;
         _isAboutOrder = seed % 4 == 3;
-        _specs = new JobSpecGenerator(_random, ids: _random.Next(3, 60), bytesMax: _random.Next(2) == 0 ? 40 : 60_000)
+        _specs = new JobSpecGenerator(_random, ids: _random.Next(3, 60), maxBytes: _random.Next(2) == 0 ? 40 : 60_000)
         {
             KeyedOneIn = _isAboutOrder ? 1 : 4,
         };
@@ -84,7 +84,7 @@ internal sealed class CommandGenerator
         < 170 => Submit(clockMs),
         < 230 => _schedules.Next(Namespace(), Queue()),
         < 400 => new AdvanceTime(clockMs + (_random.Next(4) == 0 ? _random.Next(-50, 5_000) : 0)),
-        < 440 when _state.Sessions.Count < SessionsMax => Open(),
+        < 440 when _state.Sessions.Count < MaxSessions => Open(),
         < 480 => _leases.Expire(),
         < 680 => _leases.Grant(),
         < 850 => _leases.Ack(),
@@ -215,7 +215,8 @@ internal sealed class CommandGenerator
     private NamespaceLimits NamespaceLimits() => _random.Next(3) == 0
         ? new NamespaceLimits(
             _random.Next(4), _random.Next(9), _random.Next(200), _random.Next(200_000), _random.Next(100))
-        : new NamespaceLimits(10_000, 100_000, Limits.MaxLiveJobs, Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
+        : new NamespaceLimits(
+            10_000, 100_000, Limits.MaxLiveJobs, Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
 
     private RunLimit Limit() => new(
         _random.Next(2) == 0 ? 0 : _random.Next(1, 6),

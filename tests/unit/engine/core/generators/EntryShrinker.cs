@@ -5,7 +5,7 @@ namespace Sched.Tests.Engine;
 /// </summary>
 internal sealed class EntryShrinker(Func<IReadOnlyList<Entry>, bool> fails)
 {
-    private const int TriesMax = 3_000;
+    private const int MaxTries = 3_000;
 
     private int _tries;
 
@@ -53,5 +53,5 @@ internal sealed class EntryShrinker(Func<IReadOnlyList<Entry>, bool> fails)
         return entries;
     }
 
-    private bool StillFails(List<Entry> entries) => _tries++ < TriesMax && fails(entries);
+    private bool StillFails(List<Entry> entries) => _tries++ < MaxTries && fails(entries);
 }

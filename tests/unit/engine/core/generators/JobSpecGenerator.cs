@@ -9,7 +9,7 @@ namespace Sched.Tests.Engine;
 /// <summary>
 /// Generates jobs from a small set of IDs and contents, so that IDs are resubmitted with the same or different content.
 /// </summary>
-internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
+internal sealed class JobSpecGenerator(Random random, int ids, int maxBytes)
 {
     private const ulong SeriesHigh = 0x0197f1b2_3c4d_75b1;
     private const ulong SeriesLow = 0x8a6b_7c8d_9e00_0000;
@@ -34,7 +34,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
                 Unique = random.Next(10) == 0 ? Unique() : null,
                 OnSuccess = random.Next(15) == 0 ? "thanks"u8.ToArray() : default(ReadOnlyMemory<byte>),
                 OnDead = random.Next(15) == 0 ? "sorry"u8.ToArray() : default(ReadOnlyMemory<byte>),
-                Body = BodyOf("t", Payload(random.Next(4) == 0 ? random.Next(bytesMax) : random.Next(40))),
+                Body = BodyOf("t", Payload(random.Next(4) == 0 ? random.Next(maxBytes) : random.Next(40))),
             },
         };
         if (random.Next(4) == 0)

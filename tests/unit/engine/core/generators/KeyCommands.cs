@@ -9,7 +9,7 @@ namespace Sched.Tests.Engine;
 /// </summary>
 internal sealed class KeyCommands(Random random)
 {
-    private readonly JobSpecGenerator _specs = new(random, ids: 40, bytesMax: 40);
+    private readonly JobSpecGenerator _specs = new(random, ids: 40, maxBytes: 40);
     private int _operations;
 
     public Command Vary(Command command, long clockMs) => command switch

@@ -89,10 +89,10 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
     {
         FixedDelayMs = hasFixedDelay ? random.Next(1, 30_000) : 0,
         Overlap = (ScheduleOverlap)random.Next(hasFixedDelay ? 1 : 6),
-        ConcurrentMax = random.Next(hasFixedDelay ? 2 : 3),
+        MaxConcurrent = random.Next(hasFixedDelay ? 2 : 3),
         MisfireThresholdMs = random.Next(2) == 0 ? 0 : random.Next(1_000, 5_000),
         LateAfterMs = random.Next(2) == 0 ? 0 : random.Next(1, 5_000),
-        RunsMax = random.Next(5) == 0 ? random.Next(1, 5) : 0,
+        MaxRuns = random.Next(5) == 0 ? random.Next(1, 5) : 0,
         PauseAfterFailures = random.Next(4) == 0 ? random.Next(1, 3) : 0,
         CatchesUp = random.Next(4) == 0,
     };

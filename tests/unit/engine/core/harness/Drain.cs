@@ -9,7 +9,7 @@ namespace Sched.Tests.Engine;
 /// </summary>
 internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Result[]> apply)
 {
-    private const int StepsMax = 50_000;
+    private const int MaxSteps = 50_000;
     private const long LastOccurrenceMs = (1L << 40) - 2;
 
     private int _steps;
@@ -106,9 +106,9 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
 
     private Result[] Step(long clockMs, params Command[] commands)
     {
-        if (++_steps > StepsMax)
+        if (++_steps > MaxSteps)
         {
-            throw new ModelMismatchException($"After {StepsMax} steps there are still runs that have not ended.");
+            throw new ModelMismatchException($"After {MaxSteps} steps there are still runs that have not ended.");
         }
 
         return apply(clockMs, commands);

@@ -94,7 +94,9 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
                 || engine.History.FindNextDeletedOutcome(run.NumberInCluster - 1) == run.NumberInCluster;
             var isSo = isDeleted == run.IsDeleted && (isDeleted || end.State == run.State);
             Require(end.RunSeq == run.Seq && isSo, $"{run} is number {run.NumberInCluster}, not {end}.");
-            Require(end.QueueNumber == run.Queue.Number, $"{run} ended in queue {run.Queue.Number}, not {end.QueueNumber}.");
+            Require(
+                end.QueueNumber == run.Queue.Number,
+                $"{run} ended in queue {run.Queue.Number}, not {end.QueueNumber}.");
         }
     }
 

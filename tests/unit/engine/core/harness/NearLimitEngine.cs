@@ -124,8 +124,11 @@ internal sealed class NearLimitEngine : IDisposable
     {
         var results = new Result[commands.Length];
         _engine.Apply(
-            new EntryHeader(_engine.LastAppliedIndex + 1, 1, ClockMs, 1) { ClockRewindCount = (byte)_engine.Clock.RewindCount }, commands,
-            results, Effects);
+            new EntryHeader(_engine.LastAppliedIndex + 1, 1, ClockMs, 1)
+            {
+                ClockRewindCount = (byte)_engine.Clock.RewindCount,
+            },
+            commands, results, Effects);
         return results[^1];
     }
 

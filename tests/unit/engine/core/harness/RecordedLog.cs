@@ -14,20 +14,20 @@ namespace Sched.Tests.Engine;
 /// </summary>
 internal static class RecordedLog
 {
-    private const int CommandsMin = 10_000;
+    private const int MinCommands = 10_000;
 
     // The maximum size of one recorded command sequence. Larger ones are left out, because the file is checked into the
     // repository.
-    private const int ListBytesMax = 400_000;
+    private const int MaxListBytes = 400_000;
 
     public static void Write(string path)
     {
         using var output = new BinaryWriter(new BrotliStream(File.Create(path), CompressionLevel.SmallestSize));
-        for (var (seed, left) = (0, CommandsMin); left > 0; seed++)
+        for (var (seed, left) = (0, MinCommands); left > 0; seed++)
         {
             var list = RandomList.Run(seed);
             var lines = list.Select(Encode).OfType<byte[]>().ToArray();
-            if (lines.Length < list.Count || lines.Sum(static line => line.Length) > ListBytesMax)
+            if (lines.Length < list.Count || lines.Sum(static line => line.Length) > MaxListBytes)
             {
                 continue;
             }
@@ -80,7 +80,7 @@ internal static class RecordedLog
             }
         }
 
-        Assert.InRange(commands, CommandsMin, int.MaxValue);
+        Assert.InRange(commands, MinCommands, int.MaxValue);
     }
 
     /// <summary>
@@ -153,7 +153,8 @@ internal static class RecordedLog
     private static byte[]? Encode(Entry entry)
     {
         var writer = new EntryWriter();
-        writer.Begin(entry.Header.Term, entry.Header.ClockMs, FeatureLevels.MaxSupported, entry.Header.ClockRewindCount);
+        writer.Begin(
+            entry.Header.Term, entry.Header.ClockMs, FeatureLevels.MaxSupported, entry.Header.ClockRewindCount);
         return entry.Commands.All(command => writer.TryAdd(1, "anna", command)) ? writer.Finish().ToArray() : null;
     }
 }

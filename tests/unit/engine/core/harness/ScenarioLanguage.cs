@@ -226,7 +226,7 @@ internal static class ScenarioLanguage
             Rules = new SchedulePolicy
             {
                 Overlap = Enum.Parse<ScheduleOverlap>(settings.Text("overlap") ?? "skip", ignoreCase: true),
-                ConcurrentMax = (int)settings.Number("concurrent", 0),
+                MaxConcurrent = (int)settings.Number("concurrent", 0),
                 LateAfterMs = settings.Number("late-after", 0),
                 PauseAfterFailures = (int)settings.Number("pause-after", 0),
                 FixedDelayMs = settings.Number("fixed-delay", 0),

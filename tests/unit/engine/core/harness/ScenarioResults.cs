@@ -16,7 +16,8 @@ internal static class ScenarioResults
 
         Write(text, effects.GrantedLeases.SelectMany(Lines));
         Write(text, effects.LeaseNotices.Select(notice =>
-            $"tell session {notice.SessionNumber}: run {notice.RunSeq} with token {notice.Token} is {Word(notice.Kind)}"));
+            $"tell session {notice.SessionNumber}: run {notice.RunSeq} with token {notice.Token} "
+            + $"is {Word(notice.Kind)}"));
         Write(text, effects.ClosedSessions.Select(session => $"session {session} is closed"));
         Write(text, effects.PausedQueues.Select(queue => $"leases of queue {queue} are wanted back"));
         Write(text, effects.FollowUpsToSubmit.Select(Line));
@@ -42,10 +43,13 @@ internal static class ScenarioResults
     {
         var view = engine.Engine.Schedules.Find(engine.State.Schedules[("default", name)].Seq)!;
         var text = new StringBuilder();
-        var armed = view.UpcomingOccurrences.Count == 0 ? "nothing" : string.Join(" and ", view.UpcomingOccurrences.Select(next => next.DueMs));
+        var armed = view.UpcomingOccurrences.Count == 0
+            ? "nothing"
+            : string.Join(" and ", view.UpcomingOccurrences.Select(next => next.DueMs));
         var late = view.LateSinceMs is { } sinceMs ? $", late since {sinceMs}" : "";
         Write(text, [
-            $"known to {view.PlannedUntilMs}, next {armed}, {view.LiveRunSeqs.Count} running, {view.WaitingOccurrenceCount} waiting{late}"]);
+            $"known to {view.PlannedUntilMs}, next {armed}, {view.LiveRunSeqs.Count} running, "
+            + $"{view.WaitingOccurrenceCount} waiting{late}"]);
         Write(text, engine.Engine.SchedulePlanning.ListUnplanned(int.MaxValue)
             .Where(needed => needed.ScheduleSeq == view.Seq && view.HasFixedDelay)
             .Select(static needed => $"needs a plan; the last run finished at {needed.LastRunFinishedAtMs}"));
@@ -54,9 +58,13 @@ internal static class ScenarioResults
             .SelectMany(static needed => needed.FiredRanges)
             .Select(static range => $"passes over {range.FromMs} to {range.ToMs}"));
         Write(text, view.RecentRuns.Reverse().Select(line =>
-            $"{(line.Count == 1 ? $"{line.FirstFireTimeMs}" : $"{line.FirstFireTimeMs} to {line.LastFireTimeMs}, {line.Count} occurrences")}: "
+            $"{(line.Count == 1
+                ? $"{line.FirstFireTimeMs}"
+                : $"{line.FirstFireTimeMs} to {line.LastFireTimeMs}, {line.Count} occurrences")}: "
             + $"{Word(line.Outcome)}{(line.RunSeq == 0 ? "" : $" as run {line.RunSeq}")}"
-            + $"{(line.FinalRunState == RunState.None ? "" : $", {Word(line.FinalRunState)} after {line.RunDurationMs} ms")}"));
+            + $"{(line.FinalRunState == RunState.None
+                ? ""
+                : $", {Word(line.FinalRunState)} after {line.RunDurationMs} ms")}"));
         return text.ToString();
     }
 
@@ -71,7 +79,8 @@ internal static class ScenarioResults
             var author = change.Author.Name.Length == 0 ? "itself" : change.Author.Name;
             Write(text, [
                 $"{seq} at {record.SubmittedMs}: {Word(change.Kind)} by {author}, "
-                + $"{(change.PreviousRevision == 0 ? "new" : $"was {change.PreviousRevision}")}{(change.WasPaused ? ", paused" : "")}"]);
+                + $"{(change.PreviousRevision == 0 ? "new" : $"was {change.PreviousRevision}")}"
+                + $"{(change.WasPaused ? ", paused" : "")}"]);
         }
 
         return text.Length == 0 ? "  none\n" : text.ToString();
@@ -92,7 +101,8 @@ internal static class ScenarioResults
     public static string OfBatch(JobEngine engine, string name) => engine.Batches.Find(1, name) is not { } batch
         ? "  none\n"
         : $"  {Word(batch.Stage)}{(batch.HasFailed ? ", failed" : "")}: {batch.JobCount} jobs" + string.Concat(
-            batch.FinishedCountsByState.Select(static (count, state) => count == 0 ? "" : $", {count} {Word((RunState)state)}")) + "\n";
+            batch.FinishedCountsByState.Select(
+                static (count, state) => count == 0 ? "" : $", {count} {Word((RunState)state)}")) + "\n";
 
     /// <summary>The output of <c>bulk</c>: the state of a bulk operation, and its changed and rejected jobs.</summary>
     public static string OfBulkOperation(JobEngine engine, string id) =>
@@ -109,7 +119,8 @@ internal static class ScenarioResults
         return text.Length == 0 ? "  none\n" : text.ToString();
     }
 
-    private static string Line(FollowUp owed) => $"owed: {Word(owed.Kind)} of run {owed.ParentSeq}, end {owed.OutcomeNumber}";
+    private static string Line(FollowUp owed) =>
+        $"owed: {Word(owed.Kind)} of run {owed.ParentSeq}, end {owed.OutcomeNumber}";
 
     private static string Settings(string word, AuditSetting[] settings) => settings.Length == 0
         ? ""

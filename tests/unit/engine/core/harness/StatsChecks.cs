@@ -73,7 +73,8 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
         PeriodStats Find(PeriodLength length, long period)
         {
             var key = new PeriodKey(kind, owner, length, (int)period);
-            return PeriodStats.Decode((open.TryGetValue(key, out var now) ? now : store.Periods[key]).SerializedStats.Span);
+            return PeriodStats.Decode(
+                (open.TryGetValue(key, out var now) ? now : store.Periods[key]).SerializedStats.Span);
         }
     }
 

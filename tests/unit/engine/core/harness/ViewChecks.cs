@@ -123,7 +123,8 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         isFound = engine.Queues.TryGetNumber(space, queue.Name, out var number);
         Require(isFound && number == (queue.Number ?? number), $"{queue} is {number}, but was {queue.Number}.");
         var view = engine.Queues.GetView(number);
-        var isAsCounted = view.ScheduledCount + view.ReadyCount == queue.Count(RunState.Scheduled) + queue.Count(RunState.Ready)
+        var isAsCounted = view.ScheduledCount + view.ReadyCount
+            == queue.Count(RunState.Scheduled) + queue.Count(RunState.Ready)
             && view.ReadyCount >= queue.Count(RunState.Ready)
             && view.LeasedCount == queue.Count(RunState.Leased)
             && view.SucceededCount == queue.Count(RunState.Succeeded)
@@ -165,9 +166,11 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         var needed = engine.SchedulePlanning.ListUnplanned(int.MaxValue)
             .Where(needed => needed.ScheduleSeq == schedule.Seq).ToList();
         Require(needed.Count == (schedule.NeedsOccurrences ? 1 : 0), $"Is {schedule} on the list?");
-        Require(needed.All(one => one.MovedOccurrenceCutoffMs == schedule.MovedAfterMs), $"{schedule} has another start.");
         Require(
-            needed.All(one => (one.MergeBoundaryMs, one.IsFirstDefinition) == (schedule.SplitMs, schedule.IsFirstDefinition)),
+            needed.All(one => one.MovedOccurrenceCutoffMs == schedule.MovedAfterMs), $"{schedule} has another start.");
+        Require(
+            needed.All(one =>
+                (one.MergeBoundaryMs, one.IsFirstDefinition) == (schedule.SplitMs, schedule.IsFirstDefinition)),
             $"{schedule} would be settled differently.");
         Require(needed.All(one => one.LastCatchUpDueMs == schedule.MissedDueMs), $"{schedule} has lost its pace.");
         Require(

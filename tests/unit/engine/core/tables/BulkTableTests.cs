@@ -32,7 +32,8 @@ public sealed class BulkTableTests : IDisposable
     {
         CancelBatch("b");
 
-        _engine.Apply(0, new BulkStep(Assert.Single(_engine.Engine.BulkOperations.RetainedOperations).Number, 1, [], default));
+        _engine.Apply(
+            0, new BulkStep(Assert.Single(_engine.Engine.BulkOperations.RetainedOperations).Number, 1, [], default));
 
         Assert.Empty(_engine.Engine.BulkOperations.RetainedOperations);
     }
@@ -57,7 +58,8 @@ public sealed class BulkTableTests : IDisposable
     private ResultCode CancelBatch(string name)
     {
         var opened = _engine.Apply(0, new OpenBatch("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) }));
-        var cancel = StartBulkOperation.ForBatchCancellation("default", _engine.Engine.Batches.Find(opened[0].ReturnValue)!);
+        var cancel =
+            StartBulkOperation.ForBatchCancellation("default", _engine.Engine.Batches.Find(opened[0].ReturnValue)!);
         return _engine.Apply(0, new CloseBatch("default", name) { Cancel = cancel })[0].Code;
     }
 }

@@ -43,7 +43,8 @@ public sealed class RestrictionTests : IDisposable
     [Fact]
     public void A_command_of_a_revoked_token_is_rejected()
     {
-        var put = new PutSetting("a", "b"u8.ToArray()) { Restrictions = new() { ApiTokenId = Create(0, null).ReturnValue } };
+        var put =
+            new PutSetting("a", "b"u8.ToArray()) { Restrictions = new() { ApiTokenId = Create(0, null).ReturnValue } };
         Assert.Equal(ResultCode.Done, _engine.Apply(put).Code);
 
         _engine.Apply(new RevokeTokens("user-0", 0));

@@ -9,7 +9,7 @@ public sealed class StaleTicketTests : IDisposable
 {
     // The tickets for this many jobs would take 480 KB.
     private const int Rounds = 30_000;
-    private const int TicketBytesMax = 100_000;
+    private const int MaxTicketBytes = 100_000;
 
     private readonly NearLimitEngine _cluster = new();
 
@@ -27,7 +27,7 @@ public sealed class StaleTicketTests : IDisposable
             Cancel(_cluster.Submit(1, job).Items);
         }
 
-        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, TicketBytesMax);
+        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, MaxTicketBytes);
         Assert.Equal(first.Select(static result => result.RunSeq), GrantAll());
     }
 
@@ -41,7 +41,7 @@ public sealed class StaleTicketTests : IDisposable
             _cluster.Apply(new MoveJobs("default", moved, "other"), new MoveJobs("default", moved, "q"));
         }
 
-        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, TicketBytesMax);
+        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, MaxTicketBytes);
         Assert.Equal(jobs.Select(static result => result.RunSeq), GrantAll().Order());
     }
 
@@ -56,7 +56,7 @@ public sealed class StaleTicketTests : IDisposable
             _cluster.Apply(new AdvanceTime(_cluster.ClockMs));
         }
 
-        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, TicketBytesMax);
+        Assert.InRange(_cluster.Engine.Memory.TicketBytesInUse, 0, MaxTicketBytes);
         Assert.Equal(Minutes, GrantAll().Length);
     }
 

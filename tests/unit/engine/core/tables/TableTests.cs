@@ -185,7 +185,8 @@ public sealed class TableTests
         table.RestoreRow(last, 17);
         Assert.Equal(last + 1, table.SlotCount);
         Assert.Equal((0, 1), (table.Add(), table.Add()));
-        Assert.Equal((1, last, -1), (table.FindNextUsedSlot(1), table.FindNextUsedSlot(2), table.FindNextUsedSlot(last + 1)));
+        Assert.Equal(
+            (1, last, -1), (table.FindNextUsedSlot(1), table.FindNextUsedSlot(2), table.FindNextUsedSlot(last + 1)));
         Assert.Equal((17, 0), (table[last], table[last - 1]));
     }
 

@@ -14,7 +14,7 @@ public sealed class WheelSweepTests : IDisposable
 
     // Both values exceed the stale ticket threshold that triggers a sweep.
     private const int Many = 70_000;
-    private const int TicketsMax = 66_000;
+    private const int MaxTickets = 66_000;
 
     private readonly NearLimitEngine _cluster = new();
 
@@ -98,7 +98,7 @@ public sealed class WheelSweepTests : IDisposable
                 new AdvanceTime(0));
         }
 
-        Assert.InRange(_cluster.WheelTickets, 2, TicketsMax);
+        Assert.InRange(_cluster.WheelTickets, 2, MaxTickets);
         AdvanceTo(YearMs);
         Assert.Equal(1, _cluster.Engine.Queues.GetView(1).ReadyCount);
         AdvanceTo(YearMs + DayMs);
