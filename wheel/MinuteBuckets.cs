@@ -68,7 +68,7 @@ internal sealed unsafe class MinuteBuckets(ChunkPool pool) : IDisposable
     }
 
     /// <summary>
-    /// Scans up to <c>looksMax</c> ticket lists in delivery order. For each list with live tickets, adds its queue ID
+    /// Scans up to <c>maxLooks</c> ticket lists in delivery order. For each list with live tickets, adds its queue ID
     /// to <c>queues</c> if not already present. Returns the new count.
     /// </summary>
     public int AddQueues(Span<uint> queues, int found, int maxLooks)

@@ -11,8 +11,8 @@ internal static class EpochDays
 {
     public const int SecondsPerDay = 86_400;
 
-    // Days are counted from 1968-03-01. EpochOffset is the day number of 1970-01-01. MissingLeapDay is where 2100-02-29
-    // would fall if 2100 were a leap year.
+    // Days are counted from 1968-03-01. EpochOffsetDays is the day number of 1970-01-01. MissingLeapDay is where
+    // 2100-02-29 would fall if 2100 were a leap year.
     private const int EpochOffsetDays = 671;
     private const int MissingLeapDay = 48_212;
     private const int BaseYear = 1968;

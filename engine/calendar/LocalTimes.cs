@@ -6,7 +6,9 @@ namespace Sched.Calendar;
 /// </summary>
 internal abstract class LocalTimes
 {
-    /// <summary>Sentinels for "no match". NoneAfter sorts after all times, and NoneBefore before all times.</summary>
+    /// <summary>
+    /// Sentinels for "no match". NoNextMatch sorts after all times, and NoPreviousMatch before all times.
+    /// </summary>
     public const long NoNextMatch = long.MaxValue;
     public const long NoPreviousMatch = long.MinValue;
 

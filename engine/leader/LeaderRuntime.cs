@@ -375,7 +375,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
                 !isBootstrapped && _options.Bootstrap?.CreateFirstToken() is { } token ? [first, token] : [first]);
             if (outcome == ProposalOutcome.Applied && isBootstrapped)
             {
-                // Startup continues in ProcessApplied, which starts serving when the applied NewTerm entry arrives.
+                // Startup continues in ProcessAppliedEntry, which starts serving when the applied NewTerm entry
+                // arrives.
                 return;
             }
 

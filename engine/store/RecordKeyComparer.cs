@@ -19,7 +19,7 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
     private const ulong MixMultiplier = 0xD6E8FEB86659FD93;
     private const int TagShift = 50;
 
-    // For each requested key, the value of CorruptKeysSeen when its lookup last hit a corrupt stored key.
+    // For each requested key, the value of CorruptKeyHitCount when its lookup last hit a corrupt stored key.
     private readonly ConcurrentDictionary<RecordKey, long> _lastCorruptHitByKey = [];
     private long _corruptKeyHitCount;
 

@@ -14,7 +14,7 @@ internal abstract partial class DurableLog
     // compared on apply. Guarded by _termLock.
     private readonly Dictionary<long, LogProposal> _proposalsByIndex = [];
 
-    // Guards _waiters and _failure.
+    // Guards _applyWaiters and _failure.
     private readonly Lock _waitersLock = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _applyWaiters = new();
     private Exception? _applyFailure;
@@ -198,7 +198,7 @@ internal abstract partial class DurableLog
         }
     }
 
-    // Fails all waiters and reports the failure. Leaves _isApplyStarted set, so that no further entry is applied.
+    // Fails all waiters and reports the failure. Leaves _isApplyLoopRunning set, so that no further entry is applied.
     private void StopApplying(Exception failure)
     {
         TaskCompletionSource[] waiters;

@@ -131,17 +131,19 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 $"Namespace '{ns}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
                 "Existing jobs run normally, and so do schedules up to twice the quota.",
                 ShellCommand.Of(ns, "queue list")),
-            RunsSkipped => (
-                $"Schedule runs were skipped because namespace '{ns}' was above twice its quota of {subject}. Start "
-                + $"workers, cancel jobs, or run: schedctl namespace put {ns} --max-{subject} NUMBER.",
-                "Existing jobs and their follow-ups run normally. Schedules continue when usage falls.",
-                ShellCommand.Of(ns, "schedule list")),
+            RunsSkipped => FormatSkippedRuns(ns, subject),
             WorkerQuarantined => (
                 $"Worker '{subject}' is failing jobs while other workers succeed.",
                 "It is quarantined and receives one job at a time. Other workers handle the rest.",
                 ShellCommand.For(subject, ns, "worker drain")),
             _ => (alert.Cause, "", ""),
         };
+
+    private static (string Text, string Unaffected, string Command) FormatSkippedRuns(string ns, string quota) => (
+        $"Schedule runs were skipped because namespace '{ns}' was above twice its quota of {quota}. Start workers, "
+            + $"cancel jobs, or run: schedctl namespace put {ns} --max-{quota} NUMBER.",
+        "Existing jobs and their follow-ups run normally. Schedules continue when usage falls.",
+        ShellCommand.Of(ns, "schedule list"));
 
     // The alert has a cause only if all waiting jobs are behind other jobs of their keys.
     private static (string Text, string Unaffected, string Command) FormatStuckQueue(

@@ -44,7 +44,7 @@ internal sealed class EncryptedSettings(Replica node)
     /// <summary>The command that changes a setting, or removes it.</summary>
     public PutSetting CreatePutCommand(string name, byte[]? value)
     {
-        // A setting that AllIn omits would not be re-encrypted during a rotation.
+        // A setting that ListEncrypted omits would not be re-encrypted during a rotation.
         Invariant.Holds(IsEncryptedSetting(name));
         return new PutSetting(name, value is null ? default : node.Encryptor.Encrypt(value));
     }

@@ -287,7 +287,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </remarks>
     public const string TokenUnreadable = "TOKEN_UNREADABLE";
 
-    // Guards _checkErrors, which several loops update.
+    // Guards _errorsByCheck, which several loops update.
     private readonly Lock _checkErrorsLock = new();
     private readonly SortedDictionary<string, string> _errorsByCheck = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, RaisedAlert> _firingByKind = new(StringComparer.Ordinal);

@@ -15,7 +15,7 @@ internal sealed class DailyOutputDirectory(string path, DateTime date)
 
     public DateTime Date => date;
 
-    /// <summary>The disk space used by the files. It is accurate only after MeasureOnce has run.</summary>
+    /// <summary>The disk space used by the files. It is accurate only after MeasureSizeOnce has run.</summary>
     public long UsedBytes => Interlocked.Read(ref _usedBytes);
 
     public string GetFilePath(string name) => System.IO.Path.Combine(path, name);

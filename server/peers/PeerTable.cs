@@ -16,8 +16,8 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
     private readonly Func<MemberAddress, PeerLink> _createLink;
     private readonly WaitingNodes _waitingNodes;
 
-    // Guards changes to the member list. Links to removed members are kept open in _former, because RPCs may still be
-    // using them.
+    // Guards changes to the member list. Links to removed members are kept open in _retiredLinks, because RPCs may
+    // still be using them.
     private readonly Lock _changeLock = new();
     private readonly List<PeerLink> _retiredLinks = [];
     private volatile IReadOnlyList<MemberAddress> _members = [];

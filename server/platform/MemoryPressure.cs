@@ -4,7 +4,7 @@ namespace Sched.Server.Platform;
 internal enum MemoryLevel
 {
     Normal,
-    LowOnMemory,
+    Low,
     Full,
 }
 
@@ -57,7 +57,7 @@ internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, 
         Level = usage.UsedPercent >= FullMemoryUsagePercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0)
                 ? MemoryLevel.Full
             : usage.UsedPercent >= LowMemoryUsagePercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent)
-                ? MemoryLevel.LowOnMemory
+                ? MemoryLevel.Low
             : MemoryLevel.Normal;
         return usage;
     }
@@ -68,7 +68,7 @@ internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, 
         var mayChange = Level switch
         {
             MemoryLevel.Normal => percent >= LowMemoryUsagePercent,
-            MemoryLevel.LowOnMemory => percent >= FullMemoryUsagePercent || elapsed >= RecheckInterval,
+            MemoryLevel.Low => percent >= FullMemoryUsagePercent || elapsed >= RecheckInterval,
             _ => elapsed >= RecheckInterval,
         };
         return percent >= Math.Max(UrgentGcPercent, _percentAfterLastGc + UrgentGcGrowthPercent)

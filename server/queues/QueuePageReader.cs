@@ -92,8 +92,8 @@ internal sealed class QueuePageReader(Replica node)
         return response;
     }
 
-    // Takes a snapshot of a queue. BlockerOf is given sequence number 0, which matches no job, so that it reports only
-    // queue-wide limits and not per-key limits.
+    // Takes a snapshot of a queue. GetBlockReason is given sequence number 0, which matches no job, so that it reports
+    // only queue-wide limits and not per-key limits.
     private static QueueSnapshot TakeSnapshot(JobEngine engine, in QueueView queue) => new(
         queue,
         engine.Queues.GetStats(PeriodOwner.Queue, queue.Number),

@@ -20,8 +20,8 @@ internal static class ErrorFingerprinter
     // Headlines are truncated to this length, because long lines usually differ only in trailing job data.
     private const int MaxHeadlineChars = 200;
 
-    // How much of a headline is searched for quoted values. It is more than CharsMax, so that a long value is not cut
-    // off from its closing quotation mark.
+    // How much of a headline is searched for quoted values. It is more than MaxHeadlineChars, so that a long value is
+    // not cut off from its closing quotation mark.
     private const int MaxScannedChars = 2_000;
 
     private const int FingerprintChars = 8;

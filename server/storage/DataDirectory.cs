@@ -25,7 +25,7 @@ internal sealed class DataDirectory : IDisposable
         "The restore of a backup into this directory was interrupted. Run the restore again.";
 
     // JSON options for node.json. Unknown fields are ignored for forward compatibility. Missing fields are errors, to
-    // catch corrupt field names, so any new field in FirstStartMarker needs a default value.
+    // catch corrupt field names, so any new field in NodeMarker needs a default value.
     private static readonly JsonSerializerOptions MarkerJsonOptions =
         new() { RespectRequiredConstructorParameters = true };
 

@@ -15,7 +15,7 @@ internal sealed class StoreCheckpointPart(
     : ICheckpointPart, IDisposable
 {
     // The number of bytes of the store's log that are verified before the store is opened, which takes about a second.
-    // CheckpointScrub verifies the rest later.
+    // CheckpointScrubber verifies the rest later.
     private const long LogBytesVerifiedOnOpen = 1L << 30;
 
     // A checkpoint includes the store's index if this many bytes have been written since the index was last saved. This

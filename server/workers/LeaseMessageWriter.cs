@@ -82,7 +82,7 @@ internal static class LeaseMessageWriter
         }
         else
         {
-            // Same as ExecutionIdOf, but without allocating a string.
+            // Same as GetExecutionId, but without allocating a string.
             var executionId = output.Begin(Lease.ExecutionIdFieldNumber);
             output.Append(block.NamespaceName);
             output.Append("/"u8);

@@ -20,8 +20,8 @@ internal sealed record LogEvent(string Category, int Id)
     public static readonly LogEvent MemberSettingIgnored = new("Sched.Server.Membership.Bootstrapper", 7);
     public static readonly LogEvent OldClusterRunning = new("Sched.Server.Membership.Bootstrapper", 8);
     public static readonly LogEvent JoinRequested = new("Sched.Server.Membership.JoinRequester", 1);
-    public static readonly LogEvent MemberRemoved = new("Sched.Server.Membership.MemberChanges", 2);
-    public static readonly LogEvent AddingMember = new("Sched.Server.Membership.MemberChanges", 5);
+    public static readonly LogEvent MemberRemoved = new("Sched.Server.Membership.MembershipChanger", 2);
+    public static readonly LogEvent AddingMember = new("Sched.Server.Membership.MembershipChanger", 5);
     public static readonly LogEvent TransferringLeadership = new("Sched.Server.Membership.LeadershipTransfer", 1);
     public static readonly LogEvent PeerReached = new("Sched.Server.Monitors.PeerExchange", 1);
     public static readonly LogEvent RejectedByPeer = new("Sched.Server.Monitors.PeerExchange", 4);

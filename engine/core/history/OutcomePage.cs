@@ -19,8 +19,8 @@ public readonly record struct OutcomePage(long PageNumber, long LastFinishedAtMs
 }
 
 /// <summary>
-/// A run's outcome packed into two 64-bit words. Field widths in bits, most significant first: <c>IsKeptLonger 1 |
-/// State 15 | Seq 48</c> and <c>PreviousDistance 40 | Queue 24</c>.
+/// A run's outcome packed into two 64-bit words. Field widths in bits, most significant first: <c>HasExtendedRetention
+/// 1 | State 15 | Seq 48</c> and <c>PreviousOutcomeDistance 40 | Queue 24</c>.
 /// </summary>
 public readonly record struct OutcomeRef(ulong High, ulong Low)
 {

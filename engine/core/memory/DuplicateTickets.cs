@@ -10,7 +10,7 @@ internal sealed class DuplicateTickets : IDisposable
 {
     private readonly List<Ticket> _seenTickets = [];
 
-    // Maps a ticket's identity hash to its index in _seen.
+    // Maps a ticket's identity hash to its index in _seenTickets.
     private readonly SeqIndex _seenIndexByHash = new();
 
     /// <summary>Remembers a ticket. Returns false if an equivalent ticket was added before.</summary>

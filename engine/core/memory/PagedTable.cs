@@ -15,7 +15,7 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
 
     private readonly List<RowPage<T>> _pages = [];
 
-    // One bit per page, set if the page has a free slot or is unallocated. All words before _firstWithCapacity are
+    // One bit per page, set if the page has a free slot or is unallocated. All words before _firstFreeWordIndex are
     // zero.
     private readonly List<ulong> _freePageBitmap = [];
     private int _firstFreeWordIndex;

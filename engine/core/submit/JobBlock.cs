@@ -57,8 +57,8 @@ public sealed class JobBlock
     public int Count => Lengths.Length / BytesPerLength;
 
     /// <summary>
-    /// The number of job IDs that the block reserves: the job count rounded up to a multiple of PartJobs, the size of
-    /// the store's ID groups.
+    /// The number of job IDs that the block reserves: the job count rounded up to a multiple of JobsPerPart, the size
+    /// of the store's ID groups.
     /// </summary>
     public int ReservedIdCount => PartCount * JobsPerPart;
 

@@ -28,8 +28,8 @@ internal sealed class ClockRewinder(
     private long _eraFirstSeq;
     private long _eraLastSeq;
 
-    // Tickets of runs that were ready before the rewind are scanned first. _firedLeft counts those still to scan, and
-    // _firedToMs is the timing wheel's time before the rewind.
+    // Tickets of runs that were ready before the rewind are scanned first. _readyTicketsToScan counts those still to
+    // scan, and _wheelTimeBeforeMs is the timing wheel's time before the rewind.
     private long _readyTicketsToScan;
     private long _wheelTimeBeforeMs;
     private int _nextScheduleSlot = ReplanDoneSentinel;

@@ -11,8 +11,8 @@ namespace Sched.Leader;
 internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOptions options)
     : ILeaderComponent, ICommandSource
 {
-    // When a log entry advances time, the dispatcher assumes that JobsEstimated jobs become ready in each of the next
-    // queues due, up to NextQueuesMax queues. Any further jobs are granted in the following entry.
+    // When a log entry advances time, the dispatcher assumes that EstimatedJobsPerDueQueue jobs become ready in each of
+    // the next queues due, up to MaxUpcomingQueues queues. Any further jobs are granted in the following entry.
     private const int MaxUpcomingQueues = 64;
     private const int EstimatedJobsPerDueQueue = Limits.MaxRunsPerGrant;
 

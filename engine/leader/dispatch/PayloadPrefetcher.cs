@@ -171,8 +171,8 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
         }
         else if (_nextDueMs < long.MaxValue)
         {
-            // _isArmed stays false, so that every applied log entry resets this timer in case the next due time has
-            // moved earlier.
+            // _isScanScheduled stays false, so that every applied log entry resets this timer in case the next due time
+            // has moved earlier.
             var wait = _clock.GetTimeUntil(_nextDueMs - LookaheadMs);
             _scanTimer.Change(wait < MaxTimerDelay ? wait : MaxTimerDelay, Timeout.InfiniteTimeSpan);
         }

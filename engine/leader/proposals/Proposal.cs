@@ -82,7 +82,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
             _appliedItemCount += count;
 
             // Items are usually of similar size, so start the next part at three times the previous item count.
-            // TryHalve then halves it until it fits.
+            // TryHalveCommand then halves it until it fits.
             if (result.Code == ResultCode.Done && GetNextCommandPart(3 * count) is { } next)
             {
                 Command = next;

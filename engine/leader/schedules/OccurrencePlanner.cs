@@ -21,7 +21,7 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
 
     private const long DefaultCatchUpWindowMs = 3_600_000;
 
-    // The maximum number of armed (planned and waiting to fire) occurrences per schedule. If OccurrencesMax equals
+    // The maximum number of armed (planned and waiting to fire) occurrences per schedule. If MaxOccurrences equals
     // this value, none are armed.
     private const int MaxArmedOccurrences = 2;
 

@@ -15,8 +15,8 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
     // records.
     private const int MaxBytesPerStep = 4 << 20;
 
-    // The search time limit once a step has found jobs. If nothing matches within TimeMax, an empty step is proposed to
-    // persist the cursor.
+    // The search time limit once a step has found jobs. If nothing matches within StepTimeLimit, an empty step is
+    // proposed to persist the cursor.
     private static readonly TimeSpan TimeLimitAfterFirstMatch = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StepTimeLimit = TimeSpan.FromSeconds(1);
 

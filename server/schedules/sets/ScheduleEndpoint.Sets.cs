@@ -12,8 +12,8 @@ namespace Sched.Server.Schedules;
 /// </summary>
 internal sealed partial class ScheduleEndpoint
 {
-    // The owner of a set renews its claim well within Limits.BuildTimeoutMs. Other builds return sooner, so that they
-    // take over soon after the owner stops.
+    // The owner of a set renews its claim well within Limits.AppBuildClaimTimeoutMs. Other builds return sooner, so
+    // that they take over soon after the owner stops.
     private const long SettledDelayMs = 120_000;
     private const long UnsettledDelayMs = 10_000;
 

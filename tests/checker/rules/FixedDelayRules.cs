@@ -8,7 +8,7 @@ namespace Sched.Tests.Checker.Rules;
 /// </summary>
 internal sealed class FixedDelayRules(Counts counts)
 {
-    // A run may be overdue for this long under one leader. Each entry counts for at most StepMsMax, so that an outage
+    // A run may be overdue for this long under one leader. Each entry counts for at most MaxStepMs, so that an outage
     // or a clock correction does not count as time in which the leader could have planned the run.
     private const long MaxOverdueMs = 5_000;
     private const long MaxStepMs = 250;

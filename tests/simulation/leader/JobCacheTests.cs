@@ -51,6 +51,6 @@ public sealed class JobCacheTests
         Assert.InRange(YoungOf(cache).Capacity, 0, 100);
     }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_young")]
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_youngGeneration")]
     private static extern ref Dictionary<long, JobRecord> YoungOf(JobCache cache);
 }

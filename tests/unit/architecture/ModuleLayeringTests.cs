@@ -37,7 +37,7 @@ public sealed class ModuleLayeringTests
     }
 
     /// <summary>
-    /// These modules must reach the cluster only through <c>Replica</c> and <c>LeaderRoute</c>, because reading and
+    /// These modules must reach the cluster only through <c>Replica</c> and <c>LeaderRouter</c>, because reading and
     /// changing cluster state is all that they need.
     /// </summary>
     [Theory]
@@ -49,20 +49,20 @@ public sealed class ModuleLayeringTests
         from file in FilesOf(module)
         from name in file.Syntax.DescendantNodes().OfType<IdentifierNameSyntax>()
         where name.Identifier.Text is "IClusterView" or "IClusterLog" or "RaftNode" or "PeerTable" or "NodeStatus"
-            or "LocalMember" or "MemberChanges" or "LeadershipTransfer" or "NodeReportBuilder"
+            or "LocalMember" or "MembershipChanger" or "LeadershipTransfer" or "NodeReportBuilder"
         select file.Fault(name, $"{module} must not know {name}"));
 
     /// <summary>The flags of <c>NodeStatus</c> and <c>DiskState</c> have no lock, so each has one writer.</summary>
     [Theory]
     [InlineData("IsWaitingToJoin", "Bootstrapper")]
-    [InlineData("IsForming", "Bootstrapper")]
-    [InlineData("IsWaitingForCopy", "Bootstrapper")]
-    [InlineData("OldClusterMember", "Bootstrapper")]
-    [InlineData("Stall", "FailedEntryMonitor")]
+    [InlineData("IsFormingCluster", "Bootstrapper")]
+    [InlineData("IsBlockedByDuplicateNode", "Bootstrapper")]
+    [InlineData("RunningOldMemberName", "Bootstrapper")]
+    [InlineData("FailedEntryError", "FailedEntryMonitor")]
     [InlineData("UntrustedClockJump", "ClockMonitor")]
     [InlineData("Memory", "MemoryMonitor")]
     [InlineData("IsMemoryFull", "MemoryMonitor")]
-    [InlineData("Waiters", "WaitInterceptor")]
+    [InlineData("OpenWaitRequestCount", "WaitInterceptor")]
     [InlineData("IsLow", "DiskMonitor")]
     [InlineData("IsOutOfSpace", "DiskMonitor")]
     public void A_status_flag_has_one_writer(string flag, string writer) => Assert.Equal(

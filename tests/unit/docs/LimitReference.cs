@@ -23,7 +23,7 @@ internal static class LimitReference
     [
         ("Jobs", [
             .. InEngine(nameof(MaxPayloadBytes), nameof(MaxJobIdChars), nameof(MaxNameChars)),
-            .. In(typeof(FieldValidator), "MapEntriesMax", "MapBytesMax"),
+            .. In(typeof(FieldValidator), "MaxMapEntries", "MaxMapBytes"),
             .. InEngine(
                 nameof(MaxResultBytes), nameof(MaxErrorBytes), nameof(MaxFollowUpMetadataBytes),
                 nameof(MaxFollowUpBytes), nameof(MaxDueMs), nameof(PriorityCount), nameof(DefaultPriority))]),
@@ -39,7 +39,7 @@ internal static class LimitReference
         ("Requests", [
             .. InEngine(nameof(MaxJobsPerSubmit), nameof(MaxSubmitBytes)),
             .. In(typeof(FieldValidator), nameof(FieldValidator.MaxMessageBytes)),
-            .. In(typeof(RequestDefaults), "PageSizeDefault", nameof(RequestDefaults.MaxPageSize))]),
+            .. In(typeof(RequestDefaults), "DefaultPageSize", nameof(RequestDefaults.MaxPageSize))]),
         ("Queues and workers", InEngine(
             nameof(MaxJobsPerRatePeriod), nameof(MaxRatePeriodMs), nameof(MaxQueuesPerSession),
             nameof(MaxLeasesPerSession), nameof(DefaultSessionTtlMs), nameof(MinSessionTtlMs), nameof(MaxSessionTtlMs),

@@ -3,8 +3,8 @@ namespace Sched.Engine;
 /// <summary>Applies changed per-key limits to the existing keys, by scanning the key table in small steps.</summary>
 internal sealed partial class ReadyRuns
 {
-    // A sentinel that is never a queue ID. Adding it to _changedQueues requests another scan of the key table after the
-    // current scan ends.
+    // A sentinel that is never a queue ID. Adding it to _queuesWithNewLimits requests another scan of the key table
+    // after the current scan ends.
     private const uint RescanMarker = 0;
 
     private readonly SortedSet<uint> _queuesWithNewLimits = [];

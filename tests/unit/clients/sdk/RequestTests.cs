@@ -24,7 +24,11 @@ public sealed class RequestTests
 
         CheckCopies(job, other.Job, static job => job with { });
         CheckCopies(schedule, other, static schedule => schedule with { });
-        CheckCopies(schedule.Times, other.Times, static times => times with { });
+
+        // A schedule is manual or has a fixed delay, but never both.
+        var delayed = schedule.Times with { Manual = false, FixedDelay = TimeSpan.FromSeconds(1) };
+        CheckCopies(schedule.Times, other.Times, static times => times with { }, unset: nameof(delayed.FixedDelay));
+        CheckCopies(delayed, other.Times, static times => times with { }, unset: nameof(delayed.Manual));
         CheckCopies(schedule.Policy, other.Policy, static rules => rules with { });
     }
 
@@ -51,13 +55,13 @@ public sealed class RequestTests
             static message => Assert.Equal(NewField, message.ToByteArray()[^3..]));
     }
 
-    private static void CheckCopies<T>(T first, T other, Func<T, T> copy)
+    private static void CheckCopies<T>(T first, T other, Func<T, T> copy, string unset = "")
         where T : IEquatable<T>
     {
         var before = copy(first);
         Assert.Equal(first, before);
         Assert.Equal(first.GetHashCode(), before.GetHashCode());
-        foreach (var property in typeof(T).GetProperties())
+        foreach (var property in typeof(T).GetProperties().Where(property => property.Name != unset))
         {
             var changed = copy(first);
             property.SetValue(changed, property.GetValue(other));

@@ -18,19 +18,20 @@ public sealed class StoreDifferentialTests
         var random = new Random(seed);
         using var reference = new MemoryReplica();
         await using var replica = new DiskReplica();
-        var (compared, restarts) = (0, 0);
+        var (applied, compared, restarts) = (0, 0, 0);
 
         foreach (var entry in entries)
         {
             Assert.True(reference.Apply(entry) == replica.Apply(entry), $"The digests differ after {entry}");
             var draw = random.Next(entries.Count);
-            if (draw < CheckpointsPerList)
+            var isMiddle = ++applied == entries.Count / 2;
+            if (draw < CheckpointsPerList && !isMiddle)
             {
                 compared += new RecordComparison(reference, replica.Reader).Run();
                 await replica.CheckpointAsync(withIndex: random.Next(3) == 0);
                 replica.StartCompaction();
             }
-            else if (draw < CheckpointsPerList * 3 / 2)
+            else if (draw < CheckpointsPerList * 3 / 2 || isMiddle)
             {
                 await replica.RestartAsync();
                 Assert.Null(SnapshotBytes.Of(reference.Engine).FirstDifference(replica.Snapshot));

@@ -17,7 +17,7 @@ internal sealed partial class LeaseTracker(
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     // How long to snooze a job that must run in isolation if the worker stays busy. While waiting, such a job blocks
-    // all others for up to WaitMax, so this delay limits the blocking to about 10% of the time.
+    // all others for up to MaxTimerDelay, so this delay limits the blocking to about 10% of the time.
     private static readonly TimeSpan PauseOfAlone = 10 * MaxWait;
 
     private readonly Dictionary<long, Lease> _jobs = [];
