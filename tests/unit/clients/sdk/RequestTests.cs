@@ -26,7 +26,7 @@ public sealed class RequestTests
         CheckCopies(schedule, other, static schedule => schedule with { });
 
         // A schedule is manual or has a fixed delay, but never both.
-        var delayed = schedule.Times with { Manual = false, FixedDelay = TimeSpan.FromSeconds(1) };
+        var delayed = schedule.Times with { Manual = false, FixedDelay = "1s" };
         CheckCopies(schedule.Times, other.Times, static times => times with { }, unset: nameof(delayed.FixedDelay));
         CheckCopies(delayed, other.Times, static times => times with { }, unset: nameof(delayed.Manual));
         CheckCopies(schedule.Policy, other.Policy, static rules => rules with { });
