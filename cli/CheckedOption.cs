@@ -153,7 +153,7 @@ internal static class CheckedOption
     }
 
     private static int? ParseNumber(string text, int min, int max) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
         && number >= min && number <= max ? number : null;
 
     private static Option<TOption> NewChoice<TOption, T>(

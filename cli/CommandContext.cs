@@ -24,6 +24,7 @@ internal sealed class CommandContext : IDisposable
     // the default endpoint is used.
     private readonly string[]? _usual;
     private SchedClient? _client;
+    private string? _tokenNamespace;
 
     /// <param name="parsed">The command line.</param>
     /// <param name="globals">The global options.</param>
@@ -37,7 +38,7 @@ internal sealed class CommandContext : IDisposable
         var endpoints = login?.Endpoints ?? globals.EndpointsOf(parsed, environment);
         _login = login ?? Login.Find(environment, endpoints);
         HasNamespace = parsed.GetResult(globals.Namespace) is { Implicit: false };
-        Namespace = HasNamespace ? parsed.GetValue(globals.Namespace)! : _login?.Namespace ?? "default";
+        RequestedNamespace = globals.NamespaceOf(parsed, environment) ?? _login?.Namespace ?? "";
         _usual = _login?.Endpoints ?? OwnNode;
         Endpoints = endpoints ?? _usual ?? [GlobalOptions.DefaultEndpoint];
         Printer = new Printer(environment, parsed.GetValue(globals.Output));
@@ -47,10 +48,11 @@ internal sealed class CommandContext : IDisposable
 
     public CliEnvironment Environment { get; }
 
-    public string Namespace { get; }
+    /// <summary>The namespace's name. It considers the API token after <see cref="ResolveNamespaceAsync"/>.</summary>
+    public string Namespace => RequestedNamespace.Length > 0 ? RequestedNamespace : _tokenNamespace ?? "default";
 
     /// <summary>The namespace to send in requests. If empty, the cluster uses the API token's only namespace.</summary>
-    public string RequestedNamespace => HasNamespace || _login is not null ? Namespace : "";
+    public string RequestedNamespace { get; }
 
     /// <summary>Whether the namespace was specified on the command line.</summary>
     public bool HasNamespace { get; }
@@ -63,9 +65,9 @@ internal sealed class CommandContext : IDisposable
     /// The caller's API token. A token stored by a login is only sent to that login's endpoints, so it cannot leak to
     /// another cluster.
     /// </summary>
-    public string? Token => Environment.Variable("SCHED_TOKEN") ?? (TokenFile is null ? _login?.Token : null);
+    public string? Token => Variables.Token ?? (TokenFile is null ? _login?.Token : null);
 
-    public string? TokenFile => Environment.Variable("SCHED_TOKEN_FILE");
+    public string? TokenFile => Variables.TokenFile;
 
     public SchedClient Client => _client ??= NewClient();
 
@@ -132,9 +134,34 @@ internal sealed class CommandContext : IDisposable
     /// </summary>
     public string CommandLine(string space, params string[] words)
     {
-        var isUsual = space == (_login?.Namespace ?? "default");
+        var isUsual = space == (_login?.Namespace ?? "default") && space == (Variables.Namespace ?? space);
         string[] options = [.. EndpointOptions(), .. isUsual ? (string[])[] : ["--namespace", space]];
         return string.Join(' ', words.Concat(options).Prepend("schedctl").Select(ShellCommand.Quote));
+    }
+
+    /// <summary>
+    /// Names the namespace on standard error, before a destructive command prompts or acts. Scripts that request JSON
+    /// get only JSON.
+    /// </summary>
+    public async Task PrintNamespaceAsync(CancellationToken stop)
+    {
+        if (Printer.IsJson && !Environment.IsInputTerminal)
+        {
+            return;
+        }
+
+        await ResolveNamespaceAsync(stop);
+        await Environment.Error.WriteLineAsync($"Namespace: {Namespace}");
+    }
+
+    /// <summary>If no namespace is set, makes <see cref="Namespace"/> the API token's only namespace.</summary>
+    public async Task ResolveNamespaceAsync(CancellationToken stop)
+    {
+        if (RequestedNamespace.Length == 0 && _tokenNamespace is null && (Token ?? TokenFile) is not null)
+        {
+            var token = await CallAsync(Tokens.GetCurrentTokenAsync(new(), cancellationToken: stop));
+            _tokenNamespace = TokenText.OnlyNamespaceOf(token) ?? "default";
+        }
     }
 
     /// <summary>Appends the current endpoint options to a cluster-level command.</summary>
@@ -145,6 +172,8 @@ internal sealed class CommandContext : IDisposable
     /// <summary>Adds this command's endpoints, token and namespace to a worker's options.</summary>
     public JobWorkerOptions WorkerOptions(JobWorkerOptions options) => Environment.WorkerOptions(
         options with { Endpoints = Endpoints, Token = Token, TokenFile = TokenFile, Namespace = RequestedNamespace });
+
+    private ClientVariables Variables => new(Environment.Variable);
 
     // The local admin socket. Not used if an API token is set, because it would bypass the token's restrictions.
     private string[]? OwnNode => Environment.OwnNode is { } socket && Token is null && TokenFile is null

@@ -34,7 +34,8 @@ internal sealed class GlobalOptions
     public Option<string> Namespace { get; } = new("--namespace", "-n")
     {
         Description =
-            "Namespace of the jobs, schedules and queues. Default: the stored login's namespace, or 'default'.",
+            "Namespace of the jobs, schedules and queues. Default: SCHED_NAMESPACE, then the stored login's "
+            + "namespace, then the API token's only namespace, then 'default'.",
         HelpName = "NAME",
         Recursive = true,
         DefaultValueFactory = static _ => "default",
@@ -67,8 +68,14 @@ internal sealed class GlobalOptions
             return named;
         }
 
-        var listed = (environment.Variable("SCHED_ENDPOINTS") ?? "")
-            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return listed.Length > 0 ? listed : null;
+        return new ClientVariables(environment.Variable).Endpoints?.ToArray();
     }
+
+    /// <summary>
+    /// Returns the namespace given on the command line or in SCHED_NAMESPACE, or null if there is none.
+    /// </summary>
+    public string? NamespaceOf(ParseResult parsed, CliEnvironment environment) =>
+        parsed.GetResult(Namespace) is { Implicit: false }
+            ? parsed.GetValue(Namespace)
+            : new ClientVariables(environment.Variable).Namespace;
 }

@@ -25,7 +25,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
         ["job submit"] = """
               schedctl job submit --type send-mail --queue mail --payload 'hello' --due +5m
               schedctl job submit --type report --id report-2031-07 --due 2031-07-01T06:00:00Z
-              schedctl job submit --type bill --unique order-17 --delivery at-most-once --on-dead tell-accounting
+              schedctl job submit --type bill --unique-key order-17 --delivery at-most-once --on-dead tell-accounting
               schedctl job submit --type sync --retry-delays 1s,10s,1m --run-timeout 10m --start-deadline 1h
               schedctl job submit --from jobs.jsonl
               seq 1000 | sed 's/.*/{"type":"t","payload":"&"}/' | schedctl job submit --from -
@@ -45,6 +45,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
             """,
         ["job get"] = """
               schedctl job get report-2031-07 --output json
+              schedctl job get --unique-key reminder-42
               schedctl job get report-2031-07 --wait --timeout 10m && echo done
               schedctl job get report-2031-07 --wait --attempts 1          # returns if the first attempt fails
             """,
@@ -78,7 +79,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
         ["job cancel"] = """
               schedctl job cancel report-2031-07
               schedctl job cancel a b c --force
-              schedctl job cancel --unique reminder-42
+              schedctl job cancel --unique-key reminder-42
               schedctl job cancel --queue mail --type newsletter --dry-run
             """,
         ["job requeue"] = """
@@ -249,6 +250,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl calendar put holidays --date 2031-01-01 --date 2031-12-24/2031-12-26
               schedctl calendar put holidays --add --date 2031-10-03 --dry-run
               schedctl calendar put holidays --from-ics holidays.ics --weekend FRI,SAT
+              schedctl calendar put holidays --from-ics holidays.ics --exclude-events Observance
             """,
         ["schedule history"] = """
               schedctl schedule history                  # recent changes in the namespace
@@ -303,6 +305,8 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
                   calendar: holidays
               calendars:                          # applied first, and never pruned
                 - {name: holidays, weekend: [SUN], dates: [2031-01-01, 2031-12-24/2031-12-26]}
+              queues:                             # require a set, and are never pruned
+                - {name: ops, ordering: BLOCK, limits: {max_concurrency: 5}}
             """,
         ["completion"] = """
               source <(schedctl completion bash)                                       # this shell

@@ -82,6 +82,9 @@ internal static class UsageError
             not null when unknown.StartsWith('-') => $"Unknown option '{unknown}'",
             not null when command.Subcommands.Any(each => each.Name == unknown) =>
                 $"The words are in the wrong order; use '{path} {unknown}'",
+            "run" or "start" or "trigger" when command.Name == "job" =>
+                $"Unknown command '{path} {unknown}'. To run a waiting job now, use '{path} reschedule ID --due +0s'. "
+                + $"To create a job, use '{path} submit'",
             not null when names.Length > 0 && Suggestions.ForCommand(command, unknown) is { } meant =>
                 $"Unknown command '{path} {unknown}'; use '{path} {meant}'",
             not null when names.Length > 0 => $"Unknown command '{path} {unknown}'. Commands: {names}",

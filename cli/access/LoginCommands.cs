@@ -39,7 +39,7 @@ internal static class LoginCommands
             using var context = new CommandContext(
                 parsed, globals, environment, new Login(endpoints, secret, "default"));
             var token = await context.CallAsync(context.Tokens.GetCurrentTokenAsync(new(), cancellationToken: stop));
-            var space = context.HasNamespace ? context.Namespace : TokenText.OnlyNamespaceOf(token) ?? "default";
+            var space = globals.NamespaceOf(parsed, environment) ?? TokenText.OnlyNamespaceOf(token) ?? "default";
             var path = new Login(endpoints, secret, space).Write(environment);
             await environment.Out.WriteLineAsync(
                 $"{TokenText.Of(token)} Commands use namespace '{space}', unless you pass -n. Stored in {path}.");

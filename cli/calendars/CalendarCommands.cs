@@ -31,6 +31,7 @@ internal static class CalendarCommands
         delete.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var deleted = parsed.GetValue(name)!;
+            await context.PrintNamespaceAsync(stop);
             var response = await context.CallAsync(context.Schedules.DeleteCalendarAsync(
                 new() { Namespace = context.RequestedNamespace, Name = deleted }, cancellationToken: stop));
             var result = response.Existed ? "deleted" : "not found";
@@ -87,6 +88,17 @@ internal static class CalendarCommands
         printer.Hint(response.IsPartial
             ? $"Calendar '{name}': more occurrences may change than are listed."
             : $"Calendar '{name}': {NumberText.Count(response.Changes.Count, "change")} in the next two years.");
+    }
+
+    /// <summary>Warns of each schedule that the change leaves without a future run.</summary>
+    public static void WarnOfSchedulesWithoutRuns(CommandContext context, string name, PutCalendarResponse response)
+    {
+        foreach (var schedule in response.SchedulesWithoutRuns)
+        {
+            context.Environment.Error.WriteLine(PlainText.Line(
+                $"Warning: the change of calendar '{name}' leaves schedule '{schedule}' without a future run. Check "
+                + "the calendar's weekend and dates."));
+        }
     }
 
     public static string ChangeOf(PutCalendarResponse response) =>

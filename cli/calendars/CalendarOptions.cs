@@ -20,10 +20,19 @@ internal sealed class CalendarOptions
         ("next", NonBusinessDayPolicy.Next),
         ("previous", NonBusinessDayPolicy.Previous));
 
-    /// <summary>Applies the options that were given. Removing the calendar also removes its policy.</summary>
+    public Option<int?> BusinessDay { get; } = CheckedOption.Number(
+        "--business-day",
+        "N",
+        "Run on the calendar's Nth business day of each month; -1 is the last, 0 is none. "
+            + "--cron gives the time and the months: '0 9 * * *'.",
+        -Sched.Calendar.BusinessCalendar.MaxBusinessDaysPerMonth,
+        Sched.Calendar.BusinessCalendar.MaxBusinessDaysPerMonth);
+
+    /// <summary>Applies the options that were given. Removing the calendar also removes its settings.</summary>
     public ScheduleTimes Apply(ParseResult parsed, ScheduleTimes times) => times with
     {
         Calendar = parsed.GetValue(Name) ?? times.Calendar,
         NonBusinessDay = parsed.GetValue(Policy) ?? (parsed.GetValue(Name) is "" ? null : times.NonBusinessDay),
+        BusinessDay = parsed.GetValue(BusinessDay) ?? (parsed.GetValue(Name) is "" ? 0 : times.BusinessDay),
     };
 }

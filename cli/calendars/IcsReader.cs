@@ -14,7 +14,22 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
 {
     private const int LeapYear = 1972;
 
+    // The number of consecutive years that contain common and leap years starting on every day of the week.
+    private const int WeekdayCycleYears = 28;
+
+    // The length of a day on which clocks go forward.
+    private static readonly TimeSpan ShortestDay = TimeSpan.FromHours(23);
+
     private static readonly DateOnly FirstDay = DateOnly.FromDateTime(DateTime.UnixEpoch);
+
+    /// <summary>If not empty, only events that contain one of these texts are read. Case is ignored.</summary>
+    public IReadOnlyList<string> IncludedTexts { get; init; } = [];
+
+    /// <summary>Events that contain one of these texts are ignored. Case is ignored.</summary>
+    public IReadOnlyList<string> ExcludedTexts { get; init; } = [];
+
+    /// <summary>The distinct names of the last call's events, the imported ones first.</summary>
+    public IReadOnlyList<(string Name, bool IsImported)> EventNames { get; private set; } = [];
 
     /// <summary>What the last call read, expanded and ignored.</summary>
     public string Summary { get; private set; } = "";
@@ -23,12 +38,10 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
     public List<DateOnly> Read(string text)
     {
         var all = EventsOf(text);
-        var events = all.FindAll(static each =>
-            !string.Equals(each["STATUS"]?.Value, "CANCELLED", StringComparison.OrdinalIgnoreCase));
-        if (events.Count == 0)
-        {
-            throw new UsageException("it contains no events, or only cancelled ones.");
-        }
+        var byReason = all.ToLookup(FindReasonToIgnore);
+        List<Event> events = [.. byReason[""]];
+        EventNames = [.. byReason.OrderBy(static group => group.Key, StringComparer.Ordinal)
+            .SelectMany(static group => group.Select(each => (each.DisplayName, group.Key.Length == 0))).Distinct()];
 
         // An event with a RECURRENCE-ID replaces or cancels one instance of the event with the same UID.
         var replaced = all.Where(static each => each["RECURRENCE-ID"] is not null)
@@ -56,10 +69,33 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         var recurring = events.Count(static each => each["RRULE"] is not null);
         Summary = $"Read {NumberText.Count(events.Count, "event")}."
             + (recurring > 0 ? $" Expanded {recurring} recurring from {firstYear} through {lastYear}." : "")
-            + (all.Count > events.Count ? $" Ignored {all.Count - events.Count} cancelled." : "")
+            + string.Concat(byReason.Where(static group => group.Key.Length > 0)
+                .Select(static group => $" Ignored {group.Count()} {group.Key}."))
             + (early > 0 ? $" Ignored {NumberText.Count(early, "day")} before 1970." : "");
         return days.Count > 0 ? days : throw new UsageException($"it contains no days. {Summary}");
     }
+
+    // Returns an empty string for an event to import.
+    private string FindReasonToIgnore(Event each) =>
+        string.Equals(each["STATUS"]?.Value, "CANCELLED", StringComparison.OrdinalIgnoreCase) ? "cancelled"
+        : (IncludedTexts.Count > 0 && !IncludedTexts.Any(each.Mentions)) || ExcludedTexts.Any(each.Mentions)
+            ? "filtered out"
+        : IsShorterThanADay(each) ? "shorter than a day"
+        : "";
+
+    // A longer event with a time of day may be a holiday written in another time zone, so it remains an error.
+    private static bool IsShorterThanADay(Event each) =>
+        TimeOf(each["DTSTART"]) is { } start && (TimeOf(each["DTEND"]) is { } end
+            ? end > start && end - start < ShortestDay
+            : start.TimeOfDay > TimeSpan.Zero
+                && (each["DURATION"] is not { } duration || PartOfDay().IsMatch(duration.Value)));
+
+    private static DateTime? TimeOf(Property? property) =>
+        DateTime.TryParseExact(
+            property?.Value.TrimEnd('Z'), "yyyyMMdd'T'HHmmss", CultureInfo.InvariantCulture, DateTimeStyles.None,
+            out var time)
+            ? time
+            : null;
 
     private static List<DateOnly> DaysOf(Dictionary<DateOnly, int> lengths)
     {
@@ -138,16 +174,48 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
     {
         // Rules are expanded from 1970 on. Only a rule that repeats every year gives the same days from a later start.
         var first = DateOf(start);
-        first = first >= FirstDay ? first
-            : EveryYear().IsMatch(rule.Value) ? new DateOnly(LeapYear, first.Month, first.Day)
+        rule = rule with { Value = Until().Replace(rule.Value, until => LocalDateOf(until, start)) };
+        return first >= FirstDay ? ExpandInYears(rule, first, firstYear, lastYear)
+            : EveryYear().IsMatch(rule.Value) ? ExpandInYears(rule, InLeapYear(first), firstYear, lastYear)
+            : YearlyWithinYear().IsMatch(rule.Value) ? ExpandYearByYear(rule, first)
             : throw Error(start.Line, $"the recurring event starts in {first.Year}. Use a DTSTART from 1970 on.");
-        var days = Until().Replace(rule.Value, until => LocalDateOf(until, start));
-        var text = string.Create(CultureInfo.InvariantCulture, $"DTSTART:{first:yyyyMMdd}T000000;{days}");
+    }
+
+    // A yearly rule has the same days in all years of the same length that start on the same day of the week. Such
+    // years after 1970 therefore stand in for the earlier years that COUNT and INTERVAL depend on.
+    private DateOnly[] ExpandYearByYear(Property rule, DateOnly first)
+    {
+        var parts = rule.Value.Split(';');
+        var bounds = Array.FindAll(parts, static part => Bound().IsMatch(part));
+        var everyYear = rule with { Value = string.Join(';', parts.Except(bounds)) };
+        var days = ExpandInYears(everyYear, InLeapYear(first), LeapYear + 1, LeapYear + WeekdayCycleYears)
+            .ToLookup(static day => KindOf(day.Year), static day => day.DayOfYear);
+        var (interval, until) = (NumberOf("INTERVAL=") ?? 1, NumberOf("UNTIL=") ?? int.MaxValue);
+        return [.. Enumerable.Range(first.Year, lastYear - first.Year + 1)
+            .Where(year => (year - first.Year) % interval == 0)
+            .SelectMany(year => days[KindOf(year)].Distinct().Select(day => new DateOnly(year, 1, 1).AddDays(day - 1)))
+            .Where(day => day >= first && (day.Year * 10_000) + (day.Month * 100) + day.Day <= until)
+            .Take(NumberOf("COUNT=") ?? int.MaxValue)
+            .Where(day => day.Year >= firstYear)];
+
+        static (bool, DayOfWeek) KindOf(int year) => (DateTime.IsLeapYear(year), new DateOnly(year, 1, 1).DayOfWeek);
+
+        int? NumberOf(string prefix) =>
+            Array.Find(bounds, part => part.StartsWith(prefix, StringComparison.Ordinal)) is { } found
+                ? int.Parse(found.AsSpan(prefix.Length), CultureInfo.InvariantCulture)
+                : null;
+    }
+
+    private static DateOnly InLeapYear(DateOnly day) => new(LeapYear, day.Month, day.Day);
+
+    private static DateOnly[] ExpandInYears(Property rule, DateOnly first, int fromYear, int toYear)
+    {
+        var text = string.Create(CultureInfo.InvariantCulture, $"DTSTART:{first:yyyyMMdd}T000000;{rule.Value}");
         try
         {
             var times = new CompiledSchedule(
                 new ScheduleDefinition { Specs = [new RRuleSpec(text)] }, ZoneData.Embedded);
-            return [.. times.Explain(MsOf(firstYear), MsOf(lastYear + 1), includeSkipped: false)
+            return [.. times.Explain(MsOf(fromYear), MsOf(toYear + 1), includeSkipped: false)
                 .Select(static time => DateTime.UnixEpoch.AddMilliseconds(time.LocalMs))
                 .Select(time => time.TimeOfDay == TimeSpan.Zero
                     ? DateOnly.FromDateTime(time)
@@ -172,7 +240,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         }
 
         var zones = ZoneData.Embedded;
-        zone = zones.WindowsToIanaNames.FirstOrDefault(each => each.Key == zone).Value ?? zone;
+        zone = ZoneData.ToIanaName(zone);
         return zones.HasZone(zone)
             ? time.AddMinutes(zones.OffsetMinutesAt(zone, time)).ToString("yyyyMMdd", CultureInfo.InvariantCulture)
             : throw Error(start.Line, zones.DescribeUnknownZone(zone));
@@ -190,7 +258,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             : throw Error(
                 property.Line,
                 $"{property.Name} '{property.Value}' is not a whole day before 2200. Make the event an all-day event, "
-                + "or remove it.");
+                + "or ignore it with --exclude-events.");
 
     private static UsageException Error(int line, string message) => new($"Line {line}: {message}");
 
@@ -212,6 +280,20 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
     [GeneratedRegex("^(?!.*(COUNT=|INTERVAL=(?!1(;|$)))).*FREQ=YEARLY")]
     private static partial Regex EveryYear();
 
+    // Week numbers also depend on the neighboring years.
+    [GeneratedRegex("^(?!.*BYWEEKNO=).*FREQ=YEARLY")]
+    private static partial Regex YearlyWithinYear();
+
+    // An invalid bound does not match, so it stays in the rule and is rejected with it.
+    [GeneratedRegex("^(?:(?:COUNT|INTERVAL)=[1-9][0-9]{0,3}|UNTIL=[0-9]{8})$")]
+    private static partial Regex Bound();
+
+    [GeneratedRegex(@"^\+?PT(?:(?:1?[0-9]|2[0-2])H(?:[0-9]{1,2}M)?|[0-9]{1,3}M)?(?:[0-9]{1,2}S)?$")]
+    private static partial Regex PartOfDay();
+
+    [GeneratedRegex(@"\\(.)")]
+    private static partial Regex EscapedCharacter();
+
     [GeneratedRegex(""";([^=;]+)=(?:"([^"]*)"|([^;]*))""")]
     private static partial Regex NamedValue();
 
@@ -227,6 +309,17 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
     {
         public Property? this[string name] => All(name).FirstOrDefault();
 
+        /// <summary>The name, with the first lines of the categories and the description.</summary>
+        public string DisplayName => string.Join(" - ", Texts.Select(static text => text.Split('\n')[0])
+            .DefaultIfEmpty($"(no name, line {Line})"));
+
+        private IEnumerable<string> Texts => All("SUMMARY").Concat(All("CATEGORIES")).Concat(All("DESCRIPTION"))
+            .Where(static property => property.Value.Length > 0)
+            .Select(static property => EscapedCharacter().Replace(
+                property.Value, static match => match.Value is @"\n" or @"\N" ? "\n" : match.Groups[1].Value));
+
         public IEnumerable<Property> All(string name) => Properties.Where(property => property.Name == name);
+
+        public bool Mentions(string text) => Texts.Any(each => each.Contains(text, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -24,8 +24,20 @@ internal sealed class PutCalendarCommand
     private readonly Option<string?> _ics = new("--from-ics")
     {
         Description = "Read dates from the all-day events of an iCalendar file, or '-' for standard input. "
-            + "Cancelled events are ignored, and an event with a time of day is an error.",
+            + "Lists the events by name. Cancelled events and events shorter than a day are ignored.",
         HelpName = "FILE|-",
+    };
+
+    private readonly Option<string[]> _includeEvents = new("--include-events")
+    {
+        Description = "Import only events whose name, description or categories contain this text. Can be repeated.",
+        HelpName = "TEXT",
+    };
+
+    private readonly Option<string[]> _excludeEvents = new("--exclude-events")
+    {
+        Description = "Ignore events whose name, description or categories contain this text. Can be repeated.",
+        HelpName = "TEXT",
     };
 
     private readonly Option<int?> _years = CheckedOption.Number(
@@ -63,8 +75,8 @@ internal sealed class PutCalendarCommand
         var put = new PutCalendarCommand();
         var command = new Command("put", "Creates or updates a calendar. Omitted settings keep their values.")
         {
-            put._name, put._date, put._ics, put._years, put._add, put._remove, put._weekend, put._description,
-            put._dryRun,
+            put._name, put._date, put._ics, put._includeEvents, put._excludeEvents, put._years, put._add, put._remove,
+            put._weekend, put._description, put._dryRun,
         };
         command.SetAction(globals, environment, (context, _, stop) => put.RunAsync(context, stop));
         return command;
@@ -117,6 +129,7 @@ internal sealed class PutCalendarCommand
         var response = await CalendarCommands.PutAsync(
             context, context.RequestedNamespace, calendar, known?.Etag ?? ScheduleRequest.NoEtag, isDryRun, stop);
         Print(context.Printer, calendar, response, isDryRun);
+        CalendarCommands.WarnOfSchedulesWithoutRuns(context, calendar.Name, response);
 
         // The response cannot decide this: after a lost response, the retry reports an unchanged calendar.
         if (!isDryRun && known is not null && !known.Spec.Equals(calendar))
@@ -144,15 +157,20 @@ internal sealed class PutCalendarCommand
         var (days, environment) = (DaysOf(context.Parsed.GetValue(_date) ?? []), context.Environment);
         if (context.Parsed.GetValue(_ics) is not { } file)
         {
-            return context.Parsed.GetValue(_years) is not null
-                ? throw new UsageException("--years applies only to --from-ics. Remove it.")
+            Option[] icsOptions = [_years, _includeEvents, _excludeEvents];
+            return Array.Find(icsOptions, each => context.Parsed.GetResult(each) is { Implicit: false }) is { } unused
+                ? throw new UsageException($"{unused.Name} applies only to --from-ics. Remove it.")
                 : days.Count == 0 ? null : days;
         }
 
-        // Invalid UTF-8 is tolerated, because lines may be folded within a character, and only dates are used.
+        // Invalid UTF-8 is tolerated, because lines may be folded within a character.
         var text = Encoding.UTF8.GetString(InputFile.ReadBytes(environment, file, _ics.Name));
         var year = environment.Time.GetUtcNow().Year;
-        var reader = new IcsReader(year - 1, year + (context.Parsed.GetValue(_years) ?? YearsDefault));
+        var reader = new IcsReader(year - 1, year + (context.Parsed.GetValue(_years) ?? YearsDefault))
+        {
+            IncludedTexts = context.Parsed.GetValue(_includeEvents) ?? [],
+            ExcludedTexts = context.Parsed.GetValue(_excludeEvents) ?? [],
+        };
         try
         {
             days.AddRange(reader.Read(text));
@@ -165,6 +183,10 @@ internal sealed class PutCalendarCommand
         if (!context.Printer.IsJson)
         {
             environment.Error.WriteLine(reader.Summary);
+            foreach (var (name, isImported) in reader.EventNames)
+            {
+                environment.Error.WriteLine(PlainText.Line($"  {(isImported ? "imported" : "ignored"),-8}  {name}"));
+            }
         }
 
         return days;

@@ -10,7 +10,7 @@ internal static class BatchCommands
     private static readonly Column[] Columns =
     [
         new("NAME"), new("STATE"), new("JOBS", IsNumber: true), new("UNFINISHED", IsNumber: true),
-        new("FAILED", IsNumber: true), new("OPENED"), new("BY", MayBeCut: true),
+        new("FAILED", IsNumber: true), new("OPENED"), new("BY", MayBeCut: true), new("KEY", MayBeCut: true),
     ];
 
     public static Command New(GlobalOptions globals, CliEnvironment environment) =>
@@ -22,9 +22,7 @@ internal static class BatchCommands
                 static (client, name, stop) => client.Batches.CloseAsync(name, stop), globals, environment),
             NewGet(globals, environment),
             NewList(globals, environment),
-            NewChange(
-                new Command("cancel", "Cancels the jobs in a batch. No follow-up job is submitted."),
-                static (client, name, stop) => client.Batches.CancelAsync(name, stop), globals, environment),
+            NewCancel(globals, environment),
             NewChange(
                 new Command("accept", "Treats a failed batch as succeeded, and submits its --on-success job."),
                 static (client, name, stop) => client.Batches.AcceptAsync(name, stop), globals, environment),
@@ -69,6 +67,19 @@ internal static class BatchCommands
         return command;
     }
 
+    private static Command NewCancel(GlobalOptions globals, CliEnvironment environment)
+    {
+        var name = new Argument<string>("name") { Description = "The batch's name." };
+        var command = new Command("cancel", "Cancels the jobs in a batch. No follow-up job is submitted.") { name };
+        command.SetAction(globals, environment, async (context, parsed, stop) =>
+        {
+            await context.PrintNamespaceAsync(stop);
+            var batch = await context.CallAsync(client => client.Batches.CancelAsync(parsed.GetValue(name)!, stop));
+            Print(context, globals, batch);
+        });
+        return command;
+    }
+
     private static Option<string?> NewJob(string name, string description) =>
         new(name) { Description = description, HelpName = "TYPE|JSON" };
 
@@ -106,7 +117,7 @@ internal static class BatchCommands
                 context.Printer.Rows(Columns, batches.Select(batch => new[]
                 {
                     batch.Name, StateOf(batch), Number(batch.Jobs), Number(batch.Unfinished),
-                    Number(batch.Failed), TimeText.Lately(batch.OpenedAt, now), batch.OpenedBy,
+                    Number(batch.Failed), TimeText.Lately(batch.OpenedAt, now), batch.OpenedBy, batch.Key,
                 }));
             }
         });
@@ -126,6 +137,7 @@ internal static class BatchCommands
                 ("name", batch.Name),
                 ("state", StateOf(batch)),
                 ("queue", batch.Queue),
+                ("key", batch.Key),
                 ("jobs", Number(batch.Jobs)),
                 ("unfinished", Number(batch.Unfinished)),
                 .. batch.Finished.OrderBy(static ended => ended.Key).Select(

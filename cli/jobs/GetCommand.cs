@@ -23,11 +23,21 @@ internal static class GetCommand
             HelpName = "N",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("get", "Shows a job in any state, and its chain.") { id, wait, timeout, attempts };
+        var uniqueKey = new Option<string?>("--unique-key")
+        {
+            Description = "Instead of an ID: show the unfinished job that holds this unique key.",
+            HelpName = "UNIQUE-KEY",
+        };
+        var command = new Command("get", "Shows a job in any state, and its chain.")
+        {
+            id, uniqueKey, wait, timeout, attempts,
+        };
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var limit = parsed.GetValue(timeout);
-            var (job, maxAttempts) = Read(parsed.GetValue(id), parsed.GetValue(attempts));
+            var (job, maxAttempts) = Read(
+                await FindIdAsync(context, parsed.GetValue(id), parsed.GetValue(uniqueKey), stop),
+                parsed.GetValue(attempts));
             if (!parsed.GetValue(wait) && (limit is not null || maxAttempts is not null))
             {
                 var option = limit is null ? $"--attempts {maxAttempts}" : "--timeout";
@@ -40,6 +50,24 @@ internal static class GetCommand
                     _ => GetAsync(context, job, parsed.GetResult(attempts) is not null, stop)));
         });
         return command;
+    }
+
+    private static async Task<string?> FindIdAsync(
+        CommandContext context, string? id, string? uniqueKey, CancellationToken stop)
+    {
+        if (uniqueKey is null)
+        {
+            return id;
+        }
+
+        if (id is not null)
+        {
+            throw new UsageException("--unique-key cannot be combined with a job ID. Remove one.");
+        }
+
+        var job = await context.CallAsync(context.Jobs.GetJobByUniqueKeyAsync(
+            new() { Namespace = context.RequestedNamespace, UniqueKey = uniqueKey }, cancellationToken: stop));
+        return new JobInfo(job).Id;
     }
 
     // Resolves the job ID and the --attempts count. In 'job get --attempts JOB' the parser takes JOB as the option's
@@ -62,7 +90,7 @@ internal static class GetCommand
     private static async Task<JobInfo> GetAsync(
         CommandContext context, string id, bool withAttempts, CancellationToken stop)
     {
-        var request = new V1.GetJobRequest { Namespace = context.Namespace, Id = id, WithChain = true };
+        var request = new V1.GetJobRequest { Namespace = context.RequestedNamespace, Id = id, WithChain = true };
         var job = await context.Jobs.GetJobAsync(request, cancellationToken: stop);
         if (!withAttempts)
         {

@@ -18,11 +18,13 @@ internal static class JobDisplayName
 
     /// <summary>
     /// Returns the label for a group of jobs with the same error: the job that failed most recently, followed by any
-    /// other schedules in the group.
+    /// other schedules in the group, and its fairness keys.
     /// </summary>
-    public static string Of(JobErrors errors, DateTimeOffset now) => string.Join(
-        ", ",
-        errors.OtherSchedules.Prepend(Of(errors.Type, errors.Schedule, errors.ScheduledFireTime, now)));
+    public static string Of(JobErrors errors, DateTimeOffset now) => KeyText.AppendTo(
+        string.Join(
+            ", ",
+            errors.OtherSchedules.Prepend(Of(errors.Type, errors.Schedule, errors.ScheduledFireTime, now))),
+        errors.Keys);
 
     private static string Of(string type, string schedule, DateTimeOffset? fireTime, DateTimeOffset now) =>
         schedule.Length > 0 ? OfRun(schedule, fireTime, now) : type;

@@ -55,7 +55,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
     {
         // This requires the read role, without which the jobs of other API tokens would seem to be gone.
         await context.CallAsync(context.Jobs.ListJobsAsync(
-            new() { Namespace = context.Namespace, PageSize = 1 }, cancellationToken: stop));
+            new() { Namespace = context.RequestedNamespace, PageSize = 1 }, cancellationToken: stop));
         var queues = await context.CallAsync(client => client.Admin.ListQueuesAsync(stop));
         return [.. queues.Where(static queue => queue.Retry?.MaxAttempts == 1).Select(static queue => queue.Name)];
     }

@@ -38,10 +38,10 @@ internal sealed class PolicyOptions
         HelpName = "TYPE|JSON",
     };
 
-    private readonly Option<string?> _unique = new("--unique")
+    private readonly Option<string?> _unique = new("--unique-key")
     {
         Description = "Unique key, such as an order number: only one unfinished job can hold it.",
-        HelpName = "KEY",
+        HelpName = "UNIQUE-KEY",
     };
 
     private readonly Option<UniqueScope?> _uniqueScope = CheckedOption.Choice<UniqueScope?>(
@@ -109,7 +109,7 @@ internal sealed class PolicyOptions
         {
             return scope is null && conflict is null
                 ? null
-                : throw new UsageException("--unique is missing: --unique-scope and --unique-conflict need a key.");
+                : throw new UsageException("--unique-scope and --unique-conflict require --unique-key.");
         }
 
         var unique = new UniqueKey { Key = key };

@@ -58,7 +58,13 @@ internal sealed class DeleteCommand
 
     private async Task<int> RunAsync(CommandContext context, string name, bool force, CancellationToken stop)
     {
-        if (ConfirmationPrompt.IsNeeded(context, _yes, "the deletion"))
+        var asks = ConfirmationPrompt.IsNeeded(context, _yes, "the deletion");
+        if (_what != "namespace")
+        {
+            await context.PrintNamespaceAsync(stop);
+        }
+
+        if (asks)
         {
             var found = await context.CallAsync(_delete(context, name, force, validateOnly: true, stop));
             if (!found.Existed)

@@ -108,7 +108,7 @@ internal static class ForecastCommand
         CommandContext context, Timestamp from, int minutes, CancellationToken stop)
     {
         var to = from.ToDateTimeOffset().AddMinutes(minutes).ToTimestamp();
-        var request = new GetScheduleTimelineRequest { Namespace = context.Namespace, From = from, To = to };
+        var request = new GetScheduleTimelineRequest { Namespace = context.RequestedNamespace, From = from, To = to };
         var night = await context.CallAsync(
             context.Schedules.GetScheduleTimelineAsync(request, cancellationToken: stop));
         if (night.Runs.Count > 0)

@@ -41,7 +41,7 @@ internal sealed class ApplyCommand
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var apply = new ApplyCommand();
-        var command = new Command("apply", "Creates and updates schedules and calendars to match a file.")
+        var command = new Command("apply", "Creates and updates schedules, calendars and queues to match a file.")
         {
             apply._file, apply._dryRun, apply._prune, apply._yes, apply._takeOver,
             apply._createNamespaces,
@@ -52,6 +52,7 @@ internal sealed class ApplyCommand
 
     private async Task<int> RunAsync(CommandContext context, CancellationToken stop)
     {
+        await context.ResolveNamespaceAsync(stop);
         var manifest = ReadFile(context, context.Parsed.GetValue(_file)!);
         ForeignCronDetector.Warn(
             manifest.Schedules.SelectMany(static schedule => schedule.Request.Times.Cron), context.Environment,
@@ -114,6 +115,13 @@ internal sealed class ApplyCommand
         var rows = await PutCalendarsAsync(context, manifest, missing, isDryRun, stop);
         var absent = rows.Where(row => isDryRun && row.Change == "created")
             .Select(static row => (row.Namespace, (string?)row.Result.Name)).ToHashSet();
+        foreach (var queue in manifest.Queues)
+        {
+            var error = missing.Contains(queue.Namespace) ? null : await applier.DeclareQueueAsync(queue, stop);
+            var outcome = new ScheduleResult { Name = queue.Spec.Name, Error = ToException(error) };
+            rows.Add(new Row(queue.Namespace, error is null ? "declared" : "rejected", outcome) { IsQueue = true });
+        }
+
         foreach (var set in manifest.Schedules.GroupBy(
             static each => (each.Namespace, each.Request.Set), static each => each.Request))
         {
@@ -146,6 +154,7 @@ internal sealed class ApplyCommand
             if (preview is { Created: false, Unchanged: false })
             {
                 await CheckCalendarAsync(context, manifest, calendar, stop);
+                CalendarCommands.WarnOfSchedulesWithoutRuns(context, spec.Name, preview);
                 replaced[calendar] = (await CalendarCommands.GetAsync(context, space, spec.Name, stop)).Spec;
             }
         }
@@ -207,10 +216,11 @@ internal sealed class ApplyCommand
     {
         Name = result.Name,
         Change = result.Change,
-        Error = result.Error is { } error
-            ? new SchedException((ErrorCode)error.Code, error.Reason, error.Message, error.Metadata)
-            : null,
+        Error = ToException(result.Error),
     });
+
+    private static SchedException? ToException(V1.ItemError? error) =>
+        error is null ? null : new SchedException((ErrorCode)error.Code, error.Reason, error.Message, error.Metadata);
 
     private static string ChangeOf(V1.AppliedSchedule result) => result.Outcome switch
     {
@@ -229,7 +239,7 @@ internal sealed class ApplyCommand
                 [new Column("SCHEDULE"), new Column(isDryRun ? "WOULD BE" : "RESULT")],
                 rows.Select(static row => new[]
                 {
-                    row.IsCalendar ? $"calendar {row.Result.Name}" : row.Result.Name,
+                    row.Kind is null ? row.Result.Name : $"{row.Kind} {row.Result.Name}",
                     row.Error is { } error ? ErrorReport.Of(error).ToString() : row.Change,
                 }));
             foreach (var row in rows.Where(row => isDryRun && row.Preview is { Created: false, Unchanged: false }))
@@ -245,7 +255,7 @@ internal sealed class ApplyCommand
             printer.Json(new JsonObject
             {
                 ["namespace"] = row.Namespace,
-                [row.IsCalendar ? "calendar" : "name"] = row.Result.Name,
+                [row.Kind ?? "name"] = row.Result.Name,
                 ["result"] = row.Change,
                 ["change"] = row.Result.Change,
                 ["dry_run"] = isDryRun,
@@ -260,7 +270,10 @@ internal sealed class ApplyCommand
         /// <summary>For a calendar, the result of its dry run.</summary>
         public V1.PutCalendarResponse? Preview { get; init; }
 
-        public bool IsCalendar => Preview is not null;
+        public bool IsQueue { get; init; }
+
+        /// <summary>Null for a schedule.</summary>
+        public string? Kind => IsQueue ? "queue" : Preview is null ? null : "calendar";
 
         public SchedException? Error => Result.Error;
     }

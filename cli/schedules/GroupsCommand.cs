@@ -18,7 +18,7 @@ internal static class GroupsCommand
         var command = new Command("groups", "Lists the job types that have ten or more schedules, with their counts.");
         command.SetAction(globals, environment, async (context, _, stop) =>
         {
-            var request = new ListScheduleGroupsRequest { Namespace = context.Namespace };
+            var request = new ListScheduleGroupsRequest { Namespace = context.RequestedNamespace };
             var list = await context.CallAsync(
                 context.Schedules.ListScheduleGroupsAsync(request, cancellationToken: stop));
             if (context.Printer.IsJson)

@@ -20,7 +20,7 @@ internal static class HealthCommand
             "Lists the least healthy schedules of the last eight weeks, and the changes made before they failed.");
         command.SetAction(globals, environment, async (context, _, stop) =>
         {
-            var request = new GetScheduleHealthRequest { Namespace = context.Namespace };
+            var request = new GetScheduleHealthRequest { Namespace = context.RequestedNamespace };
             var weeks = await context.CallAsync(
                 context.Schedules.GetScheduleHealthAsync(request, cancellationToken: stop));
             if (context.Printer.IsJson)

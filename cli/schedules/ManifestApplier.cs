@@ -1,16 +1,35 @@
 using System.Text;
+using Sched.Cli.Queues;
 using Sched.Sdk;
 using Sched.Wire.Api.Json;
 
 namespace Sched.Cli.Schedules;
 
-/// <summary>Sends the schedules of a file to the cluster, in requests that fit its limits.</summary>
+/// <summary>Sends the queues and schedules of a file to the cluster, in requests that fit its limits.</summary>
 internal sealed class ManifestApplier(CommandContext context, bool isDryRun, bool takesOver)
 {
     private const int SchedulesPerRequest = 1_000;
 
     // A request may have 4 MiB, including what the server adds to each schedule.
     private const int BytesPerRequest = 3 << 20;
+
+    /// <summary>Declares a queue. Returns why it was rejected; null if it was applied.</summary>
+    public async Task<V1.ItemError?> DeclareQueueAsync(ManifestQueue queue, CancellationToken stop)
+    {
+        var request = new V1.ApplyScheduleSetRequest
+        {
+            Namespace = queue.Namespace,
+            Set = queue.Set,
+            Queues = { queue.Spec },
+            Partial = true,
+            ValidateOnly = isDryRun,
+        };
+        var response = await context.CallAsync(
+            context.Schedules.ApplyScheduleSetAsync(request, cancellationToken: stop));
+
+        // A rejected ordering is listed last, and matters more than a rejected limit.
+        return response.RejectedQueues.LastOrDefault()?.Error;
+    }
 
     /// <summary>Creates or updates schedules of one set. Returns one result per schedule, in order.</summary>
     public Task<List<V1.AppliedSchedule>> PutAsync(

@@ -34,6 +34,15 @@ internal static class NamespacePreflight
             }
         }
 
+        var preview = new ManifestApplier(context, isDryRun: true, takesOver: false);
+        foreach (var queue in manifest.Queues.DistinctBy(static each => each.Namespace))
+        {
+            if (await preview.DeclareQueueAsync(queue, stop) is { Reason: ErrorReasons.NamespaceNotFound })
+            {
+                missing.Add(queue.Namespace);
+            }
+        }
+
         return [.. missing.Distinct()];
     }
 

@@ -36,9 +36,11 @@ internal sealed record PruneCandidates(
         }
 
         var names = ScheduleCommands.FirstOf([.. gone.Select(static each => each.Schedule.Name)]);
+        var affected = string.Join("', '", gone.Select(static each => each.Namespace).Distinct());
         return new PruneCandidates(
             gone,
-            $"--prune deletes {gone.Count} of the {total} schedules of set '{string.Join("', '", sets)}': {names}",
+            $"--prune deletes {gone.Count} of the {total} schedules of set '{string.Join("', '", sets)}' in namespace "
+                + $"'{affected}': {names}",
             gone.Count > total * ManyShare);
     }
 

@@ -62,6 +62,7 @@ internal sealed class PutScheduleCommand
 
     private readonly Option<bool> _noExclude = new("--no-exclude") { Description = "Remove all excluded dates." };
 
+    private readonly StartOption _start = new();
     private readonly CalendarOptions _calendar = new();
     private readonly RetryOptions _retry = new();
     private readonly HttpJobOptions _call = new();
@@ -152,6 +153,7 @@ internal sealed class PutScheduleCommand
         {
             _name, _cron, _every, _fixedDelay, _manual, _rrule, _at, _exclude, _noExclude, _zone, _type, _queue,
             _payload, _overlap, _misfire, _lateAfter, _spread, _runbook, _calendar.Name, _calendar.Policy,
+            _calendar.BusinessDay, _start.Option,
         };
         command.AddOptions(_retry.All.Concat(_call.All).Append(_ping.Option).Append(_ping.NewAddress));
         command.SetAction(globals, environment, async (context, parsed, stop) =>
@@ -296,6 +298,12 @@ internal sealed class PutScheduleCommand
                 : parsed.GetValue(_noExclude) ? []
                 : request.Times.Exclude,
         };
+        if (_start.ReadUnixMs(parsed, times.TimeZone) is { } startMs)
+        {
+            var start = DateTimeOffset.FromUnixTimeMilliseconds(startMs);
+            times = times with { Start = start, Phase = times.Every.Count > 0 ? start : times.Phase };
+        }
+
         var changed = request with
         {
             Times = _calendar.Apply(parsed, times),

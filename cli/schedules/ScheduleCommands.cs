@@ -232,6 +232,11 @@ internal static class ScheduleCommands
                 return await DryRun.ShowSchedulesAsync(context, meant, stop);
             }
 
+            if (yes is not null)
+            {
+                await context.PrintNamespaceAsync(stop);
+            }
+
             if (asks && !await ConfirmAsync(context, meant, stop))
             {
                 return ExitCodes.Rejected;
@@ -283,7 +288,7 @@ internal static class ScheduleCommands
 
     public static Option<string?> NewOperation() => new("--operation")
     {
-        Description = "Idempotency key: repeating the command with the same ID starts nothing. Default: a new ID.",
+        Description = "For idempotency: repeating the command with the same ID starts nothing. Default: a new ID.",
         HelpName = "ID",
     };
 

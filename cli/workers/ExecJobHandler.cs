@@ -73,11 +73,6 @@ internal sealed class ExecJobHandler(
             SnoozeTime, Explain($"Exit code {exitCode} (run again in a minute)", tail)),
         _ when reason is StopReason.WorkerStopping or StopReason.LeaseLost =>
             JobResult.Release("The command was stopped by a worker shutdown."),
-
-        // During shutdown, a service manager such as systemd may signal the commands as well as the worker. Do not
-        // count that as a job failure.
-        _ when HostSystem.Current.SignalOf(exitCode) is not null && worker.IsCancellationRequested =>
-            JobResult.Release("The command was stopped by a worker shutdown."),
         _ when HostSystem.Current.SignalOf(exitCode) is { } signal => JobResult.Retry(
             Explain($"Killed by signal {signal}", tail)),
         _ => JobResult.Retry(Explain($"Exit code {exitCode}", tail)),

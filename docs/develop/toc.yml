@@ -52,8 +52,12 @@
       href: platforms.md
 - name: Python
   href: python.md
+- name: Django and SQLAlchemy
+  href: django.md
 - name: Node.js
   href: nodejs.md
+- name: Prisma and Drizzle transactions
+  href: nodejs-transactions.md
 - name: Migrate
   expanded: true
   items:

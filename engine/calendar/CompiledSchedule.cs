@@ -28,10 +28,11 @@ public sealed partial class CompiledSchedule
         _stepBudget = budget;
         _rules = TimeSpecCompiler.Compile(definition, _zone, budget);
         _exclusions = new Exclusions(definition.Exclusions);
-        (_businessCalendar, _nonBusinessDayPolicy) = (definition.Calendar, definition.NonBusinessDay);
+        (_businessCalendar, _businessDay) = (definition.Calendar, definition.BusinessDay);
+        _nonBusinessDayPolicy = _businessDay == 0 ? definition.NonBusinessDay : NonBusinessDayPolicy.Previous;
         _timeOfDayMs = _nonBusinessDayPolicy == NonBusinessDayPolicy.Skip ? 0 : FindSingleTimeOfDayMs();
-        _startMs = definition.StartMs ?? long.MinValue;
-        _endMs = definition.EndMs ?? long.MaxValue;
+        _startMs = definition.StartMs is { } startMs ? ToUnmovedBoundMs(startMs) : long.MinValue;
+        _endMs = definition.EndMs is { } endMs ? ToUnmovedBoundMs(endMs) : long.MaxValue;
     }
 
     /// <summary>The time from the end of a run to the next run; 0 if the schedule has fixed times.</summary>

@@ -28,6 +28,12 @@ public sealed record ScheduleDefinition
     public NonBusinessDayPolicy NonBusinessDay { get; init; }
 
     /// <summary>
+    /// The business day of the month on which the schedule fires, counted from the end if negative; 0 for none. Each
+    /// month's occurrence is on its last day, and the calendar moves it.
+    /// </summary>
+    public int BusinessDay { get; init; }
+
+    /// <summary>
     /// What happens to local times that do not exist. Null: <see cref="GapPolicy.Shift"/> for RRULE, otherwise
     /// <see cref="GapPolicy.NextValid"/>.
     /// </summary>

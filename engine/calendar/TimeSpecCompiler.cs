@@ -40,6 +40,8 @@ internal static class TimeSpecCompiler
         ScheduleDefinition definition, TimeSpec spec, Zone zone, StepBudget? budget) =>
         spec switch
         {
+            _ when definition.BusinessDay != 0 =>
+                CreateZonedTimes(BusinessDayPattern.Compile(definition, spec), definition, zone),
             CronSpec cron => CreateZonedTimes(
                 CronPattern.Parse(cron.Pattern, new HashKey(definition.Namespace, definition.Name)), definition, zone),
             EverySpec every => new IntervalTimes(DurationText.ParseMs(every.Duration), every.PhaseMs, zone),

@@ -68,12 +68,22 @@ public sealed class ZoneData
         }
     }
 
-    /// <summary>Returns whether the zone exists.</summary>
+    /// <summary>Returns whether the zone exists, under its IANA or Windows name.</summary>
     public bool HasZone(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return _tzdbSource.CanonicalIdMap.ContainsKey(name);
+        return _tzdbSource.CanonicalIdMap.ContainsKey(ToIanaName(name));
     }
+
+    /// <summary>
+    /// Returns the IANA name of a Windows time zone, and any other name unchanged. It uses the embedded data, so the
+    /// result does not depend on the installed version.
+    /// </summary>
+    public static string ToIanaName(string name) =>
+        !Embedded._tzdbSource.CanonicalIdMap.ContainsKey(name)
+        && Embedded._tzdbSource.WindowsMapping.PrimaryMapping.TryGetValue(name, out var ianaName)
+            ? ianaName
+            : name;
 
     /// <summary>
     /// Returns the offset from UTC that a zone has at a time, in whole minutes. Falls back to <see cref="Embedded"/> if
@@ -88,8 +98,8 @@ public sealed class ZoneData
     public IEnumerable<KeyValuePair<string, string>> WindowsToIanaNames => _tzdbSource.WindowsMapping.PrimaryMapping;
 
     /// <summary>
-    /// Builds the error message for an unknown zone name. Suggests the correct name for a Windows zone name, a bare
-    /// city name or incorrect casing.
+    /// Builds the error message for an unknown zone name. Suggests the correct name for a bare city name or incorrect
+    /// casing.
     /// </summary>
     public string DescribeUnknownZone(string name)
     {
@@ -115,7 +125,7 @@ public sealed class ZoneData
         }
 
         // Aliases share one Zone instance with their canonical name.
-        var canonical = _tzdbSource.CanonicalIdMap[name];
+        var canonical = _tzdbSource.CanonicalIdMap[ToIanaName(name)];
         zone = _zonesByName.GetOrAdd(canonical, BuildZone);
         _zonesByName.TryAdd(name, zone);
         return zone;

@@ -2,7 +2,7 @@ namespace Sched.Engine;
 
 /// <summary>
 /// Versions of the state machine's behavior. The cluster's feature level is replicated state, so an upgraded node
-/// behaves like its peers until all of them support the new level. Gate changed behavior on <c>entry.Level >=
+/// behaves like its peers until all of them support the new level. Gate changed behavior on <c>entry.FeatureLevel >=
 /// FeatureLevels.X</c>. A level is frozen once released.
 /// </summary>
 public static class FeatureLevels

@@ -211,9 +211,10 @@ public static class Limits
     public const int MaxProcessesPerAppBuild = 32;
 
     /// <summary>
-    /// The maximum number of values that the server can store with a schedule set, one per declared schedule.
+    /// The maximum number of values that the server can store with a schedule set: one per declared schedule, and one
+    /// for the build.
     /// </summary>
-    public const int MaxStateValuesPerScheduleSet = 1_000;
+    public const int MaxStateValuesPerScheduleSet = 1_001;
 
     /// <summary>
     /// An application build that has not renewed its claim on its schedule set for this long is considered to have
@@ -388,13 +389,13 @@ public static class Limits
     public const int MaxJobIdChars = 128;
 
     /// <summary>The maximum length of a job type, key, queue name or namespace name.</summary>
-    public const int MaxNameChars = 128;
+    public const int MaxNameChars = FieldRules.MaxNameChars;
 
     /// <summary>
     /// The maximum length of the note that explains why a queue or schedule is paused. It is short because all notes
     /// are held in memory.
     /// </summary>
-    public const int MaxPauseNoteChars = 200;
+    public const int MaxPauseNoteChars = FieldRules.MaxNoteChars;
 
     /// <summary>The maximum size of a job's error: 1 KiB for the message and 4 KiB for the stack trace.</summary>
     public const int MaxErrorBytes = 5 * 1_024;

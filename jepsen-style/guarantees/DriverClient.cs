@@ -57,7 +57,7 @@ internal sealed class DriverClient(
         ? throw new InvalidOperationException($"The driver {name} exited by itself. {Process.Text}")
         : Process.KillAsync();
 
-    public bool Supports(string method) => method is "SubmitJobs" or "CancelJobs" or "CancelByKey";
+    public bool Supports(string method) => method is "SubmitJobs" or "CancelJobs" or "CancelByUniqueKey";
 
     public async Task<Reply> CallAsync(string method, IMessage request)
     {
@@ -70,7 +70,7 @@ internal sealed class DriverClient(
             },
             CancelJobsRequest cancel =>
                 new() { ["op"] = "cancelById", ["id"] = cancel.Ids[0], ["force"] = cancel.Force },
-            _ => new() { ["op"] = "cancelByKey", ["name"] = ((CancelByKeyRequest)request).Key },
+            _ => new() { ["op"] = "cancelByKey", ["name"] = ((CancelByUniqueKeyRequest)request).UniqueKey },
         }, CallTimeout);
         return response is null || response["rejected"] is not null ? default
             : response["results"] is not JsonArray results ? new Reply(new Empty())

@@ -225,7 +225,11 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         {
             // This alert suppresses no other alert, because the queue's other keys are unaffected.
             var key = new AlertKey(GetNamespaceName(queue.NamespaceNumber), KeyBlocked, queue.Name);
-            _detectedAlerts.Add(new DetectedAlert(key, queue.BlockedKeyCount));
+            _detectedAlerts.Add(new DetectedAlert(key, queue.BlockedKeyCount)
+            {
+                LookUpCause = async () => new AlertCause(await _failedJobSampler.DescribeKeysAsync(
+                    key.Namespace, new JobFilter { Queue = queue.Name, Blocking = true })),
+            });
         }
 
         var isHeldByOrder = queue.Ordering != KeyOrdering.None && queue.ThrottledCount == queue.ReadyCount;
@@ -244,19 +248,14 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         {
             // Keep an existing QUEUE_FAILING alert firing, because without workers there is no evidence that the queue
             // has recovered.
-            _detectedAlerts.Add(new DetectedAlert(
-                new AlertKey(GetNamespaceName(queue.NamespaceNumber), QueueFailing, queue.Name), 0)
-            {
-                OnlyKeepsFiring = true,
-            });
+            KeepFailingQueueAlertFiring(queue);
             AddQueueAlert(queue, QueueWithoutWorkers, queue.ReadyCount, () => ExplainNoWorkerAsync(queue));
         }
         else if (IsQueueStuck(queue))
         {
-            var cause = isHeldByOrder
-                ? new AlertCause($"Ordered queue '{queue.Name}' is held up by jobs that are not finishing.")
-                : default;
-            AddQueueAlert(queue, QueueStuck, queue.ReadyCount, () => Task.FromResult(cause));
+            AddQueueAlert(
+                queue, QueueStuck, queue.ReadyCount,
+                async () => isHeldByOrder ? await ExplainHeldOrderedQueueAsync(queue) : default);
         }
         else if (queue.IsFailing && !HasRecentSuccess(queue))
         {
@@ -274,11 +273,29 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         {
             AddLateScheduleAlert(ns, schedule, sinceMs: 0);
         }
+        else if (await _failedJobSampler.IsOnlyOneKeyFailingAsync(ns, queue.Name, sample))
+        {
+            // One tenant's bad input is not an outage. If it persists, JOBS_FAILING reports it.
+            KeepFailingQueueAlertFiring(queue);
+        }
         else
         {
             AddQueueAlert(queue, QueueFailing, queue.FailedCount, () => _failedJobSampler.FindFailureCauseAsync(
                 ns, new JobFilter { Queue = queue.Name }));
         }
+    }
+
+    private void KeepFailingQueueAlertFiring(QueueView queue) => _detectedAlerts.Add(
+        new DetectedAlert(new AlertKey(GetNamespaceName(queue.NamespaceNumber), QueueFailing, queue.Name), 0)
+        {
+            OnlyKeepsFiring = true,
+        });
+
+    private async Task<AlertCause> ExplainHeldOrderedQueueAsync(QueueView queue)
+    {
+        var keys = await _failedJobSampler.DescribeKeysAsync(
+            GetNamespaceName(queue.NamespaceNumber), new JobFilter { Queue = queue.Name, Running = true });
+        return new AlertCause($"Ordered queue '{queue.Name}' is held up by jobs that are not finishing.{keys}");
     }
 
     // Whether a job in the queue succeeded recently. This prevents false alerts, because a healthy queue can see five
@@ -401,15 +418,17 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
                 new AlertKey(GetNamespaceName(group.Key.NamespaceId), name, group.Key.Type), group.Count())
             {
                 SinceMs = oldest?.FirstDueMs ?? 0,
-                LookUpCause = () => ReadReturnReasonAsync(oldest?.LastAttemptToken ?? default),
+                LookUpCause = async () => new AlertCause(
+                    (name == PoisonJob ? "" : await ReadReturnReasonAsync(oldest?.LastAttemptToken ?? default))
+                    + FailedJobSampler.DescribeKeys(group)),
             });
         }
     }
 
-    private async Task<AlertCause> ReadReturnReasonAsync(FencingToken attempt)
+    private async Task<string> ReadReturnReasonAsync(FencingToken attempt)
     {
         var why = Encoding.UTF8.GetString((await node.RecordReader.ReadAttemptAsync(attempt)).ErrorMessage.Span);
-        return new AlertCause(why.Length == 0 ? "" : $" Reason: {ErrorFingerprinter.QuoteHeadline(why)}");
+        return why.Length == 0 ? "" : $" Reason: {ErrorFingerprinter.QuoteHeadline(why)}";
     }
 
     private async Task CheckLateSchedulesAsync()

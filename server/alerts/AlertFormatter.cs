@@ -56,7 +56,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
         {
             PoisonJob => (
                 $"{FormatJobCount(alert.Count)} of type '{subject}' ran on at least "
-                    + $"{MinLostWorkersForPoison} workers that disappeared.",
+                    + $"{MinLostWorkersForPoison} workers that disappeared.{alert.Cause}",
                 "The job may be crashing them, for example by running out of memory. It now runs in isolation."),
             JobsReleased => (
                 $"Workers keep releasing jobs of type '{subject}'.{alert.Cause}",
@@ -115,7 +115,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 ShellCommand.For(subject, ns, "batch close")),
             BatchFailed => (
                 $"Batch '{subject}' has failed: {alert.Cause}",
-                "Its on_success job is withheld until then.",
+                "",
                 alert.Count > 0
                     ? ShellCommand.Of(ns, "job requeue --failed", ("--batch", subject))
                     : ShellCommand.For(subject, ns, "batch accept")),
@@ -158,7 +158,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
     private static (string Text, string Unaffected, string Command) FormatBlockedKeys(
         Alert alert, string ns, string subject) =>
     (
-        $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{subject}'.",
+        $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{subject}'.{alert.Cause}",
         "Other keys run normally. A blocking job is retained until it is requeued, cancelled or deleted.",
         ShellCommand.Of(ns, "job requeue --blocking", ("--queue", subject)) + GetSpreadOverOption(alert));
 

@@ -35,7 +35,8 @@ internal sealed class BatchAlerts(Replica node)
             yield return new DetectedAlert(new AlertKey(ns, BatchOpen, batch.Name), 0)
             {
                 SinceMs = sinceMs,
-                LookUpCause = () => Task.FromResult(new AlertCause($" {batch.OpenedBy} opened it.")),
+                LookUpCause = async () =>
+                    new AlertCause($" {batch.OpenedBy} opened it.{await DescribeKeysAsync(batch)}"),
             };
         }
 
@@ -44,10 +45,22 @@ internal sealed class BatchAlerts(Replica node)
             // The alert counts the batch's dead jobs, which can be requeued.
             yield return new DetectedAlert(new AlertKey(ns, BatchFailed, batch.Name), batch.DeadJobCount)
             {
-                LookUpCause = () => Task.FromResult(
-                    new AlertCause($"{BatchFailure.DescribeCauses(batch)}. {BatchFailure.DescribeRemedy(batch)}")),
+                LookUpCause = async () => new AlertCause(
+                    $"{BatchFailure.DescribeCauses(batch)}. {BatchFailure.DescribeRemedy(batch)}"
+                    + (batch.IsOnSuccessWaiting ? " Its on_success job is withheld until then." : "")
+                    + await DescribeKeysAsync(batch)),
             };
         }
+    }
+
+    // Names the keys of the batch's dead jobs or, if it has none, the key of its first job.
+    private async Task<string> DescribeKeysAsync(BatchView batch)
+    {
+        var seqs = new List<long>();
+        node.Host.RunLocked(engine => engine.Batches.ListJobs(
+            batch.Number, afterSeq: 0, deadOnly: true, FailedJobSampler.MaxSampledJobs, seqs));
+        return batch.FirstJobSeq == 0 ? "" : FailedJobSampler.DescribeKeys(
+            await node.RecordReader.ReadJobsAsync([.. seqs.DefaultIfEmpty(batch.FirstJobSeq)]));
     }
 
     // Returns null if the parent job's retention has expired.
@@ -65,8 +78,8 @@ internal sealed class BatchAlerts(Replica node)
         return new DetectedAlert(new AlertKey(ns, FollowUpRejected, id), 0)
         {
             LookUpCause = () => Task.FromResult(new AlertCause(
-                node.CreateNamespaceErrors(ns).FromResultCode(rejected.Code, id, queue)?.Message
-                    ?? $"{rejected.Code}")),
+                (node.CreateNamespaceErrors(ns).FromResultCode(rejected.Code, id, queue)?.Message ?? $"{rejected.Code}")
+                + FailedJobSampler.DescribeKeys([job]))),
         };
     }
 

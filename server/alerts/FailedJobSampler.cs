@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
@@ -9,7 +10,7 @@ namespace Sched.Server.Alerts;
 /// <summary>Samples a few failed jobs to determine what they have in common and why they fail.</summary>
 internal sealed class FailedJobSampler(Replica node)
 {
-    private const int MaxSampledJobs = 8;
+    public const int MaxSampledJobs = 8;
 
     // The job states to search. Expired is excluded because those jobs were never leased and so did not fail.
     private static readonly JobState[] SearchedStates =
@@ -21,14 +22,35 @@ internal sealed class FailedJobSampler(Replica node)
             ns, new JobFilter { Queue = queue, Failed = true, States = { SearchedStates } }, MaxSampledJobs);
 
     /// <summary>
-    /// Returns the error of the newest matching failed job, and the time at which that job's retries end.
+    /// Returns the error of the newest matching failed job, the time at which that job's retries end, and the keys of
+    /// the newest failed jobs.
     /// </summary>
     public async Task<AlertCause> FindFailureCauseAsync(string ns, JobFilter filter)
     {
         filter.Failed = true;
         filter.States.Add(SearchedStates);
-        var found = await SearchJobsAsync(ns, filter, maxCount: 1);
-        return found.Count == 0 ? default : CreateAlertCause(found[0]);
+        var found = await SearchJobsAsync(ns, filter, MaxSampledJobs);
+        var cause = found.Count == 0 ? default : CreateAlertCause(found[0]);
+        return cause with { Text = cause.Text + DescribeKeys(found.Select(static job => job.Job)) };
+    }
+
+    /// <summary>Returns a sentence that names the keys of a few matching jobs; empty if they have none.</summary>
+    public async Task<string> DescribeKeysAsync(string ns, JobFilter filter) =>
+        DescribeKeys((await SearchJobsAsync(ns, filter, MaxSampledJobs)).Select(static job => job.Job));
+
+    /// <summary>Returns a sentence, with a leading space, that names the jobs' keys; empty if they have none.</summary>
+    public static string DescribeKeys(IEnumerable<JobRecord> jobs) =>
+        KeyText.Describe(jobs.Where(static job => job.Seq > 0).Select(GetKey)) is { Length: > 0 } keys
+            ? $" This affects {keys}."
+            : "";
+
+    /// <summary>Whether the failed jobs share one key, while a job with another key runs and has not failed.</summary>
+    public async Task<bool> IsOnlyOneKeyFailingAsync(string ns, string queue, IEnumerable<FoundJob> failed)
+    {
+        string[] keys = [.. failed.Select(static job => GetKey(job.Job)).Distinct()];
+        var running = new JobFilter { Queue = queue, Running = true, WithoutFailed = true };
+        return keys is [{ Length: > 0 }]
+            && (await SearchJobsAsync(ns, running, MaxSampledJobs)).Exists(job => GetKey(job.Job) != keys[0]);
     }
 
     /// <summary>Why the newest run of a schedule has not succeeded.</summary>
@@ -51,6 +73,8 @@ internal sealed class FailedJobSampler(Replica node)
             _ => new AlertCause("Its last run was cancelled."),
         };
     }
+
+    private static string GetKey(JobRecord job) => Encoding.UTF8.GetString(job.Spec.Key.Span);
 
     private AlertCause CreateAlertCause(FoundJob job)
     {

@@ -8,7 +8,9 @@ namespace Sched.Server.Health;
 /// </summary>
 internal static class AlertKinds
 {
-    /// <summary>At least the last five attempts in a queue have failed.</summary>
+    /// <summary>
+    /// At least the last five attempts in a queue have failed. One failing key is ignored while others run.
+    /// </summary>
     /// <remarks>
     /// Usually a service that the jobs depend on is down. The message has the last error, and <c>schedctl job errors
     /// --queue NAME</c> lists all errors. Requeue the failed jobs when the service is back. Add <c>--spread-over
@@ -111,7 +113,7 @@ internal static class AlertKinds
     public const string BatchOpen = "BATCH_OPEN";
 
     /// <summary>
-    /// A job in a batch is dead, expired, was cancelled or was rejected, or no job succeeded. The batch's
+    /// A job in a batch is dead, expired, was cancelled or was rejected, or no job succeeded. Any
     /// <c>on_success</c> job is withheld.
     /// </summary>
     /// <remarks>

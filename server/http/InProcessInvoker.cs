@@ -82,12 +82,12 @@ internal sealed class InProcessInvoker : ServiceBinderBase
     /// <exception cref="RpcException">The call is rejected.</exception>
     public Task<IMessage> InvokeUnaryAsync(string method, IMessage request, HttpContext http) =>
         _untypedUnaryHandlers[method](
-            request, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
+            request, new InProcessCallContext(method, http, CallerHeaders.CreateGrpcHeaders(http)));
 
     /// <summary>Like <see cref="InvokeUnaryAsync"/>, for a server-streaming RPC.</summary>
     public Task InvokeStreamingAsync(string method, IMessage request, HttpContext http, Func<IMessage, Task> write) =>
         _streamingHandlers[method](
-            request, write, new InProcessCallContext(method, http, CallerHeaders.CreateClientNameHeaders(http)));
+            request, write, new InProcessCallContext(method, http, CallerHeaders.CreateGrpcHeaders(http)));
 
     /// <summary>Returns an invoker whose calls appear to come from the given address.</summary>
     /// <param name="address">The client's address, for the audit log.</param>
@@ -101,6 +101,8 @@ internal sealed class InProcessInvoker : ServiceBinderBase
     public SchedClient CreateAdminClient(string name, IPAddress? address = null) => new(new SchedClientOptions
     {
         Connect = _ => CreateCallInvoker(address, isAdministrator: true),
+        Token = "",
+        Namespace = "",
         ClientName = name,
         Timeout = AdminClientTimeout,
     });

@@ -82,8 +82,9 @@ internal sealed partial class JobEndpoint
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            return ToMessageWithRate(
-                await GetAuthorizedBatchAsync(ns, request.Name, Caller.FromContext(context), isRead: true), ns, epoch);
+            var caller = Caller.FromContext(context);
+            var batch = await GetAuthorizedBatchAsync(ns, request.Name, caller, isRead: true);
+            return (await ToMessagesWithRateAndKeyAsync([batch], ns, epoch, caller))[0];
         });
 
     public override Task<ListBatchesResponse> ListBatches(ListBatchesRequest request, ServerCallContext context) =>
@@ -103,13 +104,11 @@ internal sealed partial class JobEndpoint
                 ? await node.RecordReader.SelectJobsAsync(
                     found.Select(static batch => batch.Number), record => record.Seq > 0 && caller.CanSeeJob(in record))
                 : null;
+            BatchView[] visible = [.. found.Where(batch => isVisible?[batch.Number] ?? true)];
+            var messages = await ToMessagesWithRateAndKeyAsync(visible, ns, epoch, caller);
             return new ListBatchesResponse
             {
-                Batches =
-                {
-                    found.Where(batch => isVisible?[batch.Number] ?? true)
-                        .Select(batch => ToMessageWithRate(batch, ns, epoch)),
-                },
+                Batches = { messages },
                 NextPageToken = found.Count < size ? "" : new SearchCursor(0, found[^1].Number).ToPageToken(),
             };
         });
@@ -240,11 +239,25 @@ internal sealed partial class JobEndpoint
             : throw ApiErrors.FromResultCode(ResultCode.BatchNotFound, name)!.ToException();
     }
 
-    private Batch ToMessageWithRate(BatchView batch, string ns, long epochUnixMs)
+    private async Task<Batch[]> ToMessagesWithRateAndKeyAsync(
+        BatchView[] batches, string ns, long epochUnixMs, Caller caller)
     {
-        var message = ToMessage(batch, ns, epochUnixMs);
-        message.Rate = _batchRates.MeasureRate(batch, node.Runtime.NowMs, epochUnixMs);
-        return message;
+        // The rates are measured before the store is read, while the views are still current.
+        var messages = Array.ConvertAll(batches, batch =>
+        {
+            var message = ToMessage(batch, ns, epochUnixMs);
+            message.Rate = _batchRates.MeasureRate(batch, node.Runtime.NowMs, epochUnixMs);
+            return message;
+        });
+        var keysBySeq = await node.RecordReader.SelectJobsAsync(
+            batches.Select(static batch => batch.FirstJobSeq).Where(static seq => seq != 0),
+            job => job.Seq > 0 && caller.CanSeeJob(in job) ? Encoding.UTF8.GetString(job.Spec.Key.Span) : "");
+        foreach (var (batch, message) in batches.Zip(messages))
+        {
+            message.Key = batch.FirstJobSeq == 0 ? "" : keysBySeq[batch.FirstJobSeq];
+        }
+
+        return messages;
     }
 
     private static Batch ToMessage(BatchView batch, string ns, long epochUnixMs) => new()

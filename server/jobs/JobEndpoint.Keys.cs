@@ -9,17 +9,18 @@ namespace Sched.Server.Jobs;
 /// <summary>The RPCs that address jobs by unique key.</summary>
 internal sealed partial class JobEndpoint
 {
-    public override Task<SubmitJobResponse> SetJob(SetJobRequest request, ServerCallContext context) =>
+    public override Task<SubmitJobResponse> SetJobByUniqueKey(
+        SetJobByUniqueKeyRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() =>
         {
-            ThrowIf(FieldValidator.ValidateName("key", request.Key)
+            ThrowIf(FieldValidator.ValidateName("unique_key", request.UniqueKey)
                 | PolicyValidator.ValidateVersion("version", request.Version)
                 | (request.Job is null ? InvalidField("job", "it is missing.") : null)
                 | (request.Job?.Unique is null ? null : InvalidField("job.unique", "the request sets it. Omit it.")));
             var job = request.Job!.Clone();
             job.Unique = new UniqueKey
             {
-                Key = request.Key,
+                Key = request.UniqueKey,
                 OnConflict = V1.UniqueConflict.Latest,
                 Version = request.Version,
             };
@@ -27,17 +28,31 @@ internal sealed partial class JobEndpoint
             return SubmitOneAsync(submit, Caller.FromContext(context), context.CancellationToken);
         });
 
-    public override Task<CancelByKeyResponse> CancelByKey(CancelByKeyRequest request, ServerCallContext context) =>
+    public override Task<CancelByUniqueKeyResponse> CancelByUniqueKey(
+        CancelByUniqueKeyRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(
-            () => CancelByKeyAsync(request, Caller.FromContext(context), context.CancellationToken));
+            () => CancelByUniqueKeyAsync(request, Caller.FromContext(context), context.CancellationToken));
 
-    private async Task<CancelByKeyResponse> CancelByKeyAsync(
-        CancelByKeyRequest request, Caller caller, CancellationToken token)
+    public override Task<Job> GetJobByUniqueKey(GetJobByUniqueKeyRequest request, ServerCallContext context) =>
+        node.Scheduler.RunAsync(async () =>
+        {
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateName("unique_key", request.UniqueKey));
+            var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            var job = await _jobLookup.FindJobByUniqueKeyAsync(ns, request.UniqueKey, epoch, context)
+                ?? throw UniqueKeyNotHeld(request.UniqueKey).ToException();
+            job.Revision = index;
+            return job;
+        });
+
+    private async Task<CancelByUniqueKeyResponse> CancelByUniqueKeyAsync(
+        CancelByUniqueKeyRequest request, Caller caller, CancellationToken token)
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-        ThrowIf(FieldValidator.ValidateName("key", request.Key)
+        ThrowIf(FieldValidator.ValidateName("unique_key", request.UniqueKey)
             | PolicyValidator.ValidateVersion("version", request.Version));
-        var cancel = new CancelByKey(ns, Encoding.UTF8.GetBytes(request.Key))
+        var cancel = new CancelByKey(ns, Encoding.UTF8.GetBytes(request.UniqueKey))
         {
             Version = request.Version,
             Owner = caller.GetUniqueKeyOwner(ns),
@@ -45,8 +60,8 @@ internal sealed partial class JobEndpoint
         };
         ThrowIf(await _jobLookup.GetCancelRejectionAsync(cancel, token));
         var result = (await node.Runtime.ProposeAsync(caller.DisplayName, cancel)).Result;
-        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(result.Code, request.Key, queue: ""));
-        var response = new CancelByKeyResponse { Superseded = result.Code == ResultCode.Superseded };
+        ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(result.Code, request.UniqueKey, queue: ""));
+        var response = new CancelByUniqueKeyResponse { Superseded = result.Code == ResultCode.Superseded };
         foreach (var item in result.Items)
         {
             var job = await node.RecordReader.ReadJobAsync(item.RunSeq);

@@ -28,16 +28,20 @@ internal sealed class JobLookup(Replica node)
             ? ApiErrors.CannotResumeDevRestore()
             : node.NewWorkRejection;
 
-    public async Task<Job?> FindJobAsync(string ns, string id, long epochUnixMs, ServerCallContext context)
-    {
-        var job = await FindRecordAsync(ns, id);
-        if (job.Seq == 0 || !Caller.FromContext(context).CanSeeJob(in job))
-        {
-            return null;
-        }
+    public async Task<Job?> FindJobAsync(string ns, string id, long epochUnixMs, ServerCallContext context) =>
+        await DescribeIfVisibleAsync(await FindRecordAsync(ns, id), new JobMapper(epochUnixMs, ns), context);
 
-        ResponseRedaction.DisableForOwner(context, in job);
-        return await BuildJobMessageAsync(job, new JobMapper(epochUnixMs, ns));
+    /// <summary>Finds the unfinished job that holds a unique key; null if there is none for this caller.</summary>
+    public async Task<Job?> FindJobByUniqueKeyAsync(
+        string ns, string uniqueKey, long epochUnixMs, ServerCallContext context)
+    {
+        var (number, hashKey) = FindNamespace(ns);
+        var key = JobIds.HashUniqueKey(hashKey, number, Encoding.UTF8.GetBytes(uniqueKey));
+        var seq = (await node.RecordReader.ReadNameAsync(key)).JobSeq;
+        return seq > 0 && node.Host.Read(engine => engine.Runs.IsLive(seq))
+            ? await DescribeIfVisibleAsync(
+                await node.RecordReader.ReadJobAsync(seq), new JobMapper(epochUnixMs, ns), context)
+            : null;
     }
 
     /// <summary>Returns a page of the job's earlier attempts, newest first; null if there is no such job.</summary>
@@ -251,6 +255,17 @@ internal sealed class JobLookup(Replica node)
 
         var ended = await node.RecordReader.ReadSessionAsync(session);
         return (ended.WorkerName ?? "", ended.WorkerVersion ?? "");
+    }
+
+    private async Task<Job?> DescribeIfVisibleAsync(JobRecord job, JobMapper mapper, ServerCallContext context)
+    {
+        if (job.Seq == 0 || !Caller.FromContext(context).CanSeeJob(in job))
+        {
+            return null;
+        }
+
+        ResponseRedaction.DisableForOwner(context, in job);
+        return await BuildJobMessageAsync(job, mapper);
     }
 
     // Returns an error if the submission would read a corrupt record. The check doubles the cost of a submission, so it

@@ -51,11 +51,31 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             return new GetQueueOrderingResponse { Ordering = (Ordering)(ordering + 1), Revision = index };
         });
 
+    public override Task<DeclareQueueOrderingResponse> DeclareQueueOrdering(
+        DeclareQueueOrderingRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
+        {
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            RequestDefaults.ValidateItemCount("queues", request.Queues.Count);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var declarations = new QueueDeclarations(node, Caller.FromContext(context), ns, isDryRun: false);
+            var response = new DeclareQueueOrderingResponse();
+            foreach (var queue in request.Queues)
+            {
+                if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is not null
+                    && declarations.FindQueue(queue.Name) is null)
+                {
+                    response.MissingQueues.Add(queue.Name);
+                }
+            }
+
+            return response;
+        });
+
     public override Task<PutQueueResponse> PutQueue(PutQueueRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            ThrowIf(QueueRequests.Validate(node, Caller.FromContext(context), ns, request));
+            ThrowIf(QueueRequests.Validate(request));
             return await ProposeQueueChangeAsync(QueueRequests.ToCommand(ns, request), ns, request.Name, context);
         });
 

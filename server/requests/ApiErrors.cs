@@ -178,6 +178,10 @@ internal static class ApiErrors
         $"No node named '{name}' is waiting to join. Start it with an empty data directory and a member in its "
         + $"settings, or give its address: {name}=HOST:RAFT-PORT:PEER-PORT.", ("member", name));
 
+    public static ApiError UniqueKeyNotHeld(string uniqueKey) => new(
+        StatusCode.NotFound, ErrorReason.JobNotFound,
+        $"No unfinished job in this namespace holds the unique key '{uniqueKey}'.", ("unique_key", uniqueKey));
+
     /// <summary>The job cannot run again because another unfinished job holds its unique key.</summary>
     public static ApiError UniqueKeyTaken(string id) => new(
         StatusCode.AlreadyExists, ErrorReason.UniqueConflict,

@@ -66,8 +66,8 @@ internal static class AuthErrors
 
     public static ApiError UniqueKeyNotOwned(string key) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
-        $"Unique key '{key}' is held by another caller's job. Use a different key, or a token with the operate role.",
-        ("key", key));
+        $"Unique key '{key}' is held by another caller's job. Use another one, or a token with the operate role.",
+        ("unique_key", key));
 
     public static ApiError FollowUpNeedsCommandRole(string what) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,

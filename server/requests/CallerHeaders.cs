@@ -46,15 +46,21 @@ internal static class CallerHeaders
     }
 
     /// <summary>
-    /// Builds the gRPC client-name header for a plain HTTP request, from the name that the client sent or else from its
-    /// User-Agent.
+    /// Builds the gRPC headers of a plain HTTP request: its request number, and the name that the client sent or else
+    /// its User-Agent.
     /// </summary>
-    public static Metadata CreateClientNameHeaders(HttpContext http)
+    public static Metadata CreateGrpcHeaders(HttpContext http)
     {
         var name = http.Request.Headers[ClientNameHeader] is [{ } chosen, ..]
             ? chosen
             : http.Request.Headers.UserAgent.ToString().Split(' ')[0];
-        return IsSafeClientName(name) ? new Metadata { { ClientNameHeader, name } } : [];
+        Metadata headers = IsSafeClientName(name) ? new Metadata { { ClientNameHeader, name } } : [];
+        if (http.Request.Headers[RequestNumberHeader] is [{ } number, ..])
+        {
+            headers.Add(RequestNumberHeader, number);
+        }
+
+        return headers;
     }
 
     /// <summary>The client-assigned request number; 0 for none.</summary>

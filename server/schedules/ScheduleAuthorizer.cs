@@ -85,7 +85,7 @@ internal sealed class ScheduleAuthorizer(Replica node)
             return null;
         }
 
-        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(ns))
+        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(ns, token))
         {
             if (GetSetName(spec) == set && !caller.IsOwner(GetOwnerId(in revision)))
             {

@@ -353,8 +353,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         };
     }
 
+    /// <param name="set">If not null, a schedule is changed only while it is in this set.</param>
     private async Task<ChangeSchedulesResponse> ChangeSchedulesAsync(
-        ChangeSchedulesRequest request, ScheduleChange change, ServerCallContext context)
+        ChangeSchedulesRequest request, ScheduleChange change, ServerCallContext context, string? set = null)
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         RequestDefaults.ValidateItemCount("names", request.Names.Count);
@@ -386,7 +387,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 Note = change is ScheduleChange.Pause or ScheduleChange.PauseUndeclared ? request.Note : "",
                 Versions = request.Versions.Count == 0 ? [] : [.. positions.Select(i => request.Versions[i])],
                 VersionOwner = owner,
-            });
+            },
+            set);
         return new ChangeSchedulesResponse { Results = { results } };
     }
 
@@ -410,16 +412,22 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// many affected runs for one log entry, or were changed after the authorization.
     /// </summary>
     /// <param name="canRun">Whether the change can cause a schedule's current definition to run.</param>
+    /// <param name="set">If not null, a schedule is changed only while it is in this set.</param>
     private async Task ProposeWithRetriesAsync(
         ScheduleResult[] results, List<int> positions, string ns, Func<int, string> nameOf,
-        ServerCallContext context, bool canRun, Func<List<int>, Command> command)
+        ServerCallContext context, bool canRun, Func<List<int>, Command> command, string? set = null)
     {
+        var caller = Caller.FromContext(context);
         for (var attempt = 1; positions.Count > 0;)
         {
-            var restrictions = _authorizer.GetRestrictions(Caller.FromContext(context), ns, canRun);
+            var restrictions = set is null
+                ? _authorizer.GetRestrictions(caller, ns, canRun)
+                : new Restrictions { MaxAuthorizedSeq = node.LastJobSeq };
             foreach (var i in positions.ToArray())
             {
-                if (await _authorizer.AuthorizeAsync(Caller.FromContext(context), ns, nameOf(i), canRun) is { } denied)
+                var denied = await _authorizer.AuthorizeAsync(caller, ns, nameOf(i), canRun)
+                    ?? (set is null ? null : await CheckMembershipAsync(caller, ns, nameOf(i), set));
+                if (denied is not null)
                 {
                     results[i] = new ScheduleResult { Error = denied.ToItemError() };
                     positions.Remove(i);
@@ -433,7 +441,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
             var isSettled = true;
             var proposed = command(positions) with { Restrictions = restrictions };
-            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, proposed);
+            var applied = await node.Runtime.ProposeAsync(caller.DisplayName, proposed);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
             var toRetry = new List<int>();
             for (var i = 0; i < positions.Count; i++)
@@ -465,7 +473,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             }
         }
 
-        await RestoreRetriedResultsAsync(results, ns, nameOf, Caller.FromContext(context).RequestNumber);
+        await RestoreRetriedResultsAsync(results, ns, nameOf, caller.RequestNumber);
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Sched.Engine;
 using Sched.Server.Auth;
@@ -35,11 +36,13 @@ internal sealed class ScheduleLookup(Replica node)
 
     /// <summary>Reads the stored records and definitions of all schedules.</summary>
     /// <param name="ns">Null for all namespaces.</param>
-    public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(string? ns = null)
+    public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(
+        string? ns = null, [EnumeratorCancellation] CancellationToken token = default)
     {
         var position = 0;
         do
         {
+            token.ThrowIfCancellationRequested();
             var views = new List<ScheduleView>();
             position = node.Host.Read(engine => engine.Schedules.List(
                 ns is null ? null : RequestDefaults.GetNamespaceId(engine, ns), ScheduleFilter.All, position,

@@ -82,7 +82,7 @@ internal sealed class ScheduleRequestConverter(
             | FieldValidator.ValidateKey($"{field}.set", schedule.Set)
             | FieldValidator.ValidateNote($"{field}.runbook", schedule.Runbook)
             | ValidatePolicy($"{field}.policy", schedule.Policy)
-            | UnusedOptionValidator.Validate(field, schedule)
+            | ValidateUnusedOptions(field, schedule)
             | _timesValidator.Validate($"{field}.times", schedule)
             | ValidateAndConvertJob($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", owner, out spec);
         if (error is null)
@@ -100,7 +100,7 @@ internal sealed class ScheduleRequestConverter(
                         ? new FixedDelaySpec(schedule.Times.FixedDelay).ParseMs()
                         : 0,
                     Calendar = schedule.Times.Calendar.Length > 0 ? schedule.Times.Calendar : null,
-                    MovesOccurrences = schedule.Times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip,
+                    MovesOccurrences = ScheduleTimesCompiler.MovesOccurrences(schedule.Times),
                     TimesHash = ComputeTimesHash(schedule.Times),
                 },
                 Definition = SerializeDefinition(schedule, seedName),
@@ -189,7 +189,8 @@ internal sealed class ScheduleRequestConverter(
             return ApiErrors.InvalidField(field, "each run has its own ID, due time and unique key. Omit them.");
         }
 
-        var error = _jobConverter.ValidateAndConvert(job, field, out var read, zone == "UTC" ? "" : zone, owner);
+        var ianaZone = zone == "UTC" ? "" : ZoneData.ToIanaName(zone);
+        var error = _jobConverter.ValidateAndConvert(job, field, out var read, ianaZone, owner);
         spec = new EngineSpec { Job = read };
         return error;
     }
@@ -200,7 +201,7 @@ internal sealed class ScheduleRequestConverter(
         var definition = new ScheduleSpec
         {
             Name = owner,
-            Times = WithDefaultTimeZone(schedule.Times),
+            Times = WithIanaTimeZone(schedule.Times),
             Labels = { schedule.Labels },
             Runbook = schedule.Runbook,
             Set = schedule.Set,
@@ -226,12 +227,18 @@ internal sealed class ScheduleRequestConverter(
         return bytes.ToArray();
     }
 
-    private static long ComputeTimesHash(ScheduleTimes times) => times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip
-        ? (long)(ContentHash.HashBytes(WithDefaultTimeZone(times).ToByteArray()) >> 1)
+    private static long ComputeTimesHash(ScheduleTimes times) => ScheduleTimesCompiler.MovesOccurrences(times)
+        ? (long)(ContentHash.HashBytes(WithIanaTimeZone(times).ToByteArray()) >> 1)
         : 0;
 
-    public static ScheduleTimes WithDefaultTimeZone(ScheduleTimes times) =>
-        new(times) { TimeZone = times.TimeZone.Length == 0 ? "UTC" : times.TimeZone };
+    /// <summary>Returns the times as they are stored: with UTC as the default, and without a Windows name.</summary>
+    public static ScheduleTimes WithIanaTimeZone(ScheduleTimes times) =>
+        new(times) { TimeZone = times.TimeZone.Length == 0 ? "UTC" : ZoneData.ToIanaName(times.TimeZone) };
+
+    private static ApiError? ValidateUnusedOptions(string field, ScheduleSpec schedule) =>
+        UnusedScheduleOptions.Find(schedule).Aggregate(
+            (ApiError?)null,
+            (errors, option) => errors | ApiErrors.InvalidField($"{field}.{option.Field}", option.Problem));
 
     private static ApiError? ValidatePolicy(string field, SchedulePolicy? policy)
     {

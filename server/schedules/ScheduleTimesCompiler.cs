@@ -11,6 +11,10 @@ internal static class ScheduleTimesCompiler
     /// </summary>
     public static string GetQualifiedName(string ns, string name) => $"{ns}/{name}";
 
+    /// <summary>Whether the calendar moves occurrences, instead of skipping them.</summary>
+    public static bool MovesOccurrences(ScheduleTimes times) =>
+        times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip || times.BusinessDay != 0;
+
     /// <summary>Reads a stored definition.</summary>
     public static CompiledSchedule Compile(
         ScheduleSpec stored, ZoneData zones, StepBudget budget, BusinessCalendar? calendar = null) =>
@@ -42,6 +46,7 @@ internal static class ScheduleTimesCompiler
             Exclusions = [.. times.Exclude.Select(DateRange.Parse)],
             CalendarName = times.Calendar,
             NonBusinessDay = (Sched.Calendar.NonBusinessDayPolicy)Math.Max(0, (int)times.NonBusinessDay - 1),
+            BusinessDay = times.BusinessDay,
             DstGap = times.DstGap == DstGapPolicy.Unspecified ? null : (GapPolicy)times.DstGap,
             DstRepeat = times.DstRepeat == DstRepeatPolicy.Unspecified
                 ? OverlapPolicy.Auto

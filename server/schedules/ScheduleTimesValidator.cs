@@ -67,11 +67,11 @@ internal sealed class ScheduleTimesValidator(
         }
 
         // The engine knows only the due time of a moved run, so a put during its jitter delay could lose it.
-        if (times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip
+        if (ScheduleTimesCompiler.MovesOccurrences(times)
             && schedule.Policy?.Jitter is not (null or { Seconds: 0, Nanos: 0 }))
         {
             return ApiErrors.InvalidField(
-                $"{field}.non_business_day",
+                $"{field}.{(times.BusinessDay == 0 ? "non_business_day" : "business_day")}",
                 "a schedule with jitter cannot move its runs. To spread them, use H in the cron expression instead.");
         }
 
@@ -122,6 +122,7 @@ internal sealed class ScheduleTimesValidator(
                 _ when e.Field == "fixed-delay" || (e.Field == "duration" && times.Every.Count == 0) =>
                     ApiErrors.InvalidField($"{field}.fixed_delay", e.Message),
                 _ when e.Field == "non-business-day" => ApiErrors.InvalidField($"{field}.non_business_day", e.Message),
+                _ when e.Field == "business-day" => ApiErrors.InvalidField($"{field}.business_day", e.Message),
                 _ when e.Field == "exclude" => ApiErrors.InvalidField($"{field}.exclude", e.Message)
                     | ValidateWithout(static rest => rest.Exclude.Clear()),
                 _ => ValidateEachRule(field, times, qualifiedName) ?? ApiErrors.InvalidField(field, e.OneLineMessage),

@@ -23,7 +23,7 @@ internal static class TraceHeaders
     public static IEnumerable<JobSpec> GetSubmittedJobs(object request) => request switch
     {
         SubmitJobRequest { Job: { } job } => [job],
-        SetJobRequest { Job: { } job } => [job],
+        SetJobByUniqueKeyRequest { Job: { } job } => [job],
         SubmitJobsRequest { Block.Common: { } common } => [common],
         SubmitJobsRequest many => many.Jobs,
         _ => [],

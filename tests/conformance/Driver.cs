@@ -21,6 +21,8 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 
     public OutboxStep[] Steps { get; init; } = [];
 
+    public Dictionary<string, string> Variables { get; init; } = [];
+
     public bool Commits { get; init; }
 
     public bool Force { get; init; }
@@ -80,17 +82,18 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         "submit" => await SubmitAsync(request.Job),
         "submitMany" => await SubmitManyAsync(request.Jobs),
         "set" => await SetAsync(request.Name, request.Job),
-        "result" => await _handles[request.Id].ResultAsync(),
+        "result" => await _handles[request.Id].GetResultAsync(),
         "wait" => Describe(await _handles[request.Id].WaitAsync()),
         "watch" => await WatchAsync(request.Id),
-        "cancel" => await DoneAsync(jobs.CancelByIdAsync(request.Id)),
-        "cancelByKey" => await DoneAsync(jobs.CancelByKeyAsync(request.Name)),
-        "reschedule" => await DoneAsync(jobs.RescheduleAsync(request.Id, after: Parse(request.Delay))),
+        "cancel" => await DoneAsync(jobs.CancelAsync(request.Id)),
+        "cancelByKey" => await DoneAsync(jobs.CancelByUniqueKeyAsync(request.Name)),
+        "reschedule" => await DoneAsync(jobs.RescheduleAsync(request.Id, Parse(request.Delay))),
         "batch" => await BatchAsync(request),
         "waitBatch" => new { (await client.Batches.WaitAsync(request.Name)).Succeeded },
         "open" => new { Opened = gates[request.Name].TrySetResult() },
         "load" => await DoneAsync(Task.WhenAll(
             Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
+        "submitWithEnvironment" => await SubmitWithEnvironmentAsync(request),
         "submitSpecs" => await SubmitSpecsAsync(request.Specs),
         "cancelById" => await DoneAsync(client.CancelAsync(request.Id, request.Force)),
         "transact" => await DoneAsync(Database.TransactAsync(request.Steps, request.Commits)),
@@ -101,7 +104,7 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
     private async Task<object> SubmitAsync(JobOrder order)
     {
         using var span = Source.StartActivity("request");
-        var handle = await jobs.StartAsync(MessageOf(order), change: job => Apply(order, job));
+        var handle = await jobs.EnqueueAsync(MessageOf(order), OptionsOf(order));
         _handles[handle.Id] = handle;
         return new { handle.Id, Duplicate = handle.IsDuplicate, Trace = $"{span?.TraceId}" };
     }
@@ -109,8 +112,27 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
     private async Task<object> SubmitManyAsync(JobOrder[] orders)
     {
         var results = await client.SubmitManyAsync(
-            [.. orders.Select(order => Apply(order, jobs.JobFor(MessageOf(order))))]);
+            [.. orders.Select(order => jobs.JobFor(MessageOf(order), OptionsOf(order)))]);
         return new { Results = results.Select(static result => result.Error?.Reason ?? result.Id) };
+    }
+
+    private static async Task<object> SubmitWithEnvironmentAsync(Request request)
+    {
+        foreach (var (name, value) in request.Variables)
+        {
+            Environment.SetEnvironmentVariable(name, value);
+        }
+
+        using var configured = new SchedClient(
+            request.Name is null ? null : new SchedClientOptions { Namespace = request.Name });
+        try
+        {
+            return await DoneAsync(configured.SubmitAsync(new JobRequest { Type = "configured", Id = request.Id }));
+        }
+        catch (SchedException error)
+        {
+            return new { Error = error.Message };
+        }
     }
 
     private async Task<object> SubmitSpecsAsync(JsonElement[] specs)
@@ -125,7 +147,7 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
     }
 
     private async Task<object> SetAsync(string key, JobOrder order) =>
-        new { (await jobs.SetAsync(key, MessageOf(order), change: job => Apply(order, job))).Id };
+        new { (await jobs.SetByUniqueKeyAsync(key, MessageOf(order), OptionsOf(order))).Id };
 
     private async Task<object> WatchAsync(string id)
     {
@@ -147,7 +169,7 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         var batch = await jobs.OpenBatchAsync(request.Name, onSuccess: MessageOf(request.Job));
         foreach (var order in request.Jobs)
         {
-            await batch.EnqueueAsync(MessageOf(order), order.Id!, job => Apply(order, job) with { Id = null });
+            await batch.EnqueueAsync(MessageOf(order), order.Id!, OptionsOf(order) with { Id = null });
         }
 
         return await DoneAsync(batch.CloseAsync());
@@ -161,13 +183,13 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         }
     }
 
-    private JobRequest Apply(JobOrder order, JobRequest job) => job with
+    private static JobOptions OptionsOf(JobOrder order) => new()
     {
         Id = order.Id,
         Key = order.Key,
-        Queue = order.Queue ?? job.Queue,
+        Queue = order.Queue,
         Delay = order.Delay is null ? null : Parse(order.Delay),
-        OnSuccess = order.OnSuccess is null ? null : jobs.JobFor(MessageOf(order.OnSuccess)),
+        Then = order.OnSuccess is null ? [] : [MessageOf(order.OnSuccess)],
     };
 
     private static IReturns<Reply> MessageOf(JobOrder order) => (IReturns<Reply>)order.Payload.Deserialize(

@@ -28,8 +28,6 @@ builder.Services.AddSingleton<Gates>().AddSingleton<Driver>().AddSingleton<Datab
     .AddSingleton(_ => NpgsqlDataSource.Create(database!));
 builder.AddSched(catalog, sched =>
 {
-    sched.Endpoints = Environment.GetEnvironmentVariable("SCHED_ENDPOINTS")!.Split(',');
-    sched.TokenFile = Environment.GetEnvironmentVariable("SCHED_TOKEN_FILE");
     sched.Namespace = "conformance";
     sched.Name = sched.Queue = Driver.Client;
     sched.Timeout = TimeSpan.FromSeconds(60);

@@ -85,14 +85,14 @@ internal sealed class Database(IJobClient jobs, NpgsqlDataSource source)
         switch (step.UniqueKey, step.Schedule, job)
         {
             case ("", "", not null):
-                recorder.Enqueue(message, _ => job);
+                recorder.Enqueue(job);
                 break;
             case (_, "", not null):
-                recorder.Set(
-                    step.UniqueKey, message, job.Delay, change: each => each with { Id = job.Id, Queue = job.Queue });
+                recorder.SetByUniqueKey(
+                    step.UniqueKey, message, new() { Delay = job.Delay, Id = job.Id, Queue = job.Queue });
                 break;
             case (_, "", null):
-                recorder.Cancel(step.UniqueKey);
+                recorder.CancelByUniqueKey(step.UniqueKey);
                 break;
             case (_, _, not null):
                 var labels = new Dictionary<string, string> { ["definition"] = job.Id! };

@@ -119,8 +119,17 @@ const operations = {
     const results = await resultsOf(definitions.scripted.submitMany(payloads, (_, i) => optionsOfSpec(specs[i])));
     return { results: results.map((each) => each.reason ?? (each.duplicate ? "duplicate" : "new")) };
   },
+  submitWithEnvironment: async ({ id, variables, name }) => {
+    Object.assign(process.env, variables);
+    try {
+      await new Sched({ namespace: name }).job("configured").submit(undefined, { id });
+      return {};
+    } catch (error) {
+      return { error: error.message };
+    }
+  },
   cancelById: async ({ id, force }) => (await sched.handle(id)).cancel({ force }),
-  set: ({ name, job }) => definitions[job.type].set(name, job.payload, optionsOf(job)),
+  set: ({ name, job }) => definitions[job.type].setByUniqueKey(name, job.payload, optionsOf(job)),
   result: ({ id }) => handles.get(id).result(),
   wait: async ({ id }) => describe(await handles.get(id).wait()),
   async watch({ id }) {
@@ -132,7 +141,7 @@ const operations = {
     return describe(last);
   },
   cancel: ({ id }) => handles.get(id).cancel(),
-  cancelByKey: async ({ name }) => ({ jobs: await sched.cancelByKey(name) }),
+  cancelByKey: async ({ name }) => ({ jobs: await sched.cancelByUniqueKey(name) }),
   reschedule: ({ id, delay }) => handles.get(id).reschedule({ delay }),
   async batch({ name, jobs, job }) {
     const batch = await sched.openBatch(name, { onSuccess: followUpOf(job) });

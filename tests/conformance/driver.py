@@ -169,7 +169,7 @@ async def run(request):
         case {"op": "submitMany", "jobs": jobs}:
             return await submit_many(jobs)
         case {"op": "set", "name": name, "job": job}:
-            return {"id": (await definition_of(job).set(name, **job["payload"])).id}
+            return {"id": (await definition_of(job).set_by_unique_key(name, **job["payload"])).id}
         case {"op": "result", "id": id}:
             return asdict(await handles[id].result())
         case {"op": "wait", "id": id}:
@@ -179,7 +179,7 @@ async def run(request):
         case {"op": "cancel", "id": id}:
             await handles[id].cancel()
         case {"op": "cancelByKey", "name": name}:
-            await sched.cancel_by_key(name)
+            await sched.cancel_by_unique_key(name)
         case {"op": "reschedule", "id": id, "delay": delay}:
             await handles[id].reschedule(delay=delay)
         case {"op": "batch", "name": name, "jobs": jobs, "job": follow_up}:
@@ -193,6 +193,12 @@ async def run(request):
             thread_gates[name].set()
         case {"op": "load", "callers": callers, "jobsPerCaller": count}:
             await asyncio.gather(*(submit_in_turn(count) for _ in range(callers)))
+        case {"op": "submitWithEnvironment", "id": id, "variables": variables}:
+            os.environ.update(variables)
+            try:
+                await AsyncSched(namespace=request.get("name")).submit("configured", id=id)
+            except SchedError as error:
+                return {"error": str(error)}
         case {"op": "submitSpecs", "specs": specs}:
             return await submit_specs(specs)
         case {"op": "cancelById", "id": id, "force": force}:

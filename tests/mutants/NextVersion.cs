@@ -13,7 +13,7 @@ internal static class NextVersion
 {
     public const string AssemblyFile = "Sched.Engine.dll";
 
-    private const string Level = "First + 1";
+    private const string Level = "Initial + 1";
 
     /// <summary>The root directory of the checkout.</summary>
     public static string Root { get; } = FindRoot(AppContext.BaseDirectory);
@@ -22,23 +22,23 @@ internal static class NextVersion
     [
         new(
             "engine/core/FeatureLevels.cs",
-            "public static int Newest => First;",
-            $"public const int Next = {Level}; public static int Newest => Next;"),
+            "public static int MaxSupported => Initial;",
+            $"public const int Next = {Level}; public static int MaxSupported => Next;"),
         new(
             "engine/core/runs/RunTransitions.Return.cs",
-            "RunBackoff.Ms(entry.HashKey, row.Seq, row.Attempts, policy);",
-            "RunBackoff.Ms(entry.HashKey, row.Seq, row.Attempts, policy) / (entry.Level >= FeatureLevels.Next ? 2 : "
-            + "1);"),
+            "row.Seq, row.AttemptCount, policy);",
+            "row.Seq, row.AttemptCount, policy) / (entry.FeatureLevel >= FeatureLevels.Next ? 2 : 1);"),
         new(
             "engine/core/runs/RunTransitions.Return.cs",
-            "Detail = detail,",
-            "Detail = entry.Level >= FeatureLevels.Next ? (byte[])[2, .. detail.Span] : detail,"),
+            "ErrorMessage = detail,",
+            "ErrorMessage = entry.FeatureLevel >= FeatureLevels.Next ? (byte[])[2, .. detail.Span] : detail,"),
         new(
-            "engine/core/JobEngine.cs",
-            "PauseQueue pause => _queueCommands.Pause(pause),",
+            "engine/core/commands/Commands.cs",
+            "engine.QueueCommands.Pause(this);",
             """
-            PauseQueue pause when Level >= FeatureLevels.Next => Result.Of(_queueCommands.Pause(pause).Code, 2),
-            PauseQueue pause => _queueCommands.Pause(pause),
+            engine.FeatureLevel >= FeatureLevels.Next
+                ? Result.FromCode(engine.QueueCommands.Pause(this).Code, 2)
+                : engine.QueueCommands.Pause(this);
             """),
     ];
 
@@ -55,7 +55,7 @@ internal static class NextVersion
         }
 
         var levels = Path.Combine(Root, Edits[0].Path);
-        changed[levels] = changed[levels].Replace(Level, hasLevel ? Level : "First", StringComparison.Ordinal);
+        changed[levels] = changed[levels].Replace(Level, hasLevel ? Level : "Initial", StringComparison.Ordinal);
         return Compile(changed);
     }
 

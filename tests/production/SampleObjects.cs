@@ -116,7 +116,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
     {
         await SetAsync("reminder", "from-outbox", Version);
         await SetAsync("withdrawn", "withdrawn", Version);
-        await _jobs.CancelByKeyAsync(new() { Key = "withdrawn", Version = Version + 1 });
+        await _jobs.CancelByUniqueKeyAsync(new() { UniqueKey = "withdrawn", Version = Version + 1 });
         await app.PutAsync(
             Namespace, new() { Schedule = NewSchedule("from-outbox", new() { Every = { "1h" } }), Version = Version });
     }
@@ -179,7 +179,8 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
     private async Task<SubmitJobResponse> SubmitAsync(JobSpec job) => await _jobs.SubmitJobAsync(new() { Job = job });
 
     private async Task<SubmitJobResponse> SetAsync(string key, string id, long version) =>
-        await _jobs.SetJobAsync(new() { Key = key, Job = new(NewJob(id)) { Delay = Week }, Version = version });
+        await _jobs.SetJobByUniqueKeyAsync(
+            new() { UniqueKey = key, Job = new(NewJob(id)) { Delay = Week }, Version = version });
 
     private async Task RunAsync(JobSpec job, AckLeaseRequest ack)
     {

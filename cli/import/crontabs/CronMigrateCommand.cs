@@ -20,6 +20,7 @@ internal static class CronMigrateCommand
         {
             var crontab = options.CrontabOf(context);
             var asks = options.Asks(context);
+            await context.ResolveNamespaceAsync(stop);
             var plan = await MigrationPlan.MakeAsync(
                 context, crontab, ImportCommands.KnownZone(parsed.GetValue(zone) ?? HostZone.Find()), stop);
             var lines = await ShowAsync(context, crontab, plan, stop);

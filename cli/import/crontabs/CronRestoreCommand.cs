@@ -14,6 +14,7 @@ internal static class CronRestoreCommand
         {
             var crontab = options.CrontabOf(context);
             var asks = options.Asks(context);
+            await context.ResolveNamespaceAsync(stop);
             var text = await crontab.ReadAsync();
             var marks = CrontabMarks.Find(text);
             var known = await context.CallAsync(

@@ -42,6 +42,8 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
     public async Task<int> RunAsync(Option<bool> yes, CancellationToken stop)
     {
         var asks = ConfirmationPrompt.IsNeeded(context, yes, "a bulk operation");
+        await context.PrintNamespaceAsync(stop);
+
         // Skip counting the jobs in advance if there is no prompt and the output is JSON, because the final result
         // contains the counts.
         if (asks || !context.Printer.IsJson)

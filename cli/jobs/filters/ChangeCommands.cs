@@ -45,10 +45,10 @@ internal static class ChangeCommands
                 "Cancel running jobs immediately and ignore their results. Without this option the worker is asked to "
                 + "stop them, and they may still succeed.",
         };
-        var unique = new Option<string?>("--unique", "--unique-key")
+        var unique = new Option<string?>("--unique-key")
         {
             Description = "Cancel the jobs of this unique key. Succeeds if it has none.",
-            HelpName = "KEY",
+            HelpName = "UNIQUE-KEY",
         };
         var command = new Command(
             "cancel", "Cancels jobs. A filter matches unfinished jobs unless it specifies states.")
@@ -63,11 +63,12 @@ internal static class ChangeCommands
             Sentence = static jobs => BulkText.Sentence(BulkOperationKind.Cancel, jobs, "", null),
             Narrow = static filter => Unless(filter, JobStates.Live),
             Changeable = [.. Changeable, JobState.Leased],
+            IsDestructive = true,
         };
         var byIdOrFilter = AddSelection(command, globals, environment, Read);
         command.SetAction(globals, environment, (context, parsed, stop) => parsed.GetValue(unique) is null
             ? byIdOrFilter(context, parsed, stop)
-            : CancelByKeyAsync(context, command, unique, stop));
+            : CancelByUniqueKeyAsync(context, command, unique, stop));
         return command;
     }
 
@@ -82,6 +83,7 @@ internal static class ChangeCommands
             ByFilter = static (changes, filter, id, stop) => changes.DeleteAsync(filter, id, stop),
             Sentence = static jobs => BulkText.Sentence(BulkOperationKind.Delete, jobs, "", null),
             Changeable = [.. JobStates.Waiting, .. JobStates.Ended],
+            IsDestructive = true,
 
             // With --failed, exclude EXPIRED jobs, which the cluster does not count as failed.
             Narrow = static filter => filter is { Failed: true, States.Count: 0 }
@@ -140,7 +142,7 @@ internal static class ChangeCommands
         return command;
     }
 
-    private static Task<int> CancelByKeyAsync(
+    private static async Task<int> CancelByUniqueKeyAsync(
         CommandContext context, Command command, Option<string?> unique, CancellationToken stop)
     {
         var parsed = context.Parsed;
@@ -149,10 +151,14 @@ internal static class ChangeCommands
             : command.Options.FirstOrDefault(
                 option => option != unique && option.Name != "--yes" && parsed.GetResult(option) is { Implicit: false })
                 ?.Name;
-        return other is not null
-            ? throw new UsageException($"--unique cannot be combined with {other}. Remove one.")
-            : ChangeById.RunAsync(context, async client =>
-                (await client.CancelByKeyAsync(parsed.GetValue(unique)!, stop)).Jobs.Select(IdResult.Of));
+        if (other is not null)
+        {
+            throw new UsageException($"--unique-key cannot be combined with {other}. Remove one.");
+        }
+
+        await context.PrintNamespaceAsync(stop);
+        return await ChangeById.RunAsync(context, async client =>
+            (await client.CancelByUniqueKeyAsync(parsed.GetValue(unique)!, stop)).Jobs.Select(IdResult.Of));
     }
 
     private static Command New(
@@ -182,11 +188,19 @@ internal static class ChangeCommands
                     + "--queue mail'.");
             }
 
+            if (named.Length > 0 && parsed.GetValue(dryRun))
+            {
+                return await DryRun.ShowJobsAsync(context, named, stop);
+            }
+
             if (named.Length > 0)
             {
-                return parsed.GetValue(dryRun)
-                    ? await DryRun.ShowJobsAsync(context, named, stop)
-                    : await ChangeById.RunAsync(context, client => change.ById(client, named, stop));
+                if (change.IsDestructive)
+                {
+                    await context.PrintNamespaceAsync(stop);
+                }
+
+                return await ChangeById.RunAsync(context, client => change.ById(client, named, stop));
             }
 
             var wanted = change.Narrow(filter.Read(parsed, environment.Time.GetUtcNow()));

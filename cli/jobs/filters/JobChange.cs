@@ -20,6 +20,9 @@ internal sealed record JobChange
     /// <summary>The states in which a job can be changed.</summary>
     public required IReadOnlyList<JobState> Changeable { get; init; }
 
+    /// <summary>Whether the action cannot be undone.</summary>
+    public bool IsDestructive { get; init; }
+
     /// <summary>Excludes jobs that the action does not apply to, such as finished jobs for a cancel.</summary>
     public Func<JobFilter, JobFilter> Narrow { get; init; } = static filter => filter;
 

@@ -61,7 +61,7 @@ internal sealed class JobFilterOptions
         "--worker", "NAME", "Jobs currently or last leased by this worker.");
 
     private readonly Option<string?> _part = Text(
-        "--part", "TEXT", "Jobs whose ID or fairness key contains this text.");
+        "--part", "TEXT", "Jobs whose ID or fairness key contains this text. For a unique key, use 'job get'.");
 
     private readonly Option<string?> _since = Text(
         "--since", "TIME", $"Jobs that finished, or last failed, since this time: {TimeText.PastForms}.");

@@ -19,7 +19,7 @@ internal sealed class ExplainCommand
 
     private readonly Option<string?> _every = new("--every")
     {
-        Description = "Fixed interval, counted from 1970-01-01T00:00Z: 90s, 15m, 1h30m, PT6H.",
+        Description = "Fixed interval: 90s, 15m, 1h30m, PT6H.",
         HelpName = "DURATION",
     };
 
@@ -117,6 +117,7 @@ internal sealed class ExplainCommand
         HelpName = "FILE",
     };
 
+    private readonly StartOption _start = new();
     private readonly CalendarOptions _calendar = new();
     private readonly GlobalOptions _globals;
     private readonly CliEnvironment _environment;
@@ -136,7 +137,7 @@ internal sealed class ExplainCommand
             explain._cron, explain._every, explain._fixedDelay, explain._everyDays, explain._at, explain._rrule,
             explain._file, explain._exclude, explain._zone, explain._name, explain._from, explain._to, explain._gap,
             explain._overlap, explain._all, explain._zoneData, explain._diff, explain._calendar.Name,
-            explain._calendar.Policy);
+            explain._calendar.Policy, explain._calendar.BusinessDay, explain._start.Option);
         command.SetAction(explain.RunAsync);
         return command;
     }
@@ -162,7 +163,7 @@ internal sealed class ExplainCommand
         }
 
         using var context = new CommandContext(parsed, _globals, _environment);
-        var isOwn = definition.Namespace == parsed.GetValue(_globals.Namespace);
+        var isOwn = definition.Namespace == NamespaceOf(parsed);
         var calendar = await CalendarCommands.GetAsync(
             context, isOwn ? context.RequestedNamespace : definition.Namespace, definition.CalendarName, stop);
         return definition with { Calendar = BusinessCalendar.Parse(calendar.Spec.Dates, calendar.Spec.Weekend) };
@@ -258,15 +259,17 @@ internal sealed class ExplainCommand
         return WithOptions(parsed, new ScheduleDefinition
         {
             Name = parsed.GetValue(_name)!,
-            Namespace = parsed.GetValue(_globals.Namespace)!,
+            Namespace = NamespaceOf(parsed),
             Specs = specs,
         });
     }
 
+    private string NamespaceOf(ParseResult parsed) => _globals.NamespaceOf(parsed, _environment) ?? "default";
+
     private ScheduleDefinition FromFile(string file, ParseResult parsed)
     {
         var name = parsed.GetValue(_name)!;
-        var all = ScheduleFile.Read(_environment, file, parsed.GetValue(_globals.Namespace)!);
+        var all = ScheduleFile.Read(_environment, file, NamespaceOf(parsed));
         if (all.Count == 0)
         {
             throw new UsageException($"{file} contains no schedule.");
@@ -281,7 +284,18 @@ internal sealed class ExplainCommand
     }
 
     /// <summary>Command-line options override the file.</summary>
-    private ScheduleDefinition WithOptions(ParseResult parsed, ScheduleDefinition definition) => definition with
+    private ScheduleDefinition WithOptions(ParseResult parsed, ScheduleDefinition definition)
+    {
+        var changed = WithZoneAndDays(parsed, definition);
+        return _start.ReadUnixMs(parsed, changed.Zone) is not { } startMs ? changed : changed with
+        {
+            StartMs = startMs,
+            Specs =
+                [.. changed.Specs.Select(spec => spec is EverySpec every ? every with { PhaseMs = startMs } : spec)],
+        };
+    }
+
+    private ScheduleDefinition WithZoneAndDays(ParseResult parsed, ScheduleDefinition definition) => definition with
     {
         Zone = parsed.GetResult(_zone) is { Implicit: false } ? parsed.GetValue(_zone)! : definition.Zone,
         DstGap = parsed.GetValue(_gap) is { } gap ? PolicyText.Gap(gap) : definition.DstGap,
@@ -296,6 +310,8 @@ internal sealed class ExplainCommand
         NonBusinessDay = parsed.GetValue(_calendar.Policy) is { } policy ? PolicyText.NonBusinessDay((int)policy)
             : parsed.GetValue(_calendar.Name) is "" ? NonBusinessDayPolicy.Skip
             : definition.NonBusinessDay,
+        BusinessDay = parsed.GetValue(_calendar.BusinessDay)
+            ?? (parsed.GetValue(_calendar.Name) is "" ? 0 : definition.BusinessDay),
     };
 
     private CompiledSchedule Ready(ParseResult parsed, ScheduleDefinition definition, ZoneData zones)

@@ -76,6 +76,7 @@ internal static class ScheduleFile
                 Exclusions = [.. times.Exclude.Select(DateRange.Parse)],
                 CalendarName = times.Calendar,
                 NonBusinessDay = PolicyText.NonBusinessDay((int)times.NonBusinessDay),
+                BusinessDay = times.BusinessDay,
                 DstGap = times.DstGap == 0 ? null : (GapPolicy)times.DstGap,
                 DstRepeat = times.DstRepeat == 0 ? OverlapPolicy.Auto : (OverlapPolicy)times.DstRepeat,
                 StartMs = times.Start?.ToDateTimeOffset().ToUnixTimeMilliseconds(),

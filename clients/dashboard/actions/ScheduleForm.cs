@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Sched.Sdk;
 
@@ -45,6 +46,8 @@ public sealed class ScheduleForm
                 TimeZone = fields.Text("time_zone", times.TimeZone),
                 Exclude = fields.Read("except", times.Exclude, static dates => string.Join(", ", dates), ReadDates),
                 Calendar = calendar,
+                BusinessDay = fields.Read(
+                    "business_day", times.BusinessDay, FormatBusinessDay, ReadBusinessDay, "Enter a whole number."),
                 NonBusinessDay = policy == NonBusinessDayPolicy.Skip && calendar.Length == 0 ? null
                     : policy != PolicyOf(present.Times) ? policy
                     : calendar.Length == 0 ? null
@@ -112,6 +115,7 @@ public sealed class ScheduleForm
         AddIf("--exclude", exclude, string.Join('\n', Present.Times.Exclude));
         AddIf("--calendar", times.Calendar ?? "", Present.Times.Calendar ?? "");
         AddIf("--non-business-day", WordOf(PolicyOf(times)), WordOf(PolicyOf(Present.Times)));
+        AddIf("--business-day", FormatBusinessDay(times.BusinessDay), FormatBusinessDay(Present.Times.BusinessDay));
         AddIf("--type", job.Type, Present.Job.Type);
         AddIf("--queue", job.Queue, Present.Job.Queue);
         AddIf("--payload", TextOf(job.Payload), TextOf(Present.Job.Payload));
@@ -170,6 +174,7 @@ public sealed class ScheduleForm
         "times.exclude" => "except",
         "times.calendar" => "calendar",
         "times.non_business_day" => "non_business_day",
+        "times.business_day" => "business_day",
         "name" => "name",
         "job.type" => "type",
         "job.queue" => "queue",
@@ -187,6 +192,11 @@ public sealed class ScheduleForm
 
     private static (bool IsCorrect, IReadOnlyList<string> Dates) ReadDates(string text) =>
         (true, text.Split([',', ' ', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
+
+    private static string FormatBusinessDay(int day) => day == 0 ? "" : day.ToString(CultureInfo.InvariantCulture);
+
+    private static (bool IsCorrect, int Day) ReadBusinessDay(string text) =>
+        (int.TryParse(text, CultureInfo.InvariantCulture, out var day) || text.Length == 0, day);
 
     private static string TextOf(ReadOnlyMemory<byte> payload) => Encoding.UTF8.GetString(payload.Span);
 

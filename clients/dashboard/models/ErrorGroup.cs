@@ -9,7 +9,7 @@ namespace Sched.Dashboard;
 /// The error and its job counts. The queue or type field is empty if the jobs span several queues or types.
 /// </param>
 /// <param name="Where">
-/// The job type and queue, such as <c>send-mail in mail</c> or <c>send-mail in 3 queues</c>.
+/// The job type, queue and keys, such as <c>send-mail in mail (key 'acme')</c> or <c>send-mail in 3 queues</c>.
 /// </param>
 public sealed record ErrorGroup(JobErrors Error, string Where)
 {
@@ -52,9 +52,10 @@ public sealed record ErrorGroup(JobErrors Error, string Where)
         all.States.Clear();
         all.States.Add(alike.SelectMany(static error => error.States).GroupBy(static state => state.State)
             .Select(static some => new StateCount { State = some.Key, Count = some.Sum(static state => state.Count) }));
-        return new ErrorGroup(
-            new JobErrors(all),
-            (all.Type.Length > 0 ? all.Type : NumberText.Count(types.Length, "type")) + " in "
-            + (all.Queue.Length > 0 ? all.Queue : NumberText.Count(queues.Length, "queue")));
+        all.Keys.Clear();
+        all.Keys.Add(alike.SelectMany(static error => error.Keys).Distinct());
+        var label = (all.Type.Length > 0 ? all.Type : NumberText.Count(types.Length, "type")) + " in "
+            + (all.Queue.Length > 0 ? all.Queue : NumberText.Count(queues.Length, "queue"));
+        return new ErrorGroup(new JobErrors(all), KeyText.AppendTo(label, all.Keys));
     }
 }

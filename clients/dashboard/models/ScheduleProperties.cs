@@ -93,6 +93,13 @@ public static class ScheduleProperties
         if (times.Calendar is { } calendar)
         {
             yield return ("Calendar", calendar);
+            if (times.BusinessDay != 0)
+            {
+                yield return ("Business day of the month",
+                    times.BusinessDay > 0 ? $"{times.BusinessDay}" : $"{-times.BusinessDay} from the end");
+                yield break;
+            }
+
             yield return ("Non-business days", times.NonBusinessDay is null or NonBusinessDayPolicy.Skip ? "skipped"
                 : times.NonBusinessDay == NonBusinessDayPolicy.Next ? "runs on the next business day"
                 : "runs on the previous business day");

@@ -17,6 +17,7 @@ internal sealed class OutboxOptionsExtension : IDbContextOptionsExtension
         .AddScoped<PendingOperations>()
         .AddScoped<IResettableService>(static scope => scope.GetRequiredService<PendingOperations>())
         .AddScoped<IInterceptor, EmptySaveInterceptor>()
+        .AddScoped<IInterceptor, UnsavedOperationsInterceptor>()
         .Replace(ServiceDescriptor.Scoped<IDatabase, OutboxRelationalDatabase>())
 #pragma warning disable EF1001 // See OutboxChangeTrackerFactory.
         .Replace(ServiceDescriptor.Scoped<IChangeTrackerFactory, OutboxChangeTrackerFactory>());

@@ -15,6 +15,7 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
     private const string Savepoint = "sched_save";
 
     private readonly List<OutboxOperation> _operations = [];
+    private readonly List<UnsavedOperationsEnlistment> _enlistments = [];
     private readonly ILogger _log = logs.CreateLogger("Sched");
 
     // Null until the first recorder of the context's current lease is created.
@@ -29,6 +30,9 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
     // Whether the last save accepts its changes when it succeeds.
     private bool _accepts;
 
+    // The last transaction that a save has begun for itself.
+    private Guid? _ownTransactionId;
+
     public bool IsEmpty => _operations.Count == 0;
 
     /// <summary>Whether the current <c>SaveChanges</c> has written the operations.</summary>
@@ -42,6 +46,7 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
         {
             current.Context.SavingChanges += OnSaving;
             current.Context.SavedChanges += OnSaved;
+            current.Context.SaveChangesFailed += OnSaveFailed;
         }
 
         _jobs = jobs;
@@ -49,8 +54,22 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
         return jobs.RecordTo(operation =>
         {
             ObjectDisposedException.ThrowIf(lease != _lease, current.Context);
+            EnlistInAmbientTransaction(operation);
             _operations.Add(operation);
         });
+    }
+
+    public static InvalidOperationException NewCommitError(OutboxOperation unsaved) => new(
+        $"The transaction cannot commit, because job operations are unsaved, such as '{unsaved}'. Call SaveChanges "
+        + "after jobs.In(context), or ChangeTracker.Clear to discard them.");
+
+    /// <summary>Throws if the commit of a transaction would leave operations behind.</summary>
+    public void ThrowIfUnsaved(Guid transactionId)
+    {
+        if (_operations.Count > _written && transactionId != _ownTransactionId)
+        {
+            throw NewCommitError(_operations[_written]);
+        }
     }
 
     /// <summary>
@@ -61,6 +80,7 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
     {
         using var scope = NewScopeForEnlistedTransaction();
         using var own = NeedsTransaction() ? Database.BeginTransaction() : null;
+        _ownTransactionId = own?.TransactionId;
         var outer = own is null ? TransactionForSavepoint() : null;
         outer?.CreateSavepoint(Savepoint);
         try
@@ -83,6 +103,7 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
     {
         using var scope = NewScopeForEnlistedTransaction();
         await using var own = NeedsTransaction() ? await Database.BeginTransactionAsync(cancellationToken) : null;
+        _ownTransactionId = own?.TransactionId;
         var outer = own is null ? TransactionForSavepoint() : null;
         await (outer?.CreateSavepointAsync(Savepoint, cancellationToken) ?? Task.CompletedTask);
         try
@@ -107,8 +128,11 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
         _written = 0;
     }
 
+    /// <summary>Discards the operations on purpose.</summary>
     public void Clear()
     {
+        _operations.ForEach(static operation => operation.AllowUnsaved());
+        AllowAmbientCommits();
         _operations.Clear();
         _written = 0;
     }
@@ -123,8 +147,10 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
 
         current.Context.SavingChanges -= OnSaving;
         current.Context.SavedChanges -= OnSaved;
-        Clear();
-        (_jobs, _lease, _accepts, WasWritten) = (null, _lease + 1, false, false);
+        current.Context.SaveChangesFailed -= OnSaveFailed;
+        _operations.Clear();
+        _enlistments.Clear();
+        (_jobs, _lease, _written, _accepts, WasWritten) = (null, _lease + 1, 0, false, false);
     }
 
     public Task ResetStateAsync(CancellationToken cancellationToken = default)
@@ -166,6 +192,25 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
         }
     }
 
+    // The caller gets the exception, and may repeat its work with a new context.
+    private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs save) =>
+        _operations.ForEach(static operation => operation.AllowUnsaved());
+
+    private void EnlistInAmbientTransaction(OutboxOperation operation)
+    {
+        if ((Transaction.Current ?? Database.GetEnlistedTransaction()) is { } transaction
+            && !_enlistments.Exists(each => each.Transaction == transaction))
+        {
+            _enlistments.Add(UnsavedOperationsEnlistment.Enlist(transaction, operation));
+        }
+    }
+
+    private void AllowAmbientCommits()
+    {
+        _enlistments.ForEach(static enlistment => enlistment.AllowCommit());
+        _enlistments.Clear();
+    }
+
     // The outbox joins the ambient transaction, which Database.EnlistTransaction does not set.
     private TransactionScope? NewScopeForEnlistedTransaction() =>
         Transaction.Current is null && Database.GetEnlistedTransaction() is { } enlisted
@@ -185,6 +230,7 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
 
     private int Complete(TransactionScope? scope, int count)
     {
+        AllowAmbientCommits();
         scope?.Complete();
         (_written, WasWritten) = (_operations.Count, true);
         return count;

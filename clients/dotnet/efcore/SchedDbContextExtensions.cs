@@ -28,9 +28,9 @@ public static class SchedDbContextExtensions
 
     /// <summary>
     /// Returns a recorder whose operations the context's next <c>SaveChanges</c> writes in its transaction. They behave
-    /// like added entities: a failed save keeps them, and <c>ChangeTracker.Clear</c> discards them. Disposing a context
-    /// with unsaved operations logs a warning. Code that an execution strategy repeats must call <c>Clear</c> first, or
-    /// it records its operations twice.
+    /// like added entities: a failed save keeps them, and <c>ChangeTracker.Clear</c> discards them. While they are
+    /// unsaved, a commit throws and a handler cannot succeed. Code that an execution strategy repeats must call
+    /// <c>Clear</c> first, or it records its operations twice.
     /// </summary>
     /// <param name="jobs">The job client.</param>
     /// <param name="context">The context.</param>

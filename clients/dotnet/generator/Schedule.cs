@@ -64,6 +64,8 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
             {
                 ( > 1, _) or (_, > 1) => "It has two values for Calendar or NonBusinessDay. Keep one.",
                 (0, 1) => "NonBusinessDay requires a calendar. Set Calendar.",
+                _ when CountOf("BusinessDay") > 1 => "It has two values for BusinessDay. Keep one.",
+                (0, _) when CountOf("BusinessDay") == 1 => "BusinessDay requires a calendar. Set Calendar.",
                 _ => null,
             },
         };
@@ -101,12 +103,13 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
             : LateAfter is not null && !DurationFormat.TryParse(LateAfter, out _)
                 ? $"LateAfter is '{LateAfter}'. Use {DurationFormat.Forms}."
             : Zones.Value.Contains(Zone, StringComparer.Ordinal) ? null
+            : WindowsZones.Value.Any(each => each.StartsWith($"{Zone}=", StringComparison.Ordinal)) ? null
             : $"'{Zone}' is not a known time zone. Use {Near(Zone) ?? "a name such as Europe/Berlin or UTC"}.";
     }
 
     private static string Join(IEnumerable<string> lines) => string.Join($"{Line}", lines);
 
-    // Suggests a zone for common mistakes: a Windows zone name, only the city, or the wrong case.
+    // Suggests a zone for common mistakes: only the city, or the wrong case.
     private static string? Near(string zone) => Zones.Value.FirstOrDefault(
         each => each.Equals(zone, StringComparison.OrdinalIgnoreCase)
             || each.EndsWith($"/{zone}", StringComparison.OrdinalIgnoreCase))

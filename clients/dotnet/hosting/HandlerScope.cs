@@ -41,6 +41,7 @@ internal sealed partial class HandlerScope(
                 JobContextResultExtensions.Give(job, settings.Json);
             }
 
+            var unsaved = UnsavedOperations.BeginTracking();
             var (hasRun, handling) = (false, Task.CompletedTask);
             await settings.RunAsync(job, services, () =>
             {
@@ -55,6 +56,7 @@ internal sealed partial class HandlerScope(
                     + "JobFailedException.");
             }
 
+            unsaved.ThrowIfAny();
             if (cancellationToken.IsCancellationRequested)
             {
                 Log.MayBeHalfDone(log, job.Id, job.Type, job.StopReason);

@@ -46,7 +46,7 @@ public interface IJob
     Task RunAsync(JobContext job, CancellationToken cancellationToken);
 }
 
-/// <summary>Declares the result type of a message, so that <see cref="IJobWriter.StartAsync"/> can infer it.</summary>
+/// <summary>Declares the result type of a message, so that <c>EnqueueAsync</c> can infer it.</summary>
 /// <typeparam name="TResult">The result type.</typeparam>
 #pragma warning disable CA1040 // An attribute cannot drive type inference.
 public interface IReturns<TResult>;
@@ -57,8 +57,8 @@ public interface IReturns<TResult>;
 /// <typeparam name="TResult">The result, up to 4 KiB as JSON. It commits together with the job's success.</typeparam>
 /// <example>
 /// <code>
-/// var quote = await jobs.StartAsync(new Quote(6), id: "request-17");
-/// Price price = await quote.ResultAsync(cancellationToken);
+/// var quote = await jobs.EnqueueAsync(new Quote(6), new() { Id = "request-17" });
+/// Price price = await quote.GetResultAsync(cancellationToken);
 ///
 /// public sealed record Quote(int Items) : IReturns&lt;Price&gt;;
 ///

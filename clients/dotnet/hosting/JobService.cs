@@ -31,6 +31,13 @@ internal sealed partial class JobService(
     /// <summary>Validates the options, so that invalid options fail at startup.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        if (settings.Queues.FirstOrDefault(static queue => queue.Value is { RunWorker: false, Slots: not null }).Key
+            is { } name)
+        {
+            throw new InvalidOperationException(
+                $"Queue '{name}' has Slots, but its RunWorker is false, so the slots would be unused. Remove one.");
+        }
+
         _options = OptionsOfWorker();
         _ = NewWorkers();
         return Task.CompletedTask;
@@ -42,6 +49,10 @@ internal sealed partial class JobService(
         if (settings.RunWorker && catalog.Entries.Count > 0)
         {
             _running = RunAsync(_stop.Token);
+        }
+        else if (settings.GetOrderedQueues().Count > 0)
+        {
+            _running = DeclareOrderingAsync(_stop.Token);
         }
 
         return Task.CompletedTask;
@@ -83,11 +94,18 @@ internal sealed partial class JobService(
                 "Applying the schedules", put => schedules.KeepAsync(_options.TimeProvider, put), cancellationToken));
     }
 
+    // Does not wait for this process's first request, because another process may relay its outbox jobs.
+    private async Task DeclareOrderingAsync(CancellationToken cancellationToken)
+    {
+        await devNode.Found.WaitAsync(cancellationToken);
+        await InsistAsync("Declaring the ordered queues", schedules.DeclareOrderingAsync, cancellationToken);
+    }
+
     private async Task WorkAsync(CancellationToken cancellationToken)
     {
-        // Wait until the declared queue limits are applied. Otherwise the worker could start the whole backlog
-        // simultaneously.
-        await schedules.QueuesAreLimited.WaitAsync(cancellationToken);
+        // Wait until the declared queues are applied. Otherwise the worker could create them unordered, or start the
+        // whole backlog simultaneously.
+        await schedules.QueuesAreDeclared.WaitAsync(cancellationToken);
         await Task.WhenAll(NewWorkers().Select(worker => worker.RunAsync(cancellationToken)));
     }
 
@@ -134,7 +152,7 @@ internal sealed partial class JobService(
             TokenFile = settings.TokenFile,
             CaFile = settings.CaFile,
             Namespace = settings.Namespace,
-            Queues = [.. catalog.QueuesWith(settings.Queue)],
+            Queues = settings.GetServedQueues(catalog),
             Slots = settings.Slots,
             StopTimeout = finish,
             StopGrace = leave,

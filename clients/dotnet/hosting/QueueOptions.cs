@@ -17,6 +17,16 @@ namespace Sched.Hosting;
 /// </example>
 public sealed class QueueOptions
 {
+    /// <summary>
+    /// Strict order per <see cref="JobRequest.Key"/>, applied before the application's first job. If the queue has
+    /// another ordering, or is unordered and has unfinished jobs, the health check fails. Default:
+    /// <see cref="QueueOrdering.None"/>, which leaves the queue's ordering as it is.
+    /// </summary>
+    public QueueOrdering Ordering { get; set; }
+
+    /// <summary>If false, this process's worker does not serve the queue. Default: true.</summary>
+    public bool RunWorker { get; set; } = true;
+
     /// <summary>The maximum number of concurrent jobs, at least 1. Default: null, no limit.</summary>
     public int? MaxConcurrency { get; set => field = AtLeastOne(value); }
 
@@ -33,11 +43,11 @@ public sealed class QueueOptions
 
     /// <summary>
     /// The number of dedicated slots for this queue in this process, at least 1, in addition to
-    /// <see cref="SchedOptions.Slots"/>. Default: null, the queue shares those slots.
+    /// <see cref="SchedOptions.Slots"/>. Default: null, the queue shares those slots. Requires <see cref="RunWorker"/>.
     /// </summary>
     public int? Slots { get; set; }
 
-    internal bool HasLimits => Limits != new QueueLimits();
+    internal bool HasPolicy => Ordering != QueueOrdering.None || Limits != new QueueLimits();
 
     internal QueueLimits Limits => new()
     {

@@ -4,8 +4,8 @@ using Sched.Sdk;
 namespace Sched.Hosting;
 
 /// <summary>
-/// Reports whether the cluster is reachable, whether one of the application's queues is paused, and whether an outbox
-/// job was rejected or is stuck. Other applications' queues are ignored.
+/// Reports whether the cluster is reachable, whether one of the application's queues is paused or lacks its declared
+/// ordering, and whether an outbox job was rejected or is stuck. Other applications' queues are ignored.
 /// </summary>
 internal sealed class SchedHealthCheck(SchedClient client, JobCatalog catalog, SchedOptions settings, Outbox outbox)
     : IHealthCheck
@@ -15,11 +15,20 @@ internal sealed class SchedHealthCheck(SchedClient client, JobCatalog catalog, S
     {
         try
         {
-            var own = catalog.QueuesWith(settings.Queue).ToHashSet(StringComparer.Ordinal);
-            var faults = (await client.Admin.ListQueuesAsync(cancellationToken))
+            var own = catalog.QueuesWith(settings.Queue).Union(settings.Queues.Keys).ToHashSet(StringComparer.Ordinal);
+            var queues = await client.Admin.ListQueuesAsync(cancellationToken);
+            var faults = queues
                 .Where(queue => queue.IsPaused && own.Contains(queue.Name))
                 .Select(static queue => $"Queue '{queue.Name}' is paused.")
                 .ToList();
+            faults.AddRange(settings.GetOrderedQueues()
+                .ExceptBy(
+                    queues.Select(static queue => (queue.Name, queue.Ordering)),
+                    static declared => (declared.Key, declared.Value))
+                .Select(static declared =>
+                    $"Queue '{declared.Key}' does not have its declared ordering, {declared.Value}. When it is empty, "
+                    + $"run: schedctl queue put {declared.Key} --ordering "
+                    + (declared.Value == QueueOrdering.Block ? "block" : "continue")));
             var rejected = await outbox.CountRejectedAsync(cancellationToken);
             if (rejected.Count > 0)
             {

@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Sched.Sdk;
+using Sched.Wire.Api;
 
 namespace Sched.Hosting;
 
@@ -13,12 +14,12 @@ public sealed class SchedOptions
 {
     private readonly List<Func<object?, JobRequest, IServiceProvider, JobRequest>> _onSubmit = [];
     private readonly List<Func<JobContext, IServiceProvider, Func<Task>, Task>> _onRun = [];
-    private IReadOnlyList<string>? _endpoints;
+    private IReadOnlyList<string>? _endpoints = ClientVariables.OfProcess.Endpoints;
 
     /// <summary>
     /// The URLs of all cluster nodes. In configuration, use a list or a comma-separated string. Default:
-    /// <c>http://127.0.0.1:7070</c>, a local node. In Development, the application starts this node if needed; see
-    /// <see cref="DevPort"/>.
+    /// <c>SCHED_ENDPOINTS</c>, or else <c>http://127.0.0.1:7070</c>, a local node. In Development, the application
+    /// starts this node if needed; see <see cref="DevPort"/>.
     /// </summary>
     public IReadOnlyList<string> Endpoints
     {
@@ -40,13 +41,13 @@ public sealed class SchedOptions
 
     /// <summary>
     /// The API token, such as <c>sched_...</c>. An administrator creates it with <c>schedctl token create</c>. Keep it
-    /// out of the source code. Default: null, no token.
+    /// out of the source code. Empty sends no token. Default: <c>SCHED_TOKEN</c>, unless there is a token file.
     /// </summary>
     public string? Token { get; set; }
 
     /// <summary>
     /// A file containing the API token. It is reread every 5 s, so the token can be rotated without a restart. Default:
-    /// null, no file.
+    /// <c>SCHED_TOKEN_FILE</c>, unless <see cref="Token"/> is set.
     /// </summary>
     public string? TokenFile { get; set; }
 
@@ -58,10 +59,10 @@ public sealed class SchedOptions
     public string? CaFile { get; set; }
 
     /// <summary>
-    /// The namespace of the queues. Default: empty, which selects the API token's namespace, or <c>default</c> if the
-    /// token can access several.
+    /// The namespace of the queues. Default: <c>SCHED_NAMESPACE</c>.
+    /// Empty selects the API token's namespace, or <c>default</c> if the token can access several.
     /// </summary>
-    public string Namespace { get; set; } = "";
+    public string Namespace { get; set; } = ClientVariables.OfProcess.Namespace ?? "";
 
     /// <summary>
     /// The queue for jobs whose <see cref="JobAttribute"/> does not set one. Applications with different handlers need
@@ -73,8 +74,8 @@ public sealed class SchedOptions
     public int Slots { get; set; } = 16;
 
     /// <summary>
-    /// Queue options: <c>sched.Queues["scans"] = new() { MaxConcurrency = 1 }</c>. Limits set by an operator override
-    /// these values.
+    /// The declared queues, which the worker also serves: <c>sched.Queues["scans"] = new() { MaxConcurrency = 1 }</c>.
+    /// Every process applies the ordering, and a process with a worker applies the limits.
     /// </summary>
     public IDictionary<string, QueueOptions> Queues { get; } = new Dictionary<string, QueueOptions>(
         StringComparer.Ordinal);
@@ -118,6 +119,18 @@ public sealed class SchedOptions
 
     /// <summary>Whether endpoints were set, in which case no development node is started.</summary>
     internal bool HasEndpoints => _endpoints is not null;
+
+    /// <summary>The declared queues that have an ordering.</summary>
+    internal Dictionary<string, QueueOrdering> GetOrderedQueues() => Queues
+        .Where(static queue => queue.Value.Ordering != QueueOrdering.None)
+        .ToDictionary(static queue => queue.Key, static queue => queue.Value.Ordering, StringComparer.Ordinal);
+
+    /// <summary>The queues of the handlers and the declared queues, except those that opt out.</summary>
+    internal string[] GetServedQueues(JobCatalog catalog) =>
+    [
+        .. catalog.QueuesWith(Queue).Union(Queues.Keys)
+            .Where(name => !Queues.TryGetValue(name, out var declared) || declared.RunWorker),
+    ];
 
     /// <summary>The methods that jobs may call.</summary>
     internal MethodCallAllowList Calls { get; } = new();

@@ -121,6 +121,7 @@ public static class SchedServiceCollectionExtensions
             Namespace = settings.Namespace,
             ClientName = $"{application}@{Environment.MachineName}",
             Timeout = settings.Timeout,
+            OrderedQueues = settings.GetOrderedQueues(),
 
             // Give each node a third of the timeout, so that there is time left to try another node if one hangs.
             PerNodeTimeout = settings.Timeout / 3,
@@ -129,7 +130,8 @@ public static class SchedServiceCollectionExtensions
 
         // Require an explicit namespace: only the cluster can resolve a token's namespace, and the outbox must work
         // while the cluster is unreachable.
-        return settings.Outbox is null || options.Namespace.Length > 0 || (options.Token ?? options.TokenFile) is null
+        return settings.Outbox is null || options.Namespace.Length > 0
+            || string.IsNullOrEmpty(options.TokenFile ?? options.Token)
             ? new SchedClient(options)
             : throw new InvalidOperationException(
                 "An application with an outbox and an API token must set its namespace, which is stored with each "

@@ -6,8 +6,6 @@ namespace Sched.Sdk;
 
 public sealed partial class SchedClient
 {
-    private const int MaxPayloadBytes = 64 * 1_024;
-
     // The first byte of a prepared operation. The rest is the protobuf message.
     private enum OperationKind : byte
     {
@@ -15,6 +13,9 @@ public sealed partial class SchedClient
         CancelByKey = 2,
         PutSchedule = 3,
         DeleteSchedule = 4,
+        OpenBatch = 5,
+        AddToBatch = 6,
+        CloseBatch = 7,
     }
 
     /// <summary>
@@ -26,39 +27,44 @@ public sealed partial class SchedClient
     /// <exception cref="ArgumentException">
     /// The request has no ID, has both a due time and a delay, or belongs to a batch.
     /// </exception>
-    /// <exception cref="SchedException"><see cref="ErrorReasons.PayloadTooLarge"/>.</exception>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.InvalidField"/> or <see cref="ErrorReasons.PayloadTooLarge"/>, as from the cluster.
+    /// </exception>
     public PreparedOperation PrepareSubmit(JobRequest request)
     {
         Check(request);
         if (request.Batch is not null)
         {
             throw new ArgumentException(
-                "A job in a batch cannot be submitted later: the batch may be done by then.", nameof(request));
+                "A job cannot be added to a batch later, because the batch may be done by then. Store the whole batch "
+                + "with EnqueueBatch or PrepareBatch.",
+                nameof(request));
         }
 
         ArgumentException.ThrowIfNullOrEmpty(request.Id);
-        CheckPayload(request);
-        using var activity = Telemetry.StartSubmit(request, Namespace)?.SetTag("messaging.message.id", request.Id);
-        return Serialize(OperationKind.Submit, ToSpec(request, request.Id));
+        return Serialize(OperationKind.Submit, ToValidSpec(request, request.Id));
     }
 
     /// <summary>Serializes the cancellation of a unique key's jobs; see <see cref="PrepareSubmit"/>.</summary>
-    /// <param name="key">The unique key.</param>
-    public static PreparedOperation PrepareCancelByKey(string key)
+    /// <param name="uniqueKey">The unique key.</param>
+    public static PreparedOperation PrepareCancelByUniqueKey(string uniqueKey)
     {
-        ArgumentException.ThrowIfNullOrEmpty(key);
-        return Serialize(OperationKind.CancelByKey, new V1.CancelByKeyRequest { Key = key });
+        ArgumentException.ThrowIfNullOrEmpty(uniqueKey);
+        FieldErrors.ThrowIfAny(errors => errors.Add("unique_key", FieldRules.CheckName(uniqueKey)));
+        return Serialize(OperationKind.CancelByKey, new V1.CancelByUniqueKeyRequest { UniqueKey = uniqueKey });
     }
 
     /// <summary>Serializes the creation or replacement of a schedule; see <see cref="PrepareSubmit"/>.</summary>
     /// <param name="schedule">The complete definition.</param>
     /// <exception cref="ArgumentException">The job has an ID, a due time, a delay or a unique key.</exception>
-    /// <exception cref="SchedException"><see cref="ErrorReasons.PayloadTooLarge"/>.</exception>
+    /// <exception cref="SchedException">As for a job. Time zones and timing rules are not validated.</exception>
     public static PreparedOperation PreparePutSchedule(ScheduleRequest schedule)
     {
         ScheduleClient.Check(schedule);
-        CheckPayload(schedule.Job);
-        return Serialize(OperationKind.PutSchedule, Messages.ToPut(schedule));
+        Check(schedule.Job);
+        var put = Messages.ToPut(schedule);
+        FieldErrors.ThrowIfAny(errors => ScheduleValidator.Validate(errors, put));
+        return Serialize(OperationKind.PutSchedule, put);
     }
 
     /// <summary>Serializes the deletion of a schedule; see <see cref="PrepareSubmit"/>.</summary>
@@ -66,6 +72,7 @@ public sealed partial class SchedClient
     public static PreparedOperation PrepareDeleteSchedule(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
+        FieldErrors.ThrowIfAny(errors => errors.Add("name", FieldRules.CheckName(name)));
         return Serialize(OperationKind.DeleteSchedule, new V1.ChangeSchedulesRequest { Names = { name } });
     }
 
@@ -96,16 +103,13 @@ public sealed partial class SchedClient
     internal static bool CanBeDiscarded(PreparedOperation operation) => TryParse(operation) is V1.JobSpec job
         && Messages.ToUnique(job.Unique) is { OnConflict: UniqueConflict.Reject or UniqueConflict.ReturnExisting };
 
-    private static void CheckPayload(JobRequest request)
+    // Validates the job with its trace headers, which count against the limits.
+    private V1.JobSpec ToValidSpec(JobRequest request, string id)
     {
-        if (request.Payload.Length > MaxPayloadBytes)
-        {
-            throw new SchedException(
-                ErrorCode.InvalidArgument,
-                ErrorReasons.PayloadTooLarge,
-                $"The payload has {request.Payload.Length} bytes; the maximum is {MaxPayloadBytes}. Store the data "
-                + "elsewhere, and put a reference to it in the job.");
-        }
+        using var activity = Telemetry.StartSubmit(request, Namespace)?.SetTag("messaging.message.id", id);
+        var job = ToSpec(request, id);
+        FieldErrors.ThrowIfAny(errors => JobValidator.Validate(errors, job));
+        return job;
     }
 
     private static PreparedOperation Serialize(OperationKind kind, IMessage message)
@@ -132,9 +136,12 @@ public sealed partial class SchedClient
     private static IMessage? Parse(OperationKind kind, ReadOnlySpan<byte> bytes) => kind switch
     {
         OperationKind.Submit => V1.JobSpec.Parser.ParseFrom(bytes) is { Id.Length: > 0 } job ? job : null,
-        OperationKind.CancelByKey => V1.CancelByKeyRequest.Parser.ParseFrom(bytes),
+        OperationKind.CancelByKey => V1.CancelByUniqueKeyRequest.Parser.ParseFrom(bytes),
         OperationKind.PutSchedule => V1.PutSchedule.Parser.ParseFrom(bytes),
         OperationKind.DeleteSchedule => V1.ChangeSchedulesRequest.Parser.ParseFrom(bytes),
+        OperationKind.OpenBatch => V1.OpenBatchRequest.Parser.ParseFrom(bytes),
+        OperationKind.AddToBatch => V1.SubmitJobsRequest.Parser.ParseFrom(bytes),
+        OperationKind.CloseBatch => V1.CloseBatchRequest.Parser.ParseFrom(bytes),
         _ => null,
     };
 
@@ -158,7 +165,7 @@ public sealed partial class SchedClient
             case V1.JobSpec { Unique: { } unique }:
                 unique.Version = version;
                 break;
-            case V1.CancelByKeyRequest cancel:
+            case V1.CancelByUniqueKeyRequest cancel:
                 cancel.Version = version;
                 break;
             case V1.PutSchedule put:
@@ -185,9 +192,12 @@ public sealed partial class SchedClient
         {
             return operation switch
             {
-                V1.CancelByKeyRequest cancel => await ApplyAsync(cancel, cancellationToken),
+                V1.CancelByUniqueKeyRequest cancel => await ApplyAsync(cancel, cancellationToken),
                 V1.PutSchedule put => await ApplyAsync(put, cancellationToken),
                 V1.ChangeSchedulesRequest delete => await ApplyAsync(delete, cancellationToken),
+                V1.OpenBatchRequest open => await ApplyAsync(open, cancellationToken),
+                V1.SubmitJobsRequest add => await ApplyAsync(add, cancellationToken),
+                V1.CloseBatchRequest close => await ApplyAsync(close, cancellationToken),
                 _ => new SchedException(
                     ErrorCode.InvalidArgument,
                     ErrorReasons.InvalidField,
@@ -200,11 +210,12 @@ public sealed partial class SchedClient
         }
     }
 
-    private async Task<SchedException?> ApplyAsync(V1.CancelByKeyRequest cancel, CancellationToken cancellationToken)
+    private async Task<SchedException?> ApplyAsync(
+        V1.CancelByUniqueKeyRequest cancel, CancellationToken cancellationToken)
     {
         cancel.Namespace = Namespace;
         await _core.Caller.CallAsync(
-            (invoker, options) => new V1Jobs(invoker).CancelByKeyAsync(cancel, options), cancellationToken);
+            (invoker, options) => new V1Jobs(invoker).CancelByUniqueKeyAsync(cancel, options), cancellationToken);
         return null;
     }
 

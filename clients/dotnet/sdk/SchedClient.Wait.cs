@@ -11,7 +11,8 @@ public sealed partial class SchedClient
 
     /// <summary>
     /// Waits until a job has finished, in any final state. The wait continues through retries, leader changes and
-    /// outages, and <see cref="SchedClientOptions.Timeout"/> does not limit it.
+    /// outages, and <see cref="SchedClientOptions.Timeout"/> does not limit it. A handler that waits keeps its
+    /// slot; the worker logs a warning if that prevents the job from starting.
     /// </summary>
     /// <param name="id">The job's ID.</param>
     /// <param name="cancellationToken">Ends the wait. The job is not cancelled.</param>
@@ -22,12 +23,15 @@ public sealed partial class SchedClient
     public Task<JobInfo> WaitAsync(string id, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
+        var handlerWait = WaitingHandlers.BeginWait();
         return _core.Executor.RunAsync(async () =>
         {
+            using var recorded = handlerWait;
             JobInfo job;
             do
             {
-                job = await PollAsync(id, WaitCaller.LongPoll, waitsForSubmit: false, cancellationToken);
+                job = await PollAsync(id, PollTimeOf(recorded), waitsForSubmit: false, cancellationToken);
+                recorded?.Check(job);
             }
             while (!job.IsFinished);
             return job;
@@ -51,7 +55,8 @@ public sealed partial class SchedClient
         string id, Func<CancellationToken, Task<bool>>? isExpected, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
-        var wait = isExpected is null ? WaitCaller.LongPoll : SubmitPoll;
+        using var handlerWait = WaitingHandlers.BeginWait();
+        var wait = isExpected is null ? PollTimeOf(handlerWait) : SubmitPoll;
         JobInfo? job;
         do
         {
@@ -88,6 +93,9 @@ public sealed partial class SchedClient
             static job => job.IsFinished,
             cancellationToken);
     }
+
+    private static TimeSpan PollTimeOf(WaitingHandlers.Wait? handlerWait) =>
+        handlerWait is null ? WaitCaller.LongPoll : WaitingHandlers.CheckInterval;
 
     private async Task<JobInfo?> PollPendingAsync(string id, TimeSpan wait, CancellationToken cancellationToken)
     {

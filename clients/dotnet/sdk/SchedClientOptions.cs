@@ -1,27 +1,39 @@
 using Grpc.Core;
+using Sched.Wire.Api;
 
 namespace Sched.Sdk;
 
 /// <summary>Connection and timeout options for a <see cref="SchedClient"/>.</summary>
 public sealed record SchedClientOptions
 {
+    private readonly string? _token;
+
     /// <summary>
     /// The node URLs. Any node accepts any request. List all nodes, so that the client can fail over. Default:
-    /// <c>http://127.0.0.1:7070</c>, a local node.
+    /// <c>SCHED_ENDPOINTS</c>, or else <c>http://127.0.0.1:7070</c>, a local node.
     /// </summary>
-    public IReadOnlyList<string> Endpoints { get; init; } = ["http://127.0.0.1:7070"];
+    public IReadOnlyList<string> Endpoints { get; init; } =
+        ClientVariables.OfProcess.Endpoints ?? ["http://127.0.0.1:7070"];
 
     /// <summary>
     /// The API token, such as <c>sched_...</c>. An administrator creates it with <c>schedctl token create</c>. Keep it
-    /// out of the source code. Default: null, no token.
+    /// out of the source code. Empty sends no token. Default: <c>SCHED_TOKEN</c>, unless there is a token file.
     /// </summary>
-    public string? Token { get; init; }
+    public string? Token
+    {
+        get => _token ?? (TokenFile is null ? ClientVariables.OfProcess.Token : null);
+        init => _token = value;
+    }
 
     /// <summary>
     /// A file containing the API token. It is reread every 5 s, so the token can be rotated without a restart. Default:
-    /// null, no file.
+    /// <c>SCHED_TOKEN_FILE</c>, unless <see cref="Token"/> is set.
     /// </summary>
-    public string? TokenFile { get; init; }
+    public string? TokenFile
+    {
+        get => field ?? (_token is null ? ClientVariables.OfProcess.TokenFile : null);
+        init;
+    }
 
     /// <summary>
     /// A PEM file with the only CAs to trust for <c>https</c> endpoints. Other connections of the process are not
@@ -31,10 +43,10 @@ public sealed record SchedClientOptions
     public string? CaFile { get; init; }
 
     /// <summary>
-    /// The namespace for all calls; see also <see cref="SchedClient.InNamespace"/>. Default: empty, which selects the
-    /// API token's namespace, or <c>default</c> if the token can access several.
+    /// The namespace for all calls; see also <see cref="SchedClient.InNamespace"/>. Default: <c>SCHED_NAMESPACE</c>.
+    /// Empty selects the API token's namespace, or <c>default</c> if the token can access several.
     /// </summary>
-    public string Namespace { get; init; } = "";
+    public string Namespace { get; init; } = ClientVariables.OfProcess.Namespace ?? "";
 
     /// <summary>
     /// The client's display name, up to 100 ASCII characters, shown with its address in the schedule change history.
@@ -70,6 +82,12 @@ public sealed record SchedClientOptions
     /// with <see cref="ErrorReasons.Overloaded"/>. Default: 65,536.
     /// </summary>
     public int MaxQueuedSubmits { get; init; } = 65_536;
+
+    /// <summary>
+    /// Queues in <see cref="Namespace"/> that the client creates with an ordering before its first request, so that
+    /// none of its jobs creates them unordered. The <c>submit</c> role suffices. Default: null, no queues.
+    /// </summary>
+    public IReadOnlyDictionary<string, QueueOrdering>? OrderedQueues { get; init; }
 
     /// <summary>The time provider for clocks and timers. Default: the system clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Wire.Api;
 
 namespace Sched.Testing;
 
@@ -34,15 +35,28 @@ public sealed class SchedTest : IAsyncDisposable
 {
     private readonly Func<HttpClient> _createClient;
     private readonly Func<ValueTask> _stop;
+
+    // Unlike the application's client, this client works during an outage.
+    private readonly SchedClient _client;
     private readonly HashSet<(string Id, long FencingToken)> _reportedFailures = [];
+    private readonly HashSet<string> _reportedUnrunnable = new(StringComparer.Ordinal);
 
     // Lets one relay pass run at a time: the test starts passes, and so does a caller that waits for an outbox job.
     private readonly SemaphoreSlim _relaying = new(1);
     private int _relayedCount;
     private long _reportedRejections;
 
-    private SchedTest(IServiceProvider services, Func<HttpClient> createClient, Func<ValueTask> stop) =>
+    private SchedTest(IServiceProvider services, Func<HttpClient> createClient, Func<ValueTask> stop)
+    {
         (Services, _createClient, _stop) = (services, createClient, stop);
+        _client = new SchedClient(new SchedClientOptions
+        {
+            Endpoints = [TestNode.Address],
+            Token = "",
+            Namespace = services.GetRequiredService<SchedClient>().Namespace,
+            Connect = _ => Node.Connect(),
+        });
+    }
 
     /// <summary>The application's services, such as a fake mail server or the <see cref="SchedClient"/>.</summary>
     public IServiceProvider Services { get; }
@@ -62,12 +76,10 @@ public sealed class SchedTest : IAsyncDisposable
 
     /// <summary>
     /// Strict mode: <see cref="RunDueAsync"/> and <see cref="AdvanceAsync"/> throw as soon as a job is dead, unknown or
-    /// expired, or the cluster has rejected an outbox operation. Each is reported once. A failed attempt that will be
-    /// retried does not count. Default: false.
+    /// expired, a due job has no worker or no handler that can read it, or the cluster has rejected an outbox
+    /// operation. Each is reported once. A failed attempt that will be retried does not count. Default: false.
     /// </summary>
     public bool FailOnDeadJobs { get; set; }
-
-    private SchedClient Client => Services.GetRequiredService<SchedClient>();
 
     // The test node, which is disposed after the application's own services.
     private TestNode Node => Services.GetRequiredService<TestNode>();
@@ -152,6 +164,24 @@ public sealed class SchedTest : IAsyncDisposable
     }
 
     /// <summary>
+    /// Simulates a cluster outage until the result is disposed. The application's requests fail with a transient
+    /// <see cref="SchedException"/>, its outbox is not relayed, and no job becomes due, although the clock can advance.
+    /// Jobs that are already due can still run. Afterwards, overdue jobs start before the outbox is relayed.
+    /// </summary>
+    /// <returns>An object that ends the outage when it is disposed.</returns>
+    /// <exception cref="InvalidOperationException">An outage is in progress.</exception>
+    public IAsyncDisposable Disconnect()
+    {
+        if (Node.IsDown)
+        {
+            throw new InvalidOperationException("The application is already disconnected. End that outage first.");
+        }
+
+        Node.BeginOutage();
+        return new Outage(Node);
+    }
+
+    /// <summary>
     /// Lists the jobs of a message type, including those committed to the outbox, by due time. Jobs that have already
     /// run are included, because the worker starts a due job immediately. Cancelled and replaced jobs are not.
     /// </summary>
@@ -165,7 +195,7 @@ public sealed class SchedTest : IAsyncDisposable
 
         var messageType = (JsonTypeInfo<T>)Services.GetRequiredService<SchedOptions>().Json.GetTypeInfo(typeof(T));
         var filter = new JobFilter { Type = Services.GetRequiredService<JobKinds>().Of(typeof(T)).Type };
-        return await Client.ListAsync(filter)
+        return await _client.ListAsync(filter)
             .Where(static job => job is { State: not JobState.Cancelled, IsDeleted: false })
             .DistinctBy(static job => job.Id)
             .OrderBy(static job => job.FirstDueAt)
@@ -194,6 +224,7 @@ public sealed class SchedTest : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop();
+        _client.Dispose();
         _relaying.Dispose();
     }
 
@@ -236,11 +267,12 @@ public sealed class SchedTest : IAsyncDisposable
             return;
         }
 
+        var servesQueues = settings.GetServedQueues(Services.GetRequiredService<JobCatalog>()).Length > 0;
         byte[][] schedules =
             [.. jobs.Where(static job => job.Times is not null).Select(job => Encoding.UTF8.GetBytes(job.Kind.Type))];
         try
         {
-            await Node.WhenAsync(engine => engine.Sessions.OpenSessionNumbers.Count > 0
+            await Node.WhenAsync(engine => (engine.Sessions.OpenSessionNumbers.Count > 0 || !servesQueues)
                 && engine.Namespaces.TryGetNumber(settings.Namespace, out var space)
                 && Array.TrueForAll(schedules, name => engine.Schedules.Find(space, name) is not null));
         }
@@ -269,6 +301,7 @@ public sealed class SchedTest : IAsyncDisposable
             if (FailOnDeadJobs)
             {
                 await AssertNoDeadJobsAsync();
+                await AssertNoUnrunnableJobsAsync();
                 await AssertNoRejectionsAsync();
             }
 
@@ -285,6 +318,11 @@ public sealed class SchedTest : IAsyncDisposable
 
     private async Task<bool> RelayOutboxAsync()
     {
+        if (Node.IsDown)
+        {
+            return false;
+        }
+
         await _relaying.WaitAsync();
         try
         {
@@ -309,13 +347,46 @@ public sealed class SchedTest : IAsyncDisposable
 
     private async Task AssertNoDeadJobsAsync()
     {
-        var failed = await Client
+        var failed = await _client
             .ListAsync(new JobFilter { States = [JobState.Dead, JobState.Unknown, JobState.Expired] })
             .Where(job => _reportedFailures.Add((job.Id, job.FencingToken)))
             .ToListAsync();
         if (failed.Count > 0)
         {
             throw new SchedAssertionException("These jobs have failed and will not be retried:", failed);
+        }
+    }
+
+    private async Task AssertNoUnrunnableJobsAsync()
+    {
+        // The application's own queues are exempt, because a worker with dedicated slots may still be connecting.
+        var (settings, catalog) =
+            (Services.GetRequiredService<SchedOptions>(), Services.GetRequiredService<JobCatalog>());
+        var served = settings.RunWorker && catalog.Entries.Count > 0 ? settings.GetServedQueues(catalog) : [];
+        var jobs = new List<JobInfo>();
+        foreach (var id in await Node.TakeReturnedJobIdsAsync())
+        {
+            var job = await _client.GetAsync(id);
+            if (job is { IsFinished: false, History: [{ Outcome: AttemptOutcome.Unsupported }, ..] })
+            {
+                jobs.Add(job);
+            }
+        }
+
+        foreach (var queue in await _client.Admin.ListQueuesAsync())
+        {
+            if (queue is { Ready: > 0, Workers: 0 } && !served.Contains(queue.Name)
+                && PingQueue.ScheduleOf(queue.Name) is null)
+            {
+                var filter = new JobFilter { Queue = queue.Name, States = [JobState.Ready] };
+                jobs.AddRange(await _client.ListAsync(filter).ToListAsync());
+            }
+        }
+
+        if (jobs.FindAll(job => _reportedUnrunnable.Add(job.Id)) is [var first, ..] unrunnable)
+        {
+            var reason = (await _client.GetAsync(first.Id)).WaitReason;
+            throw new SchedAssertionException($"These jobs are due, but nothing can run them. {reason}", unrunnable);
         }
     }
 
@@ -333,11 +404,27 @@ public sealed class SchedTest : IAsyncDisposable
     {
         var running = new List<string>();
         var filter = new JobFilter { States = [JobState.Leased, JobState.Ready] };
-        await foreach (var job in Client.ListAsync(filter))
+        await foreach (var job in _client.ListAsync(filter))
         {
             running.Add($"{job.Type} '{job.Id}'");
         }
 
         return string.Join(", ", running);
+    }
+
+    private sealed class Outage(TestNode node) : IAsyncDisposable
+    {
+        private bool _hasEnded;
+
+        public ValueTask DisposeAsync()
+        {
+            if (!_hasEnded)
+            {
+                _hasEnded = true;
+                node.EndOutage();
+            }
+
+            return ValueTask.CompletedTask;
+        }
     }
 }

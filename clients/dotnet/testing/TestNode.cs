@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Net.Sockets;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http.Extensions;
@@ -43,6 +46,9 @@ internal sealed class TestNode : IAsyncDisposable
     private const string Name = "test";
 
     private readonly TestClock _clock;
+
+    // The leader's clock stands still during an outage, so nothing becomes due.
+    private readonly PausableClock _leaderClock;
     private readonly EngineHost _engine;
     private readonly MemoryLog _log;
     private readonly NodeStatus _status;
@@ -54,6 +60,7 @@ internal sealed class TestNode : IAsyncDisposable
     private readonly WebApplication _web;
     private readonly GrpcChannel _channel;
     private readonly ILoggerFactory _loggers;
+    private readonly ConcurrentQueue<long> _leasedSeqs = new();
     private TaskCompletionSource _changed = NewChange();
 
     /// <param name="clock">The node's clock.</param>
@@ -62,9 +69,11 @@ internal sealed class TestNode : IAsyncDisposable
     public TestNode(TestClock clock, ILoggerFactory loggers, bool needsTokens = false)
     {
         _clock = clock;
+        _leaderClock = new PausableClock(clock);
         _loggers = loggers;
         var store = new MemoryStore();
         _engine = new EngineHost(store);
+        _engine.Applied += NoteLeases;
         _engine.Applied += _ => NoteChange();
         _clock.Waits += NoteChange;
 
@@ -112,6 +121,22 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>Returns a call invoker for a client or a worker.</summary>
     public CallInvoker Connect() => _channel.CreateCallInvoker();
 
+    /// <summary>Returns a call invoker whose connection is refused during an outage.</summary>
+    public CallInvoker ConnectAsApplication() => Connect().Intercept(headers => IsDown
+        ? throw new RpcException(new Grpc.Core.Status(
+            StatusCode.Unavailable, "", new SocketException((int)SocketError.ConnectionRefused)))
+        : headers);
+
+    public bool IsDown => _leaderClock.IsPaused;
+
+    public void BeginOutage() => _leaderClock.Pause();
+
+    public void EndOutage()
+    {
+        _leaderClock.Resume();
+        MoveTo(Now);
+    }
+
     /// <summary>Returns a call invoker with the permissions of the admin socket.</summary>
     public CallInvoker ConnectAsAdministrator() =>
         _web.Services.GetRequiredService<InProcessInvoker>().CreateCallInvoker(address: null, isAdministrator: true);
@@ -129,6 +154,23 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>Commits a command without the validation of an RPC.</summary>
     public Task ProposeAsync(Command command) =>
         _node.Scheduler.RunAsync(() => _node.Runtime.ProposeAsync(Name, command));
+
+    /// <summary>Returns the IDs of the jobs that were leased since the last call, and are waiting again.</summary>
+    public async Task<string[]> TakeReturnedJobIdsAsync()
+    {
+        var leased = new HashSet<long>();
+        while (_leasedSeqs.TryDequeue(out var each))
+        {
+            leased.Add(each);
+        }
+
+        var seqs = _engine.Read(engine => leased
+            .Where(seq => engine.Runs.FindStarted(seq) is { State: RunState.Scheduled or RunState.Ready })
+            .ToArray());
+        return seqs.Length == 0
+            ? []
+            : Array.ConvertAll(await _node.RecordReader.ReadJobsAsync(seqs), static job => job.FormatId());
+    }
 
     /// <summary>How long a wait may go without any state change before it times out.</summary>
     public TimeSpan WaitTimeout { get; set; } = TimeSpan.FromSeconds(30);
@@ -164,11 +206,12 @@ internal sealed class TestNode : IAsyncDisposable
         await WhenAsync(engine =>
         {
             var (waiting, until) = clockMoves ? _clock.Waiting : default;
-            DateTimeOffset? due = engine.DueRuns.NextDueMs == long.MaxValue
+            DateTimeOffset? due = IsDown || engine.DueRuns.NextDueMs == long.MaxValue
                 ? null
                 : DateTimeOffset.FromUnixTimeMilliseconds(engine.EpochUnixMs + engine.DueRuns.NextDueMs);
             next = due is null || until < due ? until : due;
-            return IdleDetector.HoldsFor(engine, Now.ToUnixTimeMilliseconds() - engine.EpochUnixMs, waiting);
+            var nowMs = _leaderClock.GetUtcNow().ToUnixTimeMilliseconds() - engine.EpochUnixMs;
+            return IdleDetector.HoldsFor(engine, nowMs, waiting);
         });
         return next;
     }
@@ -192,6 +235,14 @@ internal sealed class TestNode : IAsyncDisposable
         _peers.Dispose();
         _engine.Dispose();
         _loggers.Dispose();
+    }
+
+    private void NoteLeases(AppliedEntry applied)
+    {
+        foreach (var run in applied.Effects.GrantedLeases.SelectMany(static block => block.Runs))
+        {
+            _leasedSeqs.Enqueue(run.Seq);
+        }
     }
 
     private void NoteChange() => Interlocked.Exchange(ref _changed, NewChange()).SetResult();
@@ -228,7 +279,7 @@ internal sealed class TestNode : IAsyncDisposable
         };
         var random = new Random();
         replica.Runtime = new LeaderRuntime(
-            _log, _engine, replica.Scheduler, _clock, store, () => (ulong)random.NextInt64(),
+            _log, _engine, replica.Scheduler, _leaderClock, store, () => (ulong)random.NextInt64(),
             new LeaderOptions
             {
                 NeedsTokens = self.Settings.RequiresApiTokens,

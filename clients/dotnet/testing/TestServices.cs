@@ -45,7 +45,14 @@ internal static class TestServices
 
         var (client, worker) = (settings.Client, settings.Worker);
         settings.Endpoints = [TestNode.Address];
-        settings.Client = options => (client?.Invoke(options) ?? options) with { Connect = _ => node.Connect() };
+        settings.Token ??= "";
+        settings.Client = options => (client?.Invoke(options) ?? options) with
+        {
+            Connect = _ => node.ConnectAsApplication(),
+
+            // During an outage, a call fails without waiting for its timeout.
+            ConnectTimeout = TimeSpan.Zero,
+        };
         settings.Worker = options => (worker?.Invoke(options) ?? options) with { Connect = _ => node.Connect() };
         return settings;
     }

@@ -2,6 +2,7 @@ import type { JobState, WaitOptions } from "./handle.js";
 import type { Transport } from "./transport.js";
 import { waitUntil, watchUntil } from "./waiting.js";
 import type { WireBatch } from "./wire.js";
+import { currentHandler } from "./worker/deadlock-detector.js";
 
 export type BatchState = "OPEN" | "CLOSED" | "DONE" | "BATCH_CANCELLED";
 
@@ -48,11 +49,13 @@ export class Batch {
 
   /** Waits until the batch is done or cancelled. */
   async wait(options: WaitOptions = {}): Promise<BatchInfo> {
+    currentHandler.getStore()?.checkBatchWait(this.name);
     return infoOf(await waitUntil(this.#transport, this.#path, isFinal, options));
   }
 
   /** Yields the current state and then its changes, until the batch is done or cancelled. */
   async *watch(options: WaitOptions = {}): AsyncGenerator<BatchInfo, void> {
+    currentHandler.getStore()?.checkBatchWait(this.name);
     for await (const batch of watchUntil(this.#transport, this.#path, isFinal, options)) yield infoOf(batch);
   }
 }

@@ -1,6 +1,6 @@
 import type { Transport } from "./transport.js";
 import { fields, list, nonEmptyText, type Optional, type Schema, text } from "./validation.js";
-import type { WireCalendar } from "./wire.js";
+import type { WireCalendar, WireCalendarResult } from "./wire.js";
 
 export type Weekday = "MON" | "TUE" | "WED" | "THU" | "FRI" | "SAT" | "SUN";
 
@@ -27,6 +27,12 @@ export interface CalendarInfo {
   schedules: string[];
 }
 
+/** The result of putting a calendar. */
+export interface CalendarResult {
+  /** The names of the schedules that had a future run, and have none with the new calendar. */
+  schedulesWithoutRuns: string[];
+}
+
 const calendarOptions = fields({
   dates: list(text),
   weekend: list(text),
@@ -43,10 +49,11 @@ export class Calendars {
   }
 
   /** Creates or replaces a calendar, and replans the schedules that use it. Idempotent. */
-  async put(name: string, options: CalendarOptions = {}): Promise<void> {
+  async put(name: string, options: CalendarOptions = {}): Promise<CalendarResult> {
     const body = { name: nonEmptyText(name, "The calendar name"), ...calendarOptions(options, "options") };
     if (body.weekend?.length === 0) body.weekend = ["none"];
-    await this.#transport.request("POST", "/v1/calendars", { body });
+    const result = await this.#transport.request<WireCalendarResult>("POST", "/v1/calendars", { body });
+    return { schedulesWithoutRuns: result.schedules_without_runs ?? [] };
   }
 
   /** Reads a calendar. Throws `SchedError` with the reason `CALENDAR_NOT_FOUND` if it does not exist. */

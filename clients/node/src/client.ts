@@ -1,10 +1,13 @@
 import { Batch } from "./batch.js";
 import { Calendars } from "./calendars.js";
 import { type DefinitionServices, JobDefinition } from "./definition.js";
+import { hasReason } from "./errors.js";
 import { JobHandle } from "./handle.js";
 import type { Serialized } from "./json.js";
 import { guarded, type Logger } from "./logger.js";
+import type { RunMiddleware, SubmitMiddleware } from "./middleware.js";
 import { type BatchOptions, batchOptions, type JobOptions } from "./options.js";
+import { declaredQueue, type QueueOptions } from "./queue-options.js";
 import { ScheduleSet } from "./schedule-set.js";
 import { Submitter } from "./submitter.js";
 import { Transport } from "./transport.js";
@@ -20,7 +23,7 @@ import {
   type Schema,
   text,
 } from "./validation.js";
-import type { WireScheduleSpec, WireSubmitted } from "./wire.js";
+import type { WireDeclaredQueue, WireScheduleSpec, WireSubmitted } from "./wire.js";
 import type { Handler } from "./worker/context.js";
 import { runAsProcess } from "./worker/process.js";
 import { type WorkerOptions, workerSettings } from "./worker/settings.js";
@@ -38,9 +41,12 @@ export type SchedOptions = Optional<{
   caFile: string;
   /** Default: `SCHED_NAMESPACE`, or the API token's only namespace, or `default`. */
   namespace: string;
-  /** The application's name, which identifies the schedules that it declares in code. Default: none. */
+  /** The application's name, which identifies the schedules and queues that it declares. Default: none. */
   name: string;
-  /** How long a request is retried while the cluster is unavailable. Default: 15 s. */
+  /**
+   * How long a call may take, including its retries. A change that times out may still be applied. With 0, each request
+   * is sent once and may take 15 s. Waiting for a job or batch has no timeout. Default: 15 s.
+   */
   timeout: Duration;
   /** Default: `console`. */
   logger: Logger;
@@ -69,7 +75,11 @@ export class Sched {
   readonly #logger: Logger;
   readonly #handlers = new Map<string, Handler<unknown, unknown>>();
   readonly #queues = new Set<string>();
+  readonly #declaredQueues = new Map<string, WireDeclaredQueue>();
+  readonly #unservedQueues = new Set<string>();
   readonly #schedules = new Map<string, WireScheduleSpec>();
+  readonly #submitMiddleware: SubmitMiddleware[] = [];
+  readonly #runMiddleware: RunMiddleware[] = [];
   #hasStartedWorker = false;
   // The queues of the last worker that took its queues from the job definitions.
   #defaultQueues: string[] | undefined;
@@ -78,16 +88,17 @@ export class Sched {
     const checked = schedOptions(options, "options");
     const { urls, token, caFile, namespace, name, timeout = 15_000, logger = console } = checked;
     this.#transport = new Transport({
-      urls: urls ?? (process.env.SCHED_ENDPOINTS || "http://127.0.0.1:7070").split(","),
+      urls: urls ?? process.env.SCHED_ENDPOINTS?.match(/[^,\s]+/g) ?? ["http://127.0.0.1:7070"],
       token,
       caFile: caFile || process.env.SCHED_CA_FILE,
-      namespace: namespace ?? process.env.SCHED_NAMESPACE,
+      namespace: namespace || process.env.SCHED_NAMESPACE,
       timeoutMs: timeout,
     });
     this.#services = {
       transport: this.#transport,
       submitter: new Submitter(this.#transport),
-      declareSchedule: (schedule) => this.#declare(schedule),
+      submitMiddleware: this.#submitMiddleware,
+      declareSchedule: (schedule) => this.#declare("schedule", this.#schedules, schedule),
     };
     this.calendars = new Calendars(this.#transport);
     this.#name = name;
@@ -114,7 +125,7 @@ export class Sched {
     if (this.#handlers.has(type)) throw new Error(`The job type '${type}' already has a handler. Use another type.`);
     this.#handlers.set(type, handler as Handler<unknown, unknown>);
     this.#queues.add(definition.queue);
-    if (this.#defaultQueues?.includes(definition.queue) === false) {
+    if (this.#defaultQueues?.includes(definition.queue) === false && !this.#unservedQueues.has(definition.queue)) {
       this.#logger.warn(
         `The job type '${type}' was defined after the worker started, which does not poll its queue ` +
           `'${definition.queue}'. Define all jobs first, or pass the worker option queues.`,
@@ -122,6 +133,42 @@ export class Sched {
     }
 
     return definition;
+  }
+
+  /**
+   * Adds middleware that can change or reject each submitted job. Middleware runs in the order in which it was added.
+   * It is not called for follow-ups and schedule runs, which the cluster submits.
+   *
+   * @example
+   * sched.onSubmit((job) => ({ ...job, key: job.key ?? currentTenant() }));
+   */
+  onSubmit(middleware: SubmitMiddleware): void {
+    if (typeof middleware !== "function") invalid("The middleware", "a function", middleware);
+    this.#submitMiddleware.push(middleware);
+  }
+
+  /**
+   * Adds middleware around each attempt in this client's workers. The middleware that was added first is the outermost.
+   *
+   * @example
+   * sched.onRun((job, next) => tenant.run(job.key, next));
+   */
+  onRun(middleware: RunMiddleware): void {
+    if (typeof middleware !== "function") invalid("The middleware", "a function", middleware);
+    this.#runMiddleware.push(middleware);
+  }
+
+  /**
+   * Declares a queue, which this client's workers also poll. The ordering is applied before this client's first job,
+   * and the limits when a worker starts. A limit that an operator sets overrides the declared one.
+   *
+   * @throws {Error} The client has no `name`, the queue is already declared, or a worker has started.
+   */
+  queue(name: string, options: QueueOptions = {}): void {
+    const queue = declaredQueue(nonEmptyText(name, "The queue name"), options);
+    this.#declare("queue", this.#declaredQueues, queue);
+    (options.runWorker === false ? this.#unservedQueues : this.#queues).add(name);
+    if (queue.ordering) this.#transport.pendingOrderings.set(name, queue.ordering);
   }
 
   /** Looks up a job. Throws `SchedError` with the reason `JOB_NOT_FOUND` if it does not exist. */
@@ -134,10 +181,22 @@ export class Sched {
     return trigger(this.#transport, schedule, options);
   }
 
-  /** Cancels the waiting job and the running job of a unique key, and returns them. The key need not have a job. */
-  async cancelByKey(key: string): Promise<JobHandle[]> {
-    const path = `/v1/unique-keys/${encodeURIComponent(nonEmptyText(key, "The key"))}`;
-    const { jobs } = await this.#transport.request<{ jobs: WireSubmitted[] }>("DELETE", path);
+  /**
+   * Looks up the unfinished job that holds a unique key, or returns undefined. If a job waits behind a running job, it
+   * returns the waiting job.
+   */
+  async findByUniqueKey(uniqueKey: string): Promise<JobHandle | undefined> {
+    try {
+      return new JobHandle(this.#transport, await this.#transport.request("GET", uniqueKeyPath(uniqueKey)));
+    } catch (error) {
+      if (hasReason(error, "JOB_NOT_FOUND")) return undefined;
+      throw error;
+    }
+  }
+
+  /** Cancels the waiting job and the running job of a unique key, if there are any, and returns them. */
+  async cancelByUniqueKey(uniqueKey: string): Promise<JobHandle[]> {
+    const { jobs } = await this.#transport.request<{ jobs: WireSubmitted[] }>("DELETE", uniqueKeyPath(uniqueKey));
     return jobs.map((job) => new JobHandle(this.#transport, job));
   }
 
@@ -171,19 +230,30 @@ export class Sched {
   }
 
   #start(options: WorkerOptions, ownsProcess: boolean): Worker {
-    const settings = workerSettings(options, [...this.#queues], ownsProcess);
+    const served = [...this.#queues].filter((queue) => !this.#unservedQueues.has(queue));
+    const settings = workerSettings(options, served, ownsProcess);
     const [transport, logger, name] = [this.#transport, this.#logger, this.#name];
-    const schedules = name === undefined ? undefined : new ScheduleSet(transport, logger, name, this.#schedules);
+    const schedules =
+      name === undefined
+        ? undefined
+        : new ScheduleSet(transport, logger, name, this.#schedules, this.#declaredQueues.values());
     this.#hasStartedWorker = true;
     if (!options.queues) this.#defaultQueues = settings.queues;
-    return new Worker({ transport, logger, settings, handlers: this.#handlers }, schedules);
+    return new Worker(
+      { transport, logger, settings, handlers: this.#handlers, middleware: this.#runMiddleware },
+      schedules,
+    );
   }
 
-  #declare(schedule: WireScheduleSpec): void {
-    const subject = `Cannot declare the schedule '${schedule.name}'`;
+  #declare<T extends { name: string }>(kind: string, declared: Map<string, T>, item: T): void {
+    const subject = `Cannot declare the ${kind} '${item.name}'`;
     if (this.#name === undefined) throw new Error(`${subject}: name the application with new Sched({ name: "shop" }).`);
-    if (this.#hasStartedWorker) throw new Error(`${subject}: declare all schedules before a worker starts.`);
-    if (this.#schedules.has(schedule.name)) throw new Error(`${subject} twice. Use another name.`);
-    this.#schedules.set(schedule.name, schedule);
+    if (this.#hasStartedWorker) throw new Error(`${subject}: declare all ${kind}s before a worker starts.`);
+    if (declared.has(item.name)) throw new Error(`${subject} twice. Use another name.`);
+    declared.set(item.name, item);
   }
+}
+
+function uniqueKeyPath(uniqueKey: string): string {
+  return `/v1/unique-keys/${encodeURIComponent(nonEmptyText(uniqueKey, "The unique key"))}`;
 }

@@ -1,5 +1,6 @@
 import { SubmitManyError } from "./errors.js";
 import { JobHandle } from "./handle.js";
+import type { JobRequest, SubmitMiddleware } from "./middleware.js";
 import {
   buildSpec,
   FollowUp,
@@ -16,8 +17,9 @@ import { type ScheduleOptions, scheduleOptions } from "./schedule-options.js";
 import type { Submitter } from "./submitter.js";
 import type { Transport } from "./transport.js";
 import { type TriggerOptions, trigger } from "./trigger.js";
-import { nonEmptyText } from "./validation.js";
+import { invalid, nonEmptyText } from "./validation.js";
 import type { WireJobSpec, WireScheduleSpec } from "./wire.js";
+import { currentHandler } from "./worker/deadlock-detector.js";
 
 // The compiler does not reject unknown properties in a function's return value by itself.
 type Exact<Options> = Options & Record<Exclude<keyof Options, keyof SubmitOptions>, never>;
@@ -26,6 +28,7 @@ type Exact<Options> = Options & Record<Exclude<keyof Options, keyof SubmitOption
 export interface DefinitionServices {
   transport: Transport;
   submitter: Submitter;
+  submitMiddleware: readonly SubmitMiddleware[];
   declareSchedule(schedule: WireScheduleSpec): void;
 }
 
@@ -36,12 +39,14 @@ export interface DefinitionServices {
 export class JobDefinition<Payload, Result> {
   readonly type: string;
   readonly queue: string;
+  readonly #options: JobOptions;
   readonly #defaults: WireJobSpec;
   readonly #services: DefinitionServices;
 
   constructor(services: DefinitionServices, type: string, options: JobOptions) {
     // The queue is always explicit, because a follow-up would otherwise inherit the queue of its parent.
     this.#defaults = { type: nonEmptyText(type, "The job type"), queue: "default", ...jobOptions(options, "options") };
+    this.#options = { ...options };
     this.#services = services;
     this.type = type;
     this.queue = this.#defaults.queue;
@@ -49,7 +54,7 @@ export class JobDefinition<Payload, Result> {
 
   /** Submits a job, and resolves when it is stored durably. Concurrent submissions share requests. */
   async submit(payload: Payload, options: SubmitOptions = {}): Promise<JobHandle<Result>> {
-    return this.#send(this.#specOf(submitOptions(options, "options"), payload));
+    return this.#send(this.#specOf(options, payload));
   }
 
   /**
@@ -57,6 +62,8 @@ export class JobDefinition<Payload, Result> {
    *
    * Jobs with the same key or unique key are submitted in order. If one of them fails with a transient error, the later
    * jobs fail with the same error, so that resubmitting the failed jobs keeps the order.
+   *
+   * The client's `timeout` applies to the whole call.
    *
    * @throws {SubmitManyError} Some jobs were rejected. The error has the outcome of each job.
    */
@@ -70,7 +77,7 @@ export class JobDefinition<Payload, Result> {
     }
 
     const specs = Array.from(payloads, (payload, index) =>
-      this.#specOf(typeof options === "function" ? submitOptions(options(payload, index), "options") : shared, payload),
+      this.#specOf(typeof options === "function" ? options(payload, index) : options, payload),
     );
     const { submitter, transport } = this.#services;
     const results = (await Promise.allSettled(submitter.submitMany(specs))).map((result) =>
@@ -82,11 +89,12 @@ export class JobDefinition<Payload, Result> {
 
   /**
    * Makes this the only waiting job of a unique key: it replaces a waiting job, and waits behind a running job. To
-   * order two calls for one key, await the first.
+   * order two calls for one unique key, await the first.
    */
-  async set(key: string, payload: Payload, options: SetOptions = {}): Promise<JobHandle<Result>> {
-    const unique = { key: nonEmptyText(key, "The key"), on_conflict: "LATEST" };
-    return this.#send(this.#specOf({ ...setOptions(options, "options"), unique }, payload));
+  async setByUniqueKey(uniqueKey: string, payload: Payload, options: SetOptions = {}): Promise<JobHandle<Result>> {
+    setOptions(options, "options");
+    const unique = { key: nonEmptyText(uniqueKey, "The unique key"), onConflict: "LATEST" } as const;
+    return this.submit(payload, { ...options, unique });
   }
 
   /** Describes a job for the options `onSuccess`, `onDead` and `onFinish`. Its delay starts when it is submitted. */
@@ -118,12 +126,36 @@ export class JobDefinition<Payload, Result> {
     return JobHandle.find(this.#services.transport, id);
   }
 
-  #specOf(overrides: Record<string, unknown>, payload: Payload): WireJobSpec {
-    if (overrides.batch && !overrides.id) {
+  #specOf(options: SubmitOptions, payload: Payload): WireJobSpec {
+    const overrides = submitOptions(options, "options");
+    const spec =
+      this.#services.submitMiddleware.length === 0
+        ? buildSpec(this.#defaults, overrides, payload)
+        : this.#applyMiddleware(this.#requestOf(options, payload));
+    if (spec.batch && !spec.id) {
       throw new TypeError("A job in a batch needs an id, so that it is not added twice if the program starts over.");
     }
 
-    return buildSpec(this.#defaults, overrides, payload);
+    currentHandler.getStore()?.recordSubmission(spec);
+    return spec;
+  }
+
+  #requestOf(options: SubmitOptions, payload: Payload): JobRequest {
+    const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
+    const request = { ...this.#options, type: this.type, queue: this.queue, ...given, payload };
+    for (const name of ["headers", "labels"] as const) {
+      if (request[name]) request[name] = { ...this.#options[name], ...options[name] };
+    }
+
+    return request;
+  }
+
+  #applyMiddleware(request: JobRequest): WireJobSpec {
+    const { type, payload, ...options } = this.#services.submitMiddleware.reduce((job, middleware) => {
+      const changed = middleware(job);
+      return changed?.type ? changed : invalid("The result of onSubmit", "the job to submit", changed);
+    }, request);
+    return buildSpec(this.#defaults, { ...submitOptions(options, "The result of onSubmit"), type }, payload);
   }
 
   async #send(spec: WireJobSpec): Promise<JobHandle<Result>> {

@@ -5,6 +5,7 @@ import type { Transport } from "./transport.js";
 import { fields, flag, nonEmptyText } from "./validation.js";
 import { waitUntil, watchUntil } from "./waiting.js";
 import type { WireJob, WireSubmitted } from "./wire.js";
+import { currentHandler } from "./worker/deadlock-detector.js";
 
 /** `SCHEDULED`, `READY` and `LEASED` jobs are unfinished. The other states are final. */
 export type JobState = "SCHEDULED" | "READY" | "LEASED" | "SUCCEEDED" | "DEAD" | "CANCELLED" | "EXPIRED" | "UNKNOWN";
@@ -77,7 +78,7 @@ export class JobHandle<Result = unknown> {
 
   /** Waits, through retries and outages, until the job is in any final state. */
   async wait(options: WaitOptions = {}): Promise<JobInfo> {
-    return this.#update(await waitUntil(this.#transport, jobPath(this.id), isFinal, options));
+    return this.#update(await this.#waitUntilFinal(options));
   }
 
   /**
@@ -87,7 +88,7 @@ export class JobHandle<Result = unknown> {
    * @throws {ResultError} The result exceeds 4 KiB or is not JSON.
    */
   async result(options: WaitOptions = {}): Promise<Result> {
-    const job = await waitUntil(this.#transport, jobPath(this.id), isFinal, options);
+    const job = await this.#waitUntilFinal(options);
     this.#state = job.state;
     if (job.state !== "SUCCEEDED") throw new JobFailedError(job.id, job.state, job.error);
     return decodeResult(job) as Result;
@@ -95,7 +96,10 @@ export class JobHandle<Result = unknown> {
 
   /** Yields the current state and then its changes. Updates may be skipped or repeated, except the final update. */
   async *watch(options: WaitOptions = {}): AsyncGenerator<JobInfo, void> {
-    for await (const job of watchUntil(this.#transport, jobPath(this.id), isFinal, options)) yield this.#update(job);
+    for await (const job of watchUntil(this.#transport, jobPath(this.id), isFinal, options)) {
+      if (!isFinal(job)) currentHandler.getStore()?.checkJobWait(job);
+      yield this.#update(job);
+    }
   }
 
   /** Cancels the job. A running handler is asked to stop and may still succeed, unless `force` revokes its lease. */
@@ -114,6 +118,11 @@ export class JobHandle<Result = unknown> {
 
   toJSON(): { id: string; duplicate: boolean; state: JobState } {
     return { id: this.id, duplicate: this.duplicate, state: this.#state };
+  }
+
+  #waitUntilFinal(options: WaitOptions): Promise<WireJob> {
+    const handler = currentHandler.getStore();
+    return waitUntil<WireJob>(this.#transport, jobPath(this.id), isFinal, options, handler?.checkJobWait.bind(handler));
   }
 
   #update(job: WireJob): JobInfo {

@@ -1,5 +1,5 @@
 export type { Batch, BatchInfo, BatchState } from "./batch.js";
-export type { CalendarInfo, CalendarOptions, Calendars, Weekday } from "./calendars.js";
+export type { CalendarInfo, CalendarOptions, CalendarResult, Calendars, Weekday } from "./calendars.js";
 export { Sched, type SchedOptions } from "./client.js";
 export type { JobDefinition } from "./definition.js";
 export {
@@ -16,6 +16,7 @@ export {
 export type { JobHandle, JobInfo, JobState, WaitOptions } from "./handle.js";
 export type { Serialized } from "./json.js";
 export type { Logger } from "./logger.js";
+export type { JobRequest, RunMiddleware, SubmitMiddleware } from "./middleware.js";
 export type {
   BatchOptions,
   DueOptions,
@@ -27,6 +28,7 @@ export type {
   SubmitOptions,
   UniqueKey,
 } from "./options.js";
+export type { QueueOptions, RateLimit } from "./queue-options.js";
 export type { ScheduleOptions } from "./schedule-options.js";
 export type { TriggerOptions } from "./trigger.js";
 export type { Duration, Time } from "./validation.js";

@@ -40,6 +40,8 @@ export type ScheduleOptions = Optional<{
   calendar: string;
   /** Skips a run on a non-business day, or moves it to the next or previous business day. Default: `SKIP`. */
   nonBusinessDay: "SKIP" | "NEXT" | "PREVIOUS";
+  /** Runs on the calendar's nth business day of each month; -1 is the last. `cron` gives the time: `0 9 * * *`. */
+  businessDay: number;
   /** An IANA time zone. Default: UTC. */
   timeZone: string;
   /** What happens to local times that a clock change skips. */
@@ -97,6 +99,7 @@ export const scheduleOptions = message({
   exclude: list(text),
   calendar: text,
   nonBusinessDay: text,
+  businessDay: integer,
   timeZone: text,
   dstGap: text,
   dstRepeat: text,

@@ -1,36 +1,56 @@
 import { createHash, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf } from "./errors.js";
+import { Deadline } from "./deadline.js";
+import { messageOf, SchedError } from "./errors.js";
 import type { Logger } from "./logger.js";
 import type { Transport } from "./transport.js";
 import { milliseconds } from "./validation.js";
-import type { WireAppliedSet, WireScheduleSpec } from "./wire.js";
+import type { WireAppliedSet, WireDeclaredQueue, WireScheduleSpec } from "./wire.js";
 
 // The delay after a failed request. After a response, the cluster sets the delay.
 const ERROR_DELAY_MS = 10_000;
 
 const GOODBYE_TIMEOUT_MS = 2_000;
 
+// Extends each attempt. The cluster reads every schedule of the namespace, which can take longer than the timeout.
+const APPLY_MS = 120_000;
+
 /**
- * Sends the schedules that are declared in code to the cluster, which decides which build's declarations apply. A build
+ * Sends the declared schedules and queues to the cluster, which decides which build's declarations apply. A build
  * is identified by its declarations.
  */
 export class ScheduleSet {
+  /** Resolves when the cluster has applied or rejected the declared queues. */
+  readonly queuesDeclared: Promise<void>;
   readonly #transport: Transport;
   readonly #logger: Logger;
   readonly #name: string;
   readonly #declared: WireScheduleSpec[];
+  readonly #queues: WireDeclaredQueue[];
   readonly #build: string;
   readonly #process = String(randomInt(2 ** 48 - 1));
   readonly #reported = new Set<string>();
-  #isSettled = false;
+  #previous = { settled: false, was_owner: false };
+  #onQueuesDeclared = () => {};
 
-  constructor(transport: Transport, logger: Logger, name: string, declared: ReadonlyMap<string, WireScheduleSpec>) {
+  constructor(
+    transport: Transport,
+    logger: Logger,
+    name: string,
+    declared: ReadonlyMap<string, WireScheduleSpec>,
+    queues: Iterable<WireDeclaredQueue> = [],
+  ) {
     this.#transport = transport;
     this.#logger = logger;
     this.#name = name;
     this.#declared = [...declared.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-    this.#build = createHash("sha256").update(JSON.stringify(this.#declared)).digest("hex").slice(0, 16);
+    this.#queues = [...queues].sort((a, b) => (a.name < b.name ? -1 : 1));
+    const content = JSON.stringify([this.#declared, this.#queues]);
+    this.#build = createHash("sha256").update(content).digest("hex").slice(0, 16);
+    this.queuesDeclared = new Promise((resolve) => {
+      this.#onQueuesDeclared = resolve;
+    });
+    if (this.#queues.length === 0) this.#onQueuesDeclared();
   }
 
   /** Applies the set until the signal is aborted, and then releases it. Never throws. */
@@ -40,6 +60,8 @@ export class ScheduleSet {
       try {
         delayMs = await this.apply(signal);
       } catch (error) {
+        // The worker starts: its API token may be allowed to run jobs but not to declare queues.
+        if (error instanceof SchedError && !error.transient) this.#onQueuesDeclared();
         if (!signal.aborted)
           this.#report("error", `Cannot apply the schedules of '${this.#name}': ${messageOf(error)}`);
       }
@@ -47,15 +69,20 @@ export class ScheduleSet {
       await sleep(delayMs, undefined, { signal }).catch(() => {});
     }
 
+    this.#onQueuesDeclared();
     await this.release();
   }
 
   /** Sends the declarations once, and logs the outcomes. Returns the milliseconds until the next request. */
   async apply(signal?: AbortSignal): Promise<number> {
-    const response = await this.#send({ schedules: this.#declared, settled: this.#isSettled }, signal);
-    this.#isSettled = response.settled ?? false;
+    const response = await this.#sendDeclarations(signal);
+    this.#onQueuesDeclared();
     if (!response.is_owner) {
       this.#report("info", `A newer build of '${this.#name}' is running. Its schedules apply until it stops.`);
+    }
+
+    for (const { error } of response.rejected_queues ?? []) {
+      this.#report(error.reason === "INVALID_STATE" ? "error" : "info", error.message ?? "");
     }
 
     for (const { name, outcome, error } of response.schedules ?? []) {
@@ -79,9 +106,25 @@ export class ScheduleSet {
     await this.#send({ stopping: true }, AbortSignal.timeout(GOODBYE_TIMEOUT_MS)).catch(() => {});
   }
 
+  async #sendDeclarations(signal: AbortSignal | undefined): Promise<WireAppliedSet> {
+    try {
+      const response = await this.#send({ schedules: this.#declared, queues: this.#queues, ...this.#previous }, signal);
+      this.#previous = { settled: response.settled ?? false, was_owner: response.is_owner ?? false };
+      return response;
+    } catch (error) {
+      if (!(error instanceof SchedError) || error.transient || this.#queues.length === 0) throw error;
+
+      // The schedules may be the cause, and the worker must not start without its limits and ordering.
+      const response = await this.#send({ queues: this.#queues, partial: true }, signal);
+      this.#report("error", `Cannot apply the schedules of '${this.#name}': ${messageOf(error)}`);
+      return response;
+    }
+  }
+
   #send(fields: object, signal: AbortSignal | undefined): Promise<WireAppliedSet> {
     const body = { set: this.#name, build: this.#build, process: this.#process, ...fields };
-    return this.#transport.request("POST", "/v1/schedule-sets:apply", { body, signal });
+    const deadline = Deadline.forRetries(this.#transport.timeoutMs);
+    return this.#transport.request("POST", "/v1/schedule-sets:apply", { body, deadline, waitMs: APPLY_MS, signal });
   }
 
   // Logs a message once, because every response would repeat it.

@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { Deadline } from "./deadline.js";
 import { hasReason, SchedError } from "./errors.js";
 import { traceSubmit } from "./tracing.js";
 import { backOff, type Transport } from "./transport.js";
@@ -27,8 +28,11 @@ interface Submission {
   json: string;
   /** The keys that the job shares with other jobs of its call, and the errors that have stopped the call's keys. */
   order?: { keys: string[]; failures: Map<string, SchedError> };
-  deadline: number;
+  deadline: Deadline;
   failures: number;
+  /** The cluster's transient rejection of the job, while the job waits for its retry. */
+  rejection?: SchedError | undefined;
+  isSettled: boolean;
   resolve(response: WireSubmitted): void;
   reject(error: unknown): void;
 }
@@ -49,9 +53,9 @@ export class Submitter {
   }
 
   /** Takes ownership of `spec`. The job gets its ID before the first attempt, so that retries are idempotent. */
-  submit(spec: WireJobSpec): Promise<WireSubmitted> {
+  submit(spec: WireJobSpec, deadline = Deadline.after(this.#transport.timeoutMs)): Promise<WireSubmitted> {
     this.#scheduleSending();
-    return this.#enqueue(spec, this.#waiting);
+    return this.#enqueue(spec, this.#waiting, { deadline });
   }
 
   /** Like `submit` for each job, but jobs that share a key are sent in order, one request at a time. */
@@ -60,24 +64,35 @@ export class Submitter {
     for (const key of specs.flatMap(keysOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
     const ordered: Submission[] = [];
     const failures = new Map<string, SchedError>();
+    const deadline = Deadline.after(this.#transport.timeoutMs);
     const responses = specs.map((spec) => {
       const keys = keysOf(spec).filter((key) => counts.get(key) !== 1);
-      return keys.length === 0 ? this.submit(spec) : this.#enqueue(spec, ordered, { order: { keys, failures } });
+      return keys.length === 0
+        ? this.submit(spec, deadline)
+        : this.#enqueue(spec, ordered, { deadline, order: { keys, failures } });
     });
     void this.#sendAll(ordered);
     return responses;
   }
 
-  async #enqueue(spec: WireJobSpec, queue: Submission[], more: Pick<Submission, "order"> = {}): Promise<WireSubmitted> {
+  async #enqueue(
+    spec: WireJobSpec,
+    queue: Submission[],
+    call: Pick<Submission, "deadline" | "order">,
+  ): Promise<WireSubmitted> {
     const isGenerated = spec.id === undefined;
     spec.id ??= newId();
-    const deadline = performance.now() + this.#transport.timeoutMs;
+    let timer: NodeJS.Timeout | undefined;
     const response = await traceSubmit(spec, () => {
       const json = JSON.stringify(spec);
       return new Promise<WireSubmitted>((resolve, reject) => {
-        queue.push({ json, deadline, failures: 0, resolve, reject, ...more });
+        const submission: Submission = { json, failures: 0, isSettled: false, resolve, reject, ...call };
+        queue.push(submission);
+
+        // The job can also time out while it waits for a sender, or in a request that it shares with a later call.
+        timer = call.deadline.startTimer((error) => fail(submission, submission.rejection ?? error));
       });
-    });
+    }).finally(() => clearTimeout(timer));
 
     // Only this client's own retry can have repeated a generated ID.
     return isGenerated ? { ...response, duplicate: false } : response;
@@ -111,7 +126,7 @@ export class Submitter {
 
   // Settles every submission, or schedules the retry of unordered submissions. Never throws.
   async #send(request: Submission[]): Promise<void> {
-    const submissions = request.filter((submission) => !failIfOvertaking(submission));
+    const submissions = request.filter(maySend);
     if (submissions.length === 0) return;
     try {
       const unsettled = await this.#post(submissions);
@@ -130,10 +145,16 @@ export class Submitter {
   }
 
   // Returns the submissions that failed transiently and may be retried.
-  async #post(submissions: Submission[]): Promise<Submission[]> {
+  async #post(request: Submission[]): Promise<Submission[]> {
+    let submissions = request;
     const { results } = await this.#transport.request<SubmitJobsResponse>("POST", "/v1/jobs:submit", {
-      body: `{"jobs":[${submissions.map(({ json }) => json).join(",")}]}`,
-      retryMs: Math.max(...submissions.map(({ deadline }) => deadline)) - performance.now(),
+      // A retry omits the jobs whose callers have received a timeout.
+      body: () => {
+        submissions = submissions.filter(({ isSettled }) => !isSettled);
+        for (const submission of submissions) submission.rejection = undefined;
+        return `{"jobs":[${submissions.map(({ json }) => json).join(",")}]}`;
+      },
+      deadline: latestDeadline(request),
     });
     return submissions.filter((submission, index) => {
       const result = results[index];
@@ -144,8 +165,9 @@ export class Submitter {
       }
 
       const error = new SchedError(result.error);
-      const isRetried = error.transient && performance.now() < submission.deadline;
-      if (!isRetried) fail(submission, error);
+      const isRetried = error.transient && submission.deadline.allowsRetry;
+      if (isRetried) submission.rejection = error;
+      else fail(submission, error);
       return isRetried;
     });
   }
@@ -163,7 +185,12 @@ function takeRequest(queue: Submission[]): Submission[] {
 }
 
 function backOffFor(submissions: Submission[]): Promise<void> {
-  return backOff(Math.min(...submissions.map((submission) => ++submission.failures)));
+  const failures = Math.min(...submissions.map((submission) => ++submission.failures));
+  return backOff(failures, undefined, latestDeadline(submissions));
+}
+
+function latestDeadline(submissions: Submission[]): Deadline {
+  return submissions.map(({ deadline }) => deadline).reduce((a, b) => (a.retryUntil > b.retryUntil ? a : b));
 }
 
 // A queue's name cannot contain a line break.
@@ -172,7 +199,9 @@ function keysOf({ queue, key, unique }: WireJobSpec): string[] {
 }
 
 // If the caller may submit the job again, the error also stops the job's keys.
-function fail({ order, reject }: Submission, error: unknown): void {
+function fail(submission: Submission, error: unknown): void {
+  const { order, reject } = submission;
+  submission.isSettled = true;
   if (order && error instanceof SchedError && (error.transient || UNKNOWN_OUTCOME.includes(error.code))) {
     for (const key of order.keys) order.failures.set(key, error);
   }
@@ -180,11 +209,13 @@ function fail({ order, reject }: Submission, error: unknown): void {
   reject(error);
 }
 
-function failIfOvertaking(submission: Submission): boolean {
-  const { order } = submission;
-  const error = order?.keys.map((key) => order.failures.get(key)).find(Boolean);
+// Fails a job that has no time left for its retry, or would overtake a failed job of its key.
+function maySend(submission: Submission): boolean {
+  const { order, rejection, deadline } = submission;
+  const lastError = deadline.allowsRetry ? undefined : rejection;
+  const error = lastError ?? order?.keys.map((key) => order.failures.get(key)).find(Boolean);
   if (error) fail(submission, error);
-  return error !== undefined;
+  return !submission.isSettled;
 }
 
 // A UUIDv7 starts with a timestamp, which allows searching for jobs by ID prefix.

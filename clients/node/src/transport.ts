@@ -1,7 +1,9 @@
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { RequestOptions as HttpOptions, IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Deadline } from "./deadline.js";
 import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
 import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
 import { parseOr } from "./json.js";
@@ -17,6 +19,8 @@ const STREAM_IDLE_MS = 60_000;
 /** The headers of every request, without the API token. */
 export const HEADERS = { "content-type": "application/json", "sched-client": "schedclient-node" };
 
+const DECLARE_ORDERING = "/v1/queues:declare-ordering";
+
 const UNKNOWN = 2;
 const TRANSIENT_STATUSES = [429, 502, 503, 504];
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
@@ -31,10 +35,10 @@ export interface TransportSettings {
 }
 
 export interface RequestOptions {
-  /** JSON text, or a value to serialize. */
-  body?: unknown;
-  /** How long to retry transient failures. Default: the client's timeout. */
-  retryMs?: number;
+  /** A value to serialize, or a function that returns the JSON text for each attempt. */
+  body?: object | (() => string) | undefined;
+  /** Default: the client's timeout. */
+  deadline?: Deadline;
   /** How long the node may hold a long poll. */
   waitMs?: number;
   /** Repeats the request after a lost response even if its route is not idempotent. */
@@ -48,6 +52,8 @@ export class Transport {
   readonly timeoutMs: number;
   /** The CA certificates in PEM format, or undefined for those of Node.js. */
   readonly ca: string | undefined;
+  /** The ordering of each declared queue that may not exist yet. */
+  readonly pendingOrderings = new Map<string, string>();
   readonly #token: string | undefined;
   readonly #namespace: string | undefined;
 
@@ -73,26 +79,29 @@ export class Transport {
   }
 
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
-    const { retryMs = this.timeoutMs, waitMs = 0, signal } = options;
+    const { deadline = Deadline.after(this.timeoutMs), waitMs = 0, signal } = options;
+    if (this.pendingOrderings.size > 0 && method !== "GET" && !/^\/v1\/(queues|leases)/.test(path)) {
+      await this.#declareOrderings({ deadline, signal });
+    }
+
     const idempotent = options.alwaysRetry || isIdempotent(method, path);
-    const body = typeof options.body === "object" ? JSON.stringify(options.body) : (options.body as string | undefined);
-    const deadline = performance.now() + retryMs;
+    const json = typeof options.body === "function" ? undefined : JSON.stringify(options.body);
+
+    // All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
+    const callId = `${randomBytes(8).readBigUInt64LE() >> 2n}`;
     for (let failures = 0; ; failures++) {
-      const [endpoint, headers] = [this.endpoints.current, this.#headers()];
+      const [endpoint, headers] = [this.endpoints.current, { ...this.#headers(), "sched-call": callId }];
+      const body = typeof options.body === "function" ? options.body() : json;
       try {
-        const response = await this.#send(
-          endpoint,
-          path,
-          { method, headers, timeout: RESPONSE_MS + waitMs, signal },
-          body,
-        );
+        const request = { method, headers, timeout: RESPONSE_MS + waitMs, signal };
+        const response = await this.#send(endpoint, path, request, body, deadline);
         return (await read(endpoint, response)) as T;
       } catch (cause) {
         const error = this.#transientError(endpoint, cause, signal);
-        if (performance.now() >= deadline || (!idempotent && mayHaveApplied(error))) throw error;
+        if (!deadline.allowsRetry || (!idempotent && mayHaveApplied(error))) throw error;
+        await backOff(failures, signal, deadline);
+        if (!deadline.allowsRetry) throw error;
       }
-
-      await backOff(failures, signal);
     }
   }
 
@@ -116,6 +125,21 @@ export class Transport {
     }
   }
 
+  // Creates the ordered queues before a job, batch or schedule can create them unordered.
+  async #declareOrderings(options: RequestOptions): Promise<void> {
+    const queues = [...this.pendingOrderings].map(([name, ordering]) => ({ name, ordering }));
+    try {
+      const request = { ...options, body: { queues } };
+      const response = await this.request<{ missing_queues?: string[] }>("POST", DECLARE_ORDERING, request);
+      for (const { name } of queues) if (!response.missing_queues?.includes(name)) this.pendingOrderings.delete(name);
+    } catch (error) {
+      // A submission would be rejected for the same reason, but the caller's request may be of another kind.
+      const isDenied =
+        error instanceof SchedError && ["PERMISSION_DENIED", "NAMESPACE_NOT_FOUND"].includes(error.reason);
+      if (!isDenied) throw error;
+    }
+  }
+
   // Returns the error of a failed attempt if a retry may succeed, and throws it otherwise.
   #transientError(endpoint: Endpoint, cause: unknown, signal: AbortSignal | undefined): SchedError {
     signal?.throwIfAborted();
@@ -129,12 +153,20 @@ export class Transport {
     return new SchedError({ code: UNAVAILABLE, message }, { cause });
   }
 
-  // Waits as long as the node passes health checks.
-  #send(endpoint: Endpoint, path: string, options: HttpOptions, body?: string): Promise<IncomingMessage> {
+  // Waits until the deadline, as long as the node passes health checks.
+  #send(
+    endpoint: Endpoint,
+    path: string,
+    options: HttpOptions,
+    body?: string,
+    deadline?: Deadline,
+  ): Promise<IncomingMessage> {
     const url = new URL(endpoint.url + path);
     if (this.#namespace) url.searchParams.set("namespace", this.#namespace);
     return new Promise((resolve, reject) => {
+      let received: IncomingMessage | undefined;
       const request = endpoint.request(url, options).on("response", (response) => {
+        received = response;
         endpoint.recordResponse();
         resolve(response);
       });
@@ -142,7 +174,11 @@ export class Transport {
         if (this.endpoints.canFailOver && !(await endpoint.isAlive()))
           request.destroy(new Error("health check failed"));
       }, SILENCE_MS);
-      request.on("close", () => clearInterval(watchdog));
+      const timer = deadline?.startTimer((error) => (received ?? request).destroy(error));
+      request.on("close", () => {
+        clearInterval(watchdog);
+        clearTimeout(timer);
+      });
       request.on("timeout", () => request.destroy(new Error("timeout")));
       request.on("error", reject);
       request.end(body);
@@ -150,10 +186,11 @@ export class Transport {
   }
 }
 
-/** Waits before a retry: about 100 ms at first, and up to 2 s after many failures. */
-export async function backOff(failures: number, signal?: AbortSignal): Promise<void> {
+/** Waits before a retry: about 100 ms at first, and up to 2 s after many failures, but not beyond the deadline. */
+export async function backOff(failures: number, signal?: AbortSignal, deadline?: Deadline): Promise<void> {
   const delayMs = Math.min(2_000, 100 * 1.3 ** failures) * (0.5 + Math.random() / 2);
-  await sleep(delayMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
+  const remainingMs = Math.max(0, (deadline?.retryUntil ?? Infinity) - performance.now());
+  await sleep(Math.min(delayMs, remainingMs), undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
 // Node.js would treat an empty file as a request for its default CAs.

@@ -61,6 +61,10 @@ export interface WireBatch {
   failed?: boolean;
 }
 
+export interface WireCalendarResult {
+  schedules_without_runs?: string[];
+}
+
 export interface WireCalendar {
   name: string;
   dates?: string[];
@@ -108,7 +112,14 @@ export interface WireScheduleSpec {
   [field: string]: unknown;
 }
 
+export interface WireDeclaredQueue {
+  name: string;
+  ordering: string | undefined;
+  limits: object;
+}
+
 export interface WireAppliedSet {
+  rejected_queues?: { name: string; error: WireError }[];
   is_owner?: boolean;
   settled?: boolean;
   next_request_delay?: string;

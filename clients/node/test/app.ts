@@ -14,6 +14,10 @@ sched.job("fill-pool", {}, (fifo: string) => {
   console.log("filled");
   return Promise.all(opened);
 });
+sched.job("abandon-threads", {}, (fifo: string, { signal }) => {
+  for (let thread = 0; thread < 4; thread++) void open(fifo);
+  return new Promise((_, reject) => signal.addEventListener("abort", reject));
+});
 sched.job("hang", {}, () => new Promise(() => console.log("hanging")));
 sched.job("forget", {}, () => void Promise.reject(new Error("too late")));
 sched.job("until-signal", {}, (signal: string) => {

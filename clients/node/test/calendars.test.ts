@@ -20,3 +20,17 @@ it("a calendar moves a schedule, and cannot be deleted while it is in use", asyn
   assert.deepEqual([await sched.calendars.delete("unused"), await sched.calendars.delete("unused")], [true, false]);
   await assert.rejects(sched.calendars.get("unused"), { reason: "CALENDAR_NOT_FOUND" });
 });
+
+it("a business day is counted, and a schedule without runs is reported", async (t) => {
+  const { sched, read } = await connect({ name: "app" });
+  await sched.calendars.put("c", { dates: ["2041-01-31"] });
+  const job = sched.job("t", {}, () => {});
+  job.schedule("closing", { cron: "0 0 9 * * * 2041", calendar: "c", businessDay: -2 });
+  job.schedule("once", { at: "2041-01-02T09:00", calendar: "c" });
+
+  work(t, sched);
+
+  await eventually(async () => (await read("schedules")).schedules[1]);
+  assert.equal((await read("schedules/closing")).next[0].due, "2041-01-29T09:00:00.000Z");
+  assert.deepEqual(await sched.calendars.put("c", { dates: ["2041-01-02"] }), { schedulesWithoutRuns: ["once"] });
+});

@@ -94,7 +94,7 @@ const PATHS: Record<string, Path> = {
   submit: direct((job, options) => job.submit(PAYLOAD, options)),
   submitMany: direct((job, options) => job.submitMany([PAYLOAD], options)),
   "submitMany with a function": direct((job, options) => job.submitMany([PAYLOAD], () => options)),
-  set: direct((job, options) => job.set("k", PAYLOAD, options)),
+  set: direct((job, options) => job.setByUniqueKey("k", PAYLOAD, options)),
   batch: direct(async (job, options, sched) =>
     job.submit(PAYLOAD, { ...options, batch: await sched.openBatch("b"), id: "1" }),
   ),
@@ -145,7 +145,7 @@ describe("job options", { concurrency: 4 }, () => {
 
     await job.submit(null, { id: "1", batch: "b", due: new Date(FUTURE), unique });
     await job.submit(null, { id: "2", unique: "v", due: "2040-01-01T09:00:00+09:00" });
-    await job.set("w", null, { id: "3", due: FUTURE });
+    await job.setByUniqueKey("w", null, { id: "3", due: FUTURE });
     await job.submit(null, { id: "4", delay: "2h", onSuccess: job.followUp(null, { delay: 60_000, unique: "x" }) });
 
     assertStored(await read("jobs/b%2F1"), {
@@ -201,7 +201,7 @@ describe("job options", { concurrency: 4 }, () => {
     assert.throws(() => sched.startWorker({ concurrency: 0 }), TypeError);
     assert.throws(() => sched.job("t", {}, () => {}));
     await assert.rejects(job.submitMany([undefined], { id: "1" } as Json), TypeError);
-    await assert.rejects(job.set("k", undefined, { unique: "u" } as Json), TypeError);
+    await assert.rejects(job.setByUniqueKey("k", undefined, { unique: "u" } as Json), TypeError);
 
     const invalid: SubmitOptions[] = [
       { delivery: "ONCE" as Json },
@@ -214,7 +214,9 @@ describe("job options", { concurrency: 4 }, () => {
   });
 });
 
-const SCHEDULE: Complete<Omit<ScheduleOptions, "fixedDelay" | "manual" | "calendar" | "nonBusinessDay">> = {
+type TestedAlone = "fixedDelay" | "manual" | "calendar" | "nonBusinessDay" | "businessDay";
+
+const SCHEDULE: Complete<Omit<ScheduleOptions, TestedAlone>> = {
   cron: ["@yearly", "@monthly"],
   every: "90h",
   phase: new Date(FUTURE),
@@ -297,7 +299,7 @@ it("every field of the protocol has an option", async () => {
 
   assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob), []);
   assert.deepEqual(missing("RetryPolicy", OPTIONS.retry, "delays"), []);
-  const testedAlone = ["fixed_delay", "manual", "calendar", "non_business_day"];
+  const testedAlone = ["fixed_delay", "manual", "calendar", "non_business_day", "business_day"];
   assert.deepEqual(missing("ScheduleSpec", SCHEDULE, ...testedAlone, "name", "times", "policy", "set", "build"), []);
 
   // Only an outbox needs versions.

@@ -54,6 +54,18 @@ it("the examples of the guide run to their end", async (t) => {
   assert.equal(await guide.exit, 0, guide.output);
 });
 
+it("the examples of the transaction guide submit one job per order", async (t) => {
+  const { namespace, read } = await connect();
+  const examples = blocks("docs/develop/nodejs-transactions.md", "ts").join("\n");
+  copyFileSync(join(PACKAGE, "build/fake-orms.js"), join(project, "fake-orms.js"));
+  const imports = 'import { db, eq, orders, outbox, prisma } from "./fake-orms.js";';
+  write("transactions.js", `${imports}\n${examples}\nsched.startWorker();`);
+
+  new Program(t, [process.execPath, "transactions.js"], { SCHED_NAMESPACE: namespace }, project);
+
+  for (const id of [1, 2]) await eventually(() => read(`jobs/receipt-${id}`).catch(() => undefined));
+});
+
 it("the Express sample serves results and reminders, and stops on SIGTERM", async (t) => {
   const { namespace, read } = await connect();
   const port = await freePort();

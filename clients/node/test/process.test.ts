@@ -19,6 +19,14 @@ function script(method: "runWorker" | "startWorker", options: WorkerOptions): st
   return [process.execPath, "--input-type=module", "-e", code];
 }
 
+/** Returns a path that blocks every thread that opens it. */
+function createFifo(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), "sched-node-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  execFileSync("mkfifo", [join(directory, "fifo")]);
+  return join(directory, "fifo");
+}
+
 describe("worker process", { concurrency: true }, () => {
   it("a handler that blocks the event loop beyond the session TTL runs once", async (t) => {
     const { sched, worker } = await start(t, script("runWorker", { sessionTtl: "10s" }));
@@ -50,9 +58,6 @@ describe("worker process", { concurrency: true }, () => {
   });
 
   it("keep-alives and heartbeats fail over to an unused host name while handlers fill the thread pool", async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), "sched-node-"));
-    t.after(() => rmSync(directory, { recursive: true }));
-    execFileSync("mkfifo", [join(directory, "fifo")]);
     let isDown = false;
     const received = new Set<string>();
     const first = await proxy(t, ({ response, pass }) => (isDown ? response.destroy() : pass()));
@@ -66,7 +71,7 @@ describe("worker process", { concurrency: true }, () => {
       SCHED_ENDPOINTS: `${first},${second.replace("127.0.0.1", "localhost")}`,
       UV_THREADPOOL_SIZE: "4",
     });
-    await sched.job<string>("fill-pool").submit(join(directory, "fifo"));
+    await sched.job<string>("fill-pool").submit(createFifo(t));
     await worker.prints("filled");
 
     isDown = true;
@@ -83,6 +88,17 @@ describe("worker process", { concurrency: true }, () => {
   });
 
   for (const method of ["runWorker", "startWorker"] as const) {
+    it(`with ${method}, blocked threads count as lost slots and do not prevent the exit`, async (t) => {
+      const { sched, namespace } = await connect();
+      const env = { SCHED_NAMESPACE: namespace, UV_THREADPOOL_SIZE: "4" };
+      const worker = new Program(t, script(method, { stopGrace: 100, maxLostSlots: 1, shutdownTimeout: 0 }), env);
+      const options = { runTimeout: "1s", retry: { maxAttempts: 1_000, delays: [1] } } as const;
+
+      await sched.job<string>("abandon-threads", options).submit(createFifo(t));
+
+      assert.equal(await worker.exit, "SIGKILL");
+    });
+
     const code = method === "runWorker" ? 70 : 1;
     it(`with ${method}, the limit of lost slots exits with code ${code}`, async (t) => {
       const { sched, worker } = await start(

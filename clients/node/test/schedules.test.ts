@@ -113,3 +113,14 @@ it("a schedule cannot be manual and have a fixed delay", async () => {
 
   assert.throws(() => sched.job("t").schedule("s", { manual: true, fixedDelay: "1m" }), TypeError);
 });
+
+it("the queues are applied if the schedules are rejected as a whole", async (t) => {
+  const { sched, read } = await connect({ name: "app" });
+  sched.queue("crm", { maxConcurrency: 2 });
+  const job = sched.job("t");
+  for (let i = 0; i <= 1_000; i++) job.schedule(`s${i}`, { cron: "@yearly" });
+
+  work(t, sched, { queues: ["idle"] });
+
+  await eventually(async () => (await read("queues?contains=crm")).queues?.[0]?.limits?.max_concurrency === 2);
+});

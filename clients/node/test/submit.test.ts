@@ -186,18 +186,18 @@ it("a payload that JSON would change is rejected", async () => {
   assert.deepEqual(await list(), []);
 });
 
-it("set replaces the waiting job of a key, and cancelByKey cancels it", async () => {
+it("the waiting job of a unique key can be replaced and cancelled", async () => {
   const { sched } = await connect();
   const job = sched.job<number>("t");
 
-  const first = await job.set("user/1", 1, { delay: "1h" });
-  const second = await job.set("user/1", 2, { delay: "1h" });
+  const first = await job.setByUniqueKey("user/1", 1, { delay: "1h" });
+  const second = await job.setByUniqueKey("user/1", 2, { delay: "1h" });
   assert.equal((await first.get()).state, "CANCELLED");
 
-  const cancelled = await sched.cancelByKey("user/1");
+  const cancelled = await sched.cancelByUniqueKey("user/1");
   assert.deepEqual(cancelled[0]?.toJSON(), { id: second.id, duplicate: false, state: "CANCELLED" });
-  assert.deepEqual(await sched.cancelByKey("user/1"), []);
-  assert.equal((await job.set("user/1", 3, { delay: "1h" })).state, "SCHEDULED");
+  assert.deepEqual(await sched.cancelByUniqueKey("user/1"), []);
+  assert.equal((await job.setByUniqueKey("user/1", 3, { delay: "1h" })).state, "SCHEDULED");
 });
 
 it("a job can be looked up, rescheduled and cancelled", async () => {
@@ -225,4 +225,14 @@ it("reschedule is not repeated after a lost response", async (t) => {
   await assert.rejects(handle.reschedule({ delay: "1h" }), { code: 14 });
 
   assert.equal(requests, 1);
+});
+
+it("a job is found by its unique key until it finishes", async () => {
+  const { sched } = await connect();
+  const handle = await sched.job<number>("t").setByUniqueKey("user/1", 1, { delay: "1h" });
+
+  assert.deepEqual((await sched.findByUniqueKey("user/1"))?.toJSON(), handle.toJSON());
+  await handle.cancel();
+
+  assert.equal(await sched.findByUniqueKey("user/1"), undefined);
 });

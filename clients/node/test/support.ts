@@ -89,7 +89,8 @@ export async function proxy(
     try {
       const raw = await text(request);
       const upstream = async () => {
-        const sent = forward(NODE_URL + request.url, { method: request.method }).end(raw);
+        const headers = { "sched-call": request.headers["sched-call"] ?? "0" };
+        const sent = forward(NODE_URL + request.url, { method: request.method, headers }).end(raw);
         return (await once(sent, "response"))[0] as IncomingMessage;
       };
       const pass = async () => {

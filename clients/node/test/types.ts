@@ -39,7 +39,7 @@ await remote.submitMany(["a"], { id: "1" });
 // @ts-expect-error A definition has no ID.
 sched.job("t", { id: "1" });
 // @ts-expect-error The key is an argument.
-await remote.set("key", "a", { unique: "other" });
+await remote.setByUniqueKey("key", "a", { unique: "other" });
 
 // @ts-expect-error Misspelt.
 new Sched({ url: "http://node:7070" });
@@ -54,7 +54,7 @@ await remote.submitMany(["a"], { dealy: "5m" });
 // @ts-expect-error Misspelt.
 await remote.submitMany(["a"], (id) => ({ id, dealy: "5m" }));
 // @ts-expect-error Misspelt.
-await remote.set("key", "a", { dealy: "5m" });
+await remote.setByUniqueKey("key", "a", { dealy: "5m" });
 // @ts-expect-error Misspelt.
 remote.followUp("a", { dealy: "5m" });
 // @ts-expect-error Misspelt.

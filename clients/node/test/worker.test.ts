@@ -205,6 +205,66 @@ describe("worker", { concurrency: 6 }, () => {
     assert.deepEqual([await stopped, (await handle.get()).state], ["WORKER_STOPPING", "READY"]);
   });
 
+  it("a retryable failure after stop releases the job, and a permanent failure stays permanent", async (t) => {
+    const { sched } = await connect();
+    const stopping = deferred();
+    let running = 0;
+    const job = sched.job("t", { retry: { delays: ["1h"] } }, async (isPermanent: boolean) => {
+      running++;
+      await stopping.promise;
+      throw isPermanent ? new Fail() : new Error("The child process was terminated.");
+    });
+    const once = { retry: { maxAttempts: 1 } };
+    const handles = [await job.submit(false), await job.submit(false, once), await job.submit(true)];
+    const worker = work(t, sched, { concurrency: 3, shutdownTimeout: "1h" });
+    await eventually(() => running === 3);
+
+    const stopped = worker.stop();
+    stopping.resolve();
+    await stopped;
+
+    const jobs = await Promise.all(handles.map((handle) => handle.get()));
+    assert.deepEqual([...jobs.map(({ state }) => state), jobs[0]?.attempts], ["READY", "UNKNOWN", "DEAD", 0]);
+  });
+
+  it("a job whose handler ignores the shutdown is released", async (t) => {
+    const { sched } = await connect();
+    const started = deferred();
+    const hang = () => new Promise(() => started.resolve());
+    const handle = await sched.job("t", { retry: { delays: ["1h"] } }, hang).submit();
+    const worker = work(t, sched, { concurrency: 1, stopGrace: 10 });
+    await started.promise;
+
+    await worker.stop();
+
+    assert.equal((await handle.get()).state, "READY");
+  });
+
+  it("a handler that waits for a job or batch in its own queue is reported once per type", async (t) => {
+    const warnings: string[] = [];
+    const { sched } = await connect({ logger: { ...SILENT, warn: (message) => warnings.push(message) } });
+    const child = sched.job("child");
+    const submit = (queue: string) => child.submit(undefined, { queue, delay: "1h" });
+    const waits: Record<string, (queue: string, job: JobContext) => Promise<unknown>> = {
+      result: async (queue, { signal }) => (await submit(queue)).result({ signal }),
+      watch: async (queue, { signal }) => (await submit(queue)).watch({ signal }).next(),
+      batch: async (queue, { id, signal }) => {
+        const batch = await sched.openBatch(id);
+        await child.submit(undefined, { queue, delay: "1h", batch, id: `${id}-child` });
+        await batch.wait({ signal });
+      },
+    };
+    const parents = Object.entries(waits).map(([type, wait]) => sched.job(type, {}, wait));
+    const harmless = sched.job("harmless", {}, waits.watch);
+    work(t, sched, { concurrency: 7 });
+
+    await (await harmless.submit("other")).wait();
+    for (const parent of parents) await parent.submitMany(["default", "default"]);
+
+    await eventually(() => warnings.length >= 3);
+    assert.deepEqual(warnings.map((warning) => warning.split("'")[1]).sort(), ["batch", "result", "watch"]);
+  });
+
   it("a full worker is listed with its slots, and with none while it stops", async (t) => {
     const { sched, read } = await connect();
     const finished = deferred();

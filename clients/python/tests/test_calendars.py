@@ -25,6 +25,18 @@ async def test_a_calendar_moves_a_schedule_and_is_kept_while_in_use(url: str, na
     assert raised.value.reason == "CALENDAR_IN_USE"
 
 
+async def test_a_business_day_is_counted_and_a_schedule_without_runs_is_reported(url: str, name: str) -> None:
+    sched = AsyncSched(url, name=name)
+    await sched.calendars.put(name, dates=["2041-01-31"])
+    sched.schedule(f"{name}-closing", "t", cron="0 0 9 * * * 2041", calendar=name, business_day=-2)
+    sched.schedule(name, "t", at="2041-01-02T09:00", calendar=name)
+    async with sched.worker():
+        await eventually(lambda: sched.calendars.get(name), lambda calendar: calendar.schedule_count == 2)
+
+    assert (await sched.call("GET", f"/v1/schedules/{name}-closing"))["next"][0]["due"] == "2041-01-29T09:00:00.000Z"
+    assert (await sched.calendars.put(name, dates=["2041-01-02"])).schedules_without_runs == (name,)
+
+
 async def test_the_blocking_client_puts_lists_and_deletes(sched: AsyncSched, name: str) -> None:
     def use() -> None:
         calendars = sched.sync.calendars

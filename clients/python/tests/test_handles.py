@@ -57,7 +57,7 @@ async def test_waiting_is_a_long_poll_that_outlasts_the_request_timeout(proxy: P
     retried = asyncio.Event()
     proxy.fault = lambda _: "lose request" if len(proxy.requests) < 3 else retried.set()
 
-    waiting = asyncio.create_task(AsyncSched(proxy.url, timeout=0).handle(handle.id).wait())
+    waiting = asyncio.create_task(AsyncSched(proxy.url, timeout=0.001).handle(handle.id).wait())
     await retried.wait()
     await handle.cancel()
 
@@ -91,16 +91,20 @@ async def test_set_replaces_the_waiting_job_and_the_key_is_reusable(sched: Async
     def remind(key: str) -> None: ...
 
     key = f"{name}/1"
-    first, second = await remind.set(key, key="a"), await remind.set(key, key="b")
+    first, second = await remind.set_by_unique_key(key, key="a"), await remind.set_by_unique_key(key, key="b")
 
     assert (await first.get()).state is JobState.CANCELLED
-    assert await sched.cancel_by_key(key) == [second.id]
-    assert sched.sync.cancel_by_key(key) == []
-    assert remind.sync.set(key, "c").state is JobState.SCHEDULED
+    assert await sched.find_by_unique_key(key) == await second.get()
+    assert await sched.cancel_by_unique_key(key) == [second.id]
+    assert sched.sync.find_by_unique_key(key) is None
+    assert sched.sync.cancel_by_unique_key(key) == []
+    assert remind.sync.set_by_unique_key(key, "c").state is JobState.SCHEDULED
 
 
 async def test_concurrent_sets_of_one_key_leave_one_job(sched: AsyncSched, name: str) -> None:
-    handles = await asyncio.gather(*(sched.set(name, sched.prepare("t", n, delay="1h")) for n in range(20)))
+    handles = await asyncio.gather(
+        *(sched.set_by_unique_key(name, sched.prepare("t", n, delay="1h")) for n in range(20))
+    )
 
     assert [(await handle.get()).state for handle in handles].count(JobState.SCHEDULED) == 1
 

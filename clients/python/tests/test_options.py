@@ -92,9 +92,9 @@ async def as_batch_follow_up(client: Any, job: Any, option: str) -> Json:
 PATHS: dict[str, Callable[[Any, Any], Awaitable[Json]]] = {
     "submit": lambda _, job: stored(job.submit()),
     "submit_many": lambda _, job: stored(job.submit_many([{}])),
-    "set": lambda _, job: stored(job.set(job.type)),
+    "set": lambda _, job: stored(job.set_by_unique_key(job.type)),
     "client.submit_many": lambda client, job: stored(client.submit_many([job.prepare()])),
-    "client.set": lambda client, job: stored(client.set(job.type, job.prepare())),
+    "client.set": lambda client, job: stored(client.set_by_unique_key(job.type, job.prepare())),
     "batch.submit": lambda client, job: in_batch(client, job, many=False),
     "batch.submit_many": lambda client, job: in_batch(client, job, many=True),
     "on_success": lambda client, job: as_continuation(client, job.prepare(), "on_success"),

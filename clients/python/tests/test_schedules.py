@@ -201,3 +201,17 @@ def test_an_invalid_declaration_is_rejected() -> None:
     for error, declare in rejections:
         with pytest.raises(error):
             declare()
+
+
+async def test_the_queues_are_applied_if_the_schedules_are_rejected_as_a_whole(url: str, name: str) -> None:
+    sched = AsyncSched(url, name=name)
+    sched.queue(name, max_concurrency=2)
+    for i in range(1001):
+        sched.schedule(f"{name}-{i}", "t", cron=YEARLY)
+
+    async def limits() -> list[Any]:
+        page = await sched.call("GET", f"/v1/queues?contains={name}")
+        return [queue.get("limits", {}).get("max_concurrency") for queue in page.get("queues", ())]
+
+    async with sched.worker():
+        await eventually(limits, lambda found: found == [2])

@@ -124,7 +124,7 @@ async def test_a_cancelled_caller_does_not_affect_the_others(sched: AsyncSched, 
 
 async def test_a_cancelled_submission_is_not_retried(proxy: Proxy, name: str) -> None:
     sched = AsyncSched(proxy.url)
-    stale = asyncio.create_task(sched.set(name, sched.prepare("t", "stale", queue=name)))
+    stale = asyncio.create_task(sched.set_by_unique_key(name, sched.prepare("t", "stale", queue=name)))
     other = asyncio.create_task(sched.submit("t", "other", queue=name))
     is_failing = True
 
@@ -158,7 +158,7 @@ def test_a_refusing_and_a_frozen_node_are_skipped(url: str, monkeypatch: pytest.
 
 def test_an_unreachable_cluster_is_a_transient_error() -> None:
     with pytest.raises(SchedError) as error:
-        Sched(f"http://127.0.0.1:{free_port()}", timeout=0).submit("t")
+        Sched(f"http://127.0.0.1:{free_port()}", timeout=0.5).submit("t")
 
     assert (error.value.transient, error.value.reason) == (True, "")
 
@@ -190,7 +190,7 @@ async def test_a_certificate_is_trusted_only_through_the_ca_file(
     for ca_file in ("", "missing.pem"):
         monkeypatch.setenv("SCHED_CA_FILE", ca_file)
         with pytest.raises(SchedError, match="SCHED_CA_FILE"):
-            await AsyncSched(tls_proxy.url, timeout=0).submit("t")
+            await AsyncSched(tls_proxy.url, timeout=0.5).submit("t")
     assert len(tls_proxy.requests) == 1
 
 

@@ -142,7 +142,7 @@ def test_calls_are_checked_by_mypy_and_at_run_time(url: str, name: str) -> None:
     with pytest.raises(TypeError):
         double.submit("2")  # type: ignore[arg-type]
     with pytest.raises(TypeError):
-        double.set("key", numbr=2)  # type: ignore[call-arg]
+        double.set_by_unique_key("key", numbr=2)  # type: ignore[call-arg]
     with pytest.raises(TypeError):
         double.using(dealy="5m")  # type: ignore[call-arg]
     with pytest.raises(TypeError):

@@ -332,7 +332,7 @@ async def test_a_handler_stops_when_no_heartbeat_has_arrived_for_the_session_ttl
 ) -> None:
     sched = AsyncSched(proxy.url)
     hanging = Hanging(sched, name)
-    monkeypatch.setattr(lease, "RETRY_SECONDS", 0)
+    monkeypatch.setattr(lease, "RETRY_SECONDS", 0.5)
     async with sched.worker(slots=1, heartbeat_interval=0.1) as worker:
         await hanging.job.submit()
         await hanging.started.get()

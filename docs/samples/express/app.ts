@@ -16,11 +16,11 @@ app.post("/quotes", async (request, response) => {
 });
 
 app.put("/reminders/:user", async ({ params: { user } }, response) => {
-  response.status(202).json(await remind.set(`reminder-${user}`, user, { delay: "3d" }));
+  response.status(202).json(await remind.setByUniqueKey(`reminder-${user}`, user, { delay: "3d" }));
 });
 
 app.delete("/reminders/:user", async ({ params: { user } }, response) => {
-  await sched.cancelByKey(`reminder-${user}`);
+  await sched.cancelByUniqueKey(`reminder-${user}`);
   response.sendStatus(204);
 });
 

@@ -35,10 +35,9 @@ app.MapPost("/brands", async (string list, int count, IJobClient jobs) =>
     await batch.EnqueueManyAsync(brands, brand => $"{list}-{brand.Number}");
     await batch.CloseAsync();
 });
-app.MapDelete("/brands", (IJobClient jobs) => jobs.EnqueueAsync(
-    new CleanBrands(), job => job with { Delay = TimeSpan.FromSeconds(5) }));
+app.MapDelete("/brands", (IJobClient jobs) => jobs.ScheduleAsync(new CleanBrands(), TimeSpan.FromSeconds(5)));
 app.MapPost("/scan/{library}", (int library, IJobClient jobs) => jobs.EnqueueAsync(
-    new ScanLibrary(library), job => job with { Unique = new() { Key = $"scan-{library}" } }));
+    new ScanLibrary(library), new() { UniqueKey = $"scan-{library}" }));
 app.MapPut(
     "/settings/scan", (string cron, string zone, IJobClient jobs, SchedClient client) => client.Schedules.PutAsync(
     new()

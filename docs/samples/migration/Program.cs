@@ -9,8 +9,7 @@ var app = builder.Build();
 app.MapPost("/orders", (Order order, IJobClient jobs) =>
     jobs.EnqueueAsync<IMailer>(mailer => mailer.ThankAsync(order, default)));
 app.MapPost("/trials", (string mail, IJobClient jobs) =>
-    jobs.EnqueueAsync<IMailer>(
-        mailer => mailer.EndTrialAsync(mail, default), job => job with { Delay = TimeSpan.FromDays(30) }));
+    jobs.ScheduleAsync<IMailer>(mailer => mailer.EndTrialAsync(mail, default), TimeSpan.FromDays(30)));
 app.Run();
 
 [Cron("30 2 * * *", "Europe/Berlin")]

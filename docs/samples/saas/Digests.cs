@@ -14,7 +14,7 @@ internal sealed class Digests(Gateway gateway) : IJob<Digest>
         }
         else
         {
-            var times = ScheduleTimes.Daily(new TimeOnly(8, 0), TimeZoneInfo.FindSystemTimeZoneById(user.Zone).Id);
+            var times = ScheduleTimes.Daily(new TimeOnly(8, 0), user.Zone);
             jobs.In(db).PutSchedule($"digest-{user.Id}", times, new Digest(user.Mail));
         }
 

@@ -9,9 +9,9 @@ internal sealed class Imports(Db db, IJobClient jobs, Gateway gateway) : IJob<Im
 {
     public static async Task<string> UploadAsync(string to, Stream csv, Db db, IJobClient jobs, HttpContext http)
     {
-        var import = jobs.In(db).Start(new Import((await db.AddBlobAsync(csv)).Id, to));
+        var import = jobs.In(db).Enqueue(new Import((await db.AddBlobAsync(csv)).Id, to));
         await db.SaveChangesAsync();
-        return await import.ResultAsync(http.RequestAborted);
+        return await import.GetResultAsync(http.RequestAborted);
     }
 
     public static IResult Watch(string name, IJobClient jobs) => TypedResults.ServerSentEvents(

@@ -13,14 +13,15 @@ internal sealed class Orders(Db db, Gateway gateway) : IJob<Confirm>, IJob<Charg
         var order = db.Orders.Add(new Order(Guid.NewGuid(), "unpaid")).Entity.Id;
         jobs.In(db).Enqueue(new Confirm(mail));
         jobs.In(db).Enqueue(new Charge(order));
-        jobs.In(db).Set($"payment-{order}", new Settle(order, "expired"), after: TimeSpan.FromHours(24));
+        jobs.In(db).SetByUniqueKey(
+            $"payment-{order}", new Settle(order, "expired"), new() { Delay = TimeSpan.FromHours(24) });
         await db.SaveChangesAsync();
         return order;
     }
 
     public static async Task PaidAsync(Guid order, Db db, IJobClient jobs)
     {
-        jobs.In(db).Set($"payment-{order}", new Settle(order, "shipped"));
+        jobs.In(db).SetByUniqueKey($"payment-{order}", new Settle(order, "shipped"));
         await db.SaveChangesAsync();
     }
 

@@ -8,13 +8,13 @@ internal sealed class Quotes(Gateway gateway) : IJob<Quote, Price>
 {
     public static async Task<Price> PriceAsync(Guid id, Quote quote, IJobClient jobs, HttpContext http)
     {
-        var job = await jobs.StartAsync(quote, id: $"quote-{id}");
-        return await job.ResultAsync(http.RequestAborted);
+        var job = await jobs.EnqueueAsync(quote, new() { Id = $"quote-{id}" });
+        return await job.GetResultAsync(http.RequestAborted);
     }
 
     public static async Task<IResult> WatchAsync(Guid id, Quote quote, IJobClient jobs)
     {
-        var job = await jobs.StartAsync(quote, id: $"quote-{id}");
+        var job = await jobs.EnqueueAsync(quote, new() { Id = $"quote-{id}" });
         return TypedResults.ServerSentEvents(job.WatchAsync().Select(info => new { info.IsFinished, info.Progress }));
     }
 

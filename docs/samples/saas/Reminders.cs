@@ -7,13 +7,13 @@ internal sealed class Reminders(Gateway gateway) : IJob<Reminder>
 {
     public static async Task SetAsync(Guid user, Db db, IJobClient jobs)
     {
-        jobs.In(db).Set($"reminder-{user}", new Reminder(user), after: TimeSpan.FromDays(3));
+        jobs.In(db).SetByUniqueKey($"reminder-{user}", new Reminder(user), new() { Delay = TimeSpan.FromDays(3) });
         await db.SaveChangesAsync();
     }
 
     public static async Task CancelAsync(Guid user, Db db, IJobClient jobs)
     {
-        jobs.In(db).Cancel($"reminder-{user}");
+        jobs.In(db).CancelByUniqueKey($"reminder-{user}");
         await db.SaveChangesAsync();
     }
 

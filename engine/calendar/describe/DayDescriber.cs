@@ -49,6 +49,13 @@ internal static class DayDescriber
         };
     }
 
+    public static string DescribeBusinessDay(int nth, uint months)
+    {
+        var ordinal = nth > 0 ? FormatOrdinal(nth) : nth == -1 ? "last" : $"{FormatOrdinal(-nth)}-last";
+        var names = FormatMonthList(months);
+        return $"on the {ordinal} business day of {(names.Length > 0 ? names : "each month")}";
+    }
+
     public static string FormatOrdinal(int number) => string.Create(
         CultureInfo.InvariantCulture, $"{number}{(number switch
         {

@@ -10,6 +10,7 @@ public static class ScheduleDescriber
 {
     private const int MaxListedItems = 3;
     private const int MaxSpelledOutSeconds = 1_000;
+    private const long HourMs = 3_600_000;
     private const string UtcLabel = "UTC";
 
     /// <param name="definition">A valid definition. It is not validated here.</param>
@@ -21,7 +22,8 @@ public static class ScheduleDescriber
         var points = definition.Specs.OfType<AtSpec>().ToArray();
         string[] rules =
         [
-            .. definition.Specs.Where(static spec => spec is not AtSpec).Select(spec => Describe(spec, in key)),
+            .. definition.Specs.Where(static spec => spec is not AtSpec)
+                .Select(spec => Describe(spec, in key, definition.BusinessDay)),
             .. points.Length == 0 ? (string[])[] : [DescribeOneOffTimes(points)],
         ];
         var zone = !definition.Specs.Any(HasLocalTime) || AreZoneIndependent(rules) ? ""
@@ -41,9 +43,9 @@ public static class ScheduleDescriber
     // verbatim. Those may contain commas, so the time zone follows them in parentheses.
     private static string? GetRawRuleText(TimeSpec spec) => (spec as CronSpec)?.Pattern ?? (spec as RRuleSpec)?.Text;
 
-    private static string Describe(TimeSpec spec, in HashKey key) => spec switch
+    private static string Describe(TimeSpec spec, in HashKey key, int businessDay) => spec switch
     {
-        CronSpec cron => Describe(CronParser.Parse(cron.Pattern, in key)) ?? cron.Pattern,
+        CronSpec cron => Describe(CronParser.Parse(cron.Pattern, in key), businessDay) ?? cron.Pattern,
         EverySpec every => Describe(every),
         FixedDelaySpec delay => $"{delay.Duration} after the previous run has finished",
         ManualSpec => "only when triggered",
@@ -52,9 +54,12 @@ public static class ScheduleDescriber
         _ => throw new ArgumentException($"{spec.GetType().Name} is not supported.", nameof(spec)),
     };
 
-    private static string? Describe(in CronMasks masks)
+    private static string? Describe(in CronMasks masks, int businessDay)
     {
-        if (DayDescriber.Describe(in masks) is not { } days || TimeOfDayDescription.Describe(in masks) is not { } time
+        var days = businessDay == 0
+            ? DayDescriber.Describe(in masks)
+            : DayDescriber.DescribeBusinessDay(businessDay, masks.Months);
+        if (days is null || TimeOfDayDescription.Describe(in masks) is not { } time
             || DescribeYears(masks.Years) is not { } years)
         {
             return null;
@@ -86,7 +91,9 @@ public static class ScheduleDescriber
         var words = ms % 1_000 == 0 && (ms / 1_000 < MaxSpelledOutSeconds || ms % 60_000 == 0)
             ? TimeOfDayDescription.FormatInterval(ms / 1_000)
             : $"every {every.Duration}";
-        return every.PhaseMs == 0 ? words : $"{words}, counted from {FormatUtc(every.PhaseMs)}";
+
+        // An interval that divides an hour starts on the hour by default, as readers expect.
+        return every.PhaseMs == 0 && HourMs % ms == 0 ? words : $"{words}, counted from {FormatUtc(every.PhaseMs)}";
     }
 
     private static string Describe(DaysSpec spec)
@@ -97,9 +104,9 @@ public static class ScheduleDescriber
         var at = times.Length <= MaxListedItems
             ? $"at {WordList.JoinWithAnd(times)}"
             : $"at {times.Length} times from {times[0]} to {times[^1]}";
-        return spec.IntervalDays == 1 || spec.AnchorDate.Length == 0
+        return spec.IntervalDays == 1
             ? $"{days} {at}"
-            : $"{days} {at}, counted from {spec.AnchorDate}";
+            : $"{days} {at}, counted from {(spec.AnchorDate.Length == 0 ? FormatDate(0) : spec.AnchorDate)}";
     }
 
     private static string DescribeOneOffTimes(AtSpec[] points) => points.Length <= MaxListedItems
@@ -124,6 +131,7 @@ public static class ScheduleDescriber
         var end = definition.EndMs is { } endMs ? $", only before {FormatUtc(endMs)}" : "";
         var calendar = definition.CalendarName.Length == 0 ? "" : definition.NonBusinessDay switch
         {
+            _ when definition.BusinessDay != 0 => $", by calendar {definition.CalendarName}",
             NonBusinessDayPolicy.Next => $", or on the next business day of calendar {definition.CalendarName}",
             NonBusinessDayPolicy.Previous => $", or on the previous business day of calendar {definition.CalendarName}",
             _ => $", on business days of calendar {definition.CalendarName}",

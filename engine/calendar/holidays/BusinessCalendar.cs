@@ -10,6 +10,9 @@ public sealed class BusinessCalendar
     /// <summary>The maximum number of consecutive non-business days. It bounds how far an occurrence moves.</summary>
     public const int MaxConsecutiveDaysOff = 366;
 
+    /// <summary>The maximum number of business days in a month.</summary>
+    public const int MaxBusinessDaysPerMonth = 31;
+
     /// <summary>The weekend of a calendar in which every day of the week can be a business day.</summary>
     public const string NoWeekend = "none";
 
@@ -96,6 +99,19 @@ public sealed class BusinessCalendar
         }
 
         return day;
+    }
+
+    /// <summary>
+    /// The nth business day of a month, counted from the end if negative. If the month has fewer, the last one counted;
+    /// if it has none, the last business day before it.
+    /// </summary>
+    internal int GetNthBusinessDay(int year, int month, int nth)
+    {
+        var first = EpochDays.FromDate(year, month, 1);
+        int[] days = [.. Enumerable.Range(first, EpochDays.DaysInMonth(year, month)).Where(IsBusinessDay)];
+        return days.Length == 0
+            ? BusinessDayOnOrBefore(first)
+            : days[Math.Clamp(nth > 0 ? nth - 1 : days.Length + nth, 0, days.Length - 1)];
     }
 }
 

@@ -1,6 +1,6 @@
 namespace Sched.Calendar;
 
-/// <content>Skips or moves the occurrences on non-business days.</content>
+/// <content>Skips or moves occurrences according to the business calendar.</content>
 public sealed partial class CompiledSchedule
 {
     private const long DayMs = EpochDays.SecondsPerDay * 1_000L;
@@ -11,6 +11,7 @@ public sealed partial class CompiledSchedule
 
     private readonly BusinessCalendar? _businessCalendar;
     private readonly NonBusinessDayPolicy _nonBusinessDayPolicy;
+    private readonly int _businessDay;
     private readonly long _timeOfDayMs;
 
     /// <summary>
@@ -26,8 +27,8 @@ public sealed partial class CompiledSchedule
 
         // Use the rule's time of day, because a clock change on the non-business day may have shifted the occurrence.
         var day = GetLocalDay(fireTimeMs);
-        var target = _nonBusinessDayPolicy == NonBusinessDayPolicy.Next
-            ? _businessCalendar.BusinessDayOnOrAfter(day)
+        var target = _businessDay != 0 ? FindBusinessDayOfMonth(_businessCalendar, day)
+            : _nonBusinessDayPolicy == NonBusinessDayPolicy.Next ? _businessCalendar.BusinessDayOnOrAfter(day)
             : _businessCalendar.BusinessDayOnOrBefore(day);
         return target == day || target < 0 ? fireTimeMs : LocalToUnixMs((target * DayMs) + _timeOfDayMs);
     }
@@ -53,6 +54,27 @@ public sealed partial class CompiledSchedule
 
         movedMs = 0;
         return false;
+    }
+
+    private int FindBusinessDayOfMonth(BusinessCalendar calendar, int occurrenceDay)
+    {
+        // Use the day before, because a clock change may have shifted the occurrence into the next month.
+        EpochDays.ToDate(occurrenceDay - 1, out var year, out var month, out _);
+        return calendar.GetNthBusinessDay(year, month, _businessDay);
+    }
+
+    // With a business day, start and end apply to the moved times, which can be weeks before the unmoved times.
+    private long ToUnmovedBoundMs(long boundMs)
+    {
+        var unmovedMs = boundMs;
+        while (_businessDay != 0
+            && NextRuleMatchAfter(unmovedMs - 1) is not OccurrenceTimes.NoNextOccurrence and var nextMs
+            && GetMovedTimeMs(nextMs) < boundMs)
+        {
+            unmovedMs = nextMs + 1;
+        }
+
+        return unmovedMs;
     }
 
     private bool IsSkippedByCalendar(long occurrenceMs, ref int firstDay, ref int lastDay)
@@ -94,7 +116,7 @@ public sealed partial class CompiledSchedule
         return times.Length <= 1 && !Array.Exists(_rules, static spec => spec is IntervalTimes)
             ? times.FirstOrDefault()
             : throw new CalendarException(
-                CalendarError.Invalid, "non-business-day", 0,
+                CalendarError.Invalid, _businessDay == 0 ? "non-business-day" : BusinessDayPattern.Field, 0,
                 "Only a schedule with one time of day can move its runs. Use a cron expression or every_days with one "
                 + "time, one schedule per time, or skip the day.");
     }

@@ -171,6 +171,7 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
         OpenedBy = OpenedBy,
         OpenedAtMs = OpenedAtMs,
         HasCommandFollowUp = HasCommandFollowUp,
+        IsOnSuccessWaiting = OnSuccessFollowUp.Stage == FollowUpStage.Waiting,
         LastJobAddedAtMs = LastJobAddedAtMs,
         CompletedAtMs = CompletedAtMs,
         FirstJobSeq = FirstJobSeq,

@@ -25,6 +25,9 @@ public sealed record BatchView(long Number, uint NamespaceNumber, string Name)
     /// <summary>See <see cref="OpenBatch.HasCommand"/>.</summary>
     public bool HasCommandFollowUp { get; init; }
 
+    /// <summary>Whether the batch has an <c>on_success</c> job that waits for the batch to succeed.</summary>
+    public bool IsOnSuccessWaiting { get; init; }
+
     /// <summary>When the newest job was added; 0 if there is none.</summary>
     public long LastJobAddedAtMs { get; init; }
 

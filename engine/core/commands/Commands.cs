@@ -68,8 +68,9 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
     public KeyOrdering Ordering { get; init; }
 
     /// <summary>
-    /// The ID of the application that sent the command; 0 for an operator. An application changes only the
-    /// limits, and cannot override a limit set by an operator or another application.
+    /// The ID of the application that sent the command; 0 for an operator. An application's command with
+    /// <see cref="Ordering"/> only turns ordering on. Without it, the command changes only the limits, and cannot
+    /// override a limit set by an operator or another application.
     /// </summary>
     public long Application { get; init; }
 

@@ -62,12 +62,14 @@ internal sealed class QueueCommands(
         var queue = isKnown ? queues[number] : queues.AddQueue(ns, put.Name);
         if (put.Application != 0)
         {
-            return Result.FromCode(SetDeclaredLimits(queue, put.Application, put.Limits));
+            return Result.FromCode(put.Ordering == KeyOrdering.None
+                ? SetDeclaredLimits(queue, put.Application, put.Limits)
+                : TurnOnOrdering(queue, put.Ordering));
         }
 
         var togglesOrdering = (put.Ordering == KeyOrdering.None) != (queue.Ordering == KeyOrdering.None);
         if ((put.Ordering != queue.Ordering && queue.BlockedKeyCount > 0)
-            || (togglesOrdering && queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount > 0))
+            || (togglesOrdering && HasLiveRuns(queue)))
         {
             return Result.FromCode(ResultCode.OrderingInUse);
         }
@@ -81,6 +83,21 @@ internal sealed class QueueCommands(
         queues.SetRetention(queue, put.History);
         ready.SetQueueLimits(queue, put.Limits.WithLimitsFrom(queue.DeclaredLimitKinds, queue.Limits));
         return Result.FromCode(ResultCode.Done);
+    }
+
+    private static bool HasLiveRuns(QueueState queue) =>
+        queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount > 0;
+
+    /// <summary>Orders an empty queue. Only an operator changes the ordering of a queue that has one.</summary>
+    private static ResultCode TurnOnOrdering(QueueState queue, KeyOrdering ordering)
+    {
+        if (queue.Ordering != ordering && (queue.Ordering != KeyOrdering.None || HasLiveRuns(queue)))
+        {
+            return ResultCode.OrderingInUse;
+        }
+
+        queue.Ordering = ordering;
+        return ResultCode.Done;
     }
 
     /// <summary>Replaces the limits that an application has declared. An operator's limits stay as they are.</summary>

@@ -13,7 +13,7 @@ internal sealed class SubmissionCounter : Interceptor
     {
         var jobs = request switch
         {
-            SubmitJobRequest or SetJobRequest => 1,
+            SubmitJobRequest or SetJobByUniqueKeyRequest => 1,
             SubmitJobsRequest many => many.Block?.Lengths.Count ?? many.Jobs.Count,
             _ => 0,
         };

@@ -40,7 +40,10 @@ internal sealed class DashboardAuthenticator(Replica node, TokenLookup tokens, I
     public SchedClient CreateClient(HttpContext context, string? secret) => new(new SchedClientOptions
     {
         Connect = _ => calls.CreateCallInvoker(context.Connection.RemoteIpAddress),
-        Token = secret,
+
+        // Never null, which would give a visitor the API token in this process's environment.
+        Token = secret ?? "",
+        Namespace = "",
         ClientName = "dashboard",
         AllowStaleReads = true,
         Timeout = RpcTimeout,

@@ -169,7 +169,7 @@ internal static class OpenApiGenerator
         private JsonObject CreateElementSchema(FieldDescriptor field) => field.FieldType switch
         {
             FieldType.Bool => new JsonObject { ["type"] = "boolean" },
-            FieldType.Int32 => new JsonObject { ["type"] = "integer" },
+            FieldType.Int32 or FieldType.SInt32 => new JsonObject { ["type"] = "integer" },
             FieldType.Int64 => new JsonObject { ["type"] = "string", ["pattern"] = "^-?[0-9]+$" },
             FieldType.Bytes => [], // A string, or any JSON.
             FieldType.Enum => new JsonObject

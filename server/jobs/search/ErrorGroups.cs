@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 using Sched.Server.Membership;
 using Sched.V1;
@@ -37,6 +38,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
             {
                 group.Value.Schedules.Where(name => name != group.Value.Schedule).Take(MaxOtherSchedules),
             },
+            Keys = { group.Value.Keys },
             States =
             {
                 group.Value.CountByState.Select(static state => new StateCount
@@ -86,6 +88,11 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
             group.Schedules.Add(JobMapper.GetScheduleName(job.Job));
         }
 
+        if (!job.Job.Spec.Key.IsEmpty && group.Keys.Count < KeyText.MaxKeysPerErrorGroup)
+        {
+            group.Keys.Add(Encoding.UTF8.GetString(job.Job.Spec.Key.Span));
+        }
+
         // Read the job's attempts only if it was due before the group's earliest known failure, because otherwise it
         // cannot have failed earlier.
         var firstMs = job.Job.FirstDueMs < group.FirstFailureMs - FirstFailureToleranceMs
@@ -127,5 +134,6 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         public string Schedule { get; set; } = "";
         public long? FireTimeMs { get; set; }
         public SortedSet<string> Schedules { get; } = new(StringComparer.Ordinal);
+        public SortedSet<string> Keys { get; } = new(StringComparer.Ordinal);
     }
 }

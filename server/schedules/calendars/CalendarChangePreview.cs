@@ -6,7 +6,10 @@ using ScheduleSpec = Sched.V1.ScheduleSpec;
 
 namespace Sched.Server.Schedules;
 
-/// <summary>Finds the occurrences that a calendar change would move, skip or restore.</summary>
+/// <summary>
+/// Finds the occurrences that a calendar change would move, skip or restore, and the schedules that it would leave
+/// without runs.
+/// </summary>
 /// <param name="before">The current calendar.</param>
 /// <param name="after">The new calendar.</param>
 /// <param name="zones">The time zone data.</param>
@@ -21,6 +24,31 @@ internal sealed class CalendarChangePreview(
     private const long LookaheadMs = 731 * DayMs;
 
     private readonly StepBudget _stepBudget = new(ScheduleTimesValidator.MaxCalendarSteps);
+
+    /// <param name="revisions">Each schedule's revision.</param>
+    /// <param name="into">Receives the names of the schedules whose future runs the change removes.</param>
+    public void AddSchedulesWithoutRunsToResponse(IEnumerable<JobRecord> revisions, PutCalendarResponse into)
+    {
+        foreach (var revision in revisions)
+        {
+            var stored = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
+            try
+            {
+                if (LosesAllRuns(stored))
+                {
+                    into.SchedulesWithoutRuns.Add(Encoding.UTF8.GetString(revision.Id.Span));
+                }
+            }
+            catch (CalendarException)
+            {
+                // A schedule that cannot be evaluated must not prevent the change.
+                into.IsPartial = true;
+            }
+        }
+    }
+
+    /// <summary>Whether a schedule has a future run with the current calendar, but not with the new one.</summary>
+    public bool LosesAllRuns(ScheduleSpec stored) => !HasFutureRun(stored, after) && HasFutureRun(stored, before);
 
     /// <param name="schedules">Each schedule's revision, and the Unix time up to which it has fired.</param>
     /// <param name="into">Receives the changes.</param>
@@ -44,6 +72,9 @@ internal sealed class CalendarChangePreview(
         into.Changes.Add(changes.OrderBy(static change => change.ScheduledFireTime)
             .ThenBy(static change => change.Schedule, StringComparer.Ordinal).Take(MaxReportedChanges));
     }
+
+    private bool HasFutureRun(ScheduleSpec stored, BusinessCalendar calendar) =>
+        ScheduleTimesCompiler.Compile(stored, zones, _stepBudget, calendar).TryGetNextMoved(nowUnixMs, out _);
 
     private IEnumerable<OccurrenceChange> FindOccurrenceChanges(JobRecord revision, long firedUnixMs)
     {

@@ -24,6 +24,14 @@ internal sealed partial class ScheduleEndpoint
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var (known, code) = node.Host.Read(
                 engine => (engine.Calendars.Find(ns, put.Name), engine.Calendars.ValidatePut(put)));
+
+            // Previewed before the change, so that a failed preview cannot hide a change that was applied.
+            var response = new PutCalendarResponse { Created = known is null };
+            if (code == ResultCode.Done && known is not null)
+            {
+                await PreviewCalendarChangeAsync(known, put, request.ValidateOnly, response, context);
+            }
+
             if (code == ResultCode.Done && !request.ValidateOnly)
             {
                 ThrowIf(node.NewWorkRejection);
@@ -33,13 +41,7 @@ internal sealed partial class ScheduleEndpoint
             ThrowIf(code == ResultCode.RevisionConflict
                 ? CalendarEtagMismatchError(put.Name)
                 : FromResultCode(code, code == ResultCode.NamespaceNotFound ? ns : put.Name));
-            var response = new PutCalendarResponse { Created = known is null };
             response.Unchanged = code == ResultCode.Duplicate;
-            if (request.ValidateOnly && known is not null && !response.Unchanged)
-            {
-                await PreviewCalendarChangeAsync(known, put, response, context);
-            }
-
             return response;
         });
 
@@ -131,7 +133,7 @@ internal sealed partial class ScheduleEndpoint
     }
 
     private async Task PreviewCalendarChangeAsync(
-        CalendarView known, PutCalendar put, PutCalendarResponse into, ServerCallContext context)
+        CalendarView known, PutCalendar put, bool listsChanges, PutCalendarResponse into, ServerCallContext context)
     {
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var (count, users) = await ReadSchedulesUsingCalendarAsync(
@@ -140,12 +142,16 @@ internal sealed partial class ScheduleEndpoint
         into.IsPartial = count > CalendarChangePreview.MaxPreviewedSchedules;
         await RunCalendarQueryAsync(context, () =>
         {
-            new CalendarChangePreview(
-                CalendarCodec.Compile(known.EncodedDays), CalendarCodec.Compile(put.Data), zones, nowUnixMs)
-                .AddChangesToResponse(
-                    users.Where(static user => !user.View.IsBackfill)
-                        .Select(user => (user.Revision, epoch + user.View.PlannedUntilMs)),
-                    into);
+            var schedules = Array.FindAll(users, static user => !user.View.IsBackfill);
+            var preview = new CalendarChangePreview(
+                CalendarCodec.Compile(known.EncodedDays), CalendarCodec.Compile(put.Data), zones, nowUnixMs);
+            preview.AddSchedulesWithoutRunsToResponse(schedules.Select(static user => user.Revision), into);
+            if (listsChanges)
+            {
+                preview.AddChangesToResponse(
+                    schedules.Select(user => (user.Revision, epoch + user.View.PlannedUntilMs)), into);
+            }
+
             return into;
         });
     }

@@ -22,7 +22,12 @@ internal sealed record AppliedDeclarations(long[] Hashes)
     /// <summary>Whether any declaration with this name was applied.</summary>
     public bool ContainsName(string name) => Hashes.Select(NamePartOf).Contains(NamePartOf(HashOf(name, [])));
 
+    /// <summary>Forgets declarations, so that a retry applies them even if an earlier request had.</summary>
+    public AppliedDeclarations Without(IEnumerable<ScheduleSpec> rejected) =>
+        new([.. Hashes.Except(rejected.Select(static declared => HashOf(declared)))]);
+
     /// <summary>The hashes after a build has applied these declarations.</summary>
+    /// <param name="build">Empty while no build has applied the whole set.</param>
     public long[] HashesWith(IEnumerable<ScheduleSpec> accepted, string build)
     {
         long[] added = [.. accepted.Select(static declared => HashOf(declared)), HashOfBuild(build)];

@@ -15,15 +15,17 @@ internal sealed partial class ScheduleEndpoint
 
     /// <summary>Creates, updates and resumes the declared schedules. Returns one result per declaration.</summary>
     private async Task<AppliedSchedule[]> PutDeclaredAsync(
-        ApplyScheduleSetRequest request, AppliedDeclarations applied, ServerCallContext context)
+        ApplyScheduleSetRequest request, AppliedDeclarations applied, bool isRetry, ServerCallContext context)
     {
+        var caller = Caller.FromContext(context);
         var puts = new PutSchedulesRequest { Namespace = request.Namespace, ValidateOnly = request.ValidateOnly };
         var results = new AppliedSchedule[request.Schedules.Count];
         var rejections = new ApiError?[results.Length];
         var pausedBySet = new List<AppliedSchedule>();
         foreach (var (i, declared) in request.Schedules.Index())
         {
-            var stored = await FindStoredAsync(Caller.FromContext(context), request.Namespace, declared.Name);
+            context.CancellationToken.ThrowIfCancellationRequested();
+            var stored = await FindStoredAsync(caller, request.Namespace, declared.Name);
             puts.Schedules.Add(ScheduleSetRules.ToPut(request, declared, stored));
             rejections[i] = ScheduleSetRules.FindConflict(request, declared, stored);
             results[i] = new AppliedSchedule
@@ -31,14 +33,23 @@ internal sealed partial class ScheduleEndpoint
                 Name = declared.Name,
                 WasPaused = stored?.State == ScheduleState.Paused,
             };
-            if (request.Build.Length > 0 && await StaysDeletedAsync(request, declared, applied))
+            if (request.Build.Length > 0 && await StaysDeletedAsync(request, caller, declared, applied))
             {
                 results[i].Outcome = ApplyOutcome.StaysDeleted;
-                rejections[i] = ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, declared.Name);
             }
             else if (request.Build.Length > 0 && stored is { IsPausedBySet: true })
             {
                 pausedBySet.Add(results[i]);
+            }
+            else if (isRetry && stored?.Set == request.Set && applied.Contains(declared))
+            {
+                results[i].Outcome = ApplyOutcome.Unchanged;
+            }
+
+            // Any error makes the put skip a schedule that already has its outcome.
+            if (results[i].Outcome != ApplyOutcome.Unspecified)
+            {
+                rejections[i] = ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, declared.Name);
             }
         }
 
@@ -46,7 +57,7 @@ internal sealed partial class ScheduleEndpoint
         {
             var response = await SaveSchedulesAsync(puts, context, rejections: rejections, build: request.Build);
             foreach (var (result, put) in results.Zip(response.Results)
-                .Where(static pair => pair.First.Outcome != ApplyOutcome.StaysDeleted))
+                .Where(static pair => pair.First.Outcome == ApplyOutcome.Unspecified))
             {
                 ScheduleSetRules.SetResult(result, put, ScheduleSetRules.OutcomeOf(put));
             }
@@ -70,6 +81,7 @@ internal sealed partial class ScheduleEndpoint
         var declared = request.Schedules.Select(static schedule => schedule.Name).Concat(request.Keep);
         foreach (var name in candidates.Except(declared))
         {
+            context.CancellationToken.ThrowIfCancellationRequested();
             if (await FindStoredAsync(Caller.FromContext(context), request.Namespace, name)
                 is not { IsBackfill: false } stored
                 || stored.Set != request.Set)
@@ -99,6 +111,9 @@ internal sealed partial class ScheduleEndpoint
             await ChangeMembersAsync(request, pruned, ScheduleChange.Delete, ApplyOutcome.Pruned, context);
         }
 
+        // These schedules have left the set since they were read.
+        results.RemoveAll(
+            static result => result.Error?.Reason == ApiErrors.GetReasonName(ErrorReason.ScheduleNotFound));
         return results;
     }
 
@@ -121,7 +136,8 @@ internal sealed partial class ScheduleEndpoint
                 Names = { chunk.Select(static result => result.Name) },
                 Note = change == ScheduleChange.PauseUndeclared ? UndeclaredNote : "",
             };
-            foreach (var (result, changed) in chunk.Zip((await ChangeSchedulesAsync(changes, change, context)).Results))
+            var response = await ChangeSchedulesAsync(changes, change, context, request.Set);
+            foreach (var (result, changed) in chunk.Zip(response.Results))
             {
                 ScheduleSetRules.SetResult(result, changed, outcome);
             }
@@ -129,15 +145,17 @@ internal sealed partial class ScheduleEndpoint
     }
 
     /// <summary>The names of the set's schedules that the caller may see. Empty for a partial request.</summary>
-    private async Task<List<string>> ListMembersAsync(ApplyScheduleSetRequest request, Caller caller)
+    private async Task<List<string>> ListMembersAsync(ApplyScheduleSetRequest request, ServerCallContext context)
     {
+        var caller = Caller.FromContext(context);
         var names = new List<string>();
         if (request.Partial || request.Set.Length == 0)
         {
             return names;
         }
 
-        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(request.Namespace))
+        await foreach (var (revision, spec)
+            in _scheduleLookup.ReadAllAsync(request.Namespace, context.CancellationToken))
         {
             var name = Encoding.UTF8.GetString(revision.Id.Span);
             if (spec.Set == request.Set && _authorizer.CanSee(caller, request.Namespace, in revision)
@@ -149,6 +167,12 @@ internal sealed partial class ScheduleEndpoint
 
         return names;
     }
+
+    /// <summary>Returns an error unless the schedule is in the set and the caller may see it.</summary>
+    private async Task<ApiError?> CheckMembershipAsync(Caller caller, string ns, string name, string set) =>
+        (await FindStoredAsync(caller, ns, name))?.Set == set
+            ? null
+            : ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name);
 
     /// <summary>Returns null if the schedule does not exist, or the caller may not see it.</summary>
     private async Task<StoredSchedule?> FindStoredAsync(Caller caller, string ns, string name)
@@ -171,7 +195,7 @@ internal sealed partial class ScheduleEndpoint
 
     /// <summary>Whether this declaration was applied before, and its schedule has been deleted since.</summary>
     private async Task<bool> StaysDeletedAsync(
-        ApplyScheduleSetRequest request, ScheduleSpec declared, AppliedDeclarations applied)
+        ApplyScheduleSetRequest request, Caller caller, ScheduleSpec declared, AppliedDeclarations applied)
     {
         if (_scheduleLookup.FindView(request.Namespace, declared.Name) is not null)
         {
@@ -188,13 +212,14 @@ internal sealed partial class ScheduleEndpoint
         var newest = await _changeHistory.ReadChangesAsync(
             [.. _changeHistory.GetChangeSeqs(request.Namespace, declared.Name).Take(1)]);
         if (newest is not
-            [{ Change.Kind: ScheduleChangeKind.Delete, PreviousRevision.ScheduleTemplate: not null } deletion])
+            [{ Change.Kind: ScheduleChangeKind.Delete, PreviousRevision.ScheduleTemplate: not null } deletion]
+            || !_authorizer.CanSee(caller, request.Namespace, deletion))
         {
             return false;
         }
 
         var deleted = _changeHistory.GetRevisionSpec(deletion.PreviousRevision);
         return deleted.Set == request.Set && declared.Times is { } times
-            && deleted.Times.Equals(ScheduleRequestConverter.WithDefaultTimeZone(times));
+            && deleted.Times.Equals(ScheduleRequestConverter.WithIanaTimeZone(times));
     }
 }

@@ -18,7 +18,8 @@ internal sealed partial class ScheduleEndpoint
     private const long UnsettledDelayMs = 10_000;
 
     // The sets that a build is applying. Without this lock, an older build that has just lost a set could write after
-    // the newer build. Used only on the node's scheduler.
+    // the newer build, and an abandoned request could register a process again after it has stopped. Used only on the
+    // node's scheduler.
     private readonly Dictionary<(string Space, string Set), TaskCompletionSource> _setLocks = [];
 
     public override Task<ApplyScheduleSetResponse> ApplyScheduleSet(
@@ -27,9 +28,11 @@ internal sealed partial class ScheduleEndpoint
         {
             request.Namespace = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ScheduleSetRules.Validate(request);
+            var unordered = await ApplyOrderingAsync(request, context);
             var response = request.Build.Length == 0 || request.ValidateOnly
-                ? await ApplyDeclarationsAsync(request, ReadApplied(request), context)
+                ? await ApplyDeclarationsAsync(request, ReadApplied(request, context), isRetry: false, context)
                 : await ApplyAsBuildAsync(request, context);
+            response.RejectedQueues.Add(unordered);
             if (request.Build.Length > 0)
             {
                 response.NextRequestDelay = Times.ToDuration(response.Settled ? SettledDelayMs : UnsettledDelayMs);
@@ -38,15 +41,44 @@ internal sealed partial class ScheduleEndpoint
             return response;
         });
 
+    /// <summary>
+    /// Turns on the declared orderings. This depends neither on the set's owner nor on <c>settled</c>: an older build
+    /// also submits jobs, and a queue that had unfinished jobs may be empty now.
+    /// </summary>
+    private async Task<List<RejectedQueue>> ApplyOrderingAsync(
+        ApplyScheduleSetRequest request, ServerCallContext context)
+    {
+        var rejected = new List<RejectedQueue>();
+        var ordered = request.Queues.Where(static queue => queue.Ordering != Ordering.Unspecified).ToList();
+        if (request.Stopping || ordered.Count == 0)
+        {
+            return rejected;
+        }
+
+        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var declarations = NewQueueDeclarations(request, context);
+        foreach (var queue in ordered)
+        {
+            if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is { } error)
+            {
+                rejected.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });
+            }
+        }
+
+        return rejected;
+    }
+
     private async Task<ApplyScheduleSetResponse> ApplyAsBuildAsync(
         ApplyScheduleSetRequest request, ServerCallContext context)
     {
-        if (!await ClaimSetAsync(request, [], context) || request.Stopping)
+        ThrowIf(await _authorizer.AuthorizeSetClaimAsync(
+            Caller.FromContext(context), request.Namespace, request.Set, context.CancellationToken));
+        if (!request.Stopping && !await ClaimSetAsync(request, [], context))
         {
             return new ApplyScheduleSetResponse();
         }
 
-        if (request.Settled && ReadApplied(request).IsLastBuild(request.Build))
+        if (!request.Stopping && request.Settled && ReadApplied(request, context).IsLastBuild(request.Build))
         {
             return new ApplyScheduleSetResponse { IsOwner = true, Settled = true };
         }
@@ -60,23 +92,13 @@ internal sealed partial class ScheduleEndpoint
 
         try
         {
-            // A newer build may have taken the set while this request waited.
-            context.CancellationToken.ThrowIfCancellationRequested();
-            if (!await ClaimSetAsync(request, [], context))
+            if (!request.Stopping)
             {
-                return new ApplyScheduleSetResponse();
+                return await ApplyUnderLockAsync(request, context);
             }
 
-            var applied = ReadApplied(request);
-            var response = await ApplyDeclarationsAsync(request, applied, context);
-            var accepted = request.Schedules.Where((_, i) => response.Schedules[i].Error is null);
-            var hashes = applied.HashesWith(accepted, request.Build);
-            if (!hashes.SequenceEqual(applied.Hashes))
-            {
-                await ClaimSetAsync(request, hashes, context);
-            }
-
-            return response;
+            await ClaimSetAsync(request, [], context);
+            return new ApplyScheduleSetResponse();
         }
         finally
         {
@@ -85,12 +107,47 @@ internal sealed partial class ScheduleEndpoint
         }
     }
 
+    private async Task<ApplyScheduleSetResponse> ApplyUnderLockAsync(
+        ApplyScheduleSetRequest request, ServerCallContext context)
+    {
+        var applied = ReadApplied(request, context);
+        var isLastBuild = applied.IsLastBuild(request.Build);
+
+        // A newer build may have taken the set while this request waited. The claim also erases the ID of the previous
+        // build, which must apply its declarations again after a rollback even if this request is abandoned halfway.
+        if (!await ClaimSetAsync(request, isLastBuild ? [] : applied.HashesWith([], build: ""), context))
+        {
+            return new ApplyScheduleSetResponse();
+        }
+
+        var response = await ApplyDeclarationsAsync(request, applied, request.WasOwner && isLastBuild, context);
+        var accepted = request.Schedules.Where((_, i) => response.Schedules[i].Error is null);
+        var rejected = request.Schedules.Where((_, i) => response.Schedules[i].Error is not null);
+
+        // Retries skip the undeclared schedules, so the build is recorded only once they are paused.
+        var hasPausedUndeclared = !request.Partial && !response.Schedules.Skip(request.Schedules.Count)
+            .Any(static undeclared => ScheduleSetRules.IsTemporary(undeclared.Error));
+        var hashes = applied.Without(rejected)
+            .HashesWith(accepted, isLastBuild || hasPausedUndeclared ? request.Build : "");
+        if (!hashes.SequenceEqual(applied.Hashes))
+        {
+            await ClaimSetAsync(request, hashes, context);
+        }
+
+        return response;
+    }
+
     /// <summary>Records that the process runs or stops, and returns whether its build owns the set.</summary>
     /// <param name="hashes">The new <see cref="AppliedDeclarations.Hashes"/>; empty keeps the stored hashes.</param>
     private async Task<bool> ClaimSetAsync(ApplyScheduleSetRequest request, long[] hashes, ServerCallContext context)
     {
+        // A process that abandoned its request may have reported its stop since. A stop is recorded even if abandoned.
+        if (!request.Stopping)
+        {
+            context.CancellationToken.ThrowIfCancellationRequested();
+        }
+
         var (ns, caller) = (request.Namespace, Caller.FromContext(context));
-        ThrowIf(await _authorizer.AuthorizeSetClaimAsync(caller, ns, request.Set, context.CancellationToken));
         var applied = await node.Runtime.ProposeAsync(
             caller.DisplayName, new ClaimScheduleSet(ns, request.Set, request.Build)
             {
@@ -103,51 +160,50 @@ internal sealed partial class ScheduleEndpoint
         return applied.Result.ReturnValue == 1;
     }
 
-    private AppliedDeclarations ReadApplied(ApplyScheduleSetRequest request) =>
-        new(node.Host.Read(engine => engine.Schedules.GetSetState(request.Namespace, request.Set)));
+    // A dry run claims nothing, so its caller may be another application, which must not learn about the set.
+    private AppliedDeclarations ReadApplied(ApplyScheduleSetRequest request, ServerCallContext context)
+    {
+        var (ns, caller) = (request.Namespace, Caller.FromContext(context));
+        return new AppliedDeclarations(caller.IsLimitedToOwnJobs && !_authorizer.OwnsSet(caller, ns, request.Set)
+            ? []
+            : node.Host.Read(engine => engine.Schedules.GetSetState(ns, request.Set)));
+    }
 
+    /// <param name="isRetry">Whether to leave alone the schedules that the build has already applied or paused.</param>
     private async Task<ApplyScheduleSetResponse> ApplyDeclarationsAsync(
-        ApplyScheduleSetRequest request, AppliedDeclarations applied, ServerCallContext context)
+        ApplyScheduleSetRequest request, AppliedDeclarations applied, bool isRetry, ServerCallContext context)
     {
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var response = new ApplyScheduleSetResponse { IsOwner = true, Settled = true };
+        var declarations = NewQueueDeclarations(request, context);
         foreach (var queue in request.Queues)
         {
-            if (await DeclareQueueAsync(request, queue, Caller.FromContext(context)) is not { } error)
+            context.CancellationToken.ThrowIfCancellationRequested();
+            if (await declarations.ApplyLimitsAsync(queue, request.Set, isFile: request.Build.Length == 0)
+                is not { } error)
             {
                 continue;
             }
 
             // A retry does not change that the queue is missing, or that someone else has set its limits.
-            var isPermanent = error.Reason is ErrorReason.PermissionDenied or ErrorReason.QueueNotFound;
-            response.Settled &= isPermanent;
-            if (!isPermanent || queue.Limits?.CalculateSize() > 0)
+            var isNotOwned = error.Reason is ErrorReason.PermissionDenied or ErrorReason.QueueNotFound;
+            response.Settled &= isNotOwned || !ScheduleSetRules.IsTemporary(error.ToItemError());
+            if (!isNotOwned || queue.Limits?.CalculateSize() > 0)
             {
                 response.RejectedQueues.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });
             }
         }
 
-        var members = await ListMembersAsync(request, Caller.FromContext(context));
+        var members = isRetry ? [] : await ListMembersAsync(request, context);
         response.PreviousSize = members.Count;
-        response.Schedules.Add(await PutDeclaredAsync(request, applied, context));
+        response.Schedules.Add(await PutDeclaredAsync(request, applied, isRetry, context));
         var mayPrune = response.Schedules.All(static schedule => schedule.Error is null);
         IEnumerable<string> candidates = request.Partial ? request.Prune : members;
         response.Schedules.Add(await ChangeUndeclaredAsync(request, candidates, mayPrune, context));
-        response.Settled &= response.Schedules.All(static schedule => schedule.Error is null);
+        response.Settled &= !response.Schedules.Any(static schedule => ScheduleSetRules.IsTemporary(schedule.Error));
         return response;
     }
 
-    private async Task<ApiError?> DeclareQueueAsync(ApplyScheduleSetRequest request, DeclaredQueue queue, Caller caller)
-    {
-        var ns = request.Namespace;
-        var put = new PutQueueRequest { Name = queue.Name, Limits = queue.Limits, Set = request.Set };
-        var error = QueueRequests.Validate(node, caller, ns, put);
-        if (error is not null || request.ValidateOnly)
-        {
-            return error;
-        }
-
-        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, QueueRequests.ToCommand(ns, put));
-        return node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, queue.Name, queue.Name);
-    }
+    private QueueDeclarations NewQueueDeclarations(ApplyScheduleSetRequest request, ServerCallContext context) =>
+        new(node, Caller.FromContext(context), request.Namespace, request.ValidateOnly);
 }

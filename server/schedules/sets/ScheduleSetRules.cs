@@ -10,6 +10,13 @@ internal static class ScheduleSetRules
     // In a label filter, this key selects by the schedule's set. It is not stored as a label.
     private const string SetFilterKey = "sched/set";
 
+    // Another application's schedule is invisible, so a conflict with it is reported as SCHEDULE_NOT_FOUND.
+    private static readonly ErrorReason[] TemporaryReasons =
+    [
+        ErrorReason.CalendarNotFound, ErrorReason.QueueNotFound, ErrorReason.OwnedByOtherSet,
+        ErrorReason.ScheduleNotFound,
+    ];
+
     /// <exception cref="RpcException">The request as a whole is invalid or too large.</exception>
     public static void Validate(ApplyScheduleSetRequest request)
     {
@@ -28,8 +35,8 @@ internal static class ScheduleSetRules
         ThrowIf((hasSet ? FieldValidator.ValidateName("set", request.Set) : null)
             | (isBuild ? FieldValidator.ValidateName("build", request.Build) : null)
             | (repeated is null ? null : InvalidField("schedules", $"'{repeated}' is listed twice."))
-            | (isBuild && (request.Partial || request.Prune.Count > 0)
-                ? InvalidField("build", "it cannot be combined with partial or prune. Omit them.")
+            | (isBuild && request.Prune.Count > 0
+                ? InvalidField("build", "it cannot be combined with prune. Omit one.")
                 : null)
             | (request.Stopping && (!isBuild || request.ValidateOnly)
                 ? InvalidField("stopping", "it requires build, and cannot be combined with validate_only.")
@@ -94,6 +101,11 @@ internal static class ScheduleSetRules
                 : request.Set.Length == 0 ? ""
                 : stored.Etag,
         };
+
+    /// <summary>Whether the same declaration may be accepted later. False if there is no error.</summary>
+    public static bool IsTemporary(ItemError? error) => error is not null
+        && ((StatusCode)error.Code is StatusCode.Aborted or StatusCode.ResourceExhausted or StatusCode.Unavailable
+            || TemporaryReasons.Select(GetReasonName).Contains(error.Reason));
 
     public static ApplyOutcome OutcomeOf(ScheduleResult put) => put.Changed switch
     {

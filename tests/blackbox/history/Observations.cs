@@ -128,8 +128,8 @@ internal sealed class Observations
     private void NoteCancelRequests()
     {
         var byBatch = CallsOf<CancelBatchRequest>().ToLookup(static each => each.Request.Name, StartOf);
-        var byKey = CallsOf<CancelByKeyRequest>()
-            .Select(static each => (each.Request.Key, Job: "", each.Call.Start))
+        var byKey = CallsOf<CancelByUniqueKeyRequest>()
+            .Select(static each => (Key: each.Request.UniqueKey, Job: "", each.Call.Start))
             .Concat(Writes.Select(static write =>
                 (Key: write.Step.UniqueKey, Job: write.Step.Job?.Id ?? "", write.Transaction.Start)))
             .Concat(Jobs.SelectMany(static job => job.Submissions.Take(1).Select(each =>

@@ -145,7 +145,7 @@ internal sealed class JobActor(Application app, JobGenerator generator)
         return app.Random.Next(4) switch
         {
             0 when app.Has(Feature.Cancels) => app.CallAsync(job.Unique is { } unique && app.OneIn(2)
-                ? new CancelByKeyRequest { Key = unique.Key }
+                ? new CancelByUniqueKeyRequest { UniqueKey = unique.Key }
                 : new CancelJobsRequest { Ids = { id }, Force = app.OneIn(3) }),
             1 when app.Has(Feature.Moves) =>
                 app.CallAsync(new MoveJobsRequest { Ids = { id }, Queue = app.Pick(Queues.Shared) }),

@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using System.Net.Http.Json;
 using System.Text;
 using System.Threading.Channels;
@@ -109,10 +110,10 @@ public sealed class NativeShopTests(ExternalProjectDir outside, OneNode node) : 
 
         // Simulate a call enqueued by an older build whose method had no 'backup' parameter. The call also specifies a
         // culture, which the shop must tolerate although it has no ICU data.
-        await jobs.EnqueueAsync<Dispatcher>(
-            dispatcher => dispatcher.BookAsync(Carrier.Road, null),
-            static call => call.With("culture", "de-DE") with { Payload = """{"carrier":"by-air"}"""u8.ToArray() },
-            Cancelled);
+        var call = jobs.JobFor<Expression<Func<Dispatcher, Task>>>(
+            dispatcher => dispatcher.BookAsync(Carrier.Road, null));
+        await jobs.EnqueueAsync(
+            call.With("culture", "de-DE") with { Payload = """{"carrier":"by-air"}"""u8.ToArray() }, Cancelled);
         await shop.WaitForOutputAsync("Booked Air or Rail in culture ''.");
         await host.StopAsync(Cancelled);
     }

@@ -30,7 +30,7 @@ internal sealed record Shipment(
 internal sealed class ReturnShipment(IJobClient jobs) : IJob<Shipment>
 {
     public Task RunAsync(Shipment message, JobContext job, CancellationToken cancellationToken) =>
-        jobs.EnqueueAsync(message, static request => request with { Queue = "ordinary" }, cancellationToken);
+        jobs.EnqueueAsync(message, new() { Queue = "ordinary" }, cancellationToken);
 }
 
 /// <summary>The target service for method call jobs.</summary>

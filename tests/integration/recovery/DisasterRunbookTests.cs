@@ -71,7 +71,7 @@ public sealed class DisasterRunbookTests() : ProductionTest(nodes: 3)
     {
         using var app = Cluster.NewClient(Cluster.Tokens.Load);
         using var admin = Cluster.NewClient();
-        await app.SetAsync("reminder", new JobRequest { Id = "keyed", Type = "t", Queue = "mail" }, Stop);
+        await app.SetByUniqueKeyAsync("reminder", new JobRequest { Id = "keyed", Type = "t", Queue = "mail" }, Stop);
         await admin.SubmitAsync(new JobRequest { Id = "foreign", Type = "t", Queue = "mail" }, Stop);
         var backup = await BackUpAsync();
         await admin.DeleteAsync("keyed", Stop);
@@ -84,7 +84,7 @@ public sealed class DisasterRunbookTests() : ProductionTest(nodes: 3)
 
         MessageAssert.HasLine(recovered.Out, "keyed", "RECOVERED");
         MessageAssert.HasLine(recovered.Out, "foreign", "STILL_EXISTS");
-        await app.SetAsync("reminder", new JobRequest { Id = "newer", Type = "t", Queue = "mail" }, Stop);
+        await app.SetByUniqueKeyAsync("reminder", new JobRequest { Id = "newer", Type = "t", Queue = "mail" }, Stop);
         Assert.Equal("newer", (await app.GetAsync("again-keyed", Stop)).ReplacedBy);
 
         async Task<ProcessResult> RecoverAsync(string token)

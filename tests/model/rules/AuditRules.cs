@@ -108,7 +108,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
                 break;
             case PutQueue { Application: 0 } put:
                 var defaults = put.Defaults with { Delivery = Delivery.AtLeastOnce };
-                _rules[(put.Namespace, put.Name)] = $"{defaults} {put.History} {put.AgingMs} {put.Ordering}";
+                _rules[(put.Namespace, put.Name)] = $"{defaults} {put.History} {put.AgingMs}";
                 break;
         }
     }
@@ -131,10 +131,10 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
     private string OfQueue(string space, string name) =>
         state.Namespaces.GetValueOrDefault(space)?.Queues.GetValueOrDefault(name) is { } queue
             ? $"{queue.IsPaused} {queue.Note} {queue.Limits} {_rules.GetValueOrDefault((space, name), NoRules)} "
-                + string.Join(',', queue.Declared.Keys.Order())
+                + $"{queue.Order.Ordering} {string.Join(',', queue.Declared.Keys.Order())}"
             : "none";
 
-    private static string NoRules => $"{RunPolicy.Unset} {default(RetentionPolicy)} 0 {KeyOrdering.None}";
+    private static string NoRules => $"{RunPolicy.Unset} {default(RetentionPolicy)} 0";
 
     private static string[] ChangedIds(Command command, Result result)
     {

@@ -111,6 +111,17 @@ internal sealed class BootstrapRules(ModelState state)
 
         space.Queues.TryAdd(put.Name, new ModelQueue(space, put.Name));
         var queue = space.Queues[put.Name];
+        if (put.Application != 0 && put.Ordering != KeyOrdering.None)
+        {
+            if (queue.Order.Ordering == KeyOrdering.None && CountLive(queue) == 0)
+            {
+                queue.SetOrdering(put.Ordering);
+            }
+
+            Expect.Code(result, queue.Order.Ordering == put.Ordering ? ResultCode.Done : ResultCode.OrderingInUse);
+            return;
+        }
+
         if (put.Application != 0 && queue.Declared.Values.Any(by => by != put.Application))
         {
             Expect.Code(result, ResultCode.NotYourLimits);

@@ -38,12 +38,12 @@ while (await pace.WaitForNextTickAsync() && !stopping.IsCancellationRequested)
         var key = $"{generation}-{Random.Shared.Next(3)}";
         if (Random.Shared.Next(3) == 0)
         {
-            recorder.Cancel(key);
+            recorder.CancelByUniqueKey(key);
             outcomes[key] = "";
         }
         else
         {
-            outcomes[key] = recorder.Set(key, new Reminder(), after: TimeSpan.FromDays(1)).Id;
+            outcomes[key] = recorder.SetByUniqueKey(key, new Reminder(), new() { Delay = TimeSpan.FromDays(1) }).Id;
         }
     }
 

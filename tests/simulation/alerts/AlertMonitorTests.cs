@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 using Xunit;
 
@@ -68,12 +69,15 @@ public sealed class AlertMonitorTests : IDisposable
     {
         var (name, id) = ("b"u8.ToArray(), "b/a"u8.ToArray());
         Propose(new OpenBatch("default", new NewJob { Id = name }));
-        Propose(new SubmitJobs("default", ["q"], [new NewJob { Id = id, BatchName = name }]));
+        var spec = new JobSpec { Key = "acme"u8.ToArray() };
+        Propose(new SubmitJobs("default", ["q"], [new NewJob { Id = id, BatchName = name, Spec = spec }]));
         Propose(new CancelJobs("default", [new JobRef(id)], Force: false));
         Propose(new CloseBatch("default", "b"));
 
         _cluster.Leader.Rest(Minute);
         Assert.Equal(["BATCH_FAILED b"], _cluster.Open);
+        Assert.Contains("'acme'", _cluster.Opened[0].Cause, StringComparison.Ordinal);
+        Assert.DoesNotContain("on_success", _cluster.Opened[0].Cause, StringComparison.Ordinal);
 
         Propose(new AcceptBatch("default", "b"));
         _cluster.Leader.Rest(10 * Minute);
@@ -154,6 +158,7 @@ public sealed class AlertMonitorTests : IDisposable
 
         _cluster.Leader.Rest(15 * Minute);
         Assert.Equal(["KEY_BLOCKED accounts"], _cluster.Open);
+        Assert.Contains("'acme'", _cluster.Opened[0].Cause, StringComparison.Ordinal);
 
         _outage = null;
         _cluster.Leader.Run(() => _cluster.Leader.Runtime.ProposeAsync(
@@ -171,7 +176,7 @@ public sealed class AlertMonitorTests : IDisposable
         _cluster.Leader.Rest(15 * Minute);
 
         Assert.Equal(["QUEUE_STUCK accounts"], _cluster.Open);
-        Assert.NotEmpty(_cluster.Opened[0].Cause);
+        Assert.Contains("'acme'", _cluster.Opened[0].Cause, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -238,6 +243,32 @@ public sealed class AlertMonitorTests : IDisposable
         _cluster.Leader.Rest(TimeSpan.FromMinutes(2));
 
         Assert.Equal(["QUEUE_FAILING mail"], _cluster.Open);
+    }
+
+    [Theory]
+    [InlineData("acme", true)]
+    [InlineData("other", false)]
+    public void A_failing_key_fires_a_queue_alert_unless_another_key_is_running(string runningKey, bool isAlert)
+    {
+        Start("videos", Forever);
+        Submit(runningKey, jobs: 4);
+        _cluster.Leader.Rest(Minute);
+
+        _outage = "Invalid video";
+        Start("videos", TimeSpan.FromSeconds(2), AckType.Fail);
+        Submit("acme", jobs: 10);
+        _cluster.Leader.Rest(2 * Minute);
+
+        var alerts = _cluster.Opened.Where(static alert => alert.Key.Kind == "QUEUE_FAILING").ToList();
+        Assert.Equal(isAlert ? 1 : 0, alerts.Count);
+        Assert.All(alerts, static alert => Assert.Contains("'acme'", alert.Cause, StringComparison.Ordinal));
+
+        void Submit(string key, int jobs)
+        {
+            var job = new NewJob { DueIsDelay = true, Spec = new JobSpec { Key = Encoding.UTF8.GetBytes(key) } };
+            var ids = Enumerable.Range(0, jobs).Select(i => Encoding.UTF8.GetBytes($"{i}-of-{jobs}"));
+            Propose(new SubmitJobs("default", ["videos"], [.. ids.Select(id => job with { Id = id })]));
+        }
     }
 
     [Fact]

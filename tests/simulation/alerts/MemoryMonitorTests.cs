@@ -118,7 +118,7 @@ public sealed class MemoryMonitorTests : IDisposable
     [Fact]
     public void While_memory_is_full_only_a_cancel_that_would_just_add_a_version_is_rejected()
     {
-        Call(_jobs.SetJob, new SetJobRequest { Key = "held", Job = Job("a") });
+        Call(_jobs.SetJobByUniqueKey, new SetJobByUniqueKeyRequest { UniqueKey = "held", Job = Job("a") });
         Cancel("known", 1);
         Use(90, 90, 90);
 
@@ -127,8 +127,8 @@ public sealed class MemoryMonitorTests : IDisposable
         Assert.Empty(Cancel("new", 0).Jobs);
         Assert.Equal(Full, ReasonOf(() => Cancel("new", 1)));
 
-        CancelByKeyResponse Cancel(string key, long version) =>
-            Call(_jobs.CancelByKey, new CancelByKeyRequest { Key = key, Version = version });
+        CancelByUniqueKeyResponse Cancel(string key, long version) =>
+            Call(_jobs.CancelByUniqueKey, new CancelByUniqueKeyRequest { UniqueKey = key, Version = version });
     }
 
     private static JobSpec Job(string id) => new() { Id = id, Type = "t", Queue = "q" };

@@ -84,6 +84,24 @@ public sealed class JobFilterTests
         Assert.Equal("filter.prefetched", Assert.Single(error.Fields).Path);
     });
 
+    [Fact]
+    public void Error_groups_and_batches_name_the_keys_of_their_jobs() => Simulator.World.Play(async script =>
+    {
+        var client = script.Client;
+        _ = new JobWorker(script.WorkerOptions, static (_, _) => ValueTask.FromResult(JobResult.Fail("no")))
+            .RunAsync(CancellationToken.None);
+        await client.Batches.OpenAsync("import");
+        await client.Batches.OpenAsync("empty");
+        await client.SubmitAsync(Job with { Id = "a", Key = "acme", Batch = "import" });
+        await client.SubmitManyAsync([Job with { Key = "zeta" }, Job]);
+        await script.WaitAsync(TimeSpan.FromSeconds(5));
+
+        var group = Assert.Single((await client.CountErrorsAsync(new() { Failed = true })).Errors);
+        Assert.Equal(["acme", "zeta"], group.Keys);
+        Assert.Equal(["", "acme"], (await client.Batches.ListAsync()).Select(static batch => batch.Key));
+        Assert.Equal("acme", (await client.Batches.GetAsync("import")).Key);
+    });
+
     // A filter by type is counted by a search, and a filter without it from the counters.
     private static async Task FindsAsync(ScriptContext script, JobFilter filter, params string[] ids)
     {

@@ -19,31 +19,33 @@ public sealed class JobsByKeyTests
     public void A_set_replaces_the_waiting_job_and_a_cancel_frees_the_key() => Simulator.World.Play(async script =>
     {
         var client = script.Client;
-        var (first, second) = (await client.SetAsync("k", Reminder), await client.SetAsync("k", Reminder));
+        var first = await client.SetByUniqueKeyAsync("k", Reminder);
+        var second = await client.SetByUniqueKeyAsync("k", Reminder);
 
-        var cancelled = Assert.Single((await client.CancelByKeyAsync("k")).Jobs);
+        var cancelled = Assert.Single((await client.CancelByUniqueKeyAsync("k")).Jobs);
 
         Assert.Equal(second.Id, (await client.GetAsync(first.Id)).ReplacedBy);
         Assert.Equal((second.Id, JobState.Cancelled), (cancelled.Id, cancelled.State));
-        Assert.Empty((await client.CancelByKeyAsync("k")).Jobs);
-        Assert.Equal(JobState.Scheduled, (await client.SetAsync("k", Reminder)).State);
+        Assert.Empty((await client.CancelByUniqueKeyAsync("k")).Jobs);
+        Assert.Equal(JobState.Scheduled, (await client.SetByUniqueKeyAsync("k", Reminder)).State);
     });
 
     [Fact]
     public void Repeated_and_overtaken_operations_change_nothing() => Simulator.World.Play(async script =>
     {
         var client = script.Client;
-        await client.SetAsync("k", Reminder with { Id = "b" }, version: 2);
-        Assert.False((await client.CancelByKeyAsync("k", version: 3)).Superseded);
+        await client.SetByUniqueKeyAsync("k", Reminder with { Id = "b" }, version: 2);
+        Assert.False((await client.CancelByUniqueKeyAsync("k", version: 3)).Superseded);
 
-        var repeated = await client.SetAsync("k", Reminder with { Id = "b" }, version: 2);
-        var overtaken = await client.SetAsync("k", Reminder with { Id = "a" }, version: 1);
+        var repeated = await client.SetByUniqueKeyAsync("k", Reminder with { Id = "b" }, version: 2);
+        var overtaken = await client.SetByUniqueKeyAsync("k", Reminder with { Id = "a" }, version: 1);
 
         Assert.Equal((true, false, JobState.Cancelled), (repeated.IsDuplicate, repeated.Superseded, repeated.State));
         Assert.Equal((false, true, "a"), (overtaken.IsDuplicate, overtaken.Superseded, overtaken.Id));
-        Assert.True((await client.CancelByKeyAsync("k", version: 3)).Superseded);
+        Assert.True((await client.CancelByUniqueKeyAsync("k", version: 3)).Superseded);
         await RejectedAsync(ErrorReasons.JobNotFound, client.GetAsync("a"));
-        await RejectedAsync(ErrorReasons.JobIdReused, client.SetAsync("k", Reminder with { Id = "b" }, version: 4));
+        await RejectedAsync(
+            ErrorReasons.JobIdReused, client.SetByUniqueKeyAsync("k", Reminder with { Id = "b" }, version: 4));
     });
 
     [Fact]
@@ -70,11 +72,12 @@ public sealed class JobsByKeyTests
         var jobs = new V1.JobService.JobServiceClient(client.Invoker);
         var schedules = new V1.ScheduleService.ScheduleServiceClient(client.Invoker);
 
-        await InvalidAsync("version", client.CancelByKeyAsync("k", version: -1));
-        await InvalidAsync("key", client.CancelByKeyAsync(new string('k', 129)));
-        await InvalidAsync("job", jobs.SetJobAsync(new() { Key = "k" }).ResponseAsync);
+        await InvalidAsync("version", client.CancelByUniqueKeyAsync("k", version: -1));
+        await InvalidAsync("unique_key", client.CancelByUniqueKeyAsync(new string('k', 129)));
+        await InvalidAsync("job", jobs.SetJobByUniqueKeyAsync(new() { UniqueKey = "k" }).ResponseAsync);
         await InvalidAsync(
-            "job.unique", jobs.SetJobAsync(new() { Key = "k", Job = new() { Unique = new() } }).ResponseAsync);
+            "job.unique",
+            jobs.SetJobByUniqueKeyAsync(new() { UniqueKey = "k", Job = new() { Unique = new() } }).ResponseAsync);
         await InvalidAsync("schedules[0].version", client.Schedules.PutAsync(Digest with { Version = -1 }));
         await InvalidAsync("versions", client.Schedules.DeleteAsync("digest", version: -1));
         await InvalidAsync(

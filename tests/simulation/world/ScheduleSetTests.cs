@@ -107,6 +107,88 @@ public sealed class ScheduleSetTests
     });
 
     [Fact]
+    public void An_invalid_declaration_is_not_retried() => Play(async set =>
+    {
+        var queue = new DeclaredQueue { Name = "crm", Limits = new() { MaxConcurrency = -1 } };
+
+        var response = await set.ApplyAsync(
+            new(NewRequest("1", Daily("report"), Daily("invalid", hour: 25))) { Queues = { queue } });
+
+        Assert.Equal([("report", Created), ("invalid", Rejected)], OutcomesOf(response));
+        Assert.Equal((true, 1), (response.Settled, response.RejectedQueues.Count));
+    });
+
+    [Fact]
+    public void A_retry_applies_the_rejected_declarations_and_keeps_an_operators_changes() => Play(async set =>
+    {
+        await set.PutAsync(new ScheduleSpec(Daily("taken")) { Set = "warehouse" });
+        await set.DeployAsync("1", Daily("old"));
+        var running = NewRequest("2", Daily("report"), Daily("taken"));
+        var first = await set.ApplyAsync(running);
+        (running.Settled, running.WasOwner) = (first.Settled, first.IsOwner);
+        await set.PutAsync(new ScheduleSpec(Daily("report", hour: 4)) { Set = "shop" });
+        await set.Api.ResumeSchedulesAsync(new() { Names = { "old" } });
+        await set.PutAsync(Daily("taken"));
+
+        var retry = await set.ApplyAsync(running);
+
+        Assert.Equal([("report", Unchanged), ("taken", Updated)], OutcomesOf(retry));
+        Assert.Equal((false, true), (first.Settled, retry.Settled));
+        Assert.Equal(Daily("report", hour: 4).Times.Cron, (await set.GetAsync("report")).Spec.Times.Cron);
+        Assert.Equal(ScheduleState.Active, (await set.GetAsync("old")).State);
+    });
+
+    [Fact]
+    public void A_stop_during_a_request_of_the_same_process_allows_a_rollback() => Play(async set =>
+    {
+        var old = NewRequest("1", Daily("report"));
+        await set.ApplyAsync(old);
+        var applying = set.ApplyAsync(new(NewRequest("2", Daily("bills")))
+        {
+            Queues = { Enumerable.Range(0, 30).Select(static i => new DeclaredQueue { Name = $"q{i}" }) },
+        });
+        var isOwner = true;
+        while (isOwner)
+        {
+            isOwner = (await set.ApplyAsync(new(old) { Settled = true })).IsOwner;
+        }
+
+        await Task.WhenAll(applying, set.StopAsync("2"));
+
+        Assert.True((await set.ApplyAsync(old)).IsOwner);
+    });
+
+    [Fact]
+    public void A_partial_request_of_a_build_applies_its_queues_and_pauses_nothing() => Play(async set =>
+    {
+        await set.DeployAsync("1", Daily("report"));
+        var queue = new DeclaredQueue { Name = "crm", Limits = new() { MaxConcurrency = 2 } };
+
+        var partial = await set.ApplyAsync(new(NewRequest("2")) { Partial = true, Queues = { queue } });
+
+        Assert.Empty(partial.Schedules);
+        var stored = Assert.Single((await set.Queues.ListQueuesAsync(new() { Contains = "crm" })).Queues);
+        Assert.Equal(2, stored.Limits.MaxConcurrency);
+        Assert.Equal([("report", Paused)], OutcomesOf(await set.ApplyAsync(new(NewRequest("2")) { WasOwner = true })));
+    });
+
+    [Fact]
+    public void A_prune_does_not_delete_a_schedule_that_another_set_takes_over_concurrently() => Play(async set =>
+    {
+        // Several rounds, because the order of the two commands varies.
+        foreach (var name in Enumerable.Range(0, 10).Select(static i => $"report{i}"))
+        {
+            await set.PutAsync(new ScheduleSpec(Daily(name)) { Set = "shop" });
+
+            await Task.WhenAll(
+                set.ApplyAsync(new(NewRequest("", Daily(name))) { Set = "warehouse", TakeOver = true, Partial = true }),
+                set.ApplyAsync(new(NewRequest("")) { Prune = { name }, Partial = true }));
+
+            Assert.Equal("warehouse", (await set.GetAsync(name)).Spec.Set);
+        }
+    });
+
+    [Fact]
     public void A_build_adopts_a_schedule_without_a_set_but_not_that_of_another_set() => Play(async set =>
     {
         await set.PutAsync(Daily("free"));
@@ -180,6 +262,39 @@ public sealed class ScheduleSetTests
         Assert.Equal(("PERMISSION_DENIED", true), (Assert.Single(other.RejectedQueues).Error.Reason, other.Settled));
     });
 
+    [Fact]
+    public void An_older_build_applies_ordering_and_a_declaration_without_it_keeps_it() => Play(async set =>
+    {
+        await set.ApplyAsync(NewRequest("1"));
+        await set.ApplyAsync(NewRequest("2"));
+
+        var older = await set.ApplyAsync(NewQueueRequest("1", Ordering.Block));
+        var omitted = await set.ApplyAsync(NewQueueRequest("2", Ordering.Unspecified));
+        var none = await set.ApplyAsync(NewQueueRequest("2", Ordering.None));
+        var changed = await set.ApplyAsync(NewQueueRequest("2", Ordering.Continue));
+
+        Assert.False(older.IsOwner);
+        Assert.Empty(older.RejectedQueues.Concat(omitted.RejectedQueues).Concat(none.RejectedQueues));
+        Assert.Equal("INVALID_STATE", Assert.Single(changed.RejectedQueues).Error.Reason);
+        Assert.Equal(Ordering.Block, (await set.Queues.GetQueueOrderingAsync(new() { Name = "hooks" })).Ordering);
+    });
+
+    [Fact]
+    public void A_settled_build_applies_ordering_and_keeps_the_operators_settings() => Play(async set =>
+    {
+        await set.ApplyAsync(NewQueueRequest("1", Ordering.Block));
+        await set.Queues.PutQueueAsync(
+            new() { Name = "hooks", Limits = new() { MaxConcurrency = 7 }, Aging = new() { Seconds = 60 } });
+
+        await set.ApplyAsync(new(NewQueueRequest("1", Ordering.Block)) { Settled = true });
+
+        var queue = Assert.Single((await set.Queues.ListQueuesAsync(new() { Contains = "hooks" })).Queues);
+        Assert.Equal((Ordering.Block, 7, 60L), (queue.Ordering, queue.Limits.MaxConcurrency, queue.Aging.Seconds));
+    });
+
+    private static ApplyScheduleSetRequest NewQueueRequest(string build, Ordering ordering) =>
+        new(NewRequest(build)) { Queues = { new DeclaredQueue { Name = "hooks", Ordering = ordering } } };
+
     private static void Play(Func<SetClient, Task> test) =>
         Simulator.World.Play(script => test(new SetClient(script)));
 
@@ -195,6 +310,8 @@ public sealed class ScheduleSetTests
     private sealed class SetClient(ScriptContext script)
     {
         public ScheduleService.ScheduleServiceClient Api { get; } = new(script.Client.Invoker);
+
+        public QueueService.QueueServiceClient Queues { get; } = new(script.Client.Invoker);
 
         public async Task<ApplyScheduleSetResponse> ApplyAsync(ApplyScheduleSetRequest request) =>
             await Api.ApplyScheduleSetAsync(request);

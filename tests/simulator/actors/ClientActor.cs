@@ -107,7 +107,7 @@ internal sealed partial class ClientActor
                     SubmitAsync(_world.Jobs.DatedRequestOf(operation.Job, _process.Clock.GetUtcNow())),
                 OperationKind.SubmitOther => SubmitOtherAsync(operation.Job),
                 OperationKind.SetKey => SubmitAsync(_world.Jobs.SetOf(operation.Job)),
-                OperationKind.CancelKey => CancelByKeyAsync(operation.Job),
+                OperationKind.CancelKey => CancelByUniqueKeyAsync(operation.Job),
                 OperationKind.Get => GetAsync(_world.Jobs.IdOf(operation.Job)),
                 OperationKind.ListJobs => ListJobsAsync(World.Queues[operation.Job % World.Queues.Length]),
                 OperationKind.ListQueues => ListQueuesAsync(),
@@ -272,10 +272,11 @@ internal sealed partial class ClientActor
         _world.Saw(new CancelCompleted(Now, call, NameOf(id), code, (RunState)(result.State ?? 0)));
     }
 
-    private async Task CancelByKeyAsync(int version)
+    private async Task CancelByUniqueKeyAsync(int version)
     {
         var (call, key) = (Ask(), JobRegistry.KeyOf(version));
-        var code = (await _client.CancelByKeyAsync(key, version)).Superseded ? ResultCode.Superseded : ResultCode.Done;
+        var cancel = await _client.CancelByUniqueKeyAsync(key, version);
+        var code = cancel.Superseded ? ResultCode.Superseded : ResultCode.Done;
         _world.Saw(new CancelCompleted(Now, call, NameOf($"{key}@{version}"), code, RunState.None));
     }
 

@@ -33,7 +33,7 @@ public sealed class LayeringTests
         ["clients/dashboard"] = ["clients/dotnet/sdk", "wire/api", "wire/shared"],
         ["clients/dotnet/hosting"] =
         [
-            "clients/dotnet/generator", "clients/dotnet/sdk", "server", "wire/api", "wire/shared",
+            "clients/dotnet/generator", "clients/dotnet/sdk", "engine/calendar", "server", "wire/api", "wire/shared",
         ],
         ["clients/dotnet/generator"] = [],
         ["clients/dotnet/aspire"] = ["clients/dotnet/hosting"],

@@ -204,7 +204,7 @@ public sealed class CommandTests
         Assert.Equal(0, await terminal.RunAsync(
             "job submit -t bill --delivery at-most-once --start-deadline 1h --run-timeout 2m --retry-delays 1s,1m "
             + "--max-age 1d "
-            + "--on-success ship --on-dead {\"type\":\"tell\",\"queue\":\"q\"} --unique order-17 "
+            + "--on-success ship --on-dead {\"type\":\"tell\",\"queue\":\"q\"} --unique-key order-17 "
             + "--unique-conflict return-existing"));
         var job = Assert.Single(_submitted);
         Assert.Equal(

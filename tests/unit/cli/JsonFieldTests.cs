@@ -31,7 +31,7 @@ public sealed class JsonFieldTests
     [InlineData("job log a")]
     [InlineData("job list")]
     [InlineData("job cancel a b")]
-    [InlineData("job cancel --unique k")]
+    [InlineData("job cancel --unique-key k")]
     [InlineData("job set k -t t")]
     [InlineData("job requeue a b")]
     [InlineData("job reschedule a b --due +0s")]
@@ -108,7 +108,7 @@ public sealed class JsonFieldTests
                 new CancelResult { Error = new ItemError { Code = 5, Reason = "JOB_NOT_FOUND" } },
             },
         },
-        "CancelByKey" => new CancelByKeyResponse { Jobs = { new CancelledJob { Id = "a" } } },
+        "CancelByUniqueKey" => new CancelByUniqueKeyResponse { Jobs = { new CancelledJob { Id = "a" } } },
         "CountJobs" => new CountJobsResponse
         {
             States = { new StateCount { State = JobState.Dead, Count = 1 } },

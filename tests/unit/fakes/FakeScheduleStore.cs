@@ -21,6 +21,8 @@ internal sealed class FakeScheduleStore
 
     public Dictionary<string, CalendarSpec> Calendars { get; } = [];
 
+    public List<DeclaredQueue> DeclaredQueues { get; } = [];
+
     public object Serve(FakeCall call) => call.Method switch
     {
         "PutSchedules" when MissingNamespaces.Contains(call.Request<PutSchedulesRequest>().Namespace) =>
@@ -66,6 +68,7 @@ internal sealed class FakeScheduleStore
     // Applies a file with the server's rules. A build is treated like a file that may adopt schedules.
     private ApplyScheduleSetResponse Apply(ApplyScheduleSetRequest request)
     {
+        DeclaredQueues.AddRange(request.Queues.Where(_ => !request.ValidateOnly));
         var members = All.Where(schedule => schedule.Spec.Set == request.Set).ToList();
         var response = new ApplyScheduleSetResponse
         {

@@ -127,6 +127,40 @@ public sealed class NamedCalendarTests : IDisposable
                 "default", new V1.CalendarSpec { Name = "c", Dates = { dates }, Weekend = { "none" } }));
     }
 
+    // January 1, 2027 is a Friday. The schedule is created on the second, and the calendar changes at noon.
+    [Theory]
+    [InlineData(null, 4, "2027-01-05", "2027-01-06 09:00")]
+    [InlineData(null, 5, "2027-01-04", "2027-01-05 09:00")]
+    [InlineData("2027-01-04", 5, "2027-06-01", "2027-01-05 12:00")]
+    public void The_third_business_day_runs_once_per_month_when_the_calendar_changes(
+        string? oldHoliday, int changeDay, string newHoliday, string januaryRun)
+    {
+        _nowMs = MsOf("2027-01-02 00:00");
+        PutCalendar(oldHoliday is null ? [] : [oldHoliday]);
+        PutSchedule("0 9 * * *", V1.NonBusinessDayPolicy.Unspecified, businessDay: 3);
+        RunUntil($"2027-01-0{changeDay} 12:00");
+
+        PutCalendar(newHoliday);
+        RunUntil("2027-03-01 00:00");
+
+        Assert.Equal([("2027-01-31 09:00", januaryRun), ("2027-02-28 09:00", "2027-02-03 09:00")], Runs);
+    }
+
+    [Theory]
+    [InlineData("0 9 * * FRI", V1.NonBusinessDayPolicy.Skip, true)]
+    [InlineData("0 9 * * FRI", V1.NonBusinessDayPolicy.Next, false)]
+    [InlineData("0 9 * * THU,FRI", V1.NonBusinessDayPolicy.Skip, false)]
+    [InlineData("0 9 * * SAT", V1.NonBusinessDayPolicy.Skip, false)]
+    public void A_schedule_is_reported_if_the_new_weekend_removes_all_its_runs(
+        string cron, V1.NonBusinessDayPolicy policy, bool isReported)
+    {
+        var times = new V1.ScheduleTimes { Cron = { cron }, Calendar = "c", NonBusinessDay = policy };
+        var preview = new CalendarChangePreview(
+            BusinessCalendar.Parse([], []), BusinessCalendar.Parse([], ["FRI", "SAT"]), ZoneData.Embedded, _epochMs);
+
+        Assert.Equal(isReported, preview.LosesAllRuns(new V1.ScheduleSpec { Name = "default/s", Times = times }));
+    }
+
     [Fact]
     public void Days_before_1970_are_business_days_like_any_other()
     {
@@ -313,10 +347,12 @@ public sealed class NamedCalendarTests : IDisposable
         Apply(CalendarCodec.ToPutCommand("default", new V1.CalendarSpec { Name = "c", Dates = { dates } }));
 
     // Without a policy, the schedule has no calendar.
-    private void PutSchedule(string cron, V1.NonBusinessDayPolicy? policy, ScheduleMisfire misfire = default)
+    private void PutSchedule(
+        string cron, V1.NonBusinessDayPolicy? policy, ScheduleMisfire misfire = default, int businessDay = 0)
     {
         var times = new V1.ScheduleTimes { Cron = { cron }, TimeZone = Berlin, Calendar = policy is null ? "" : "c" };
         times.NonBusinessDay = policy ?? default;
+        times.BusinessDay = businessDay;
         ApplyWhenSettled(new PutSchedules("default", ["q"],
         [
             new ScheduleSpec
@@ -327,7 +363,7 @@ public sealed class NamedCalendarTests : IDisposable
                 Rules = new SchedulePolicy
                 {
                     Calendar = policy is null ? null : "c",
-                    MovesOccurrences = policy > V1.NonBusinessDayPolicy.Skip,
+                    MovesOccurrences = ScheduleTimesCompiler.MovesOccurrences(times),
                     TimesHash = (long)(ContentHash.HashBytes(times.ToByteArray()) >> 1),
                     Misfire = misfire,
                     Overlap = ScheduleOverlap.AllowAll,

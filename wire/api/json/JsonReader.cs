@@ -242,6 +242,7 @@ public static partial class JsonReader
         FieldType.String => Text(value, path),
         FieldType.Bool => Flag(value, path),
         FieldType.Int32 => (int)Number(value, path, JsonShape.IsPositive(field) ? 1 : 0, int.MaxValue), // Counts.
+        FieldType.SInt32 => (int)Number(value, path, int.MinValue, int.MaxValue),
         FieldType.Int64 => Number(value, path, long.MinValue, long.MaxValue),
         FieldType.Enum => Word(field.EnumType, Text(value, path), path),
         FieldType.Message => Message(field, value, path),

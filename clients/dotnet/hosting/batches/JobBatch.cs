@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Sched.Sdk;
 
 namespace Sched.Hosting;
@@ -34,20 +35,20 @@ public sealed class JobBatch
     /// </exception>
     public Task<BatchEnqueueResult> EnqueueManyAsync<T>(
         IEnumerable<T> messages, Func<T, string> id, CancellationToken cancellationToken = default)
-        where T : notnull => EnqueueManyAsync(messages, id, change: null, cancellationToken);
+        where T : notnull => EnqueueManyAsync(messages, id, options: null, cancellationToken);
 
     /// <summary>Submits jobs for many messages, with options.</summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="messages">The messages. They are enumerated once and not buffered.</param>
     /// <param name="id">Returns a deterministic ID for each message.</param>
-    /// <param name="change">Modifies each job: <c>(row, job) => job with { Priority = 7 }</c>.</param>
+    /// <param name="options">Returns each job's options: <c>row => new() { Priority = 7 }</c>.</param>
     /// <param name="cancellationToken">Cancels the request. Some jobs may still be submitted.</param>
     /// <returns>The number of added jobs and duplicates.</returns>
-    /// <exception cref="ArgumentException"><paramref name="change"/> sets an ID or a batch.</exception>
+    /// <exception cref="ArgumentException">The options have an ID.</exception>
     public async Task<BatchEnqueueResult> EnqueueManyAsync<T>(
         IEnumerable<T> messages,
         Func<T, string> id,
-        Func<T, JobRequest, JobRequest>? change,
+        Func<T, JobOptions?>? options,
         CancellationToken cancellationToken = default)
         where T : notnull
     {
@@ -57,7 +58,7 @@ public sealed class JobBatch
         foreach (var some in messages.Chunk(Together))
         {
             var results = await _client.SubmitManyAsync(
-                [.. some.Select(message => JobFor(message, id(message), change))], cancellationToken);
+                [.. some.Select(message => JobFor(message, id(message), options))], cancellationToken);
             if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error)
             {
                 throw error;
@@ -82,12 +83,13 @@ public sealed class JobBatch
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="message">The message.</param>
     /// <param name="id">A deterministic ID for this message.</param>
-    /// <param name="change">Modifies the job before it is submitted.</param>
+    /// <param name="options">The job's options.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be submitted.</param>
+    [OverloadResolutionPriority(1)]
     public Task<BatchEnqueueResult> EnqueueAsync<T>(
-        T message, string id, Func<JobRequest, JobRequest>? change, CancellationToken cancellationToken = default)
+        T message, string id, JobOptions? options, CancellationToken cancellationToken = default)
         where T : notnull =>
-        EnqueueManyAsync([message], _ => id, (_, job) => change?.Invoke(job) ?? job, cancellationToken);
+        EnqueueManyAsync([message], _ => id, _ => options, cancellationToken);
 
     /// <summary>
     /// Closes the batch. When its last job finishes, the batch is done and its follow-ups are submitted.
@@ -103,14 +105,15 @@ public sealed class JobBatch
     public Task<BatchInfo> WaitAsync(CancellationToken cancellationToken = default) =>
         _client.Batches.WaitAsync(Name, cancellationToken);
 
-    private JobRequest JobFor<T>(T message, string id, Func<T, JobRequest, JobRequest>? change)
+    private JobRequest JobFor<T>(T message, string id, Func<T, JobOptions?>? options)
     {
-        var job = _factory.For(typeof(T), message, plain => (change?.Invoke(message, plain) ?? plain) switch
+        var chosen = options?.Invoke(message);
+        if (chosen?.Id is not null || message as JobRequest is { Id: not null } or { Batch: not null })
         {
-            { Id: null, Batch: null } changed => changed,
-            _ => throw new ArgumentException(
-                $"The batch '{Name}' sets the ID and the batch of its jobs. Pass the ID as 'id'.", nameof(change)),
-        });
-        return job with { Batch = Name, Id = id };
+            throw new ArgumentException(
+                $"The batch '{Name}' sets the ID and the batch of its jobs. Pass the ID as 'id'.", nameof(options));
+        }
+
+        return _factory.For(typeof(T), message, chosen) with { Batch = Name, Id = id };
     }
 }

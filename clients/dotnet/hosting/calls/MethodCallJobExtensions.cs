@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Runtime.CompilerServices;
 using Sched.Sdk;
 
 namespace Sched.Hosting;
@@ -23,26 +24,43 @@ public static class MethodCallJobExtensions
     /// <exception cref="SchedException">The cluster rejected the job, or no node responded.</exception>
     public static Task<JobHandle> EnqueueAsync<T>(
         this IJobWriter jobs, Expression<Action<T>> call, CancellationToken cancellationToken = default) =>
-        jobs.EnqueueAsync<LambdaExpression>(call, cancellationToken);
+        jobs.EnqueueAsync<LambdaExpression>(call, options: null, cancellationToken);
 
-    /// <summary>Submits a job that calls a method, with the options that <c>change</c> sets.</summary>
+    /// <summary>Submits a job that calls a method, with options.</summary>
+    [OverloadResolutionPriority(1)]
     public static Task<JobHandle> EnqueueAsync<T>(
         this IJobWriter jobs,
         Expression<Action<T>> call,
-        Func<JobRequest, JobRequest>? change,
+        JobOptions? options,
         CancellationToken cancellationToken = default) =>
-        jobs.EnqueueAsync<LambdaExpression>(call, change, cancellationToken);
+        jobs.EnqueueAsync<LambdaExpression>(call, options, cancellationToken);
 
-    /// <summary>Sets a method-call job for a unique key; see <see cref="IJobWriter.SetAsync"/>.</summary>
-    public static Task<JobHandle> SetAsync<T>(
+    /// <summary>Submits a job that calls a method after a delay.</summary>
+    public static Task<JobHandle> ScheduleAsync<T>(
         this IJobWriter jobs,
-        string key,
         Expression<Action<T>> call,
-        TimeSpan? after = null,
-        DateTimeOffset? at = null,
-        Func<JobRequest, JobRequest>? change = null,
+        TimeSpan delay,
+        JobOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        jobs.SetAsync<LambdaExpression>(key, call, after, at, change, cancellationToken);
+        jobs.EnqueueAsync<LambdaExpression>(call, JobOptions.WithDelay(options, delay), cancellationToken);
+
+    /// <summary>Submits a job that calls a method at a given time.</summary>
+    public static Task<JobHandle> ScheduleAsync<T>(
+        this IJobWriter jobs,
+        Expression<Action<T>> call,
+        DateTimeOffset due,
+        JobOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        jobs.EnqueueAsync<LambdaExpression>(call, JobOptions.WithDue(options, due), cancellationToken);
+
+    /// <summary>Sets a method-call job for a unique key; see <see cref="IJobWriter.SetByUniqueKeyAsync"/>.</summary>
+    public static Task<JobHandle> SetByUniqueKeyAsync<T>(
+        this IJobWriter jobs,
+        string uniqueKey,
+        Expression<Action<T>> call,
+        JobOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        jobs.SetByUniqueKeyAsync<LambdaExpression>(uniqueKey, call, options, cancellationToken);
 
     /// <summary>Puts a schedule for a method-call job; see <see cref="IJobWriter.PutScheduleAsync"/>.</summary>
     public static Task PutScheduleAsync<T>(
@@ -54,20 +72,24 @@ public static class MethodCallJobExtensions
         CancellationToken cancellationToken = default) =>
         jobs.PutScheduleAsync<LambdaExpression>(name, times, call, change, cancellationToken);
 
-    /// <summary>Records a method-call job; see <see cref="JobRecorder.Enqueue"/>.</summary>
-    public static JobHandle Enqueue<T>(
-        this JobRecorder jobs, Expression<Action<T>> call, Func<JobRequest, JobRequest>? change = null) =>
-        jobs.Enqueue<LambdaExpression>(call, change);
+    /// <summary>Records a method-call job.</summary>
+    public static JobHandle Enqueue<T>(this JobRecorder jobs, Expression<Action<T>> call, JobOptions? options = null) =>
+        jobs.Enqueue<LambdaExpression>(call, options);
 
-    /// <summary>Records a method-call job for a unique key; see <see cref="JobRecorder.Set"/>.</summary>
-    public static JobHandle Set<T>(
-        this JobRecorder jobs,
-        string key,
-        Expression<Action<T>> call,
-        TimeSpan? after = null,
-        DateTimeOffset? at = null,
-        Func<JobRequest, JobRequest>? change = null) =>
-        jobs.Set<LambdaExpression>(key, call, after, at, change);
+    /// <summary>Records a method-call job that runs after a delay.</summary>
+    public static JobHandle Schedule<T>(
+        this JobRecorder jobs, Expression<Action<T>> call, TimeSpan delay, JobOptions? options = null) =>
+        jobs.Schedule<LambdaExpression>(call, delay, options);
+
+    /// <summary>Records a method-call job that runs at a given time.</summary>
+    public static JobHandle Schedule<T>(
+        this JobRecorder jobs, Expression<Action<T>> call, DateTimeOffset due, JobOptions? options = null) =>
+        jobs.Schedule<LambdaExpression>(call, due, options);
+
+    /// <summary>Records a method-call job for a unique key; see <see cref="JobRecorder.SetByUniqueKey"/>.</summary>
+    public static JobHandle SetByUniqueKey<T>(
+        this JobRecorder jobs, string uniqueKey, Expression<Action<T>> call, JobOptions? options = null) =>
+        jobs.SetByUniqueKey<LambdaExpression>(uniqueKey, call, options);
 
     /// <summary>Records a schedule for a method-call job; see <see cref="JobRecorder.PutSchedule"/>.</summary>
     public static void PutSchedule<T>(
@@ -78,24 +100,14 @@ public static class MethodCallJobExtensions
         Func<ScheduleRequest, ScheduleRequest>? change = null) =>
         jobs.PutSchedule<LambdaExpression>(name, times, call, change);
 
-    /// <summary>Creates a method-call job for use in a schedule; see <see cref="IJobClient.JobFor"/>.</summary>
+    /// <summary>Creates a method-call job for a schedule or a follow-up; see <see cref="IJobClient.JobFor"/>.</summary>
     /// <typeparam name="T">The service. Dependency injection creates it for each attempt.</typeparam>
     /// <param name="jobs">The job client.</param>
     /// <param name="call">
     /// The method call. Its arguments are evaluated once, and every run of the schedule uses the same values.
     /// </param>
+    /// <param name="options">The job's options.</param>
     /// <returns>The job.</returns>
-    public static JobRequest JobFor<T>(this IJobClient jobs, Expression<Action<T>> call)
-    {
-        ArgumentNullException.ThrowIfNull(jobs);
-        return jobs.JobFor(call);
-    }
-
-    /// <summary>Appends a follow-up job that calls a method; see <see cref="JobChainExtensions.Then"/>.</summary>
-    /// <typeparam name="T">The service. Dependency injection creates it for each attempt.</typeparam>
-    /// <param name="job">The job.</param>
-    /// <param name="call">The method call for the follow-up job.</param>
-    /// <returns>The job with the follow-up appended.</returns>
-    public static JobRequest Then<T>(this JobRequest job, Expression<Action<T>> call) =>
-        JobChainExtensions.Then<LambdaExpression>(job, call);
+    public static JobRequest JobFor<T>(this IJobClient jobs, Expression<Action<T>> call, JobOptions? options = null) =>
+        jobs.JobFor<LambdaExpression>(call, options);
 }

@@ -35,30 +35,67 @@ public interface IJobClient : IJobWriter
     /// <param name="add">Receives each operation.</param>
     JobRecorder RecordTo(Action<OutboxOperation> add);
 
+    /// <summary>Reads a job, finished or not: its state, attempts, error and progress.</summary>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.JobNotFound"/>, also while the job is still in the outbox.
+    /// </exception>
+    Task<JobInfo> GetAsync(string id, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="SchedClient.FindByUniqueKeyAsync"/>
+    Task<JobInfo?> FindByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken = default);
+
     /// <summary>Cancels a job by its ID. A running handler is asked to stop, and may still succeed.</summary>
     /// <param name="id">The job's ID.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be cancelled.</param>
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.AlreadyFinished"/>, or <see cref="ErrorReasons.JobNotFound"/>, also while the job is
-    /// still in the outbox. <see cref="IJobWriter.CancelByKeyAsync"/> has neither error.
+    /// still in the outbox. <see cref="IJobWriter.CancelByUniqueKeyAsync"/> has neither error.
     /// </exception>
-    Task<CancelResult> CancelByIdAsync(string id, CancellationToken cancellationToken = default);
+    Task<CancelResult> CancelAsync(string id, CancellationToken cancellationToken = default);
+
+    /// <summary>Runs a dead job again, with a new set of attempts.</summary>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="cancellationToken">Stops waiting for the response. The job may still be requeued.</param>
+    /// <exception cref="SchedException">See <see cref="SchedClient.RequeueAsync"/>.</exception>
+    Task RequeueAsync(string id, CancellationToken cancellationToken = default);
 
     /// <summary>Changes the due time of a job that no worker holds.</summary>
     /// <param name="id">The job's ID.</param>
-    /// <param name="after">The new delay, measured from now.</param>
-    /// <param name="at">The new due time.</param>
+    /// <param name="delay">The new delay, measured from now.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be rescheduled.</param>
-    /// <exception cref="ArgumentException">
-    /// Both or neither of <paramref name="after"/> and <paramref name="at"/> are given.
-    /// </exception>
     /// <exception cref="SchedException">The job does not exist, is running, or has finished.</exception>
-    Task RescheduleAsync(
-        string id, TimeSpan? after = null, DateTimeOffset? at = null, CancellationToken cancellationToken = default);
+    Task RescheduleAsync(string id, TimeSpan delay, CancellationToken cancellationToken = default);
+
+    /// <summary>Changes the due time of a job that no worker holds.</summary>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="due">The new due time.</param>
+    /// <param name="cancellationToken">Stops waiting for the response. The job may still be rescheduled.</param>
+    /// <exception cref="SchedException">The job does not exist, is running, or has finished.</exception>
+    Task RescheduleAsync(string id, DateTimeOffset due, CancellationToken cancellationToken = default);
+
+    /// <summary>Pauses a schedule, so that it starts no runs.</summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.ScheduleNotFound"/>.</exception>
+    Task PauseScheduleAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Resumes a paused schedule. It skips the occurrences that it missed.</summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.ScheduleNotFound"/>.</exception>
+    Task ResumeScheduleAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Runs a schedule's job once, now.</summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="SchedException">See <see cref="ScheduleClient.TriggerAsync"/>.</exception>
+    Task<JobHandle> TriggerScheduleAsync(string name, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Runs a schedule's job once, now, with this message instead of the stored message. All other settings come from
-    /// the schedule. To run the stored message, use <see cref="ScheduleClient.TriggerAsync"/>.
+    /// the schedule.
     /// </summary>
     /// <typeparam name="T">The message type of the schedule's job.</typeparam>
     /// <param name="name">The schedule's name.</param>
@@ -81,20 +118,22 @@ public interface IJobClient : IJobWriter
     IAsyncEnumerable<JobInfo> WatchAsync(string id, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns a handle for a job that another request or process started. Its <c>WaitAsync</c> and <c>ResultAsync</c>
-    /// also wait for a job that is still in an outbox. They cannot detect a rollback or a wrong ID, so pass them a
-    /// token with a timeout. Its <c>WatchAsync</c> requires the job to exist.
+    /// Returns a handle for a job that another request or process started. Its <c>WaitAsync</c> and
+    /// <c>GetResultAsync</c> also wait for a job that is still in an outbox. They cannot detect a rollback or a wrong
+    /// ID, so pass them a token with a timeout. Its <c>WatchAsync</c> requires the job to exist.
     /// </summary>
     /// <typeparam name="TResult">The result type of the job's handler.</typeparam>
     /// <param name="id">The job's ID.</param>
     JobHandle<TResult> GetHandle<TResult>(string id);
 
     /// <summary>
-    /// Returns the job for a message without submitting it, for example for a follow-up:
-    /// <c>job with { OnDead = jobs.JobFor(new ReleaseStock(17)) }</c>.
+    /// Returns the job for a message without submitting it. Pass it wherever a message is expected, for example for a
+    /// follow-up with options: <c>new() { Then = [jobs.JobFor(new Ship(17), new() { Priority = 0 })] }</c>.
     /// </summary>
+    /// <typeparam name="T">The message type.</typeparam>
     /// <param name="message">The message, up to 64 KiB as JSON.</param>
-    JobRequest JobFor(object message);
+    /// <param name="options">The job's options.</param>
+    JobRequest JobFor<T>(T message, JobOptions? options = null);
 
     /// <summary>
     /// Opens a batch: a group of jobs, with follow-up jobs that run when the whole group has finished. If a batch with

@@ -9,47 +9,30 @@ namespace Sched.Hosting;
 internal sealed class JobClient(
     SchedClient client, SchedOptions settings, JobFactory factory, Outbox outbox, DevNode devNode) : IJobClient
 {
-    public Task<JobHandle> EnqueueAsync<T>(T message, CancellationToken cancellationToken) =>
-        EnqueueAsync(message, change: null, cancellationToken);
+    public async Task<JobHandle> EnqueueAsync<T>(T message, JobOptions? options, CancellationToken cancellationToken) =>
+        new(client, await SubmitAsync(factory.For(typeof(T), message, options), cancellationToken));
 
-    public async Task<JobHandle> EnqueueAsync<T>(
-        T message, Func<JobRequest, JobRequest>? change, CancellationToken cancellationToken) =>
-        new(client, await SubmitAsync(factory.For(typeof(T), message, change), cancellationToken));
-
-    public Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, CancellationToken cancellationToken) =>
-        EnqueueManyAsync(messages, change: null, cancellationToken);
+    public async Task<JobHandle<TResult>> EnqueueAsync<TResult>(
+        IReturns<TResult> message, JobOptions? options, CancellationToken cancellationToken) =>
+        new(client, await SubmitAsync(factory.ForResult(message, options), cancellationToken), settings.Json);
 
     public async Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, Func<T, JobRequest, JobRequest>? change, CancellationToken cancellationToken)
+        IEnumerable<T> messages, Func<T, JobOptions?>? options, CancellationToken cancellationToken)
     {
-        JobRequest[] jobs =
-            [.. messages.Select(each => factory.For(typeof(T), each, job => change?.Invoke(each, job) ?? job))];
+        JobRequest[] jobs = [.. messages.Select(each => factory.For(typeof(T), each, options?.Invoke(each)))];
         await WaitForNodeAsync(cancellationToken);
         var results = await client.SubmitManyAsync(jobs, cancellationToken);
         return [.. results.Select(result => new JobHandle(client, result.Job ?? throw result.Error!))];
     }
 
-    public async Task<JobHandle<TResult>> StartAsync<TResult>(
-        IReturns<TResult> message,
-        string? id,
-        Func<JobRequest, JobRequest>? change,
-        CancellationToken cancellationToken) =>
-        new(client, await SubmitAsync(factory.ForStart(message, id, change), cancellationToken), settings.Json);
+    public async Task<JobHandle> SetByUniqueKeyAsync<T>(
+        string uniqueKey, T message, JobOptions? options, CancellationToken cancellationToken) =>
+        new(client, await SubmitAsync(factory.ForSet(uniqueKey, message, options), cancellationToken));
 
-    public async Task<JobHandle> SetAsync<T>(
-        string key,
-        T message,
-        TimeSpan? after,
-        DateTimeOffset? at,
-        Func<JobRequest, JobRequest>? change,
-        CancellationToken cancellationToken) =>
-        new(client, await SubmitAsync(factory.ForSet(key, message, after, at, change), cancellationToken));
-
-    public async Task CancelByKeyAsync(string key, CancellationToken cancellationToken)
+    public async Task CancelByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);
-        await client.CancelByKeyAsync(key, cancellationToken);
+        await client.CancelByUniqueKeyAsync(uniqueKey, cancellationToken);
     }
 
     public async Task PutScheduleAsync<T>(
@@ -62,6 +45,24 @@ internal sealed class JobClient(
         var schedule = factory.ForSchedule(name, times, message, change);
         await WaitForNodeAsync(cancellationToken);
         await client.Schedules.PutAsync(schedule, cancellationToken);
+    }
+
+    public async Task PauseScheduleAsync(string name, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        await client.Schedules.PauseAsync(name, cancellationToken: cancellationToken);
+    }
+
+    public async Task ResumeScheduleAsync(string name, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        await client.Schedules.ResumeAsync(name, cancellationToken: cancellationToken);
+    }
+
+    public async Task<JobHandle> TriggerScheduleAsync(string name, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        return new JobHandle(client, await client.Schedules.TriggerAsync(name, cancellationToken: cancellationToken));
     }
 
     public async Task<JobHandle> TriggerScheduleAsync<T>(
@@ -112,22 +113,40 @@ internal sealed class JobClient(
         return new JobRecorder(client, settings.Json, factory, outbox, add);
     }
 
-    public async Task<CancelResult> CancelByIdAsync(string id, CancellationToken cancellationToken)
+    public async Task<JobInfo> GetAsync(string id, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        return await client.GetAsync(id, cancellationToken);
+    }
+
+    public async Task<JobInfo?> FindByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        return await client.FindByUniqueKeyAsync(uniqueKey, cancellationToken);
+    }
+
+    public async Task<CancelResult> CancelAsync(string id, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);
         return await client.CancelAsync(id, cancellationToken: cancellationToken);
     }
 
-    public async Task RescheduleAsync(
-        string id, TimeSpan? after, DateTimeOffset? at, CancellationToken cancellationToken)
+    public async Task RequeueAsync(string id, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);
-        await ((after, at) switch
-        {
-            ({ } delay, null) => client.RescheduleAsync(id, delay, cancellationToken: cancellationToken),
-            (null, { } due) => client.RescheduleAsync(id, due, cancellationToken: cancellationToken),
-            _ => throw new ArgumentException("Pass exactly one of 'after' and 'at'.", nameof(after)),
-        });
+        await client.RequeueAsync(id, cancellationToken: cancellationToken);
+    }
+
+    public async Task RescheduleAsync(string id, TimeSpan delay, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        await client.RescheduleAsync(id, delay, cancellationToken: cancellationToken);
+    }
+
+    public async Task RescheduleAsync(string id, DateTimeOffset due, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        await client.RescheduleAsync(id, due, cancellationToken: cancellationToken);
     }
 
     public async IAsyncEnumerable<JobInfo> WatchAsync(
@@ -146,10 +165,10 @@ internal sealed class JobClient(
         return new JobHandle<TResult>(client, id, devNode.Found, settings.Json);
     }
 
-    public JobRequest JobFor(object message)
+    public JobRequest JobFor<T>(T message, JobOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return factory.For(message.GetType(), message);
+        return factory.For(typeof(T), message, options);
     }
 
     public async Task<JobBatch> OpenBatchAsync(

@@ -9,32 +9,31 @@ namespace Sched.Hosting;
 /// </summary>
 internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IServiceProvider services)
 {
-    private const int MaxKeyChars = 128;
+    private const int MaxUniqueKeyChars = 128;
 
-    public JobRequest For(Type type, object? message, Func<JobRequest, JobRequest>? change = null)
+    public JobRequest For(Type type, object? message, JobOptions? options = null)
     {
         var job = NewJob(type, message);
 
         // OnSubmit callbacks skip follow-up jobs, so that they cannot override headers inherited from the parent job.
-        return JobChainExtensions.With(NewJob, () => settings.Change(message, change?.Invoke(job) ?? job, services));
+        return RunHooks(message, options?.ApplyTo(job, next => NewJob(next.GetType(), next)) ?? job);
     }
 
-    public JobRequest ForStart<TResult>(IReturns<TResult> message, string? id, Func<JobRequest, JobRequest>? change)
+    public JobRequest ForResult<TResult>(IReturns<TResult> message, JobOptions? options)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return For(DeclaredTypeOf(message), message, job => Apply(change, job with { Id = id }));
+        return For(DeclaredTypeOf(message), message, options);
     }
 
-    public JobRequest ForSet<T>(
-        string key, T message, TimeSpan? after, DateTimeOffset? at, Func<JobRequest, JobRequest>? change)
+    public JobRequest ForSet<T>(string uniqueKey, T message, JobOptions? options)
     {
-        CheckKey(key);
-        var job = For(typeof(T), message, plain => Apply(change, plain with { Delay = after, Due = at }));
+        CheckUniqueKey(uniqueKey);
+        var job = For(typeof(T), message, options);
         return job.Unique is null
-            ? job with { Unique = new UniqueKey { Key = key, OnConflict = UniqueConflict.Latest } }
+            ? job with { Unique = new UniqueKey { Key = uniqueKey, OnConflict = UniqueConflict.Latest } }
             : throw new ArgumentException(
-                $"The job for the key '{key}' also has the unique key '{job.Unique.Key}'. Remove Unique from the job.",
-                nameof(change));
+                $"The job has two unique keys, '{uniqueKey}' and '{job.Unique.Key}'. Remove the second.",
+                nameof(options));
     }
 
     public ScheduleRequest ForSchedule<T>(
@@ -45,23 +44,22 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
         var schedule = new ScheduleRequest { Name = name, Times = times, Job = NewJob(typeof(T), message) };
 
         // As for a job, the hooks see the result of the caller's change.
-        var job = For(typeof(T), message, _ => (schedule = Apply(change, schedule)).Job);
-        return schedule with { Job = job };
+        schedule = change?.Invoke(schedule) ?? schedule;
+        return schedule with { Job = RunHooks(message, schedule.Job) };
     }
 
-    /// <summary>Checks the key locally, because the outbox has no caller left when the cluster rejects it.</summary>
-    public static void CheckKey(string key)
+    /// <summary>Checks locally, because the outbox has no caller left when the cluster rejects a unique key.</summary>
+    public static void CheckUniqueKey(string uniqueKey)
     {
-        ArgumentException.ThrowIfNullOrEmpty(key);
-        if (key.EnumerateRunes().Count() is var length and > MaxKeyChars)
+        ArgumentException.ThrowIfNullOrEmpty(uniqueKey);
+        if (uniqueKey.EnumerateRunes().Count() is var length and > MaxUniqueKeyChars)
         {
             throw new ArgumentException(
-                $"The key '{key}' has {length} characters; the maximum is {MaxKeyChars}. Shorten it.", nameof(key));
+                $"The unique key '{uniqueKey}' has {length} characters; the maximum is {MaxUniqueKeyChars}. "
+                + "Shorten it.",
+                nameof(uniqueKey));
         }
     }
-
-    private static T Apply<T>(Func<T, T>? change, T value)
-        where T : class => change?.Invoke(value) ?? value;
 
     // The caller's static type is lost, so use the class that declares the result. It may be a polymorphic base class.
     private static Type DeclaredTypeOf<TResult>(IReturns<TResult> message)
@@ -75,8 +73,17 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
         return type;
     }
 
+    // A job from JobFor has already been through the hooks.
+    private JobRequest RunHooks(object? message, JobRequest job) =>
+        message is JobRequest ? job : settings.Change(message, job, services);
+
     private JobRequest NewJob(Type type, object? message)
     {
+        if (message is JobRequest job)
+        {
+            return job;
+        }
+
         // Use the runtime type unless the declared type has [JsonPolymorphic]. Serializing as a base class would drop
         // the derived properties.
         if (message is not (null or LambdaExpression)

@@ -117,6 +117,6 @@ public sealed class JobHandle<TResult> : JobHandle
     /// <exception cref="JobNotSubmittedException">The job from a transaction will not reach the cluster.</exception>
     /// <exception cref="JobResultException">The job did not succeed, or its result exceeded 4 KiB.</exception>
     /// <exception cref="JsonException">The result is not a <typeparamref name="TResult"/>.</exception>
-    public async Task<TResult> ResultAsync(CancellationToken cancellationToken = default) =>
+    public async Task<TResult> GetResultAsync(CancellationToken cancellationToken = default) =>
         PayloadSerializer.ReadResult<TResult>((await WaitAsync(cancellationToken)).EnsureResult(), _json);
 }

@@ -3,8 +3,8 @@ namespace Sched.Hosting;
 /// <summary>
 /// Stores operations in a database transaction; see <see cref="IJobClient.In(System.Data.Common.DbTransaction)"/>.
 /// Operations on one unique key or schedule take effect in the order in which their transactions commit. For that, each
-/// locks a row for its key until the transaction ends. A worker with the outbox cancels a unique key's job instead of
-/// running it if a later operation on the key has been committed. In an ordered queue, the jobs of one fairness key are
+/// locks a version row until the transaction ends. A worker with the outbox cancels a unique key's job instead of
+/// running it if a later operation on it has been committed. In an ordered queue, the jobs of one fairness key are
 /// submitted in commit order, unless their transactions overlap.
 /// <para>
 /// The methods throw <see cref="InvalidOperationException"/> if the transaction has ended or its database is not in
@@ -15,8 +15,28 @@ namespace Sched.Hosting;
 public interface IOutboxWriter : IJobWriter
 {
     /// <summary>
-    /// Stores operations from <see cref="IJobClient.RecordTo"/>. It locks their keys in a fixed order, so transactions
-    /// that write all their keys in one call cannot deadlock on them.
+    /// Stores a whole batch, with a job for each message. After the commit, the relay opens the batch, adds the jobs
+    /// and closes it. Repeating the call adds no jobs while the cluster retains the batch.
+    /// </summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <param name="name">The batch's name, 1 to 100 characters without a slash.</param>
+    /// <param name="messages">Up to 10,000,000 messages. They are held in memory until they are written.</param>
+    /// <param name="onSuccess">A message to submit when all jobs have succeeded. Default: none.</param>
+    /// <param name="onFinish">A message to submit when the batch is done, whatever the outcome. Default: none.</param>
+    /// <param name="options">Returns each job's options. The default ID derives from its position and message.</param>
+    /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
+    /// <exception cref="ArgumentException">A job has a unique key, or two jobs have the same ID.</exception>
+    Task EnqueueBatchAsync<T>(
+        string name,
+        IEnumerable<T> messages,
+        object? onSuccess = null,
+        object? onFinish = null,
+        Func<T, JobOptions?>? options = null,
+        CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Stores operations from <see cref="IJobClient.RecordTo"/>. It locks their unique keys and schedules in a fixed
+    /// order, so transactions that write all their operations in one call cannot deadlock on them.
     /// </summary>
     /// <param name="operations">The operations, in the order in which they were recorded.</param>
     /// <param name="cancellationToken">Cancels the call.</param>

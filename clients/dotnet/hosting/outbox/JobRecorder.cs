@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Sched.Sdk;
 
@@ -5,7 +6,8 @@ namespace Sched.Hosting;
 
 /// <summary>
 /// Records operations in memory, to be written to a database transaction later, such as by EF Core's
-/// <c>SaveChanges</c>. A message is serialized and a delay starts when the operation is recorded.
+/// <c>SaveChanges</c>. A message is serialized and a delay starts when the operation is recorded. An operation
+/// that the cluster would reject for its form throws <see cref="SchedException"/> immediately.
 /// </summary>
 public sealed class JobRecorder
 {
@@ -20,35 +22,65 @@ public sealed class JobRecorder
         JsonSerializerOptions json,
         JobFactory factory,
         Outbox outbox,
-        Action<OutboxOperation> add) =>
-        (_client, _json, _factory, _outbox, _add) = (client, json, factory, outbox, add);
+        Action<OutboxOperation> add)
+    {
+        (_client, _json, _factory, _outbox) = (client, json, factory, outbox);
+        _add = operation =>
+        {
+            operation.Tracker = UnsavedOperations.Track(operation);
+            add(operation);
+        };
+    }
 
     /// <summary>Records a job for a message.</summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="message">The message, up to 64 KiB as JSON.</param>
-    /// <param name="change">Modifies the job. Default: it runs immediately after the commit.</param>
-    public JobHandle Enqueue<T>(T message, Func<JobRequest, JobRequest>? change = null) =>
-        new(_client, Add(_factory.For(typeof(T), message, change)));
+    /// <param name="options">The job's options. Default: it runs immediately after the commit.</param>
+    public JobHandle Enqueue<T>(T message, JobOptions? options = null) =>
+        new(_client, Add(_factory.For(typeof(T), message, options)));
 
-    /// <inheritdoc cref="IJobWriter.StartAsync" path="/*[not(@name='cancellationToken')]"/>
-    public JobHandle<TResult> Start<TResult>(
-        IReturns<TResult> message, string? id = null, Func<JobRequest, JobRequest>? change = null) =>
-        new(_client, Add(_factory.ForStart(message, id, change)), _json);
+    /// <summary>Records a job whose handler returns a result; see <see cref="IJob{TMessage, TResult}"/>.</summary>
+    [OverloadResolutionPriority(1)]
+    public JobHandle<TResult> Enqueue<TResult>(IReturns<TResult> message, JobOptions? options = null) =>
+        new(_client, Add(_factory.ForResult(message, options)), _json);
 
-    /// <inheritdoc cref="IJobWriter.SetAsync" path="/*[not(@name='cancellationToken')]"/>
-    public JobHandle Set<T>(
-        string key,
-        T message,
-        TimeSpan? after = null,
-        DateTimeOffset? at = null,
-        Func<JobRequest, JobRequest>? change = null) =>
-        new(_client, Add(_factory.ForSet(key, message, after, at, change)));
+    /// <summary>Records a job for each message, and returns their handles in order.</summary>
+    public IReadOnlyList<JobHandle> EnqueueMany<T>(IEnumerable<T> messages, Func<T, JobOptions?>? options = null) =>
+        [.. messages.Select(each => Enqueue(each, options?.Invoke(each)))];
 
-    /// <inheritdoc cref="IJobWriter.CancelByKeyAsync" path="/*[not(@name='cancellationToken')]"/>
-    public void Cancel(string key)
+    /// <inheritdoc cref="IOutboxWriter.EnqueueBatchAsync" path="/*[not(@name='cancellationToken')]"/>
+    public void EnqueueBatch<T>(
+        string name,
+        IEnumerable<T> messages,
+        object? onSuccess = null,
+        object? onFinish = null,
+        Func<T, JobOptions?>? options = null)
     {
-        JobFactory.CheckKey(key);
-        _add(_outbox.NewCancel(key));
+        ArgumentNullException.ThrowIfNull(messages);
+        var jobs = messages.Select(each => _factory.For(typeof(T), each, options?.Invoke(each)));
+        foreach (var operation in _outbox.NewBatch(name, jobs, FollowUpFor(onSuccess), FollowUpFor(onFinish)))
+        {
+            _add(operation);
+        }
+    }
+
+    /// <summary>Records a job that runs after a delay, measured from this call.</summary>
+    public JobHandle Schedule<T>(T message, TimeSpan delay, JobOptions? options = null) =>
+        Enqueue(message, JobOptions.WithDelay(options, delay));
+
+    /// <summary>Records a job that runs at a given time.</summary>
+    public JobHandle Schedule<T>(T message, DateTimeOffset due, JobOptions? options = null) =>
+        Enqueue(message, JobOptions.WithDue(options, due));
+
+    /// <inheritdoc cref="IJobWriter.SetByUniqueKeyAsync" path="/*[not(@name='cancellationToken')]"/>
+    public JobHandle SetByUniqueKey<T>(string uniqueKey, T message, JobOptions? options = null) =>
+        new(_client, Add(_factory.ForSet(uniqueKey, message, options)));
+
+    /// <inheritdoc cref="IJobWriter.CancelByUniqueKeyAsync" path="/*[not(@name='cancellationToken')]"/>
+    public void CancelByUniqueKey(string uniqueKey)
+    {
+        JobFactory.CheckUniqueKey(uniqueKey);
+        _add(_outbox.NewCancel(uniqueKey));
     }
 
     /// <inheritdoc cref="IJobWriter.PutScheduleAsync" path="/*[not(@name='cancellationToken')]"/>
@@ -58,6 +90,9 @@ public sealed class JobRecorder
 
     /// <inheritdoc cref="IJobWriter.DeleteScheduleAsync" path="/*[not(@name='cancellationToken')]"/>
     public void DeleteSchedule(string name) => _add(_outbox.NewDelete(name));
+
+    private JobRequest? FollowUpFor(object? message) =>
+        message is null ? null : _factory.For(message.GetType(), message);
 
     private OutboxOperation Add(JobRequest job)
     {

@@ -34,9 +34,11 @@ internal sealed class Outbox(
                 "The outbox assigns the versions of unique keys. Remove UniqueKey.Version.", nameof(request));
         }
 
+        OutboxTimesValidator.ValidateDue(request, time.GetUtcNow());
         var job = WaitInsteadOfConflict(CountFromNow(request)) with { Id = request.Id ?? NewId() };
         var key = job.Unique is { OnConflict: UniqueConflict.Latest } unique ? HashOf("job", unique.Key) : null;
-        return new OutboxOperation(job.Id!, client.PrepareSubmit(job), key)
+        var prepared = client.PrepareSubmit(key is null ? job : OutboxVersionCheck.WithPlaceholderHeader(job));
+        return new OutboxOperation(job.Id!, prepared, key)
         {
             OrderHash = job.Key is null ? null : HashOf("order", $"{job.Queue}\0{job.Key}"),
             HasGeneratedId = request.Id is null,
@@ -44,13 +46,32 @@ internal sealed class Outbox(
         };
     }
 
-    public OutboxOperation NewCancel(string key) =>
-        new($"cancel {key} {NewId()}", SchedClient.PrepareCancelByKey(key), HashOf("job", key)) { IsCancel = true };
+    public OutboxOperation NewCancel(string uniqueKey) =>
+        new($"cancel {uniqueKey} {NewId()}", SchedClient.PrepareCancelByUniqueKey(uniqueKey), HashOf("job", uniqueKey))
+        {
+            IsCancel = true,
+        };
 
-    public OutboxOperation NewPut(ScheduleRequest schedule) => new(
-        $"put-schedule {schedule.Name} {NewId()}",
-        SchedClient.PreparePutSchedule(schedule),
-        HashOf("schedule", schedule.Name));
+    /// <summary>Returns the operations of a batch. The relay sends them in order, as for an ordered queue.</summary>
+    public IEnumerable<OutboxOperation> NewBatch(
+        string name, IEnumerable<JobRequest> jobs, JobRequest? onSuccess, JobRequest? onFinish)
+    {
+        OutboxTimesValidator.ValidateDue(onSuccess, time.GetUtcNow());
+        OutboxTimesValidator.ValidateDue(onFinish, time.GetUtcNow());
+        return client.PrepareBatch(name, jobs.Select(ToBatchJob), onSuccess, onFinish).Select(prepared =>
+            new OutboxOperation($"batch {name} {NewId()}", prepared, keyHash: null)
+            {
+                OrderHash = HashOf("batch", name),
+            });
+    }
+
+    public OutboxOperation NewPut(ScheduleRequest schedule)
+    {
+        var prepared = SchedClient.PreparePutSchedule(schedule);
+        OutboxTimesValidator.ValidateTimes(schedule, NamespaceOf(client));
+        OutboxTimesValidator.ValidateDue(schedule.Job, time.GetUtcNow());
+        return new($"put-schedule {schedule.Name} {NewId()}", prepared, HashOf("schedule", schedule.Name));
+    }
 
     public OutboxOperation NewDelete(string name) =>
         new($"delete-schedule {name} {NewId()}", SchedClient.PrepareDeleteSchedule(name), HashOf("schedule", name))
@@ -189,6 +210,15 @@ internal sealed class Outbox(
         return operations.Take(operations.FindIndex(each => each.Id == id && each.Receipt?.Version == version) + 1);
     }
 
+    // The ID makes a repeated batch idempotent. It includes the content, because the cluster would ignore a different
+    // payload under the same ID.
+    private JobRequest ToBatchJob(JobRequest job, int position)
+    {
+        OutboxTimesValidator.ValidateDue(job, time.GetUtcNow());
+        var hash = SHA256.HashData([.. Encoding.UTF8.GetBytes($"{job.Type}\0{job.Queue}\0"), .. job.Payload.Span]);
+        return CountFromNow(job) with { Id = job.Id ?? $"{position}-{Convert.ToHexStringLower(hash, 0, 8)}" };
+    }
+
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
 
     // Keys are stored as hashes, because the default collations of MySQL and SQL Server ignore case and trailing
@@ -233,6 +263,11 @@ internal sealed class Outbox(
         {
             var (position, transactionId, version) = await table.AddAsync(operation, cancellationToken);
             operation.Receipt = new OutboxReceipt(database, position, transactionId, hasEnded, version);
+        }
+
+        foreach (var operation in operations)
+        {
+            operation.Tracker?.Remove(operation);
         }
 
         database.Signal();

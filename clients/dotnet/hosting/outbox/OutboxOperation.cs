@@ -16,12 +16,12 @@ public sealed class OutboxOperation
     /// <summary>Identifies the unique key or schedule whose operations are ordered; null if unordered.</summary>
     internal string? KeyHash { get; }
 
-    /// <summary>Identifies the job's queue and fairness key; null if it has no fairness key.</summary>
+    /// <summary>Identifies the job's queue and fairness key, or the operation's batch; otherwise null.</summary>
     internal string? OrderHash { get; init; }
 
     internal bool HasGeneratedId { get; init; }
 
-    /// <summary>Whether the operation cancels a key's jobs or deletes a schedule.</summary>
+    /// <summary>Whether the operation cancels a unique key's jobs or deletes a schedule.</summary>
     internal bool IsCancel { get; init; }
 
     /// <summary>The job that the operation submits; null if it submits none.</summary>
@@ -32,6 +32,14 @@ public sealed class OutboxOperation
 
     /// <summary>Where the operation was last written; null until then.</summary>
     internal OutboxReceipt? Receipt { get; set; }
+
+    /// <summary>The attempt that recorded the operation; null outside a handler.</summary>
+    internal UnsavedOperations? Tracker { get; set; }
+
+    /// <summary>
+    /// Lets the handler that recorded the operation succeed without writing it. Otherwise its attempt fails.
+    /// </summary>
+    public void AllowUnsaved() => Tracker?.Remove(this);
 
     /// <summary>Describes the operation for a log.</summary>
     public override string ToString() => Id;

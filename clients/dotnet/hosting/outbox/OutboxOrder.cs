@@ -28,7 +28,7 @@ internal sealed class OutboxOrder(SchedClient client, string space)
         var earlier = await table.ReadEarlierAsync(page, [.. keys.Select(static key => key.Key)], cancellationToken);
         var rounds = page.ToDictionary(static row => row.Position, static _ => (int?)0);
         var queues = keys.Where(key => key.Count() > 1 || earlier.ContainsKey(key.Key))
-            .GroupBy(static key => key.First().Queue!);
+            .GroupBy(static key => key.First().Queue);
         foreach (var queue in queues)
         {
             foreach (var key in await IsOrderedAsync(queue.Key, cancellationToken) ? queue.ToArray() : [])
@@ -52,8 +52,14 @@ internal sealed class OutboxOrder(SchedClient client, string space)
     }
 
     // The result is not cached, because a queue's ordering can change whenever the queue is empty.
-    private async Task<bool> IsOrderedAsync(string queue, CancellationToken cancellationToken)
+    private async Task<bool> IsOrderedAsync(string? queue, CancellationToken cancellationToken)
     {
+        // The rows of a batch have no queue. Their order keeps it from being closed before it has all its jobs.
+        if (queue is null)
+        {
+            return true;
+        }
+
         try
         {
             var response = await new V1.QueueService.QueueServiceClient(client.Invoker).GetQueueOrderingAsync(

@@ -25,6 +25,10 @@ internal sealed class OutboxVersionCheck(Outbox outbox)
                 $"{row.Operation.Version} {row.KeyHash} {HashOf(database.Schema!)} {row.Id}"),
         };
 
+    /// <summary>Adds the longest header that the relay may set, so that it counts against the job's limits.</summary>
+    public static JobRequest WithPlaceholderHeader(JobRequest job) =>
+        job.With(Header, $"{long.MaxValue} {new string('0', 2 * SHA256.HashSizeInBytes)} {HashOf("")} {job.Id}");
+
     /// <summary>Returns the job's result if its handler must not run now; otherwise null.</summary>
     public async ValueTask<JobResult?> CheckAsync(JobContext job, CancellationToken cancellationToken)
     {

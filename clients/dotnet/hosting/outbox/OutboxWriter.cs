@@ -8,41 +8,32 @@ namespace Sched.Hosting;
 internal sealed class OutboxWriter(
     IJobClient jobs, Func<IReadOnlyList<OutboxOperation>, bool, CancellationToken, Task> write) : IOutboxWriter
 {
-    public Task<JobHandle> EnqueueAsync<T>(T message, CancellationToken cancellationToken) =>
-        EnqueueAsync(message, change: null, cancellationToken);
+    public Task<JobHandle> EnqueueAsync<T>(T message, JobOptions? options, CancellationToken cancellationToken) =>
+        ReturnAsync(recorder => recorder.Enqueue(message, options), cancellationToken);
 
-    public Task<JobHandle> EnqueueAsync<T>(
-        T message, Func<JobRequest, JobRequest>? change, CancellationToken cancellationToken) =>
-        ReturnAsync(recorder => recorder.Enqueue(message, change), cancellationToken);
-
-    public Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, CancellationToken cancellationToken) =>
-        EnqueueManyAsync(messages, change: null, cancellationToken);
+    public Task<JobHandle<TResult>> EnqueueAsync<TResult>(
+        IReturns<TResult> message, JobOptions? options, CancellationToken cancellationToken) =>
+        ReturnAsync(recorder => recorder.Enqueue(message, options), cancellationToken);
 
     public Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, Func<T, JobRequest, JobRequest>? change, CancellationToken cancellationToken) =>
-        ReturnAsync<IReadOnlyList<JobHandle>>(
-            recorder => [.. messages.Select(each => recorder.Enqueue(each, job => change?.Invoke(each, job) ?? job))],
-            cancellationToken);
+        IEnumerable<T> messages, Func<T, JobOptions?>? options, CancellationToken cancellationToken) =>
+        ReturnAsync(recorder => recorder.EnqueueMany(messages, options), cancellationToken);
 
-    public Task<JobHandle<TResult>> StartAsync<TResult>(
-        IReturns<TResult> message,
-        string? id,
-        Func<JobRequest, JobRequest>? change,
+    public Task EnqueueBatchAsync<T>(
+        string name,
+        IEnumerable<T> messages,
+        object? onSuccess,
+        object? onFinish,
+        Func<T, JobOptions?>? options,
         CancellationToken cancellationToken) =>
-        ReturnAsync(recorder => recorder.Start(message, id, change), cancellationToken);
+        RunAsync(recorder => recorder.EnqueueBatch(name, messages, onSuccess, onFinish, options), cancellationToken);
 
-    public Task<JobHandle> SetAsync<T>(
-        string key,
-        T message,
-        TimeSpan? after,
-        DateTimeOffset? at,
-        Func<JobRequest, JobRequest>? change,
-        CancellationToken cancellationToken) =>
-        ReturnAsync(recorder => recorder.Set(key, message, after, at, change), cancellationToken);
+    public Task<JobHandle> SetByUniqueKeyAsync<T>(
+        string uniqueKey, T message, JobOptions? options, CancellationToken cancellationToken) =>
+        ReturnAsync(recorder => recorder.SetByUniqueKey(uniqueKey, message, options), cancellationToken);
 
-    public Task CancelByKeyAsync(string key, CancellationToken cancellationToken) =>
-        RunAsync(recorder => recorder.Cancel(key), cancellationToken);
+    public Task CancelByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken) =>
+        RunAsync(recorder => recorder.CancelByUniqueKey(uniqueKey), cancellationToken);
 
     public Task PutScheduleAsync<T>(
         string name,
@@ -72,7 +63,12 @@ internal sealed class OutboxWriter(
     private Task RunAsync(Action<JobRecorder> record, CancellationToken cancellationToken)
     {
         var operations = new List<OutboxOperation>();
-        record(jobs.RecordTo(operations.Add));
+        record(jobs.RecordTo(operation =>
+        {
+            // If the call fails, the caller gets the exception, and has nothing left to save.
+            operation.AllowUnsaved();
+            operations.Add(operation);
+        }));
         return WriteAsync(operations, cancellationToken);
     }
 }

@@ -25,12 +25,14 @@ internal sealed record AttributeSchedule(ScheduleTimes Times, TimeSpan? LateAfte
 
         var policies = all.Select(
             static each => each.NonBusinessDay == 0 ? null : (NonBusinessDayPolicy?)each.NonBusinessDay);
+        var businessDays = all.Select(static each => each.BusinessDay == 0 ? null : (int?)each.BusinessDay);
         var times = new ScheduleTimes
         {
             Cron = [.. all.Select(static each => each.Pattern)],
             TimeZone = SharedValue(all.Select(static each => each.TimeZone), "time zone", handler)!,
             Calendar = SharedValue(all.Select(static each => each.Calendar), "Calendar", handler),
             NonBusinessDay = SharedValue(policies, "NonBusinessDay", handler),
+            BusinessDay = SharedValue(businessDays, "BusinessDay", handler) ?? 0,
         };
         return Of(handler, "Cron", times, SharedValue(all.Select(static each => each.LateAfter), "LateAfter", handler));
     }

@@ -8,7 +8,7 @@ namespace Sched.Hosting;
 /// A cron pattern of five fields, six (seconds first) or seven (year last), or a nickname such as <c>@daily</c>. See
 /// docs/reference/schedule-syntax.md.
 /// </param>
-/// <param name="timeZone">The IANA time zone, such as <c>Europe/Berlin</c>. Default: <c>UTC</c>.</param>
+/// <param name="timeZone">The IANA or Windows time zone, such as <c>Europe/Berlin</c>. Default: <c>UTC</c>.</param>
 /// <example>
 /// <code>
 /// [Cron("30 2 * * *", "Europe/Berlin", LateAfter = "2h")]
@@ -39,4 +39,7 @@ public sealed class CronAttribute(string pattern, string timeZone = "UTC") : Att
 
     /// <summary>What happens on the non-business days of <see cref="Calendar"/>. Default: the run is skipped.</summary>
     public Sdk.NonBusinessDayPolicy NonBusinessDay { get; init; }
+
+    /// <inheritdoc cref="Sdk.ScheduleTimes.BusinessDay"/>
+    public int BusinessDay { get; init; }
 }

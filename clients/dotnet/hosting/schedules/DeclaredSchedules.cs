@@ -9,7 +9,7 @@ using Sched.Sdk;
 namespace Sched.Hosting;
 
 /// <summary>
-/// Sends the schedules and queue limits that are declared in code to the cluster, as the application's schedule set.
+/// Sends the schedules and queues that are declared in code to the cluster, as the application's schedule set.
 /// The cluster decides which build's declarations apply.
 /// </summary>
 internal sealed partial class DeclaredSchedules(
@@ -24,7 +24,7 @@ internal sealed partial class DeclaredSchedules(
 
     private readonly long _process = Random.Shared.NextInt64();
     private readonly HashSet<string> _logged = new(StringComparer.Ordinal);
-    private readonly TaskCompletionSource _limited = new();
+    private readonly TaskCompletionSource _queuesDeclared = new();
 
     // The ID of this build. In development, every start gets a new ID, so that the process counts as the newest build
     // and takes over the schedule set even if the code was reverted.
@@ -34,10 +34,11 @@ internal sealed partial class DeclaredSchedules(
     private bool _wasOwner = true;
 
     /// <summary>
-    /// Completes when the declared queue limits are applied, or when another build turns out to own the schedule set.
+    /// Completes when the declared queues are applied, or when another build turns out to own the schedule set.
     /// </summary>
-    public Task QueuesAreLimited =>
-        settings.Queues.Values.Any(static queue => queue.HasLimits) ? _limited.Task : Task.CompletedTask;
+    public Task QueuesAreDeclared => HasQueuePolicy ? _queuesDeclared.Task : Task.CompletedTask;
+
+    private bool HasQueuePolicy => settings.Queues.Values.Any(static queue => queue.HasPolicy);
 
     private string Set => settings.Name ?? application.ApplicationName;
 
@@ -51,11 +52,11 @@ internal sealed partial class DeclaredSchedules(
                 await Task.Delay(await ApplyAsync(cancellationToken), time, cancellationToken);
             }
         }
-        catch (Exception error) when (error is not (SchedException { IsTransient: true } or OperationCanceledException))
+        catch (Exception error) when (IsPermanent(error))
         {
             // Let the worker start: the API token may be allowed to run jobs but not to manage schedules. The caller
             // logs the error.
-            _limited.TrySetResult();
+            _queuesDeclared.TrySetResult();
             throw;
         }
         finally
@@ -68,13 +69,39 @@ internal sealed partial class DeclaredSchedules(
     /// <returns>The delay before the next request.</returns>
     public async Task<TimeSpan> ApplyAsync(CancellationToken cancellationToken)
     {
-        _request ??= NewRequestWithDeclarations();
-        var response = await SendAsync(_request, cancellationToken);
-        _request.Settled = response.Settled;
-        _limited.TrySetResult();
+        V1.ApplyScheduleSetResponse response;
+        try
+        {
+            _request ??= NewRequestWithDeclarations();
+            response = await SendAsync(_request, cancellationToken);
+            (_request.Settled, _request.WasOwner) = (response.Settled, response.IsOwner);
+        }
+        catch (Exception error) when (IsPermanent(error) && HasQueuePolicy)
+        {
+            // The schedules may be the cause, and the worker must not start without its limits and ordering.
+            var queuesOnly = NewRequestWithQueues();
+            queuesOnly.Partial = true;
+            response = await SendAsync(queuesOnly, cancellationToken);
+            Log.SchedulesNotApplied(logger, Set, error.Message);
+        }
+
+        _queuesDeclared.TrySetResult();
         LogResponse(response);
         return response.NextRequestDelay.ToTimeSpan();
     }
+
+    /// <summary>Creates the ordered queues, for a process that does not apply the schedule set.</summary>
+    public async Task DeclareOrderingAsync(CancellationToken cancellationToken)
+    {
+        var request = new V1.DeclareQueueOrderingRequest { Namespace = client.Namespace };
+        request.Queues.Add(settings.GetOrderedQueues().Select(
+            static queue => new V1.OrderedQueue { Name = queue.Key, Ordering = ToMessage(queue.Value) }));
+        await new V1.QueueService.QueueServiceClient(client.Invoker)
+            .DeclareQueueOrderingAsync(request, cancellationToken: cancellationToken);
+    }
+
+    private static bool IsPermanent(Exception error) =>
+        error is not (SchedException { IsTransient: true } or OperationCanceledException);
 
     /// <summary>
     /// Reports that this process is stopping. If it was the build's last process, any older build that is still running
@@ -111,13 +138,26 @@ internal sealed partial class DeclaredSchedules(
     private V1.ApplyScheduleSetRequest NewRequestWithDeclarations()
     {
         using var scope = scopes.CreateScope();
-        var request = NewRequest();
+        var request = NewRequestWithQueues();
         request.Schedules.Add(catalog.Entries.Where(static entry => entry.Times is not null)
             .Select(entry => Read(entry, scope.ServiceProvider).ToMessage()));
-        request.Queues.Add(settings.Queues.Select(
-            static queue => new V1.DeclaredQueue { Name = queue.Key, Limits = queue.Value.Limits.ToMessage() }));
         return request;
     }
+
+    private V1.ApplyScheduleSetRequest NewRequestWithQueues()
+    {
+        var request = NewRequest();
+        request.Queues.Add(settings.Queues.Select(static queue => new V1.DeclaredQueue
+        {
+            Name = queue.Key,
+            Limits = queue.Value.Limits.ToMessage(),
+            Ordering = ToMessage(queue.Value.Ordering),
+        }));
+        return request;
+    }
+
+    private static V1.Ordering ToMessage(QueueOrdering ordering) =>
+        ordering == QueueOrdering.None ? V1.Ordering.Unspecified : (V1.Ordering)(ordering + 1);
 
     private ScheduleRequest Read(JobEntry entry, IServiceProvider services) => new()
     {
@@ -137,9 +177,10 @@ internal sealed partial class DeclaredSchedules(
         _wasOwner = response.IsOwner;
         foreach (var queue in response.RejectedQueues)
         {
-            if (_logged.Add($"queue {queue.Name}"))
+            if (_logged.Add($"queue {queue.Name} {queue.Error.Reason}"))
             {
-                Log.OtherRules(logger, queue.Error.Message);
+                var level = queue.Error.Reason == ErrorReasons.InvalidState ? LogLevel.Error : LogLevel.Information;
+                Log.OtherRules(logger, level, queue.Error.Message);
             }
         }
 
@@ -195,7 +236,10 @@ internal sealed partial class DeclaredSchedules(
             + "restore it: schedctl schedule undo.")]
         public static partial void Deleted(ILogger logger, string name);
 
-        [LoggerMessage(5, LogLevel.Information, "{Why}")]
-        public static partial void OtherRules(ILogger logger, string why);
+        [LoggerMessage(EventId = 5, Message = "{Why}")]
+        public static partial void OtherRules(ILogger logger, LogLevel level, string why);
+
+        [LoggerMessage(6, LogLevel.Error, "Cannot apply the schedules of '{Set}': {Why}")]
+        public static partial void SchedulesNotApplied(ILogger logger, string set, string why);
     }
 }

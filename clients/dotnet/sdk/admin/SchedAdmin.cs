@@ -65,32 +65,6 @@ public sealed class SchedAdmin
     }
 
     /// <summary>
-    /// Replaces the limits that an application declares for a queue, and creates the queue if the namespace allows
-    /// that. The queue's other settings, and any limit that an operator has set, stay as they are. Idempotent.
-    /// </summary>
-    /// <param name="name">The queue's name.</param>
-    /// <param name="limits">All limits that the application declares.</param>
-    /// <param name="application">The name of the application's schedule set.</param>
-    /// <param name="cancellationToken">Cancels the request. The queue may still be changed.</param>
-    /// <returns>The cluster revision that includes the change.</returns>
-    /// <exception cref="ArgumentOutOfRangeException">A limit is less than 1.</exception>
-    /// <exception cref="SchedException">
-    /// <see cref="ErrorReasons.PermissionDenied"/>: an operator has set one of these limits, and only the others took
-    /// effect; or another application declares limits for the queue; or the token may not take jobs from the queue.
-    /// <see cref="ErrorReasons.QueueNotFound"/>: the namespace does not create queues implicitly.
-    /// </exception>
-    public Task<long> DeclareQueueLimitsAsync(
-        string name, QueueLimits limits, string application, CancellationToken cancellationToken = default)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        ArgumentNullException.ThrowIfNull(limits);
-        ArgumentException.ThrowIfNullOrEmpty(application);
-        return SendAsync(
-            new() { Namespace = _namespace, Name = name, Limits = Messages.ToLimits(limits), Set = application },
-            cancellationToken);
-    }
-
-    /// <summary>
     /// Pauses a queue: it stops dispatching jobs, and workers release jobs that have not started. The queue still
     /// accepts jobs. Idempotent.
     /// </summary>

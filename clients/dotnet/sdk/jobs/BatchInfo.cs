@@ -79,6 +79,12 @@ public sealed class BatchInfo(V1.Batch message)
     public string Queue => Proto.Queue;
 
     /// <summary>
+    /// The fairness key of the batch's first job. Empty if it has none or is no longer retained, and in the result of a
+    /// change, a wait or a watch.
+    /// </summary>
+    public string Key => Proto.Key;
+
+    /// <summary>
     /// How many jobs finished per second during <see cref="RateWindow"/>. Null if the batch has no unfinished jobs, and
     /// in the results of waiting and watching.
     /// </summary>

@@ -22,13 +22,13 @@ public sealed record CancelResult : IItemResult
 }
 
 /// <summary>The result of cancelling the jobs of a unique key.</summary>
-public sealed record CancelByKeyResult
+public sealed record CancelByUniqueKeyResult
 {
-    /// <summary>The jobs that were cancelled or asked to stop, newest first; empty if the key had no job.</summary>
+    /// <summary>The jobs that were cancelled or asked to stop, newest first; empty if there were none.</summary>
     public IReadOnlyList<CancelResult> Jobs { get; init; } = [];
 
     /// <summary>
-    /// True if nothing was changed, because the key already has this <see cref="UniqueKey.Version"/> or a higher one.
+    /// True if nothing was changed, because the unique key has this <see cref="UniqueKey.Version"/> or a higher one.
     /// </summary>
     public bool Superseded { get; init; }
 }

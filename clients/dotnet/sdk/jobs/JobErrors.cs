@@ -58,4 +58,7 @@ public sealed class JobErrors(V1.ErrorGroup message)
 
     /// <summary>The names of up to ten other schedules whose jobs failed with this error.</summary>
     public IReadOnlyList<string> OtherSchedules => Proto.OtherSchedules;
+
+    /// <summary>Up to ten fairness keys of these jobs.</summary>
+    public IReadOnlyList<string> Keys => Proto.Keys;
 }

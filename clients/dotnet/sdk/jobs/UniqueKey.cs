@@ -1,25 +1,25 @@
 namespace Sched.Sdk;
 
 /// <summary>
-/// Allows only one unfinished job with this key. Use it when different submissions may request the same work, such as
-/// the invoice for one order. A job ID, in contrast, deduplicates retries of the same submission.
+/// Allows only one unfinished job with this unique key. Use it when different submissions may request the same work,
+/// such as the invoice for one order. A job ID, in contrast, deduplicates retries of the same submission.
 /// </summary>
 public sealed record UniqueKey
 {
-    /// <summary>The key, 1 to 128 characters, unique in the namespace.</summary>
+    /// <summary>The unique key, 1 to 128 characters, unique in the namespace.</summary>
     public required string Key { get; init; }
 
-    /// <summary>How long the job holds the key. Default: <see cref="UniqueScope.WhileActive"/>.</summary>
+    /// <summary>How long the job holds the unique key. Default: <see cref="UniqueScope.WhileActive"/>.</summary>
     public UniqueScope Scope { get; init; } = UniqueScope.WhileActive;
 
     /// <summary>
-    /// What happens to a submission while another job holds the key. Default: <see cref="UniqueConflict.Reject"/>.
+    /// What happens to a submission while another job holds it. Default: <see cref="UniqueConflict.Reject"/>.
     /// </summary>
     public UniqueConflict OnConflict { get; init; } = UniqueConflict.Reject;
 
     /// <summary>
-    /// Orders the operations on the key, for senders whose requests may be repeated or reordered. The cluster retains
-    /// the highest version for 24 hours, and ignores an operation whose version is not higher. Requires
+    /// Orders the operations on the unique key, for senders whose requests may be repeated or reordered. The cluster
+    /// retains the highest version for 24 hours, and ignores an operation whose version is not higher. Requires
     /// <see cref="UniqueConflict.Latest"/>. Default: 0, which always applies.
     /// </summary>
     public long Version { get; init; }
@@ -48,7 +48,7 @@ public enum UniqueConflict
     Reject = 1,
 
     /// <summary>
-    /// No job is created, and the submission returns the job that holds the key; <see cref="SubmittedJob.IsExisting"/>
+    /// No job is created, and the submission returns the existing job; <see cref="SubmittedJob.IsExisting"/>
     /// is true.
     /// </summary>
     ReturnExisting = 2,

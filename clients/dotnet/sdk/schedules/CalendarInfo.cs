@@ -46,7 +46,10 @@ public sealed class CalendarResult
     /// <summary>For a preview, the first 100 changes in the next two years, one per schedule and day.</summary>
     public IReadOnlyList<OccurrenceChange> Changes { get; }
 
-    /// <summary>Whether there may be more changes than <see cref="Changes"/> lists.</summary>
+    /// <summary>The names of the schedules that had a future run, and have none with the new calendar.</summary>
+    public IReadOnlyList<string> SchedulesWithoutRuns => _message.SchedulesWithoutRuns;
+
+    /// <summary>Whether <see cref="Changes"/> or <see cref="SchedulesWithoutRuns"/> may be incomplete.</summary>
     public bool IsPartial => _message.IsPartial;
 }
 

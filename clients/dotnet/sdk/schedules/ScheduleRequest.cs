@@ -103,7 +103,7 @@ public sealed record ScheduleRequest
     /// </remarks>
     public ScheduleRequest WithoutUnusedOptions()
     {
-        var times = Times with { Phase = null, DstGap = null, DstRepeat = null };
+        var times = Times with { Phase = null, BusinessDay = 0, DstGap = null, DstRepeat = null };
         return Times switch
         {
             { Manual: true } => this with

@@ -11,7 +11,10 @@ public sealed record ScheduleTimes
     /// <summary>The underlying protobuf message.</summary>
     internal V1.ScheduleTimes Proto { get; private init; } = new() { TimeZone = "UTC" };
 
-    /// <summary>The IANA time zone of all local times, such as <c>Europe/Berlin</c>. Default: <c>UTC</c>.</summary>
+    /// <summary>
+    /// The time zone of all local times, such as <c>Europe/Berlin</c>. The cluster stores a Windows name as its IANA
+    /// name. Default: <c>UTC</c>.
+    /// </summary>
     public string TimeZone
     {
         get => Proto.TimeZone;
@@ -141,6 +144,17 @@ public sealed record ScheduleTimes
     }
 
     /// <summary>
+    /// Runs on the nth business day of each month: 1 to 31, or -1 (the last) to -31. Requires a <see cref="Calendar"/>,
+    /// and a <see cref="Cron"/> pattern with one time of day and <c>*</c> in both day fields, such as <c>0 9 * * *</c>.
+    /// A run's scheduled fire time is on the last day of its month. Default: 0, for none.
+    /// </summary>
+    public int BusinessDay
+    {
+        get => Proto.BusinessDay;
+        init => Proto.BusinessDay = value;
+    }
+
+    /// <summary>
     /// How to handle a local time that is skipped by a DST transition. Default: <see cref="DstGapPolicy.Shift"/> for
     /// <see cref="RRule"/>, otherwise <see cref="DstGapPolicy.NextValid"/>.
     /// </summary>
@@ -189,20 +203,20 @@ public sealed record ScheduleTimes
 
     /// <summary>Runs every day.</summary>
     /// <param name="at">The local time, in whole seconds.</param>
-    /// <param name="zone">The IANA time zone, such as <c>Europe/Berlin</c>.</param>
+    /// <param name="zone">The IANA or Windows time zone, such as <c>Europe/Berlin</c>.</param>
     public static ScheduleTimes Daily(TimeOnly at, string zone = "UTC") => Pattern(at, "* * *", zone);
 
     /// <summary>Runs every week.</summary>
     /// <param name="day">The day of the week.</param>
     /// <param name="at">The local time, in whole seconds.</param>
-    /// <param name="zone">The IANA time zone, such as <c>Europe/Berlin</c>.</param>
+    /// <param name="zone">The IANA or Windows time zone, such as <c>Europe/Berlin</c>.</param>
     public static ScheduleTimes Weekly(DayOfWeek day, TimeOnly at, string zone = "UTC") =>
         Pattern(at, $"* * {(int)day}", zone);
 
     /// <summary>Runs every month.</summary>
     /// <param name="day">The day of the month, 1 to 31. Months without it are skipped. Null: the last day.</param>
     /// <param name="at">The local time, in whole seconds.</param>
-    /// <param name="zone">The IANA time zone, such as <c>Europe/Berlin</c>.</param>
+    /// <param name="zone">The IANA or Windows time zone, such as <c>Europe/Berlin</c>.</param>
     public static ScheduleTimes Monthly(int? day, TimeOnly at, string zone = "UTC") =>
         Pattern(at, day is { } date ? $"{date} * *" : "L * *", zone);
 

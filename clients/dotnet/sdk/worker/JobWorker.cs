@@ -82,7 +82,8 @@ public sealed class JobWorker
     /// <summary>
     /// Runs jobs until cancelled. The worker then stops taking jobs, releases unstarted jobs, and waits for running
     /// handlers: first for <see cref="JobWorkerOptions.StopTimeout"/>, then for
-    /// <see cref="JobWorkerOptions.StopGrace"/> after cancelling them. A worker can run only once.
+    /// <see cref="JobWorkerOptions.StopGrace"/> after cancelling them. A retryable failure during that time releases
+    /// the job. A worker can run only once.
     /// </summary>
     /// <param name="cancellationToken">Stops the worker. The task then completes without an exception.</param>
     /// <exception cref="SchedException">

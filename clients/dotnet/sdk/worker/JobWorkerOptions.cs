@@ -1,29 +1,41 @@
 using System.Reflection;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Sched.Wire.Api;
 
 namespace Sched.Sdk;
 
 /// <summary>Queue, concurrency and shutdown options for a <see cref="JobWorker"/>.</summary>
 public sealed record JobWorkerOptions
 {
+    private readonly string? _token;
+
     /// <summary>
-    /// The node URLs. List all nodes, so that the worker can find the leader. Default: <c>http://127.0.0.1:7070</c>, a
-    /// local node.
+    /// The node URLs. List all nodes, so that the worker can find the leader. Default:
+    /// <c>SCHED_ENDPOINTS</c>, or else <c>http://127.0.0.1:7070</c>, a local node.
     /// </summary>
-    public IReadOnlyList<string> Endpoints { get; init; } = ["http://127.0.0.1:7070"];
+    public IReadOnlyList<string> Endpoints { get; init; } =
+        ClientVariables.OfProcess.Endpoints ?? ["http://127.0.0.1:7070"];
 
     /// <summary>
     /// The API token, such as <c>sched_...</c>. An administrator creates it with <c>schedctl token create</c>. Keep it
-    /// out of the source code. Default: null, no token.
+    /// out of the source code. Empty sends no token. Default: <c>SCHED_TOKEN</c>, unless there is a token file.
     /// </summary>
-    public string? Token { get; init; }
+    public string? Token
+    {
+        get => _token ?? (TokenFile is null ? ClientVariables.OfProcess.Token : null);
+        init => _token = value;
+    }
 
     /// <summary>
     /// A file containing the API token. It is reread every 5 s, so the token can be rotated without a restart. Default:
-    /// null, no file.
+    /// <c>SCHED_TOKEN_FILE</c>, unless <see cref="Token"/> is set.
     /// </summary>
-    public string? TokenFile { get; init; }
+    public string? TokenFile
+    {
+        get => field ?? (_token is null ? ClientVariables.OfProcess.TokenFile : null);
+        init;
+    }
 
     /// <summary>
     /// A PEM file with the only CAs to trust for <c>https</c> endpoints. Other connections of the process are not
@@ -33,10 +45,10 @@ public sealed record JobWorkerOptions
     public string? CaFile { get; init; }
 
     /// <summary>
-    /// The namespace of the queues. Default: empty, which selects the API token's namespace, or <c>default</c> if the
-    /// token can access several.
+    /// The namespace of the queues. Default: <c>SCHED_NAMESPACE</c>.
+    /// Empty selects the API token's namespace, or <c>default</c> if the token can access several.
     /// </summary>
-    public string Namespace { get; init; } = "";
+    public string Namespace { get; init; } = ClientVariables.OfProcess.Namespace ?? "";
 
     /// <summary>The queues to take jobs from, 1 to 16, served round-robin. Default: <c>default</c>.</summary>
     public IReadOnlyList<string> Queues { get; init; } = ["default"];

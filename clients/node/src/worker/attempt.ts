@@ -2,14 +2,17 @@ import { format } from "node:util";
 import { describeError, Fail, JobAbortedError, JobFailedError, messageOf, Snooze, type StopReason } from "../errors.js";
 import type { JobState } from "../handle.js";
 import { decodePayload, decodeResult, encodeResult } from "../json.js";
+import { runWithMiddleware } from "../middleware.js";
 import { traceRun } from "../tracing.js";
 import { invalid, milliseconds, text } from "../validation.js";
 import type { WireAck, WireLease } from "../wire.js";
 import type { Handler, JobContext } from "./context.js";
+import type { DeadlockDetector } from "./deadlock-detector.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
 import { Lease } from "./lease.js";
 import { JobOutput } from "./output.js";
 import type { WorkerServices } from "./settings.js";
+import { probeThreadPool } from "./thread-pool.js";
 
 // More than the cluster stores of a result or an error, so that it still detects the truncation.
 const ACK_BYTES = 16_384;
@@ -20,8 +23,11 @@ const TIMEOUT_SKEW_MS = 1_000;
 
 export interface AttemptServices extends WorkerServices {
   thread: KeepAliveThread;
-  /** Reports a handler that ignored its signal. `settled` resolves if it ever returns. */
-  onLostSlot(job: WireLease, settled: Promise<unknown>): void;
+  deadlockDetector: DeadlockDetector;
+  /** Whether the worker has been told to stop. A drain does not count, because it interrupts nothing. */
+  isStopping(): boolean;
+  /** Reports a handler whose work outlasted its signal. `settled` resolves if that work ever finishes. */
+  onLostSlot(job: WireLease, problem: string, settled: Promise<unknown>): void;
 }
 
 /** Runs the handler of one leased job and acks the outcome. */
@@ -78,17 +84,37 @@ export class Attempt {
     const ack = await Promise.race([settled, abandoned]);
     this.#onAbort = undefined;
     for (const timer of timers) clearTimeout(timer);
-    if (ack) return ack;
+    if (ack) {
+      if (this.#stopReason === "RUN_TIMEOUT") this.#checkThreadPool();
+      return ack;
+    }
 
-    this.#services.onLostSlot(this.#job, settled);
+    this.#services.onLostSlot(this.#job, "ignored its signal", settled);
+    if (this.#stopReason === "WORKER_STOPPING") return { release: true };
     return { retry: `${messageOf(this.#controller.signal.reason)} The handler did not stop within ${stopGraceMs} ms.` };
+  }
+
+  get #stopReason(): StopReason | undefined {
+    return (this.#controller.signal.reason as JobAbortedError | undefined)?.reason;
+  }
+
+  // A handler can return on its signal and leave a blocked thread behind. Once all threads are blocked, later jobs time
+  // out too, and only a restart helps.
+  #checkThreadPool(): void {
+    const { onLostSlot, settings } = this.#services;
+    const probe = probeThreadPool();
+    const report = () => onLostSlot(this.#job, "timed out, and the thread pool of Node.js stayed full", probe);
+    const timer = setTimeout(report, settings.stopGraceMs).unref();
+    void probe.then(() => clearTimeout(timer));
   }
 
   async #invoke(handler: Handler<unknown, unknown>): Promise<WireAck> {
     const { signal } = this.#controller;
     try {
-      const run = async () => handler(decodePayload(this.#job), this.#context());
-      const result = encodeResult(await traceRun(this.#job, this.#queue, run));
+      const { middleware, deadlockDetector } = this.#services;
+      const job = this.#context();
+      const run = () => runWithMiddleware(middleware, job, () => handler(decodePayload(this.#job), job));
+      const result = encodeResult(await deadlockDetector.observe(job, () => traceRun(this.#job, this.#queue, run)));
       return { success: result && truncate(result) };
     } catch (error) {
       if (error instanceof Snooze) return { snooze: error.delay };
@@ -96,12 +122,14 @@ export class Attempt {
         return { fail: truncate((typeof error.message === "string" && error.message) || describeError(error)) };
       }
 
-      if ((signal.reason as JobAbortedError | undefined)?.reason === "WORKER_STOPPING") return { release: true };
+      if (this.#stopReason === "WORKER_STOPPING") return { release: true };
 
       const isAbort = signal.aborted && error instanceof Error && error.name === "AbortError";
       const description = isAbort ? messageOf(signal.reason) : describeError(error);
       this.#services.logger.warn(`Attempt ${this.#job.attempt} of job '${this.#job.id}' failed: ${description}`);
-      return { retry: truncate(description) };
+
+      // The stop signal can also have reached the handler's child processes or closed its connections.
+      return this.#services.isStopping() && !signal.aborted ? { release: true } : { retry: truncate(description) };
     }
   }
 

@@ -1,3 +1,4 @@
+import { Deadline } from "../deadline.js";
 import { hasReason, messageOf, type StopReason } from "../errors.js";
 import type { WireAck, WireLease } from "../wire.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
@@ -55,7 +56,8 @@ export class Lease {
   async #send(ack: WireAck): Promise<boolean> {
     const { transport, settings, logger } = this.#services;
     try {
-      await transport.request("POST", `/v1/leases/${this.#job.lease}`, { body: ack, retryMs: settings.sessionTtlMs });
+      const deadline = Deadline.forRetries(settings.sessionTtlMs);
+      await transport.request("POST", `/v1/leases/${this.#job.lease}`, { body: ack, deadline });
       return true;
     } catch (error) {
       logger.warn(`The ack for job '${this.#job.id}' was not accepted: ${messageOf(error)}`);

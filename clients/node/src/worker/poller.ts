@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Deadline } from "../deadline.js";
 import { messageOf, type StopReason } from "../errors.js";
 import type { WireAck, WireLease } from "../wire.js";
 import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
@@ -84,9 +85,10 @@ export class Poller {
       held_leases: [...this.#running.keys()],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
+    const deadline = Deadline.forRetries(RETRY_MS);
 
     // A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
-    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS, alwaysRetry: true });
+    return transport.request("POST", path, { body, waitMs: WAIT_MS, deadline, alwaysRetry: true });
   }
 
   // A response permits a start only while it is fresh. If the process was blocked in the meantime, the job may already

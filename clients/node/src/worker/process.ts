@@ -1,6 +1,7 @@
 import { constants } from "node:os";
 import { describeError, messageOf } from "../errors.js";
 import type { Logger } from "../logger.js";
+import { killProcessIfExitHangs } from "./thread-pool.js";
 import type { Worker } from "./worker.js";
 
 // npx and npm forward Ctrl-C to a process that has also received it from the terminal.
@@ -11,6 +12,7 @@ const LOST_SLOTS_EXIT_CODE = 70;
 
 /** Ties the process to a worker. It exits explicitly, because hung handlers would keep it alive. */
 export async function runAsProcess(worker: Worker, logger: Logger): Promise<never> {
+  killProcessIfExitHangs();
   let first: { signal: string; at: number } | undefined;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {

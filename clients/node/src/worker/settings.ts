@@ -1,4 +1,5 @@
 import type { Logger } from "../logger.js";
+import type { RunMiddleware } from "../middleware.js";
 import type { Transport } from "../transport.js";
 import {
   type Converter,
@@ -17,7 +18,7 @@ import type { Handler } from "./context.js";
 export type WorkerOptions = Optional<{
   /** The maximum number of concurrent jobs per queue. Default: 4. */
   concurrency: number;
-  /** The queues to poll. Default: the queues of all job definitions with a handler. */
+  /** The queues to poll. Default: the declared queues, and those of job definitions with a handler. */
   queues: readonly string[];
   /** How long `stop` waits for running handlers before it aborts their signals, up to 7 days. Default: 20 s. */
   shutdownTimeout: Duration;
@@ -49,6 +50,7 @@ export interface WorkerServices {
   logger: Logger;
   settings: WorkerSettings;
   handlers: ReadonlyMap<string, Handler<unknown, unknown>>;
+  middleware: readonly RunMiddleware[];
 }
 
 function between(min: Duration, max: Duration): Converter<number> {

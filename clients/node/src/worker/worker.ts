@@ -3,9 +3,11 @@ import { LostSlotsError } from "../errors.js";
 import { resolveHost } from "../lookup.js";
 import type { ScheduleSet } from "../schedule-set.js";
 import type { WireLease } from "../wire.js";
+import { DeadlockDetector } from "./deadlock-detector.js";
 import { KeepAliveThread } from "./keep-alive-thread.js";
 import { Poller } from "./poller.js";
 import type { WorkerServices } from "./settings.js";
+import { killProcessIfExitHangs } from "./thread-pool.js";
 
 /** Runs jobs until it is stopped or drained. See `Sched.startWorker`. */
 export class Worker {
@@ -23,7 +25,13 @@ export class Worker {
 
   constructor(services: WorkerServices, schedules: ScheduleSet | undefined) {
     const thread = new KeepAliveThread(services);
-    const shared = { ...services, thread, onLostSlot: this.#loseSlot.bind(this) };
+    const shared = {
+      ...services,
+      thread,
+      deadlockDetector: new DeadlockDetector(services.logger, services.settings.concurrency),
+      isStopping: () => this.#shutdownTimer !== undefined,
+      onLostSlot: this.#loseSlot.bind(this),
+    };
     this.#services = services;
     this.#pollers = services.settings.queues.map((queue) => new Poller(shared, queue));
     setMaxListeners(0, this.#stopping.signal);
@@ -35,7 +43,10 @@ export class Worker {
     return this.#lostSlots;
   }
 
-  /** Takes no more jobs, and aborts the signals of running jobs after `shutdownTimeout`. Returns `done`. */
+  /**
+   * Takes no more jobs, and aborts the signals of running jobs after `shutdownTimeout`. From now on, a job whose
+   * handler throws anything but `Fail` or `Snooze` is released. Returns `done`.
+   */
   stop(): Promise<void> {
     this.#stopping.abort();
     this.#shutdownTimer ??= setTimeout(() => {
@@ -52,18 +63,21 @@ export class Worker {
     // Once handlers run, they can fill the thread pool that resolves host names, including those for a failover.
     const prepared = Promise.allSettled([thread.ready, ...this.#services.transport.endpoints.hosts.map(resolveHost)]);
     await Promise.race([prepared, once(signal, "abort")]);
-    await Promise.all([schedules?.keep(signal), ...this.#pollers.map((poller) => poller.run(signal, onDrain))]);
+    const applying = schedules?.keep(signal);
+    await schedules?.queuesDeclared;
+    await Promise.all([applying, ...this.#pollers.map((poller) => poller.run(signal, onDrain))]);
     clearTimeout(this.#shutdownTimer);
     await thread.stop();
     if (this.#failure) throw this.#failure;
   }
 
-  #loseSlot(job: WireLease, settled: Promise<unknown>): void {
+  #loseSlot(job: WireLease, problem: string, settled: Promise<unknown>): void {
     const { logger, settings } = this.#services;
+    killProcessIfExitHangs();
     this.#lostSlots++;
     void settled.then(() => this.#lostSlots--);
     logger.error(
-      `The handler of job '${job.id}' (${job.type}) ignored its signal for ${settings.stopGraceMs} ms. ` +
+      `The handler of job '${job.id}' (${job.type}) ${problem} for ${settings.stopGraceMs} ms. ` +
         `Its slot is lost and was replaced (${this.#lostSlots} of at most ${settings.maxLostSlots}).`,
     );
     if (this.#lostSlots >= settings.maxLostSlots) {

@@ -5,13 +5,23 @@ with ``python -m schedclient work app:sched``. See docs/develop/python.md.
 """
 
 from ._batches import AsyncBatch, Batch
-from ._calendars import AsyncCalendars, CalendarInfo, CalendarOptions, Calendars
+from ._calendars import AsyncCalendars, CalendarInfo, CalendarOptions, CalendarResult, Calendars
 from ._clients import AsyncSched, Sched
 from ._definitions import AsyncJobDefinition, JobDefinition
 from ._errors import Fail, JobCancelledError, JobFailedError, ResultError, SchedError, Snooze, SubmitManyError
 from ._handles import AsyncJobHandle, JobHandle
 from ._models import BatchInfo, BatchState, JobInfo, JobState, Progress
-from ._options import DefinitionOptions, Duration, JobOptions, PreparedJob, RetryPolicy, ScheduleOptions, UniqueKey
+from ._options import (
+    DefinitionOptions,
+    Duration,
+    JobOptions,
+    PreparedJob,
+    QueueOptions,
+    RateLimit,
+    RetryPolicy,
+    ScheduleOptions,
+    UniqueKey,
+)
 from ._worker.context import JobContext, StopReason, current_job
 from ._worker.settings import WorkerOptions
 from ._worker.worker import Worker
@@ -27,6 +37,7 @@ __all__ = [
     "BatchState",
     "CalendarInfo",
     "CalendarOptions",
+    "CalendarResult",
     "Calendars",
     "DefinitionOptions",
     "Duration",
@@ -41,6 +52,8 @@ __all__ = [
     "JobState",
     "PreparedJob",
     "Progress",
+    "QueueOptions",
+    "RateLimit",
     "ResultError",
     "RetryPolicy",
     "Sched",

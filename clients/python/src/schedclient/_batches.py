@@ -9,6 +9,7 @@ from ._handles import AsyncJobHandle, JobHandle
 from ._models import BatchInfo
 from ._options import PreparedJob
 from ._transport import segment
+from ._worker.context import waiting_for
 
 R = TypeVar("R")
 
@@ -18,6 +19,7 @@ class _Batch:
         self.name = name
         self._core = core
         self._path = f"/v1/batches/{segment(name)}"
+        self._ready_jobs_path = f"/v1/jobs?batch={segment(name)}&states=READY"
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.name!r})"
@@ -60,11 +62,14 @@ class Batch(_Batch):
 
     def wait(self, timeout: float | None = None) -> BatchInfo:
         """Waits until the batch is done or cancelled. Raises TimeoutError after ``timeout`` seconds."""
-        return _io.block_on(self._core.wait(self._path, BatchInfo.from_json, timeout))
+        with waiting_for(self._ready_jobs_path):
+            return _io.block_on(self._core.wait(self._path, BatchInfo.from_json, timeout))
 
     def watch(self) -> Iterator[BatchInfo]:
         """Yields the batch's counts until it is done or cancelled."""
-        return _io.block_on_each(self._core.watch(self._path, BatchInfo.from_json))
+        return _io.block_on_each(
+            self._core.watch(self._path, BatchInfo.from_json), lambda: waiting_for(self._ready_jobs_path)
+        )
 
 
 class AsyncBatch(_Batch):
@@ -92,8 +97,11 @@ class AsyncBatch(_Batch):
 
     async def wait(self, timeout: float | None = None) -> BatchInfo:
         """Waits until the batch is done or cancelled. Raises TimeoutError after ``timeout`` seconds."""
-        return await _io.run(self._core.wait(self._path, BatchInfo.from_json, timeout))
+        with waiting_for(self._ready_jobs_path):
+            return await _io.run(self._core.wait(self._path, BatchInfo.from_json, timeout))
 
     def watch(self) -> AsyncIterator[BatchInfo]:
         """Yields the batch's counts until it is done or cancelled."""
-        return _io.run_each(self._core.watch(self._path, BatchInfo.from_json))
+        return _io.run_each(
+            self._core.watch(self._path, BatchInfo.from_json), lambda: waiting_for(self._ready_jobs_path)
+        )

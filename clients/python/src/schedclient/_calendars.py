@@ -53,20 +53,29 @@ class CalendarInfo:
         )
 
 
+@dataclass(frozen=True, slots=True)
+class CalendarResult:
+    """The result of putting a calendar."""
+
+    schedules_without_runs: tuple[str, ...]
+    """The names of the schedules that had a future run, and have none with the new calendar."""
+
+
 class AsyncCalendars:
     """The asynchronous form of ``Calendars``."""
 
     def __init__(self, core: Core) -> None:
         self._transport = core.transport
 
-    async def put(self, name: str, **options: Unpack[CalendarOptions]) -> None:
+    async def put(self, name: str, **options: Unpack[CalendarOptions]) -> CalendarResult:
         """Creates or replaces a calendar, and replans the schedules that use it. Idempotent."""
         body = check_options(options, CalendarOptions)
         dates = body.get("dates", ())
         body["dates"] = [str(each) for each in ([dates] if isinstance(dates, str | date) else dates)]
         if "weekend" in body:
             body["weekend"] = body["weekend"] or ["none"]
-        await self._call("POST", "", {"name": name, **body})
+        response = await self._call("POST", "", {"name": name, **body})
+        return CalendarResult(tuple(response.get("schedules_without_runs", ())))
 
     async def get(self, name: str) -> CalendarInfo:
         """Returns a calendar. Raises ``SchedError`` with the reason CALENDAR_NOT_FOUND if it does not exist."""
@@ -93,9 +102,9 @@ class Calendars:
     def __init__(self, core: Core) -> None:
         self._aio = AsyncCalendars(core)
 
-    def put(self, name: str, **options: Unpack[CalendarOptions]) -> None:
+    def put(self, name: str, **options: Unpack[CalendarOptions]) -> CalendarResult:
         """Creates or replaces a calendar, and replans the schedules that use it. Idempotent."""
-        _io.block_on(self._aio.put(name, **options))
+        return _io.block_on(self._aio.put(name, **options))
 
     def get(self, name: str) -> CalendarInfo:
         """Returns a calendar. Raises ``SchedError`` with the reason CALENDAR_NOT_FOUND if it does not exist."""

@@ -11,18 +11,29 @@ from . import _io
 from ._batches import AsyncBatch, Batch
 from ._calendars import AsyncCalendars, Calendars
 from ._codec import UNTYPED, FunctionCodec
-from ._core import Core, Handler, keyed
+from ._core import Core, Handler, SubmitMiddleware, with_unique_key
 from ._definitions import AsyncJobDefinition, JobDefinition
 from ._handles import AsyncJobHandle, JobHandle
-from ._models import Json
-from ._options import DefinitionOptions, JobOptions, PreparedJob, ScheduleOptions, check_continuation, check_options
+from ._models import JobInfo, Json
+from ._options import (
+    DefinitionOptions,
+    JobOptions,
+    PreparedJob,
+    QueueOptions,
+    ScheduleOptions,
+    check_continuation,
+    check_options,
+)
 from ._transport import Transport
-from ._worker.schedules import declare_schedule
+from ._worker.context import RunMiddleware
+from ._worker.schedules import declare_queue, declare_schedule
 from ._worker.settings import WorkerOptions
 from ._worker.worker import Worker, run_in_new_loop
 
 P = ParamSpec("P")
 R = TypeVar("R")
+OnSubmit = TypeVar("OnSubmit", bound=SubmitMiddleware)
+OnRun = TypeVar("OnRun", bound=RunMiddleware)
 
 FollowUp = PreparedJob[Any] | str | None
 
@@ -63,14 +74,25 @@ class _Client:
             ca_file: A PEM file with the only CAs to trust for https URLs. Other connections of the process are not
                 affected. Default: SCHED_CA_FILE, or the system's CAs.
             namespace: Default: SCHED_NAMESPACE, or the API token's only namespace.
-            name: The application's name, which identifies its schedule set. Required to declare schedules.
-            timeout: How long a request is retried, in seconds.
+            name: The application's name, which identifies its schedule set. Required to declare schedules or queues.
+            timeout: The longest duration of a call, with its retries, in seconds. ``submit_many`` has this long for
+                each request of up to 1,000 jobs. It does not limit ``wait``, ``result`` or ``watch``.
         """
+        if not timeout > 0:
+            raise ValueError(f"'timeout' is {timeout}, but must be over 0.")
         self._core = Core(Transport(urls, token, namespace, timeout, ca_file), name)
 
     def prepare(self, type: str, payload: object = None, **options: Unpack[JobOptions]) -> PreparedJob[Any]:
         """Returns a job of any type without submitting it. The payload is a JSON value, or bytes."""
         return self._core.prepare(type, payload, check_options(options, JobOptions))
+
+    def queue(self, name: str, **options: Unpack[QueueOptions]) -> None:
+        """Declares a queue, which this client's workers also poll. Call it before the first job or worker.
+
+        The ordering is applied before this client's first job, and the limits when a worker starts. A limit that an
+        operator sets overrides the declared one.
+        """
+        declare_queue(self._core, name, options)
 
     def schedule(self, name: str, job: PreparedJob[Any] | str, **options: Unpack[ScheduleOptions]) -> None:
         """Declares a schedule, which the workers of the application's newest running build create and update.
@@ -79,6 +101,30 @@ class _Client:
         schedule stays deleted until its declaration changes.
         """
         declare_schedule(self._core, name, job, options)
+
+    def on_submit(self, middleware: OnSubmit) -> OnSubmit:
+        """Adds a function that receives each job before its submission, and returns it or ``job.using(...)``.
+
+        The functions run in the order of registration, in the submitter's thread or task, and can raise to reject the
+        job. They are not called for continuations, batch follow-ups and schedule runs, which the cluster submits.
+        """
+        if inspect.iscoroutinefunction(middleware):
+            raise TypeError("An on_submit function also runs in blocking calls. Define it with 'def', not 'async def'.")
+        self._core.submit_middleware.append(middleware)
+        return middleware
+
+    def on_run(self, middleware: OnRun) -> OnRun:
+        """Adds a function that receives the ``JobContext``, and returns a context manager that surrounds the attempt.
+
+        Add it before the worker starts. The first one is outermost. A synchronous manager runs where the handler does,
+        and an asynchronous manager on the event loop. Both apply to every handler, which sees their context variables.
+        An exception counts as the handler's own, and suppressing the handler's exception makes the job succeed.
+        """
+        kinds = (inspect.isgeneratorfunction, inspect.isasyncgenfunction, inspect.iscoroutinefunction)
+        if any(is_kind(middleware) for is_kind in kinds):
+            raise TypeError("on_run needs a context manager. Put @contextmanager or @asynccontextmanager below it.")
+        self._core.run_middleware.append(middleware)
+        return middleware
 
     def worker(self, **options: Unpack[WorkerOptions]) -> Worker:
         """Returns a worker for the running event loop. Start it with ``async with``, or await its ``run()``."""
@@ -155,9 +201,9 @@ class Sched(_Client):
         """Submits prepared jobs, in order. Raises ``SubmitManyError`` if any job is rejected."""
         return self._core.submit_many(jobs, JobHandle)
 
-    def set(self, key: str, job: PreparedJob[R], /) -> JobHandle[R]:
+    def set_by_unique_key(self, unique_key: str, job: PreparedJob[R], /) -> JobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
-        return self._core.submit(keyed(job, key), JobHandle)
+        return self._core.submit(with_unique_key(job, unique_key), JobHandle)
 
     def trigger(self, schedule: str, payload: object = None, *, operation_id: str | None = None) -> JobHandle[Any]:
         """Runs a schedule's job once, now.
@@ -167,9 +213,13 @@ class Sched(_Client):
         """
         return _io.block_on(self._core.trigger(schedule, payload, operation_id, JobHandle))
 
-    def cancel_by_key(self, key: str) -> list[str]:
+    def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
+        """Returns the unfinished job of a unique key, or None. A waiting job takes precedence over a running job."""
+        return _io.block_on(self._core.find_by_unique_key(unique_key))
+
+    def cancel_by_unique_key(self, unique_key: str) -> list[str]:
         """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""
-        return _io.block_on(self._core.cancel_by_key(key))
+        return _io.block_on(self._core.cancel_by_unique_key(unique_key))
 
     def handle(self, id: str) -> JobHandle[Any]:
         """Returns a handle for an existing job, without sending a request."""
@@ -225,9 +275,9 @@ class AsyncSched(_Client):
         """Submits prepared jobs, in order. Raises ``SubmitManyError`` if any job is rejected."""
         return await self._core.submit_many_async(jobs, AsyncJobHandle)
 
-    async def set(self, key: str, job: PreparedJob[R], /) -> AsyncJobHandle[R]:
+    async def set_by_unique_key(self, unique_key: str, job: PreparedJob[R], /) -> AsyncJobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
-        return await self._core.submit_async(keyed(job, key), AsyncJobHandle)
+        return await self._core.submit_async(with_unique_key(job, unique_key), AsyncJobHandle)
 
     async def trigger(
         self, schedule: str, payload: object = None, *, operation_id: str | None = None
@@ -239,9 +289,13 @@ class AsyncSched(_Client):
         """
         return await _io.run(self._core.trigger(schedule, payload, operation_id, AsyncJobHandle))
 
-    async def cancel_by_key(self, key: str) -> list[str]:
+    async def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
+        """Returns the unfinished job of a unique key, or None. A waiting job takes precedence over a running job."""
+        return await _io.run(self._core.find_by_unique_key(unique_key))
+
+    async def cancel_by_unique_key(self, unique_key: str) -> list[str]:
         """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""
-        return await _io.run(self._core.cancel_by_key(key))
+        return await _io.run(self._core.cancel_by_unique_key(unique_key))
 
     def handle(self, id: str) -> AsyncJobHandle[Any]:
         """Returns a handle for an existing job, without sending a request."""

@@ -16,12 +16,15 @@ from ._models import BatchInfo, JobInfo, Json
 from ._options import CONTINUATIONS, PreparedJob, merge_options
 from ._submitter import Outcome, Submitter, order_keys
 from ._transport import Transport, back_off, segment
+from ._worker.context import RunMiddleware
 
 H = TypeVar("H")
 Info = TypeVar("Info", JobInfo, BatchInfo)
 
 # Creates a handle from the cluster's response to a submission.
 HandleFactory = Callable[["Core", Json, ValueCodec], H]
+
+SubmitMiddleware = Callable[[PreparedJob[Any]], PreparedJob[Any]]
 
 MAX_CONTINUATIONS = 50
 LONG_POLL_SECONDS = 30
@@ -40,7 +43,10 @@ class Core:
         self.transport = transport
         self.name = name
         self.handlers: dict[str, Handler] = {}
+        self.queues: dict[str, Json] = {}
         self.schedules: dict[str, tuple[PreparedJob[Any] | str, Json]] = {}
+        self.submit_middleware: list[SubmitMiddleware] = []
+        self.run_middleware: list[RunMiddleware] = []
         self._submitter: Submitter | None = None
 
     @property
@@ -73,25 +79,33 @@ class Core:
         return spec
 
     def submit(self, job: PreparedJob[Any], new_handle: HandleFactory[H]) -> H:
+        job = self._apply_middleware(job)
         with _tracing.submit_span(job.type, job._options.get("queue", "default")):
             return new_handle(self, _accepted(self.submitter.submit(self._encode(job))), job._result)
 
     async def submit_async(self, job: PreparedJob[Any], new_handle: HandleFactory[H]) -> H:
+        job = self._apply_middleware(job)
         with _tracing.submit_span(job.type, job._options.get("queue", "default")):
             return new_handle(self, _accepted(await self.submitter.submit_async(self._encode(job))), job._result)
 
+    def defer_submission(self, job: PreparedJob[Any]) -> Callable[[], object]:
+        """Applies the middleware and encodes the job now. The returned function submits it."""
+        encoded = self._encode(self._apply_middleware(job))
+        return lambda: _accepted(self.submitter.submit(encoded))
+
     def submit_many(self, jobs: Iterable[PreparedJob[Any]], new_handle: HandleFactory[H]) -> list[H]:
-        jobs = list(jobs)
+        jobs = [self._apply_middleware(job) for job in jobs]
         outcomes = _io.block_on(self._submit_all(jobs))
         return self._handles(jobs, outcomes, new_handle)
 
     async def submit_many_async(self, jobs: Iterable[PreparedJob[Any]], new_handle: HandleFactory[H]) -> list[H]:
-        jobs = list(jobs)
+        jobs = [self._apply_middleware(job) for job in jobs]
         outcomes = await _io.run(self._submit_all(jobs))
         return self._handles(jobs, outcomes, new_handle)
 
     async def trigger(self, name: str, payload: object, operation_id: str | None, new_handle: HandleFactory[H]) -> H:
         path = f"/v1/schedules/{segment(name)}"
+        deadline = time.monotonic() + self.transport.timeout
 
         # The run keeps the schedule's content type, which determines how its payload is encoded.
         job = (await self.transport.call("GET", path))["job"]
@@ -103,15 +117,23 @@ class Core:
             raise ValueError(f"The schedule '{name}' runs jobs of type '{job['type']}', not '{payload.type}'.")
         body = {key: value for key, value in fields.items() if key != "content_type"}
         body["operation_id"] = secrets.token_hex(8) if operation_id is None else operation_id
-        run = await self.transport.call("POST", f"{path}:trigger", body)
+        run = await self.transport.call("POST", f"{path}:trigger", body, timeout=deadline - time.monotonic())
         if operation_id is None:
             # Only this call's own retry can have used the ID.
             run["duplicate"] = False
         handler = self.handlers.get(job["type"])
         return new_handle(self, run, handler.codec.result if handler else UNTYPED)
 
-    async def cancel_by_key(self, key: str) -> list[str]:
-        response = await self.transport.call("DELETE", f"/v1/unique-keys/{segment(key)}")
+    async def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
+        try:
+            return JobInfo.from_json(await self.transport.call("GET", f"/v1/unique-keys/{segment(unique_key)}"))
+        except SchedError as error:
+            if error.reason == "JOB_NOT_FOUND":
+                return None
+            raise
+
+    async def cancel_by_unique_key(self, unique_key: str) -> list[str]:
+        response = await self.transport.call("DELETE", f"/v1/unique-keys/{segment(unique_key)}")
         return [job["id"] for job in response.get("jobs", ())]
 
     async def wait(self, path: str, parse: Callable[[Json], Info], timeout: float | None) -> Info:
@@ -151,13 +173,20 @@ class Core:
             await back_off(failures)
             failures += 1
 
+    def _apply_middleware(self, job: PreparedJob[Any]) -> PreparedJob[Any]:
+        check_prepared(job)
+        for middleware in self.submit_middleware:
+            if not isinstance(job := middleware(job), PreparedJob):
+                raise TypeError(f"The on_submit function {middleware!r} must return the job, not {job!r}.")
+        return job
+
     def _submit_all(self, jobs: Sequence[PreparedJob[Any]]) -> Coroutine[Any, Any, list[Outcome]]:
         """Encodes the jobs on the caller's thread, which has the trace context."""
         encoded = [self._encode(job) for job in jobs]
         return self.submitter.submit_many(encoded, [order_keys(job._options) for job in jobs])
 
     def _encode(self, job: PreparedJob[Any]) -> bytes:
-        spec = self.spec_of(check_prepared(job))
+        spec = self.spec_of(job)
         if spec.get("id", "") == "":
             if spec.get("batch"):
                 raise ValueError("A job in a batch needs an ID that is the same in every run. Set it with using(id=).")
@@ -185,11 +214,11 @@ def check_prepared(job: PreparedJob[Any]) -> PreparedJob[Any]:
     return job
 
 
-def keyed(job: PreparedJob[Any], key: str) -> PreparedJob[Any]:
-    """Makes a job the only waiting job of a unique key. This is equivalent to SetJob, but can share a request."""
+def with_unique_key(job: PreparedJob[Any], unique_key: str) -> PreparedJob[Any]:
+    """Makes a job the only waiting job of a unique key. Unlike a PUT of the unique key, it can share a request."""
     if "unique" in job._options:
-        raise ValueError(f"set() cannot submit '{job.type}' under the key '{key}': it has the option 'unique'.")
-    return job._using({"unique": {"key": key, "on_conflict": "LATEST"}})
+        raise ValueError(f"Cannot set '{job.type}' by the unique key '{unique_key}': it has the option 'unique'.")
+    return job._using({"unique": {"key": unique_key, "on_conflict": "LATEST"}})
 
 
 def _accepted(outcome: Outcome) -> Json:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Generic, ParamSpec, Self, TypeVar, Unpack
 
 from ._codec import payload_fields
-from ._core import Core, Handler, keyed
+from ._core import Core, Handler, with_unique_key
 from ._handles import AsyncJobHandle, JobHandle
 from ._models import Json
 from ._options import JobOptions, PreparedJob, check_options, merge_options
@@ -45,6 +45,15 @@ class Definition(Generic[P, R, T]):
         """Returns a job with these arguments without submitting it, for a continuation, batch or schedule."""
         return self._prepare(args, kwargs)
 
+    def submit_on_commit(self, /, *args: P.args, **kwargs: P.kwargs) -> None:
+        """Submits a job after the transaction of Django's default database commits, or now if there is none.
+
+        A rollback discards the job. This is not atomic: a crash or a ``SchedError`` after the commit loses the job.
+        """
+        from django.db import transaction
+
+        transaction.on_commit(self._core.defer_submission(self._prepare(args, kwargs)))
+
     def _prepare(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> PreparedJob[R]:
         codec = self._handler.codec
         payload = payload_fields(codec.dump_arguments(args, kwargs), None)
@@ -70,9 +79,9 @@ class JobDefinition(Definition[P, R, T]):
         """Submits one job per dictionary of arguments. Raises ``SubmitManyError`` if any job is rejected."""
         return self._core.submit_many(self._prepare_each(arguments), JobHandle)
 
-    def set(self, key: str, /, *args: P.args, **kwargs: P.kwargs) -> JobHandle[R]:
+    def set_by_unique_key(self, unique_key: str, /, *args: P.args, **kwargs: P.kwargs) -> JobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
-        return self._core.submit(keyed(self._prepare(args, kwargs), key), JobHandle)
+        return self._core.submit(with_unique_key(self._prepare(args, kwargs), unique_key), JobHandle)
 
     def handle(self, id: str) -> JobHandle[R]:
         """Returns a handle for an existing job of this type, without sending a request."""
@@ -95,9 +104,9 @@ class AsyncJobDefinition(Definition[P, R, T]):
         """Submits one job per dictionary of arguments. Raises ``SubmitManyError`` if any job is rejected."""
         return await self._core.submit_many_async(self._prepare_each(arguments), AsyncJobHandle)
 
-    async def set(self, key: str, /, *args: P.args, **kwargs: P.kwargs) -> AsyncJobHandle[R]:
+    async def set_by_unique_key(self, unique_key: str, /, *args: P.args, **kwargs: P.kwargs) -> AsyncJobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
-        return await self._core.submit_async(keyed(self._prepare(args, kwargs), key), AsyncJobHandle)
+        return await self._core.submit_async(with_unique_key(self._prepare(args, kwargs), unique_key), AsyncJobHandle)
 
     def handle(self, id: str) -> AsyncJobHandle[R]:
         """Returns a handle for an existing job of this type, without sending a request."""

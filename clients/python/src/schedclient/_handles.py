@@ -11,6 +11,7 @@ from ._errors import JobFailedError
 from ._models import JobInfo, JobState, Json
 from ._options import Duration, JobOptions, check_options
 from ._transport import segment
+from ._worker.context import waiting_for
 
 R_co = TypeVar("R_co", covariant=True)
 
@@ -76,7 +77,8 @@ class JobHandle(_Handle[R_co]):
 
     def wait(self, timeout: float | None = None) -> JobInfo:
         """Waits for any final state, through retries and outages. Raises TimeoutError after ``timeout`` seconds."""
-        return _io.block_on(self._wait(timeout))
+        with waiting_for(self._path):
+            return _io.block_on(self._wait(timeout))
 
     def result(self, timeout: float | None = None) -> R_co:
         """Waits like ``wait``, and returns the result. Otherwise raises ``JobFailedError`` or ``ResultError``."""
@@ -84,7 +86,7 @@ class JobHandle(_Handle[R_co]):
 
     def watch(self) -> Iterator[JobInfo]:
         """Yields the job's state and progress until it finishes. Updates other than the last may be skipped."""
-        return _io.block_on_each(self._watch())
+        return _io.block_on_each(self._watch(), lambda: waiting_for(self._path))
 
     def cancel(self, *, force: bool = False) -> JobState:
         """Cancels the job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""
@@ -106,7 +108,8 @@ class AsyncJobHandle(_Handle[R_co]):
 
     async def wait(self, timeout: float | None = None) -> JobInfo:
         """Waits for any final state, through retries and outages. Raises TimeoutError after ``timeout`` seconds."""
-        return await _io.run(self._wait(timeout))
+        with waiting_for(self._path):
+            return await _io.run(self._wait(timeout))
 
     async def result(self, timeout: float | None = None) -> R_co:
         """Waits like ``wait``, and returns the result. Otherwise raises ``JobFailedError`` or ``ResultError``."""
@@ -114,7 +117,7 @@ class AsyncJobHandle(_Handle[R_co]):
 
     def watch(self) -> AsyncIterator[JobInfo]:
         """Yields the job's state and progress until it finishes. Updates other than the last may be skipped."""
-        return _io.run_each(self._watch())
+        return _io.run_each(self._watch(), lambda: waiting_for(self._path))
 
     async def cancel(self, *, force: bool = False) -> JobState:
         """Cancels the job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""

@@ -13,6 +13,7 @@ import sys
 import threading
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import AbstractContextManager
 from typing import Any, TypeVar
 
 import aiohttp
@@ -104,21 +105,25 @@ async def run(coroutine: Coroutine[Any, Any, T]) -> T:
     return await asyncio.wrap_future(io_thread().start(coroutine))
 
 
-def block_on_each(items: AsyncGenerator[T, None]) -> Iterator[T]:
-    """Iterates over a generator that runs on the I/O thread."""
+def block_on_each(items: AsyncGenerator[T, None], scope: Callable[[], AbstractContextManager[None]]) -> Iterator[T]:
+    """Iterates over a generator that runs on the I/O thread, within the scope."""
     try:
-        while (item := block_on(_next(items))) is not None:
-            yield item
+        with scope():
+            while (item := block_on(_next(items))) is not None:
+                yield item
     except GeneratorExit:
         io_thread().start(items.aclose())
         raise
 
 
-async def run_each(items: AsyncGenerator[T, None]) -> AsyncIterator[T]:
-    """Iterates over a generator that runs on the I/O thread."""
+async def run_each(
+    items: AsyncGenerator[T, None], scope: Callable[[], AbstractContextManager[None]]
+) -> AsyncIterator[T]:
+    """Iterates over a generator that runs on the I/O thread, within the scope."""
     try:
-        while (item := await run(_next(items))) is not None:
-            yield item
+        with scope():
+            while (item := await run(_next(items))) is not None:
+                yield item
     except GeneratorExit:
         io_thread().start(items.aclose())
         raise

@@ -4,7 +4,8 @@ import difflib
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
-from typing import Any, Generic, Literal, Required, Self, TypedDict, TypeVar
+from types import MappingProxyType
+from typing import Any, Generic, Literal, Required, Self, TypedDict, TypeVar, Unpack
 
 from ._codec import UNTYPED, ValueCodec, encode_request
 from ._models import Json
@@ -23,6 +24,15 @@ class PreparedJob(Generic[R_co]):
     _payload: Json = field(repr=False)
     _options: Json
     _result: ValueCodec = field(default=UNTYPED, repr=False)
+
+    @property
+    def options(self) -> Mapping[str, Any]:
+        """The job's options, including those of its definition."""
+        return MappingProxyType(self._options)
+
+    def using(self, **options: Unpack["JobOptions"]) -> Self:
+        """Returns a copy with more options."""
+        return self._using(check_options(options, JobOptions))
 
     def _using(self, options: Json) -> Self:
         return replace(self, _options=merge_options(self._options, options))
@@ -100,6 +110,8 @@ class ScheduleOptions(TypedDict, total=False):
     exclude: str | Sequence[str]
     calendar: str
     non_business_day: Literal["SKIP", "NEXT", "PREVIOUS"]
+    business_day: int
+    """Runs on the calendar's nth business day of each month; -1 is the last. ``cron`` gives the time: "0 9 * * *"."""
     dst_gap: Literal["NEXT_VALID", "SKIP", "SHIFT"]
     dst_repeat: Literal["AUTO", "FIRST", "LAST", "BOTH"]
     start: datetime | str
@@ -121,9 +133,35 @@ class ScheduleOptions(TypedDict, total=False):
     runbook: str
 
 
+class RateLimit(TypedDict, total=False):
+    count: Required[int]
+    period: Duration
+    """Default: 1 s."""
+    burst: int
+
+
+class QueueOptions(TypedDict, total=False):
+    """What an application declares for a queue. See docs/develop/concurrency.md."""
+
+    ordering: Literal["BLOCK", "CONTINUE"]
+    """Strict order per key. Omitting it leaves the queue's ordering as it is."""
+    max_concurrency: int
+    rate: RateLimit
+    max_concurrency_per_key: int
+    key_rate: RateLimit
+    run_worker: bool
+    """If false, workers poll the queue only if their option ``queues`` lists it. Default: true."""
+
+
 CONTINUATIONS = ("on_success", "on_dead")
 
-_NESTED: dict[str, type] = {"retry": RetryPolicy, "unique": UniqueKey, "every_days": DayInterval}
+_NESTED: dict[str, type] = {
+    "retry": RetryPolicy,
+    "unique": UniqueKey,
+    "every_days": DayInterval,
+    "rate": RateLimit,
+    "key_rate": RateLimit,
+}
 
 # Setting an option removes the inherited options that it excludes.
 _EXCLUDED = {

@@ -14,6 +14,7 @@ from ._errors import (
     INVALID_ARGUMENT,
     PERMISSION_DENIED,
     RESOURCE_EXHAUSTED,
+    UNAVAILABLE,
     UNKNOWN,
     SchedError,
     error_from_json,
@@ -27,6 +28,9 @@ MAX_REQUESTS = 2
 MAX_JOBS_PER_REQUEST = 1_000
 MAX_BYTES_PER_REQUEST = 2 << 20
 
+# A request lasts until the deadline of its last job. A job with a deadline this much earlier gets its own timer.
+DEADLINE_TOLERANCE_SECONDS = 0.1
+
 Outcome = Json | SchedError
 
 
@@ -36,6 +40,11 @@ class _Submission:
     future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]
     deadline: float
     keys: Sequence[str] = ()
+    is_expired: bool = False
+
+    @property
+    def is_abandoned(self) -> bool:
+        return self.is_expired or self.future.cancelled()
 
 
 class _KeyOrder:
@@ -138,37 +147,32 @@ class Submitter:
         return [each for each in taken if not each.future.cancelled()]
 
     async def _complete(self, chunk: list[_Submission]) -> None:
+        timers = [
+            self.io.loop.call_later(each.deadline - time.monotonic(), _expire, each)
+            for each in chunk
+            if each.deadline < chunk[-1].deadline - DEADLINE_TOLERANCE_SECONDS
+        ]
         try:
             outcomes = await self._send(chunk)
         except Exception as error:  # No caller may be left waiting.
             outcomes = [SchedError(f"The submission failed unexpectedly: {error!r}")] * len(chunk)
-
-        # Waking another thread is expensive, so each event loop is woken only once.
-        by_loop: defaultdict[asyncio.AbstractEventLoop, list[tuple[asyncio.Future[Outcome], Outcome]]]
-        by_loop = defaultdict(list)
-        for each, outcome in zip(chunk, outcomes, strict=True):
-            if isinstance(each.future, concurrent.futures.Future):
-                if each.future.set_running_or_notify_cancel():
-                    each.future.set_result(outcome)
-            else:
-                by_loop[each.future.get_loop()].append((each.future, outcome))
-        for loop, results in by_loop.items():
-            with contextlib.suppress(RuntimeError):  # The caller's event loop is closed.
-                loop.call_soon_threadsafe(_set_results, results)
+        for timer in timers:
+            timer.cancel()
+        _deliver([(each, outcome) for each, outcome in zip(chunk, outcomes, strict=True) if not each.is_expired])
 
     async def _send(self, jobs: Sequence[_Submission]) -> list[Outcome]:
         """Returns each job's outcome. Jobs with transient errors are resent until the deadline.
 
-        A cancelled caller's job is not resent, because it could replace a newer job of the same key.
+        A job whose caller no longer waits is not resent, because it could replace a newer job of the same key.
         """
         deadline = jobs[-1].deadline
         outcomes = await self._send_once(jobs, deadline)
         failures = 0
         while time.monotonic() < deadline:
             failed = [i for i, outcome in enumerate(outcomes) if isinstance(outcome, SchedError) and outcome.transient]
-            if failed:
-                await back_off(failures)
-            if not (again := [i for i in failed if not jobs[i].future.cancelled()]):
+            if failed and not await back_off(failures, deadline):
+                break
+            if not (again := [i for i in failed if not jobs[i].is_abandoned]):
                 break
             failures += 1
             for i, outcome in zip(again, await self._send_once([jobs[i] for i in again], deadline), strict=True):
@@ -183,7 +187,7 @@ class Submitter:
                 "/v1/jobs:submit",
                 body,
                 timeout=deadline - time.monotonic(),
-                may_retry=lambda: not any(each.future.cancelled() for each in jobs),
+                may_retry=lambda: not any(each.is_abandoned for each in jobs),
             )
         except SchedError as error:
             is_caused_by_a_job = error.code in (INVALID_ARGUMENT, PERMISSION_DENIED)
@@ -214,6 +218,26 @@ def _count_that_fits(sizes: Sequence[int]) -> int:
         if total > MAX_BYTES_PER_REQUEST:
             return max(count, 1)
     return len(sizes)
+
+
+def _expire(submission: _Submission) -> None:
+    submission.is_expired = True
+    _deliver([(submission, SchedError("No node has confirmed the submission within the timeout.", code=UNAVAILABLE))])
+
+
+def _deliver(outcomes: Sequence[tuple[_Submission, Outcome]]) -> None:
+    # Waking another thread is expensive, so each event loop is woken only once.
+    by_loop: defaultdict[asyncio.AbstractEventLoop, list[tuple[asyncio.Future[Outcome], Outcome]]]
+    by_loop = defaultdict(list)
+    for each, outcome in outcomes:
+        if isinstance(each.future, concurrent.futures.Future):
+            if each.future.set_running_or_notify_cancel():
+                each.future.set_result(outcome)
+        else:
+            by_loop[each.future.get_loop()].append((each.future, outcome))
+    for loop, results in by_loop.items():
+        with contextlib.suppress(RuntimeError):  # The caller's event loop is closed.
+            loop.call_soon_threadsafe(_set_results, results)
 
 
 def _set_results(results: list[tuple[asyncio.Future[Outcome], Outcome]]) -> None:

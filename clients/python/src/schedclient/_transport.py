@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import math
 import os
 import random
 import re
@@ -49,8 +50,12 @@ def segment(name: str) -> str:
     return quote(name, safe="")
 
 
-async def back_off(failures: int) -> None:
-    await asyncio.sleep(min(0.05 * 2 ** min(failures, 5), 1) * random.uniform(0.5, 1))
+async def back_off(failures: int, deadline: float = math.inf) -> bool:
+    """Waits before a retry, but not beyond the deadline. Returns whether time is left."""
+    delay: float = min(0.05 * 2 ** min(failures, 5), 1) * random.uniform(0.5, 1)
+    left = deadline - time.monotonic()
+    await asyncio.sleep(min(delay, left))
+    return delay < left
 
 
 @dataclass
@@ -70,13 +75,15 @@ class Transport:
         timeout: float,
         ca_file: str | os.PathLike[str] | None,
     ) -> None:
-        urls = urls or (os.environ.get("SCHED_ENDPOINTS") or "http://127.0.0.1:7070").split(",")
+        urls = urls or os.environ.get("SCHED_ENDPOINTS", "").replace(",", " ").split() or ["http://127.0.0.1:7070"]
         self.urls = [_check_url(url) for url in urls]
         self.token = (token or os.environ.get("SCHED_TOKEN", "")).strip()
         self.token_file = "" if token else os.environ.get("SCHED_TOKEN_FILE", "")
         self.ca_file = os.fspath(ca_file or os.environ.get("SCHED_CA_FILE", ""))
         self.namespace = namespace or os.environ.get("SCHED_NAMESPACE", "")
         self.timeout = timeout
+        # The ordered queues that the client has declared, and that may not exist yet.
+        self.pending_orderings: list[Json] = []
         self._nodes = [_Node(url) for url in self.urls]
         self._node = self._nodes[0]
 
@@ -95,22 +102,25 @@ class Transport:
 
         Args:
             body: A JSON value, or encoded JSON.
-            wait: How long the cluster may hold the request, in seconds.
+            timeout: Limits all attempts together, in seconds. Default: the client's timeout.
+            wait: How long the cluster may hold the request, in seconds. It extends the timeout of an attempt.
             always_retry: Repeats the request after a lost response even if its route is not idempotent.
             may_retry: Is checked just before each retry.
         """
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
+        if self.pending_orderings and method != "GET" and not path.startswith(("/v1/queues", "/v1/leases")):
+            await self._declare_orderings(deadline)
         data = body if body is None or isinstance(body, bytes) else encode_request(body)
 
         # All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
         headers = self._headers() | {"sched-call": str(secrets.randbits(62))}
         idempotent = always_retry or _is_idempotent(method, path)
-        failures = 0
+        failures, previous = 0, None
         while True:
-            node = self._node
+            node, seconds = self._node, min(RESPONSE_SECONDS, deadline - time.monotonic())
             try:
                 response = self._read(node, method, path, data, headers)
-                return await self._while_alive(node, response, RESPONSE_SECONDS + wait)
+                return await self._while_alive(node, response, seconds + wait)
             except SchedError as error:
                 if not error.transient:
                     raise
@@ -118,11 +128,11 @@ class Transport:
                 if not idempotent and not _was_not_applied(error):
                     message = f"The change may have been applied. Check before you retry. {error}"
                     raise SchedError(message, error.reason, error.metadata, error.code) from error
-                if time.monotonic() >= deadline:
+                if previous is not None and isinstance(error.__cause__, TimeoutError) and time.monotonic() >= deadline:
+                    raise previous from previous.__cause__  # It explains more than the attempt that was cut short.
+                if not await back_off(failures, deadline) or not may_retry():
                     raise
-                await back_off(failures)
-                if not may_retry():
-                    raise
+                previous = error
             failures += 1
 
     async def events(self, path: str) -> AsyncGenerator[Json, None]:
@@ -144,6 +154,20 @@ class Transport:
             if error.transient:
                 self._fail_over(node)
             raise
+
+    async def _declare_orderings(self, deadline: float) -> None:
+        """Creates the ordered queues before a job, batch or schedule can create them unordered."""
+        body, seconds = {"queues": list(self.pending_orderings)}, deadline - time.monotonic()
+        try:
+            response = await self.call("POST", "/v1/queues:declare-ordering", body, timeout=seconds)
+        except SchedError as error:
+            # A submission would be rejected for the same reason, but the caller's request may be of another kind.
+            if error.reason not in ("PERMISSION_DENIED", "NAMESPACE_NOT_FOUND"):
+                raise
+            return
+        for queue in body["queues"]:
+            if queue in self.pending_orderings and queue["name"] not in response.get("missing_queues", ()):
+                self.pending_orderings.remove(queue)
 
     async def _read(self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]) -> Json:
         async with await self._open(node, method, path, data, headers) as response:

@@ -67,14 +67,19 @@ public sealed class TaskTests(DashboardNode node) : IClassFixture<DashboardNode>
                 Type = "t",
                 Queue = "q",
                 Key = "customer-77",
-                Payload = "to anna"u8.ToArray(),
+                Unique = new() { Key = "reminder-9" },
+                Payload = "to anna of customer-77"u8.ToArray(),
             },
             Stop);
 
         Assert.Contains("reserve-stock-1055160", await node.ReadAsync("/search?q=1055160"), StringComparison.Ordinal);
         Assert.Contains("/jobs/other", await node.ReadAsync("/search?q=Customer-7"), StringComparison.Ordinal);
         Assert.Contains("/jobs/other", await node.ReadAsync("/search?q=anna"), StringComparison.Ordinal);
+        Assert.Contains("/jobs/other", await node.ReadAsync("/search?q=reminder-9"), StringComparison.Ordinal);
         Assert.DoesNotContain("/jobs/other", await node.ReadAsync("/search?q=bert"), StringComparison.Ordinal);
+
+        // This text is in both the key and the payload.
+        Assert.Equal(1, (await node.ReadAsync("/search?q=mer-77")).AsSpan().Count("/jobs/other"));
     }
 
     [Fact]

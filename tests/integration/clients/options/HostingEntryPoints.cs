@@ -20,18 +20,27 @@ internal static class HostingEntryPoints
     // The calls that exist both directly and in a transaction.
     private static readonly (string Name, string[] Rejects, Func<IJobWriter, JobRow, Task<JobHandle>> Send)[] Writers =
     [
-        ("message", [], (jobs, option) => jobs.EnqueueAsync(new Greeting(), option.Set, Stop)),
+        ("message", [], (jobs, option) => jobs.EnqueueAsync(new Greeting(), ToOptions(option), Stop)),
         ("many", [], async (jobs, option) =>
-            (await jobs.EnqueueManyAsync([new Greeting()], (_, job) => option.Set!(job), Stop))[0]),
-        ("start", [], async (jobs, option) => await jobs.StartAsync(new Question(), null, option.Set, Stop)),
+            (await jobs.EnqueueManyAsync([new Greeting()], _ => ToOptions(option), Stop))[0]),
+        ("result", [], async (jobs, option) => await jobs.EnqueueAsync(new Question(), ToOptions(option), Stop)),
         ("set", ["unique"], (jobs, option) =>
-            jobs.SetAsync(option.Path, new Greeting(), change: option.Set, cancellationToken: Stop)),
+            jobs.SetByUniqueKeyAsync(option.Path, new Greeting(), ToOptions(option), Stop)),
     ];
 
     public static JobPlace[] Jobs { get; } =
     [
-        Enqueue("Hosting: method call", InCode, (jobs, option) =>
-            jobs.EnqueueAsync<IGreeter>(greeter => greeter.Greet(), option.Set, Stop)),
+        Enqueue("Hosting: request", InCode,
+            (jobs, option) => jobs.EnqueueAsync(option.Set!(JobOptionCases.Plain), Stop)),
+        InApplication("Hosting: method call", InOptions, async (context, jobs, option) =>
+        {
+            var call = await jobs.EnqueueAsync<IGreeter>(greeter => greeter.Greet(), ToOptions(option), Stop);
+            var stored = (V1.JobSpec)await context.ReadJobAsync(call.Id);
+
+            // The options add to the culture headers.
+            Assert.True(stored.Headers.Remove("culture") && stored.Headers.Remove("ui-culture"));
+            return stored;
+        }),
         Enqueue("Hosting: OnSubmit", InCode,
             (jobs, option) => jobs.EnqueueAsync(new Hooked(option.Path), cancellationToken: Stop)),
         Enqueue("Hosting: [Job] on a message", option => option.IsIn([.. OfAttribute, "type"]), (jobs, _) =>
@@ -40,7 +49,7 @@ internal static class HostingEntryPoints
             jobs.EnqueueAsync<IGreeter>(greeter => greeter.GreetConfigured(), cancellationToken: Stop)),
         InApplication("Hosting: [Job] on a follow-up", option => option.IsIn(OfAttribute), async (context, jobs, _) =>
         {
-            var first = await jobs.EnqueueAsync(new Greeting(), job => job.Then(new Configured()), Stop);
+            var first = await jobs.EnqueueAsync(new Greeting(), new() { Then = [new Configured()] }, Stop);
             return ((V1.JobSpec)await context.ReadJobAsync(first.Id)).OnSuccess;
         }),
 
@@ -52,10 +61,16 @@ internal static class HostingEntryPoints
             await batch.EnqueueAsync(new Hooked(option.Path), option.Path, Stop);
             return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
         }),
-        InApplication("Hosting: batch member with options", InCode, async (context, jobs, option) =>
+        InApplication("Hosting: batch member with options", InOptions, async (context, jobs, option) =>
         {
             var batch = await jobs.OpenBatchAsync(JobOptionCases.Batch, cancellationToken: Stop);
-            await batch.EnqueueAsync(new Greeting(), option.Path, option.Set, Stop);
+            await batch.EnqueueAsync(new Greeting(), option.Path, ToOptions(option), Stop);
+            return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
+        }) with { Rejects = ["id"] },
+        InApplication("Hosting: batch member from a request", InCode, async (context, jobs, option) =>
+        {
+            var batch = await jobs.OpenBatchAsync(JobOptionCases.Batch, cancellationToken: Stop);
+            await batch.EnqueueAsync(option.Set!(JobOptionCases.Plain), option.Path, Stop);
             return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
         }) with { Rejects = ["id", "batch"] },
         InApplication("Hosting: batch follow-up", InCode, async (context, jobs, option) =>
@@ -68,14 +83,23 @@ internal static class HostingEntryPoints
             var jobs = await context.StartAsync(settings: ("Queue", "mail"));
             return await context.ReadJobAsync((await jobs.EnqueueAsync(new Greeting(), Stop)).Id);
         }),
-        .. Writers.Select(call => Enqueue($"Hosting: {call.Name}", InCode, call.Send) with { Rejects = call.Rejects }),
+        .. Writers.Select(call =>
+            Enqueue($"Hosting: {call.Name}", InOptions, call.Send) with { Rejects = call.Rejects }),
         .. Writers.Select(call => new JobPlace(
-            $"Hosting: outbox {call.Name}", InCode, (OptionFixture context, JobRow[] rows) =>
+            $"Hosting: outbox {call.Name}", InOptions, (OptionFixture context, JobRow[] rows) =>
             ThroughOutboxAsync(context, rows, async (jobs, option) => (await call.Send(jobs, option)).Id,
                 context.ReadJobAsync))
         {
-            Rejects = [.. call.Rejects, "batch", "unique.version"],
+            Rejects = call.Rejects,
         }),
+        new("Hosting: outbox request", InCode, (OptionFixture context, JobRow[] rows) => ThroughOutboxAsync(
+            context,
+            rows,
+            async (jobs, option) => (await jobs.EnqueueAsync(option.Set!(JobOptionCases.Plain), Stop)).Id,
+            context.ReadJobAsync))
+        {
+            Rejects = ["batch", "unique.version"],
+        },
     ];
 
     public static EntryPoint<ScheduleRequest>[] PutSchedules { get; } =
@@ -112,6 +136,36 @@ internal static class HostingEntryPoints
             var stored = await AwaitAsync(() => context.ReadScheduleAsync("nightly"));
             return Array.ConvertAll<OptionCase<ScheduleRequest>, IMessage?>(rows, _ => stored);
         });
+
+    // The message, the batch API and the outbox set the excluded fields. A JobRequest can set them too.
+    private static bool InOptions(JobRow option) =>
+        InCode(option) && !option.IsIn("type", "payload", "content_type", "batch", "unique.version");
+
+    private static JobOptions ToOptions(JobRow option)
+    {
+        var job = option.Set!(JobOptionCases.Plain);
+        return new JobOptions
+        {
+            Id = job.Id,
+            Queue = job.Queue,
+            Key = job.Key,
+            UniqueKey = job.Unique?.Key,
+            OnConflict = job.Unique?.OnConflict,
+            UniqueScope = job.Unique?.Scope,
+            Delay = job.Delay,
+            Due = job.Due,
+            Priority = job.Priority,
+            Retry = job.Retry,
+            RunTimeout = job.RunTimeout,
+            StartDeadline = job.StartDeadline,
+            Delivery = job.Delivery,
+            Headers = job.Headers,
+            Labels = job.Labels,
+            Runbook = job.Runbook,
+            Then = job.OnSuccess is { } next ? [next] : [],
+            OnDead = job.OnDead,
+        };
+    }
 
     private static JobPlace Enqueue(
         string name, Func<JobRow, bool> offers, Func<IJobClient, JobRow, Task<JobHandle>> enqueue) =>

@@ -37,6 +37,7 @@ internal static class ScheduleEntryPoints
             schedule["update_mask"] = option.IsInvalid ? "job,policy"
                 : option.IsIn(ScheduleOptionCases.SoleRules) ? $"times.cron,{option.Path}"
                 : option.IsIn("times.non_business_day") ? "times.calendar,times.non_business_day"
+                : option.IsIn("times.business_day") ? "times.cron,times.calendar,times.business_day"
                 : string.Join('.', option.Path.Split('.').Take(2));
             return PostAsync(context, schedule);
         }, "name"),

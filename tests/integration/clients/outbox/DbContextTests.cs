@@ -46,8 +46,8 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
         db.Orders.AddRange(hasEntity ? [new Order { Id = 1 }] : []);
 
         var tx = jobs.In(db);
-        tx.Set($"reminder-{user}", new Reminder(user), after: TimeSpan.FromDays(3));
-        tx.Cancel($"reminder-{user}");
+        tx.SetByUniqueKey($"reminder-{user}", new Reminder(user), new() { Delay = TimeSpan.FromDays(3) });
+        tx.CancelByUniqueKey($"reminder-{user}");
         tx.PutSchedule($"digest-{user}", ScheduleTimes.Daily(at, zone), new Digest(user));
         jobs.In(db).Enqueue(new Digest(user));
         Assert.True(db.ChangeTracker.HasChanges());
@@ -71,7 +71,7 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
         await using var transaction = isExplicit ? await db.Database.BeginTransactionAsync(Cancelled) : null;
         db.Orders.Add(new Order { Id = 1 });
         jobs.In(db).Enqueue(new Digest(1));
-        jobs.In(db).Enqueue(new Digest(2), static job => job with { Id = "job" });
+        jobs.In(db).Enqueue(new Digest(2), new() { Id = "job" });
 
         await Assert.ThrowsAsync<PostgresException>(() => SaveAsync(db, isAsync));
         Assert.Equal(0, await db.Orders.CountAsync(Cancelled));
@@ -161,6 +161,44 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
         var error = await Assert.ThrowsAsync<JobNotSubmittedException>(
             async () => await lost.WatchAsync(Cancelled).FirstAsync(Cancelled));
         Assert.Equal(NotSubmittedReason.NotCommitted, error.Reason);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_commit_with_unsaved_operations_fails_until_they_are_saved(bool isAsync)
+    {
+        using var host = NewHost();
+        using var scope = Open(host, out var db, out var jobs);
+        await using var transaction = await db.Database.BeginTransactionAsync(Cancelled);
+        jobs.In(db).Enqueue(new Digest(1));
+
+        _ = isAsync
+            ? await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Cancelled))
+            : Assert.Throws<InvalidOperationException>(transaction.Commit);
+        await SaveAsync(db, isAsync);
+        await transaction.CommitAsync(Cancelled);
+
+        Assert.Equal(1, await JobsAsync());
+    }
+
+    [Fact]
+    public void A_scope_is_aborted_if_a_context_was_disposed_with_unsaved_operations()
+    {
+        using var host = NewHost();
+
+        var error = Assert.Throws<TransactionAbortedException>(() =>
+        {
+            using var scope = new TransactionScope();
+            using (Open(host, out var db, out var jobs))
+            {
+                jobs.In(db).Enqueue(new Digest(1));
+            }
+
+            scope.Complete();
+        });
+
+        Assert.IsType<InvalidOperationException>(error.InnerException);
     }
 
     [Fact]

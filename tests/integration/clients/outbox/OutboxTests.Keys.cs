@@ -11,25 +11,29 @@ public abstract partial class OutboxTests
 {
     private static readonly TimeSpan Later = TimeSpan.FromDays(3);
 
+    // Only the cluster rejects this delay, because it counts the range of due times from its own creation.
+    private static readonly TimeSpan TooLate = TimeSpan.FromMilliseconds((1L << 40) - 2);
+
     [Fact]
     public async Task The_last_operation_on_a_key_or_schedule_takes_effect()
     {
         using var host = NewHost();
         var client = host.Services.GetRequiredService<SchedClient>();
         var (key, daily) = (_queue, ScheduleTimes.Daily(new TimeOnly(8, 0), "UTC"));
-        var first = await CommitAsync(host, jobs => jobs.Set(key, new Paid(1), Later));
+        var first = await CommitAsync(host, jobs => jobs.SetByUniqueKey(key, new Paid(1), new() { Delay = Later }));
 
         // Keys that differ only in case, and a schedule with a key's name, are independent.
-        var other = await CommitAsync(host, jobs => jobs.Set(key.ToUpperInvariant(), new Paid(2), Later));
+        var other = await CommitAsync(
+            host, jobs => jobs.SetByUniqueKey(key.ToUpperInvariant(), new Paid(2), new() { Delay = Later }));
         await RunInAsync(host, jobs => jobs.PutSchedule(key, daily, new Paid(3)));
         Assert.Equal(3, await RelayAsync(host));
         Assert.Equal(JobState.Scheduled, (await client.GetAsync(first.Id, Cancelled)).State);
         await client.Schedules.GetAsync(key, Cancelled);
 
-        var second = await CommitAsync(host, jobs => jobs.Set(key, new Paid(4), Later));
+        var second = await CommitAsync(host, jobs => jobs.SetByUniqueKey(key, new Paid(4), new() { Delay = Later }));
         await RunInAsync(host, jobs =>
         {
-            jobs.Cancel(key);
+            jobs.CancelByUniqueKey(key);
             jobs.DeleteSchedule(key);
             jobs.DeleteSchedule($"{key}-missing");
         });
@@ -49,23 +53,23 @@ public abstract partial class OutboxTests
         const string Version = "SELECT MAX(version) FROM sched_outbox_versions";
         using var host = NewHost();
         var database = host.Services.GetRequiredService<Sched.Hosting.Outbox>().Databases[0];
-        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        await RunInAsync(host, jobs => jobs.CancelByUniqueKey(_queue));
         var first = (long)(await RunAsync(Version))!;
         await RelayAsync(host);
         Assert.Equal(0, await database.RemoveOldVersionsAsync(Cancelled));
 
-        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        await RunInAsync(host, jobs => jobs.CancelByUniqueKey(_queue));
         await RunAsync("UPDATE sched_outbox_versions SET version = version - 90000000000");
         Assert.Equal(0, await database.RemoveOldVersionsAsync(Cancelled));
         await RelayAsync(host);
         Assert.Equal(1, await database.RemoveOldVersionsAsync(Cancelled));
         Assert.Equal(DBNull.Value, await RunAsync(Version));
 
-        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        await RunInAsync(host, jobs => jobs.CancelByUniqueKey(_queue));
         Assert.InRange((long)(await RunAsync(Version))!, first + 1, first + 3_600_000_000);
 
         await RunAsync($"UPDATE sched_outbox_versions SET version = {first * 2}");
-        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        await RunInAsync(host, jobs => jobs.CancelByUniqueKey(_queue));
         Assert.Equal((first * 2) + 1, await RunAsync(Version));
     }
 
@@ -74,11 +78,11 @@ public abstract partial class OutboxTests
     {
         using var host = NewHost();
         var job = await CommitAsync(
-            host, jobs => jobs.Set(_queue, new Paid(1), change: static job => job with { Priority = 99 }));
+            host, jobs => jobs.SetByUniqueKey(_queue, new Paid(1), new() { Delay = TooLate }));
         await RelayAsync(host);
         Assert.Equal(NotSubmittedReason.Rejected, await FailureOfAsync(job));
 
-        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        await RunInAsync(host, jobs => jobs.CancelByUniqueKey(_queue));
         await RelayAsync(host);
         Assert.Equal(0, await CountAsync());
     }
@@ -89,18 +93,17 @@ public abstract partial class OutboxTests
         using var host = NewHost();
         var client = host.Services.GetRequiredService<SchedClient>();
         var daily = ScheduleTimes.Daily(new TimeOnly(8, 0), "UTC");
-        var first = await CommitAsync(host, jobs => jobs.Set(_queue, new Paid(1), Later));
+        var first = await CommitAsync(host, jobs => jobs.SetByUniqueKey(_queue, new Paid(1), new() { Delay = Later }));
         await RunInAsync(host, jobs => jobs.PutSchedule(_queue, daily, new Paid(2)));
         await DrainAsync(host);
 
         await RunInAsync(host, jobs =>
         {
-            jobs.Cancel(_queue);
-            jobs.Cancel(_queue);
-            jobs.Set(_queue, new Paid(3), change: static job => job with { Priority = 99 });
+            jobs.CancelByUniqueKey(_queue);
+            jobs.CancelByUniqueKey(_queue);
+            jobs.SetByUniqueKey(_queue, new Paid(3), new() { Delay = TooLate });
             jobs.DeleteSchedule(_queue);
-            jobs.PutSchedule(
-                _queue, daily, new Paid(4), static put => put with { Job = put.Job with { Priority = 99 } });
+            jobs.PutSchedule(_queue, ScheduleTimes.Elapsed(TimeSpan.FromMilliseconds(1)), new Paid(4));
         });
         await DrainAsync(host);
 
@@ -115,8 +118,8 @@ public abstract partial class OutboxTests
     {
         using var host = NewHost();
         var (jobs, operations) = (host.Services.GetRequiredService<IJobClient>(), new List<OutboxOperation>());
-        jobs.RecordTo(operations.Add).Cancel(_queue);
-        var job = jobs.RecordTo(operations.Add).Set(_queue, new Paid(1), Later);
+        jobs.RecordTo(operations.Add).CancelByUniqueKey(_queue);
+        var job = jobs.RecordTo(operations.Add).SetByUniqueKey(_queue, new Paid(1), new() { Delay = Later });
 
         foreach (var commits in new[] { false, true, true })
         {
@@ -133,18 +136,18 @@ public abstract partial class OutboxTests
     {
         using var host = await StartAsync();
         var (jobs, operations) = (host.Services.GetRequiredService<IJobClient>(), new List<OutboxOperation>());
-        var first = await CommitAsync(host, recorder => recorder.Enqueue(new Paid(6), WithId));
+        var first = await CommitAsync(host, recorder => recorder.Enqueue(new Paid(6), WithId()));
         await first.WaitAsync(Cancelled);
 
-        var rolledBack = jobs.RecordTo(operations.Add).Enqueue(new Paid(7), WithId);
+        var rolledBack = jobs.RecordTo(operations.Add).Enqueue(new Paid(7), WithId());
         await WriteAsync(jobs, operations, commits: false);
         Assert.Equal(NotSubmittedReason.NotCommitted, await FailureOfAsync(rolledBack));
 
-        var reused = await CommitAsync(host, recorder => recorder.Enqueue(new Paid(8), WithId));
+        var reused = await CommitAsync(host, recorder => recorder.Enqueue(new Paid(8), WithId()));
         Assert.Equal(NotSubmittedReason.Rejected, await FailureOfAsync(reused));
         Assert.Equal(JobState.Succeeded, (await first.WaitAsync(Cancelled)).State);
 
-        JobRequest WithId(JobRequest job) => job with { Id = _queue };
+        JobOptions WithId() => new() { Id = _queue };
     }
 
     [Theory]
@@ -160,8 +163,8 @@ public abstract partial class OutboxTests
         JobHandle[] handles =
         [
             await jobs.EnqueueAsync(new Paid(1), Cancelled),
-            await jobs.EnqueueAsync(new Paid(2), job => job with { Id = _queue }, Cancelled),
-            await jobs.SetAsync(_queue, new Paid(3), cancellationToken: Cancelled),
+            await jobs.EnqueueAsync(new Paid(2), new() { Id = _queue }, Cancelled),
+            await jobs.SetByUniqueKeyAsync(_queue, new Paid(3), cancellationToken: Cancelled),
         ];
         var waits = Array.ConvertAll(handles, static job => job.WaitAsync(Cancelled));
         await Raft.Eventually.NeverHolds(
@@ -187,13 +190,13 @@ public abstract partial class OutboxTests
     {
         using var host = await StartAsync();
         string[] keys = [.. Enumerable.Range(0, 4).Select(number => $"{_queue}-{number}")];
-        await RunInAsync(host, jobs => Array.ForEach(keys, jobs.Cancel));
+        await RunInAsync(host, jobs => Array.ForEach(keys, jobs.CancelByUniqueKey));
 
         await Task.WhenAll(Enumerable.Range(0, 5).Select(async _ =>
         {
             for (var round = 0; round < 8; round++)
             {
-                await RunInAsync(host, jobs => Array.ForEach([.. keys.Shuffle().Take(3)], jobs.Cancel));
+                await RunInAsync(host, jobs => Array.ForEach([.. keys.Shuffle().Take(3)], jobs.CancelByUniqueKey));
             }
         }));
 

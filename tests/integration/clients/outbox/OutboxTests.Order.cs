@@ -46,7 +46,7 @@ public abstract partial class OutboxTests
         {
             for (var order = 0; order < 8; order += 2)
             {
-                jobs.Set($"{_queue}-{order}", new Paid(order), change: WithKey("acme"));
+                jobs.SetByUniqueKey($"{_queue}-{order}", new Paid(order), WithKey("acme"));
                 jobs.Enqueue(new Paid(order + 1), WithKey("acme"));
             }
         });
@@ -67,7 +67,7 @@ public abstract partial class OutboxTests
         await RunInAsync(host, static jobs =>
         {
             jobs.Enqueue(new Paid(1), WithKey("acme"));
-            jobs.Enqueue(new Paid(2), static job => job with { Key = "acme", Priority = 99 });
+            jobs.Enqueue(new Paid(2), new() { Key = "acme", Delay = TooLate });
             jobs.Enqueue(new Paid(3), WithKey("acme"));
             jobs.Enqueue(new Paid(4), WithKey("other"));
         });
@@ -114,7 +114,7 @@ public abstract partial class OutboxTests
         Assert.Equal(3 - sent, await RelayAsync(host));
     }
 
-    private static Func<JobRequest, JobRequest> WithKey(string key) => job => job with { Key = key };
+    private static JobOptions WithKey(string key) => new() { Key = key };
 
     private Task<long> SetOrderingAsync(IHost host, QueueOrdering ordering) => host.Services
         .GetRequiredService<SchedClient>().Admin.PutQueueAsync(_queue, new() { Ordering = ordering }, Cancelled);

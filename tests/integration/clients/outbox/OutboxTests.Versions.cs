@@ -20,12 +20,13 @@ public abstract partial class OutboxTests
     {
         using var host = NewHost();
         var followUp = host.Services.GetRequiredService<IJobClient>().JobFor(new Paid(2));
-        var job = await CommitAsync(host, jobs => jobs.Set(
+        var job = await CommitAsync(host, jobs => jobs.SetByUniqueKey(
             _queue,
             new Paid(1),
-            change: job => job with { Delivery = delivery, OnSuccess = followUp, OnDead = followUp }));
+            new() { Delivery = delivery, Then = [followUp], OnDead = followUp }));
         await DrainAsync(host);
-        await RunInAsync(host, isCancel ? jobs => jobs.Cancel(_queue) : jobs => jobs.Set(_queue, new Paid(3)));
+        await RunInAsync(
+            host, isCancel ? jobs => jobs.CancelByUniqueKey(_queue) : jobs => jobs.SetByUniqueKey(_queue, new Paid(3)));
         await RunAsync(StallRelays);
 
         await host.StartAsync(Cancelled);
@@ -43,7 +44,7 @@ public abstract partial class OutboxTests
     public async Task A_job_whose_version_is_missing_runs(string removal)
     {
         using var host = NewHost();
-        await CommitAsync(host, jobs => jobs.Set(_queue, new Paid(1)));
+        await CommitAsync(host, jobs => jobs.SetByUniqueKey(_queue, new Paid(1)));
         await DrainAsync(host);
         await RunAsync(removal);
 
@@ -56,12 +57,12 @@ public abstract partial class OutboxTests
     public async Task A_job_runs_while_its_cancel_is_uncommitted()
     {
         using var host = NewHost();
-        await CommitAsync(host, jobs => jobs.Set(_queue, new Paid(1)));
+        await CommitAsync(host, jobs => jobs.SetByUniqueKey(_queue, new Paid(1)));
         await DrainAsync(host);
         await using var connection = Connect(Database);
         await connection.OpenAsync(Cancelled);
         await using var transaction = await connection.BeginTransactionAsync(Cancelled);
-        await host.Services.GetRequiredService<IJobClient>().In(transaction).CancelByKeyAsync(_queue, Cancelled);
+        await host.Services.GetRequiredService<IJobClient>().In(transaction).CancelByUniqueKeyAsync(_queue, Cancelled);
 
         await host.StartAsync(Cancelled);
 
@@ -72,11 +73,11 @@ public abstract partial class OutboxTests
     public async Task A_job_with_a_copy_of_a_superseded_jobs_headers_runs()
     {
         using var host = NewHost();
-        var set = await CommitAsync(host, jobs => jobs.Set(_queue, new Paid(1), Later));
+        var set = await CommitAsync(host, jobs => jobs.SetByUniqueKey(_queue, new Paid(1), new() { Delay = Later }));
         await DrainAsync(host);
         var headers = (await host.Services.GetRequiredService<SchedClient>().GetAsync(set.Id, Cancelled)).Headers;
-        await RunInAsync(host, jobs => jobs.Cancel(_queue));
-        var copy = await CommitAsync(host, jobs => jobs.Enqueue(new Paid(2), job => job with { Headers = headers }));
+        await RunInAsync(host, jobs => jobs.CancelByUniqueKey(_queue));
+        var copy = await CommitAsync(host, jobs => jobs.Enqueue(new Paid(2), new() { Headers = headers }));
 
         await host.StartAsync(Cancelled);
 
@@ -92,8 +93,8 @@ public abstract partial class OutboxTests
         using var host = NewHost(connect: () => reachable.IsSet ? Connect(Database) : throw new IOException("Down."));
         var client = host.Services.GetRequiredService<SchedClient>();
         var retry = delivery == Delivery.AtMostOnce ? null : new RetryPolicy { MaxAttempts = 1 };
-        var job = await CommitAsync(host, jobs => jobs.Set(
-            _queue, new Paid(1), change: job => job with { Delivery = delivery, Retry = retry }));
+        var job = await CommitAsync(host, jobs => jobs.SetByUniqueKey(
+            _queue, new Paid(1), new() { Delivery = delivery, Retry = retry }));
         await DrainAsync(host);
         reachable.Reset();
 
@@ -115,7 +116,7 @@ public abstract partial class OutboxTests
         using var reachable = new ManualResetEventSlim(initialState: true);
         using var host = NewHost(
             alsoIn: Database, connect: () => reachable.IsSet ? Connect(other) : throw new IOException("Down."));
-        await CommitAsync(host, jobs => jobs.Set(_queue, new Paid(1)));
+        await CommitAsync(host, jobs => jobs.SetByUniqueKey(_queue, new Paid(1)));
         await DrainAsync(host);
         reachable.Reset();
 

@@ -168,17 +168,17 @@ public abstract partial class OutboxTests(OneNode node) : IAsyncLifetime
     public async Task A_job_that_replaces_a_running_job_runs_after_it()
     {
         using var host = await StartAsync();
-        var unique = new UniqueKey { Key = _queue, OnConflict = UniqueConflict.Replace };
+        var unique = new JobOptions { UniqueKey = _queue, OnConflict = UniqueConflict.Replace };
         var jobs = host.Services.GetRequiredService<IJobClient>();
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _shop.Handling = release.Task;
-        await jobs.EnqueueAsync(new Paid(1), job => job with { Unique = unique }, Cancelled);
+        await jobs.EnqueueAsync(new Paid(1), unique, Cancelled);
         await Eventually.Holds(() => !_shop.Runs.IsEmpty, "the old job runs");
 
         await using var connection = Connect(Database);
         await connection.OpenAsync(Cancelled);
         await using var transaction = await connection.BeginTransactionAsync(Cancelled);
-        await jobs.In(transaction).EnqueueAsync(new Paid(2), job => job with { Unique = unique }, Cancelled);
+        await jobs.In(transaction).EnqueueAsync(new Paid(2), unique, Cancelled);
         await transaction.CommitAsync(Cancelled);
         await Eventually.HoldsAsync(async () => await CountAsync() == 0, "the table is empty");
 

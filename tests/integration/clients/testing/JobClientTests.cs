@@ -47,30 +47,30 @@ public sealed partial class JobClientTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _sched.DisposeAsync();
 
     [Fact]
-    public async Task A_started_job_has_a_typed_result_and_a_repeated_start_finds_it()
+    public async Task A_job_has_a_typed_result_and_a_repeated_submission_finds_it()
     {
         var (jobs, requestId, cancellationToken) = (Jobs, "request-1", Cancelled);
 
-        var job = await jobs.StartAsync(new Quote(6), id: requestId, cancellationToken: cancellationToken);
-        Price price = await job.ResultAsync(cancellationToken);
+        var job = await jobs.EnqueueAsync(new Quote(6), new() { Id = requestId }, cancellationToken);
+        Price price = await job.GetResultAsync(cancellationToken);
         await foreach (var update in jobs.WatchAsync(job.Id, cancellationToken))
         {
             Assert.Equal(JobState.Succeeded, update.State);
         }
 
-        var again = await jobs.StartAsync(new Quote(6), id: requestId, cancellationToken: cancellationToken);
+        var again = await jobs.EnqueueAsync(new Quote(6), new() { Id = requestId }, cancellationToken);
         Assert.Equal((42, false), (price.Total, job.IsDuplicate));
         Assert.Equal((requestId, true, JobState.Succeeded), (again.Id, again.IsDuplicate, again.State));
-        Assert.Equal(price, await again.ResultAsync(cancellationToken));
+        Assert.Equal(price, await again.GetResultAsync(cancellationToken));
     }
 
     [Fact]
     public async Task A_handle_from_an_ID_waits_for_a_job_that_is_submitted_later()
     {
-        var price = Jobs.GetHandle<Price>("request-1").ResultAsync(Cancelled);
+        var price = Jobs.GetHandle<Price>("request-1").GetResultAsync(Cancelled);
         await _sched.RunDueAsync();
 
-        await Jobs.StartAsync(new Quote(6), id: "request-1", cancellationToken: Cancelled);
+        await Jobs.EnqueueAsync(new Quote(6), new() { Id = "request-1" }, Cancelled);
 
         Assert.Equal(42, (await price).Total);
     }
@@ -80,15 +80,15 @@ public sealed partial class JobClientTests : IAsyncLifetime
     [InlineData(5_000, JobState.Succeeded)]
     public async Task A_failed_job_or_an_oversized_result_throws(int items, JobState state)
     {
-        var job = await Jobs.StartAsync(new Quote(items), cancellationToken: Cancelled);
+        var job = await Jobs.EnqueueAsync(new Quote(items), cancellationToken: Cancelled);
 
-        Assert.Equal(state, (await Assert.ThrowsAsync<JobResultException>(() => job.ResultAsync(Cancelled))).State);
+        Assert.Equal(state, (await Assert.ThrowsAsync<JobResultException>(() => job.GetResultAsync(Cancelled))).State);
     }
 
     [Fact]
     public async Task A_continuation_reads_the_typed_result_of_its_parent()
     {
-        await Jobs.EnqueueAsync(new Quote(3_000), static job => job.Then(new Invoice()), Cancelled);
+        await Jobs.EnqueueAsync(new Quote(3_000), new() { Then = [new Invoice()] }, Cancelled);
         await _sched.RunDueAsync();
         Assert.Equal(["invoice 21000 acme"], _journal.Lines);
 
@@ -111,8 +111,8 @@ public sealed partial class JobClientTests : IAsyncLifetime
 
         await SetAsync("a", "replaced");
         await SetAsync("b", "cancelled");
-        await jobs.CancelByKeyAsync("b", Cancelled);
-        await jobs.CancelByKeyAsync("missing", Cancelled);
+        await jobs.CancelByUniqueKeyAsync("b", Cancelled);
+        await jobs.CancelByUniqueKeyAsync("missing", Cancelled);
         await PutAsync("deleted");
         await jobs.DeleteScheduleAsync("deleted", Cancelled);
         await jobs.DeleteScheduleAsync("missing", Cancelled);
@@ -120,7 +120,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
         JobHandle[] traced =
         [
             await SetAsync("a", "set"),
-            await jobs.StartAsync(new Quote(1), cancellationToken: Cancelled),
+            await jobs.EnqueueAsync(new Quote(1), cancellationToken: Cancelled),
             .. await jobs.EnqueueManyAsync([new Quote(2), new Quote(3)], Cancelled),
         ];
         await transaction.CommitAsync(Cancelled);
@@ -136,8 +136,8 @@ public sealed partial class JobClientTests : IAsyncLifetime
         await _sched.AdvanceAsync(Day);
         Assert.Equal(["scheduled acme", "set acme"], _journal.Lines);
 
-        Task<JobHandle> SetAsync(string key, string text) =>
-            jobs.SetAsync<IJournal>(key, journal => journal.Note(text, null!), Day, cancellationToken: Cancelled);
+        Task<JobHandle> SetAsync(string key, string text) => jobs.SetByUniqueKeyAsync<IJournal>(
+            key, journal => journal.Note(text, null!), new() { Delay = Day }, Cancelled);
 
         Task PutAsync(string name) => jobs.PutScheduleAsync<IJournal>(
             name, daily, journal => journal.Note(name, null!), cancellationToken: Cancelled);
@@ -154,7 +154,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
         foreach (var text in new[] { "a", "b", "c" })
         {
             await Jobs.In(transaction).EnqueueAsync<IJournal>(
-                journal => journal.Note(text, null!), static job => job with { Key = "acme" }, Cancelled);
+                journal => journal.Note(text, null!), new() { Key = "acme" }, Cancelled);
         }
 
         await transaction.CommitAsync(Cancelled);
@@ -167,18 +167,64 @@ public sealed partial class JobClientTests : IAsyncLifetime
     public async Task A_job_is_rescheduled_and_cancelled_by_its_ID()
     {
         var jobs = await Jobs.EnqueueManyAsync(
-            [new Quote(1), new Quote(2), new Quote(3)], static (_, job) => job with { Delay = 9 * Day }, Cancelled);
+            [new Quote(1), new Quote(2), new Quote(3)], static _ => new() { Delay = 9 * Day }, Cancelled);
         Assert.All(jobs, static job => Assert.Equal(JobState.Scheduled, job.State));
 
-        await Jobs.RescheduleAsync(jobs[0].Id, after: Day, cancellationToken: Cancelled);
-        await Jobs.RescheduleAsync(jobs[1].Id, at: _sched.Now + Day, cancellationToken: Cancelled);
-        await Jobs.CancelByIdAsync(jobs[2].Id, Cancelled);
-        await Assert.ThrowsAsync<ArgumentException>(() => Jobs.RescheduleAsync("a", cancellationToken: Cancelled));
+        await Jobs.RescheduleAsync(jobs[0].Id, Day, Cancelled);
+        await Jobs.RescheduleAsync(jobs[1].Id, _sched.Now + Day, Cancelled);
+        await Jobs.CancelAsync(jobs[2].Id, Cancelled);
         await _sched.AdvanceAsync(Day);
 
         Assert.Equal(
             [JobState.Succeeded, JobState.Succeeded, JobState.Cancelled],
             (await Task.WhenAll(jobs.Select(static job => job.WaitAsync(Cancelled)))).Select(static job => job.State));
+    }
+
+    [Fact]
+    public async Task A_delayed_job_is_read_by_its_ID_and_its_unique_key()
+    {
+        var due = _sched.Now + Day;
+        var delayed = await Jobs.ScheduleAsync(new Invoice(), Day, new() { UniqueKey = "u", Key = "k" }, Cancelled);
+        var timed = await Jobs.ScheduleAsync(new Invoice(), due, Cancelled);
+
+        var found = await Jobs.FindByUniqueKeyAsync("u", Cancelled);
+        Assert.NotNull(found);
+        Assert.Equal((delayed.Id, "k", JobState.Scheduled), (found.Id, found.Key, found.State));
+        Assert.Equal(due, (await Jobs.GetAsync(timed.Id, Cancelled)).DueAt);
+        Assert.Null(await Jobs.FindByUniqueKeyAsync("k", Cancelled));
+        await Assert.ThrowsAsync<ArgumentException>(
+            () => Jobs.ScheduleAsync(new Invoice(), Day, new() { Due = due }, Cancelled));
+        await Assert.ThrowsAsync<ArgumentException>(
+            () => Jobs.EnqueueAsync(new Invoice(), new() { OnConflict = UniqueConflict.Latest }, Cancelled));
+    }
+
+    [Fact]
+    public async Task A_dead_job_is_requeued()
+    {
+        var job = await Jobs.EnqueueAsync(new Quote(-1), new() { MaxAttempts = 1 }, Cancelled);
+        var dead = await job.WaitAsync(Cancelled);
+
+        await Jobs.RequeueAsync(job.Id, Cancelled);
+
+        Assert.Equal(1, dead.Request!.Retry!.MaxAttempts);
+        Assert.True((await job.WaitAsync(Cancelled)).FencingToken > dead.FencingToken);
+    }
+
+    [Fact]
+    public async Task A_schedule_is_paused_resumed_and_triggered()
+    {
+        var times = ScheduleTimes.Elapsed(Day);
+        await Jobs.PutScheduleAsync<IJournal>("s", times, journal => journal.Note("run", null!), null, Cancelled);
+        await Jobs.PauseScheduleAsync("s", Cancelled);
+        await _sched.AdvanceAsync(Day);
+        Assert.Empty(_journal.Lines);
+
+        await Jobs.ResumeScheduleAsync("s", Cancelled);
+        await Jobs.TriggerScheduleAsync("s", Cancelled);
+        await _sched.RunDueAsync();
+        await _sched.AdvanceAsync(Day);
+
+        Assert.Equal(["run acme", "run acme"], _journal.Lines);
     }
 
     [Fact]

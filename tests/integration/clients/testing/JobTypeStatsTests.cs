@@ -144,5 +144,5 @@ public sealed class JobTypeStatsTests
     private static Task<JobHandle> EnqueueAsync<T>(SchedTest sched, T job)
         where T : notnull =>
         sched.Services.GetRequiredService<IJobClient>().EnqueueAsync(
-            job, static request => request with { Retry = Twice }, Stop);
+            job, new() { Retry = Twice }, Stop);
 }

@@ -64,15 +64,15 @@ public sealed class ScenarioTests
         var soon = new RetryPolicy { Delays = [TimeSpan.FromMilliseconds(200)], MaxAttempts = 2 };
 
         await jobs.EnqueueAsync(new Countdown(1), cancellationToken: Cancelled);
-        await jobs.EnqueueAsync(new Try("third time", 2), job => job with { Retry = soon with { MaxAttempts = 3 } });
-        await jobs.EnqueueAsync(new Try("never", 2), job => job with
+        await jobs.EnqueueAsync(new Try("third time", 2), new() { Retry = soon with { MaxAttempts = 3 } });
+        await jobs.EnqueueAsync(new Try("never", 2), new()
         {
             Retry = soon,
             OnDead = new JobRequest { Type = "countdown", Payload = """{"from":0}"""u8.ToArray() },
         });
         for (var i = 0; i < 2; i++)
         {
-            await jobs.EnqueueAsync(new Try("repeated", 0), job => job with { Id = "same" }, Cancelled);
+            await jobs.EnqueueAsync(new Try("repeated", 0), new() { Id = "same" }, Cancelled);
         }
 
         var later = new JobRequest { Type = "later", Delay = TimeSpan.FromDays(1) };

@@ -35,7 +35,7 @@ public sealed class SchedTestTests
         foreach (var (name, days) in new[] { ("late", 3), ("now", 0), ("cancelled", 1) })
         {
             await JobsOf(sched).EnqueueAsync(
-                new Try(name, 0), job => job with { Id = name, Delay = TimeSpan.FromDays(days) }, Cancelled);
+                new Try(name, 0), new() { Id = name, Delay = TimeSpan.FromDays(days) }, Cancelled);
         }
 
         await sched.Services.GetRequiredService<SchedClient>().CancelAsync("cancelled", cancellationToken: Cancelled);
@@ -59,8 +59,8 @@ public sealed class SchedTestTests
         await using var sched = await SchedTest.StartAsync(_notes.NewApplication(), Noon);
         sched.FailOnDeadJobs = true;
         var retry = new RetryPolicy { MaxAttempts = 2, Delays = [TimeSpan.FromHours(1)] };
-        await JobsOf(sched).EnqueueAsync(new Try("flaky", 1), job => job with { Retry = retry }, Cancelled);
-        await JobsOf(sched).EnqueueAsync(new Try("broken", 9), job => job with { Id = "x", Retry = retry }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(new Try("flaky", 1), new() { Retry = retry }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(new Try("broken", 9), new() { Id = "x", Retry = retry }, Cancelled);
         await sched.RunDueAsync();
 
         // The job would be past its retention at the end.
@@ -117,7 +117,7 @@ public sealed class SchedTestTests
         await using var sched = await SchedTest.StartAsync(notes.NewApplication(), Noon);
         await using var transaction = await database.BeginTransactionAsync(Cancelled);
         await JobsOf(sched).In(transaction).EnqueueAsync(
-            new Try("later", 0), job => job with { Delay = TimeSpan.FromHours(1) }, Cancelled);
+            new Try("later", 0), new() { Delay = TimeSpan.FromHours(1) }, Cancelled);
         await transaction.CommitAsync(Cancelled);
 
         await sched.AdvanceAsync(TimeSpan.FromHours(2));
@@ -129,7 +129,7 @@ public sealed class SchedTestTests
     {
         await using var sched = await SchedTest.StartAsync(_notes.NewApplication(), Noon);
         var retry = new RetryPolicy { Delays = [TimeSpan.FromMinutes(1), TimeSpan.FromHours(1)] };
-        await JobsOf(sched).EnqueueAsync(new Try("mail", Failures: 2), job => job with { Retry = retry }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(new Try("mail", Failures: 2), new() { Retry = retry }, Cancelled);
 
         await sched.RunDueAsync();
         Assert.Equal(["mail 1 at 12:00:00"], _notes.Take());
@@ -148,7 +148,7 @@ public sealed class SchedTestTests
         foreach (var hours in new[] { 14, 1, 13 })
         {
             await JobsOf(sched).EnqueueAsync(
-                new Try($"{hours} h", 0), job => job with { Delay = TimeSpan.FromHours(hours) }, Cancelled);
+                new Try($"{hours} h", 0), new() { Delay = TimeSpan.FromHours(hours) }, Cancelled);
         }
 
         // 02:30 does not exist on the second night (DST).
@@ -181,7 +181,7 @@ public sealed class SchedTestTests
     {
         var notes = new Notes();
         await using var sched = await SchedTest.StartAsync(notes.NewApplication(), Noon.AddHours(number));
-        await JobsOf(sched).EnqueueAsync(new Try("same", 0), job => job with { Id = "same" }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(new Try("same", 0), new() { Id = "same" }, Cancelled);
         await sched.AdvanceAsync(TimeSpan.FromHours(1));
         Assert.Equal([$"same 1 at {12 + number}:00:00"], notes.Take());
         Assert.Equal(Noon.AddHours(number + 1), sched.Now);
@@ -191,8 +191,8 @@ public sealed class SchedTestTests
     public async Task Jobs_for_other_applications_keep_waiting()
     {
         await using var sched = await SchedTest.StartAsync(_notes.NewApplication());
-        await JobsOf(sched).EnqueueAsync(new Countdown(0), job => job with { Queue = "other" }, Cancelled);
-        await JobsOf(sched).EnqueueAsync(new Countdown(0), job => job with { Type = "other" }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(new Countdown(0), new() { Queue = "other" }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(JobsOf(sched).JobFor(new Countdown(0)) with { Type = "other" }, Cancelled);
 
         await sched.AdvanceAsync(TimeSpan.FromDays(1));
 
@@ -233,7 +233,7 @@ public sealed class SchedTestTests
     {
         await using var sched = await SchedTest.StartAsync(_notes.NewApplication());
         sched.HandlerTimeout = TimeSpan.FromMilliseconds(1);
-        await JobsOf(sched).EnqueueAsync(new Wait(), job => job with { Id = "endless" }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(new Wait(), new() { Id = "endless" }, Cancelled);
 
         var error = await Assert.ThrowsAsync<TimeoutException>(sched.RunDueAsync);
         Assert.Contains("wait 'endless'", error.Message, StringComparison.Ordinal);

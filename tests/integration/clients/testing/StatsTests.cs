@@ -71,5 +71,5 @@ public sealed class StatsTests
 
     private static Task<JobHandle> EnqueueAsync(SchedTest sched, Try job, TimeSpan delay, RetryPolicy retry) =>
         sched.Services.GetRequiredService<IJobClient>().EnqueueAsync(
-            job, request => request with { Delay = delay, Retry = retry }, Cancelled);
+            job, new() { Delay = delay, Retry = retry }, Cancelled);
 }

@@ -18,7 +18,7 @@ public sealed class WaitTests
         var client = sched.Services.GetRequiredService<SchedClient>();
         var retry = new RetryPolicy { Delays = [TimeSpan.FromHours(2)] };
         await sched.Services.GetRequiredService<IJobClient>().EnqueueAsync(
-            new Try("late", Failures: 1), request => request with { Id = "a", Retry = retry }, stop);
+            new Try("late", Failures: 1), new() { Id = "a", Retry = retry }, stop);
         var (waiting, watching) = (client.WaitAsync("a", stop), Updates.CollectAsync(client.WatchAsync("a", stop)));
 
         await sched.AdvanceAsync(TimeSpan.FromHours(1));

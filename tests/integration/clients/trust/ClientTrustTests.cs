@@ -20,7 +20,7 @@ public sealed class ClientTrustTests : IDisposable
         import contextlib, http.client, ssl, sys
         from schedclient import Sched, SchedError
         with contextlib.suppress(SchedError):
-            Sched(sys.argv[1], ca_file=sys.argv[2], timeout=0).trigger("a")
+            Sched(sys.argv[1], ca_file=sys.argv[2], timeout=2).trigger("a")
         try:
             http.client.HTTPSConnection(sys.argv[1].removeprefix("https://")).connect()
         except ssl.SSLCertVerificationError:

@@ -72,27 +72,28 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
         using var other = cluster.Connect(await cluster.TokenAsync("key-other", V1.Role.Submit));
         using var operate = cluster.Connect(await cluster.TokenAsync("key-operator", V1.Role.Operate));
         var job = new JobRequest { Type = "remind", Queue = "reminders", Delay = TimeSpan.FromDays(1) };
-        await other.CancelByKeyAsync("k", long.MaxValue, Stop);
+        await other.CancelByUniqueKeyAsync("k", long.MaxValue, Stop);
 
-        var first = await owner.SetAsync("k", job, version: 1, Stop);
+        var first = await owner.SetByUniqueKeyAsync("k", job, version: 1, Stop);
         Assert.Equal(JobState.Scheduled, first.State);
         await owner.RescheduleAsync(first.Id, TimeSpan.FromDays(2), cancellationToken: Stop);
 
-        await RejectedAsync(ErrorReasons.PermissionDenied, other.SetAsync("k", job, Stop));
-        await RejectedAsync(ErrorReasons.PermissionDenied, other.CancelByKeyAsync("k", Stop));
+        await RejectedAsync(ErrorReasons.PermissionDenied, other.SetByUniqueKeyAsync("k", job, Stop));
+        await RejectedAsync(ErrorReasons.PermissionDenied, other.CancelByUniqueKeyAsync("k", Stop));
         await RejectedAsync(
             ErrorReasons.JobNotFound, other.RescheduleAsync(first.Id, TimeSpan.Zero, cancellationToken: Stop));
-        Assert.Equal(first.Id, Assert.Single((await owner.CancelByKeyAsync("k", version: 2, Stop)).Jobs).Id);
+        Assert.Equal(first.Id, Assert.Single((await owner.CancelByUniqueKeyAsync("k", version: 2, Stop)).Jobs).Id);
 
-        var second = await owner.SetAsync("k", job, version: 3, Stop);
-        Assert.Equal(second.Id, Assert.Single((await operate.CancelByKeyAsync("k", Stop)).Jobs).Id);
+        var second = await owner.SetByUniqueKeyAsync("k", job, version: 3, Stop);
+        Assert.Equal(second.Id, Assert.Single((await operate.CancelByUniqueKeyAsync("k", Stop)).Jobs).Id);
 
         // A rotated token has the same name, and therefore the same keys and versions.
-        await owner.SetAsync("k", job, version: 5, Stop);
-        var replacement = await operate.SetAsync("k", job, Stop);
+        await owner.SetByUniqueKeyAsync("k", job, version: 5, Stop);
+        var replacement = await operate.SetByUniqueKeyAsync("k", job, Stop);
         using var rotated = cluster.Connect(await cluster.TokenAsync("key-owner", V1.Role.App));
-        Assert.Empty((await rotated.CancelByKeyAsync("k", version: 4, Stop)).Jobs);
-        Assert.Equal(replacement.Id, Assert.Single((await rotated.CancelByKeyAsync("k", version: 6, Stop)).Jobs).Id);
+        Assert.Empty((await rotated.CancelByUniqueKeyAsync("k", version: 4, Stop)).Jobs);
+        Assert.Equal(
+            replacement.Id, Assert.Single((await rotated.CancelByUniqueKeyAsync("k", version: 6, Stop)).Jobs).Id);
 
         static async Task RejectedAsync(string reason, Task call) =>
             Assert.Equal(reason, (await Assert.ThrowsAsync<SchedException>(() => call)).Reason);

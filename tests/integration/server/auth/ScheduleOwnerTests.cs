@@ -42,6 +42,28 @@ public sealed class ScheduleOwnerTests(AuthCluster cluster) : IClassFixture<Auth
     }
 
     [Fact]
+    public async Task A_dry_run_does_not_reveal_another_applications_deleted_schedule()
+    {
+        using var owner = await ConnectAsync("deleted", V1.Role.App);
+        using var other = await ConnectAsync("guessing", V1.Role.App);
+        var spec = new V1.ScheduleSpec { Name = "deleted", Times = new() { Manual = true } };
+        spec.Job = new() { Type = "t" };
+        var request = new V1.ApplyScheduleSetRequest { Set = "deleted", Build = "1", Schedules = { spec } };
+        await ApplyAsync(owner);
+        await new V1.ScheduleService.ScheduleServiceClient(owner.Invoker)
+            .DeleteSchedulesAsync(new() { Names = { "deleted" } }, cancellationToken: Stop);
+
+        request.ValidateOnly = true;
+
+        Assert.Equal(V1.ApplyOutcome.StaysDeleted, await ApplyAsync(owner));
+        Assert.Equal(V1.ApplyOutcome.Rejected, await ApplyAsync(other));
+
+        async Task<V1.ApplyOutcome> ApplyAsync(SchedClient client) =>
+            (await new V1.ScheduleService.ScheduleServiceClient(client.Invoker)
+                .ApplyScheduleSetAsync(request, cancellationToken: Stop)).Schedules[0].Outcome;
+    }
+
+    [Fact]
     public async Task An_application_keeps_its_set_when_its_role_is_reduced()
     {
         using var before = await ConnectAsync("reduced", V1.Role.Operate);

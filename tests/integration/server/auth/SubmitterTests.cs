@@ -55,6 +55,22 @@ public sealed class SubmitterTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_unique_key_finds_only_the_callers_unfinished_job()
+    {
+        var owner = await _node.TokenAsync("owner", Role.Submit);
+        var other = await _node.TokenAsync("other", Role.Submit);
+        await owner.MustAsync("PUT /v1/unique-keys/k", "{'id': 'a', 'type': 't'}");
+        await owner.MustAsync("PUT /v1/unique-keys/k", "{'id': 'b', 'type': 't', 'payload': '4711'}");
+
+        var job = await owner.MustAsync("GET /v1/unique-keys/k");
+        Assert.Equal(("b", "4711"), ((string?)job["id"], (string?)job["payload"]));
+        Assert.Equal("JOB_NOT_FOUND", await other.ReasonAsync("GET /v1/unique-keys/k"));
+
+        await owner.MustAsync("DELETE /v1/unique-keys/k");
+        Assert.Equal("JOB_NOT_FOUND", await owner.ReasonAsync("GET /v1/unique-keys/k"));
+    }
+
+    [Fact]
     public async Task A_block_is_a_duplicate_only_for_its_owner()
     {
         var owner = await _node.TokenAsync("owner", Role.Submit);

@@ -207,24 +207,38 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     public async Task An_application_can_set_a_queue_policy_that_nobody_else_owns()
     {
         using var shop = cluster.Connect(await cluster.TokenAsync("rules-web", V1.Role.App));
-        async Task PutAsync(SchedClient client, string set) =>
-            await new V1.QueueService.QueueServiceClient(client.Invoker).PutQueueAsync(new()
-            {
-                Namespace = AuthCluster.Shop,
-                Name = "scans",
-                Set = set,
-                Limits = new() { MaxConcurrency = 1 },
-            });
-
-        Assert.Equal(ErrorReasons.PermissionDenied, await ReasonAsync(() => PutAsync(shop, "Rules")));
-        await ClaimAsync(shop, "1", "Rules");
-        await PutAsync(shop, "Rules");
-        var queues = await shop.Admin.ListQueuesAsync(Stop);
-        Assert.Equal(1, queues.Single(static queue => queue.Name == "scans").DeclaredLimits!.MaxConcurrency);
+        Assert.Null(await DeclareQueueAsync(shop, "Rules", "scans"));
+        var queue = (await shop.Admin.ListQueuesAsync(Stop)).Single(static each => each.Name == "scans");
+        Assert.Equal((1, QueueOrdering.Block), (queue.DeclaredLimits!.MaxConcurrency ?? 0, queue.Ordering));
+        Assert.Equal(
+            ErrorReasons.PermissionDenied, await ReasonAsync(() => shop.Admin.PutQueueAsync("scans", null, Stop)));
 
         using var operating = cluster.Connect(await cluster.TokenAsync("operator", V1.Role.Operate));
-        await PutAsync(operating, "");
-        Assert.Equal(ErrorReasons.PermissionDenied, await ReasonAsync(() => PutAsync(shop, "Rules")));
+        await operating.Admin.PutQueueAsync("scans", new() { Limits = new() { MaxConcurrency = 1 } }, Stop);
+        Assert.Equal(ErrorReasons.PermissionDenied, await DeclareQueueAsync(shop, "Rules", "scans"));
+
+        Assert.Null(await DeclareQueueAsync(operating, "Rules", "filed", build: ""));
+        Assert.Equal(ErrorReasons.PermissionDenied, await DeclareQueueAsync(shop, "Rules", "filed"));
+        Assert.Equal(ErrorReasons.PermissionDenied, await DeclareQueueAsync(shop, "Rules", "filed", build: ""));
+        Assert.Null(await DeclareQueueAsync(shop, "Rules", "own-file", build: ""));
+    }
+
+    [Fact]
+    public async Task A_submitter_creates_an_ordered_queue_but_changes_no_existing_queue()
+    {
+        using var web = cluster.Connect(await cluster.TokenAsync("ordering-web", V1.Role.Submit));
+        using var operating = cluster.Connect(await cluster.TokenAsync("ordering-operator", V1.Role.Operate));
+        await operating.Admin.PutQueueAsync("existing", null, Stop);
+        var queues = new V1.QueueService.QueueServiceClient(web.Invoker);
+        async Task<V1.Ordering> DeclareAsync(string name)
+        {
+            var queue = new V1.OrderedQueue { Name = name, Ordering = V1.Ordering.Block };
+            await queues.DeclareQueueOrderingAsync(new() { Namespace = AuthCluster.Shop, Queues = { queue } });
+            return (await queues.GetQueueOrderingAsync(new() { Namespace = AuthCluster.Shop, Name = name })).Ordering;
+        }
+
+        Assert.Equal(V1.Ordering.Block, await DeclareAsync("missing"));
+        Assert.Equal(V1.Ordering.None, await DeclareAsync("existing"));
     }
 
     [Fact]
@@ -234,14 +248,21 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
         var token = await cluster.Admin.CreateTokenAsync(
             new V1.CreateTokenRequest { Name = "one-queue", Grants = { grant } });
         using var shop = cluster.Connect(token.Secret);
-        var limits = new QueueLimits { MaxConcurrency = 1 };
-        await ClaimAsync(shop, "1", "OneQueue");
 
-        await shop.Admin.DeclareQueueLimitsAsync("mine", limits, "OneQueue", Stop);
-
+        Assert.Null(await DeclareQueueAsync(shop, "OneQueue", "mine"));
         Assert.Equal(
             ErrorReasons.PermissionDenied,
-            await ReasonAsync(() => shop.Admin.DeclareQueueLimitsAsync("pay", limits, "OneQueue", Stop)));
+            await DeclareQueueAsync(shop, "OneQueue", "pay", ordering: V1.Ordering.Unspecified));
+    }
+
+    /// <summary>Declares a queue with a limit, and returns the reason for its rejection, if any.</summary>
+    private static async Task<string?> DeclareQueueAsync(
+        SchedClient client, string set, string name, string build = "1", V1.Ordering ordering = V1.Ordering.Block)
+    {
+        var queue = new V1.DeclaredQueue { Name = name, Limits = new() { MaxConcurrency = 1 }, Ordering = ordering };
+        var response = await new V1.ScheduleService.ScheduleServiceClient(client.Invoker).ApplyScheduleSetAsync(
+            new() { Namespace = AuthCluster.Shop, Set = set, Build = build, Queues = { queue } });
+        return response.RejectedQueues.SingleOrDefault()?.Error.Reason;
     }
 
     private static async Task<V1.ApplyScheduleSetResponse> ClaimAsync(

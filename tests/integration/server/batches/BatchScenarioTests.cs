@@ -48,9 +48,9 @@ public sealed partial class BatchScenarioTests
         await using var sched = await SchedTest.StartAsync(NewApplication());
         var jobs = sched.Services.GetRequiredService<IJobClient>();
 
-        await jobs.EnqueueAsync(new Pack(7), job => job.Then(new Ship(7)).Then(new Thank(7)), Stop);
+        await jobs.EnqueueAsync(new Pack(7), new() { Then = [new Ship(7), new Thank(7)] }, Stop);
         var tenant = new Dictionary<string, string> { ["tenant"] = "a" };
-        await jobs.EnqueueAsync(new Pack(8), job => (job with { Headers = tenant }).Then(new Ship(8)), Stop);
+        await jobs.EnqueueAsync(new Pack(8), new() { Headers = tenant, Then = [new Ship(8)] }, Stop);
         await sched.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         string[] said = Said(sched.Services);

@@ -22,7 +22,7 @@ public sealed class ApiFuzzTests
     {
         ["SubmitJob"] = 10,
         ["SubmitJobs"] = 5,
-        ["SetJob"] = 4,
+        ["SetJobByUniqueKey"] = 4,
         ["PutSchedules"] = 12,
         ["PollJobs"] = 3,
         ["AckLease"] = 5,

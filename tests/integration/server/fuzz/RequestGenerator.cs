@@ -34,7 +34,7 @@ internal sealed class RequestGenerator(int seed)
     [
         "namespace", "namespaces", "id", "ids", "name", "names", "type", "queue", "job", "jobs", "schedule",
         "schedules", "times", "lease", "key", "set", "build", "operation_id", "calendar", "channel", "filter", "from",
-        "to", "wait", "changes", "hash", "grants", "role", "success",
+        "to", "wait", "changes", "hash", "grants", "role", "success", "unique_key",
     ];
 
     private static readonly string[] Rare =
@@ -117,7 +117,7 @@ internal sealed class RequestGenerator(int seed)
         FieldType.String => NewText(field.Name),
         FieldType.Bytes => ByteString.CopyFrom(NewBytes(field.Name)),
         FieldType.Bool => true,
-        FieldType.Int32 => IsOdd() ? Pick(OddInts) : Pick(1, 1, 2, 3),
+        FieldType.Int32 or FieldType.SInt32 => IsOdd() ? Pick(OddInts) : Pick(1, 1, 2, 3),
         FieldType.Int64 => IsOdd() ? Pick(Pick(OddInts), 1L << 40, long.MaxValue, long.MinValue) : Pick(1L, 2, 3),
         FieldType.Fixed64 => 1UL,
         FieldType.Enum => Enum.ToObject(

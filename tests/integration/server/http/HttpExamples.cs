@@ -36,11 +36,12 @@ internal static class HttpExamples
         ("WatchJob", """{"namespace": "shop", "id": "order/17:a"}"""),
         ("RequeueJobs", """{"namespace": "shop", "ids": ["order/17:a"]}"""),
         ("DeleteJobs", """{"namespace": "shop", "ids": ["order/17:a", "a"]}"""),
-        ("SetJob", """
-            {"namespace": "shop", "key": "user/7:ü ?#%2F", "version": 2,
+        ("SetJobByUniqueKey", """
+            {"namespace": "shop", "unique_key": "user/7:ü ?#%2F", "version": 2,
              "job": {"id": "remind", "type": "t", "due": "2031-07-01T06:00:00Z"}}
             """),
-        ("CancelByKey", """{"namespace": "shop", "key": "user/7:ü ?#%2F", "version": 3}"""),
+        ("GetJobByUniqueKey", """{"namespace": "shop", "unique_key": "user/7:ü ?#%2F"}"""),
+        ("CancelByUniqueKey", """{"namespace": "shop", "unique_key": "user/7:ü ?#%2F", "version": 3}"""),
         ("OpenBatch",
             """{"namespace": "shop", "name": "news", "on_success": "report", "on_finish": {"type": "end"}}"""),
         ("GetBatch", """{"namespace": "shop", "name": "news"}"""),
@@ -84,6 +85,7 @@ internal static class HttpExamples
         ("ApplyScheduleSet", """{"namespace": "shop", "set": "app", "build": "b1"}"""),
         ("PauseQueue", """{"namespace": "shop", "name": "other", "note": "for a test"}"""),
         ("ResumeQueue", """{"namespace": "shop", "name": "other"}"""),
+        ("DeclareQueueOrdering", """{"namespace": "shop", "queues": [{"name": "hooks", "ordering": "BLOCK"}]}"""),
         ("GetQueueOrdering", """{"namespace": "shop", "name": "other"}"""),
         ("GetStats", """{"namespace": "shop", "period": "1h"}"""),
         ("GetKeyBacklog", """{"namespace": "shop", "queue": "other", "key": "acme", "max_keys": 5}"""),

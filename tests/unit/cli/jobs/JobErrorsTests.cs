@@ -39,6 +39,20 @@ public sealed class JobErrorsTests
     }
 
     [Fact]
+    public async Task An_error_names_the_keys_of_all_pages()
+    {
+        var terminal = new Terminal();
+        var (older, newer) = (NewCluster("f", "full", 2, -90), NewCluster("f", "full", 3, -90, "new"));
+        older.Keys.Add("a");
+        newer.Keys.Add("b");
+        terminal.Cluster.Serve = call => call.Request<CountJobsRequest>().PageToken.Length == 0
+            ? new CountJobsResponse { Errors = { older }, NextPageToken = "2" }
+            : new CountJobsResponse { Errors = { newer } };
+        Assert.Equal(0, await terminal.RunAsync("job errors"));
+        Assert.Matches("'a', 'b'", terminal.Out);
+    }
+
+    [Fact]
     public async Task Suggested_commands_keep_the_filter()
     {
         var terminal = NewTerminal();

@@ -24,28 +24,44 @@ public sealed class JobsByKeyTests
         Assert.Equal(("remind", 60), (job.Type, job.Delay.Seconds));
     }
 
-    [Theory]
-    [InlineData("--unique")]
-    [InlineData("--unique-key")]
-    public async Task Cancelling_a_key_without_a_job_succeeds(string option)
+    [Fact]
+    public async Task Cancelling_a_key_without_a_job_succeeds()
     {
         string? key = null;
         _terminal.Cluster.Serve = call =>
         {
-            key = call.Request<CancelByKeyRequest>().Key;
-            return new CancelByKeyResponse();
+            key = call.Request<CancelByUniqueKeyRequest>().UniqueKey;
+            return new CancelByUniqueKeyResponse();
         };
 
-        Assert.Equal(0, await _terminal.RunAsync($"job cancel {option} user/7"));
+        Assert.Equal(0, await _terminal.RunAsync("job cancel --unique-key user/7"));
 
         Assert.Equal("user/7", key);
     }
 
+    [Fact]
+    public async Task Get_shows_the_job_that_holds_a_unique_key()
+    {
+        var requested = new List<string>();
+        _terminal.Cluster.Serve = call =>
+        {
+            requested.Add(call.Method == "GetJob"
+                ? call.Request<GetJobRequest>().Id
+                : call.Request<GetJobByUniqueKeyRequest>().UniqueKey);
+            return new Job { Spec = new JobSpec { Id = "a" }, State = JobState.Ready };
+        };
+
+        Assert.Equal(0, await _terminal.RunAsync("job get --unique-key user/7 --output json"));
+
+        Assert.Equal(["user/7", "a"], requested);
+    }
+
     [Theory]
-    [InlineData("job cancel --unique k --dry-run", "--dry-run")]
-    [InlineData("job cancel --unique k --force", "--force")]
-    [InlineData("job cancel --unique k --queue mail", "--queue")]
-    [InlineData("job cancel --unique k a", "--unique")]
+    [InlineData("job get a --unique-key k", "--unique-key")]
+    [InlineData("job cancel --unique-key k --dry-run", "--dry-run")]
+    [InlineData("job cancel --unique-key k --force", "--force")]
+    [InlineData("job cancel --unique-key k --queue mail", "--queue")]
+    [InlineData("job cancel --unique-key k a", "--unique-key")]
     [InlineData("job set k --type t --unique-conflict reject", "--unique-conflict")]
     public async Task An_option_that_would_be_ignored_is_rejected(string line, string option)
     {

@@ -31,6 +31,10 @@ public sealed class CalendarCommandTests
     [InlineData(
         "DTSTART;TZID=Eastern Standard Time:20261225T000000|RRULE:FREQ=YEARLY;UNTIL=20271225T045959Z", "261225")]
     [InlineData("DTSTART:19001225|RRULE:FREQ=YEARLY;INTERVAL=1", "261225 271225 281225")]
+    [InlineData("DTSTART:19500501|RRULE:FREQ=YEARLY;COUNT=78", "260501 270501")]
+    [InlineData("DTSTART:19481102|RRULE:FREQ=YEARLY;INTERVAL=4;BYMONTH=11;BYDAY=TU;BYMONTHDAY=2,3,4,5,6,7,8", "281107")]
+    [InlineData("DTSTART:19500501|RRULE:FREQ=YEARLY;INTERVAL=2;UNTIL=20280430", "260501")]
+    [InlineData("DTSTART:20260101|END:VEVENT|BEGIN:VEVENT|DTSTART:20260329T010000Z|DTEND:20260329T020000Z", "260101")]
     [InlineData("DTSTART:19691225|RDATE:20260505", "260505")]
     [InlineData("DTSTART:20260101|END:VEVENT|BEGIN:VEVENT|DTSTART:20260202T100000Z|STATUS:CANCELLED", "260101")]
     [InlineData(
@@ -54,7 +58,8 @@ public sealed class CalendarCommandTests
     [InlineData("DTSTART:20261224|EXRULE:FREQ=YEARLY")]
     [InlineData("DTSTART:20261224|BEGIN:VEVENT")]
     [InlineData("DTSTART:20261224|RECURRENCE-ID;range=THISANDFUTURE:20261224")]
-    [InlineData("DTSTART:19001225|RRULE:FREQ=YEARLY;INTERVAL=10")]
+    [InlineData("DTSTART:19001225|RRULE:FREQ=MONTHLY;INTERVAL=10")]
+    [InlineData("DTSTART:20260101|END:VEVENT|BEGIN:VEVENT|DTSTART:20261224T230000Z|DTEND:20261225T230000Z")]
     [InlineData("DTSTART;TZID=Nowhere:20261225T000000|RRULE:FREQ=YEARLY;UNTIL=20271224T230000Z")]
     [InlineData("DTSTART:19691225")]
     [InlineData("SUMMARY:No start")]
@@ -71,6 +76,63 @@ public sealed class CalendarCommandTests
 
         Assert.Equal(365 + 365, days.Count);
         Assert.Equal(Enumerable.Range(0, days.Count).Select(new DateOnly(2026, 1, 1).AddDays), days);
+    }
+
+    [Theory]
+    [InlineData("", "2030-01-01 2030-02-14")]
+    [InlineData(" --exclude-events observance", "2030-01-01")]
+    [InlineData(" --include-events flower --include-events other", "2030-02-14")]
+    public async Task An_import_lists_the_event_names_and_applies_the_filters(string filters, string dates)
+    {
+        var terminal = new Terminal
+        {
+            Input = IcsOf("DTSTART:20300101|SUMMARY:New Year|END:VEVENT|BEGIN:VEVENT|DTSTART:20300214"
+                + @"|SUMMARY:Flowers\, cards|DESCRIPTION:Observance\nMore text"),
+        };
+        terminal.Cluster.Serve = _store.Serve;
+
+        Assert.Equal(0, await terminal.RunAsync($"calendar put c --from-ics -{filters}"));
+
+        Assert.Equal(dates, string.Join(' ', _store.Calendars["c"].Dates));
+        MessageAssert.Mentions(terminal.Error, "Flowers, cards - Observance");
+    }
+
+    [Theory]
+    [InlineData("calendar put c --weekend FRI")]
+    [InlineData("apply -f -")]
+    public async Task A_change_that_leaves_a_schedule_without_runs_prints_a_warning(string command)
+    {
+        await RunAsync("calendar put c");
+        var terminal = new Terminal { Input = Manifest };
+        terminal.Cluster.Serve = call => call.Method == "PutCalendar"
+            ? new V1.PutCalendarResponse { SchedulesWithoutRuns = { "payroll" } }
+            : _store.Serve(call);
+
+        Assert.Equal(0, await terminal.RunAsync(command));
+
+        MessageAssert.Mentions(terminal.Error, "payroll");
+    }
+
+    [Theory]
+    [InlineData("--cron @daily --calendar c --business-day -2", "moved_to", "2031-01-29T00:00:00.000Z")]
+    [InlineData("--every 999h --start 2031-01-06 --timezone Asia/Tokyo", "local", "2031-01-06T00:00:00+09:00")]
+    public async Task Explain_applies_the_business_day_and_the_start(string options, string field, string time)
+    {
+        await RunAsync("calendar put c --date 2031-01-31");
+
+        var output = await RunAsync($"schedule explain --from 2031-01-01 --to 2031-02-01 -o json {options}");
+
+        Assert.Equal(time, $"{Assert.Single(RowsOf(output))[field]}");
+    }
+
+    [Fact]
+    public async Task An_interval_counts_from_the_start()
+    {
+        await RunAsync("schedule put s --type t --every 336h --start 2031-01-06T09:00 --timezone Asia/Tokyo");
+
+        var times = Assert.Single(_store.All).Spec.Times;
+        Assert.Equal(new DateTimeOffset(2031, 1, 6, 0, 0, 0, TimeSpan.Zero), times.Start.ToDateTimeOffset());
+        Assert.Equal(times.Start, times.Phase);
     }
 
     [Fact]
@@ -171,6 +233,17 @@ public sealed class CalendarCommandTests
         await RunAsync($"apply -f -{option}", file, succeeds: isChanged);
 
         Assert.Equal([isChanged ? "2026-03-02" : "2027-03-02"], _store.Calendars["c"].Dates);
+    }
+
+    [Fact]
+    public async Task Apply_declares_the_queues_of_a_file_except_in_a_dry_run()
+    {
+        const string WithQueue = "set: one\nqueues: [{name: hooks, ordering: block}]\n" + Manifest;
+
+        await RunAsync("apply -f - --dry-run", WithQueue);
+        await RunAsync("apply -f -", WithQueue);
+
+        Assert.Equal(V1.Ordering.Block, Assert.Single(_store.DeclaredQueues).Ordering);
     }
 
     [Fact]

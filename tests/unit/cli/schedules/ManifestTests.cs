@@ -9,6 +9,18 @@ namespace Sched.Tests.Cli;
 /// <summary>Manifests for <c>apply</c> accept the API request fields plus some shorthands.</summary>
 public sealed class ManifestTests
 {
+    [Fact]
+    public void A_queue_is_read_with_its_ordering_and_limits_and_requires_a_set()
+    {
+        const string Queues = "queues: [{name: hooks, ordering: block, limits: {max_concurrency: 5}}]";
+
+        var queue = Assert.Single(ManifestFile.Read($"set: shop\n{Queues}", "n").Queues);
+
+        Assert.Equal(("n", "shop", "hooks"), (queue.Namespace, queue.Set, queue.Spec.Name));
+        Assert.Equal((V1.Ordering.Block, 5), (queue.Spec.Ordering, queue.Spec.Limits.MaxConcurrency));
+        Assert.Throws<UsageException>(static () => ManifestFile.Read(Queues, "n"));
+    }
+
     [Theory]
     [InlineData("grace: 2h", "late_after: 2h")]
     [InlineData("description: 5", "labels: {description: '5'}")]

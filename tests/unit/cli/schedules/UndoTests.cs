@@ -135,7 +135,8 @@ public sealed class UndoTests
     private async Task<(string Out, string Hint)> RunAsync(string line, string input = "")
     {
         var terminal = NewTerminal(input);
-        Assert.Equal((0, ""), (await terminal.RunAsync(line), terminal.Error));
+        Assert.Equal(0, await terminal.RunAsync(line));
+        Assert.Matches(@"\A(Namespace: \w+\s+)?\z", terminal.Error);
         var last = terminal.Out.TrimEnd('\n').Split('\n')[^1];
         return (terminal.Out, last.Contains("To ", StringComparison.Ordinal) ? last : "");
     }

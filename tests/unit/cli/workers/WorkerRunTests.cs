@@ -59,13 +59,11 @@ public sealed class WorkerRunTests : IDisposable
     }
 
     [Fact]
-    public async Task A_command_killed_by_a_signal_during_shutdown_is_released()
+    public void A_command_that_the_worker_stopped_is_released()
     {
         using var handler = NewHandler("true");
         var tail = new OutputTail();
         Assert.Equal(JobResultKind.Retry, handler.ToFailure(130, StopReason.None, tail).Kind);
-        await _worker.CancelAsync();
-        Assert.Equal(JobResultKind.Release, handler.ToFailure(130, StopReason.None, tail).Kind);
         Assert.Equal(JobResultKind.Release, handler.ToFailure(1, StopReason.WorkerStopping, tail).Kind);
         Assert.Equal(JobResultKind.Retry, handler.ToFailure(1, StopReason.None, tail).Kind);
     }

@@ -21,6 +21,20 @@ public sealed class ErrorGroupTests
         Golden.Check(groups[0].Fate);
     }
 
+    [Fact]
+    public void A_group_names_the_first_three_keys_of_all_its_queues()
+    {
+        var (one, other) = (New("full", "write", "q1", 3, 50), New("full", "write", "q2", 2, 70));
+        one.Keys.AddRange(["a", "d"]);
+        other.Keys.AddRange(["a", "b", "c"]);
+
+        var group = Assert.Single(Sched.Dashboard.ErrorGroup.Join([one, other]));
+
+        Assert.Equal(4, group.Error.Keys.Count);
+        Assert.Contains("'a', 'b', 'c'", group.Where, StringComparison.Ordinal);
+        Assert.DoesNotContain("'d'", group.Where, StringComparison.Ordinal);
+    }
+
     private static V1.ErrorGroup New(string fingerprint, string type, string queue, long count, long atSecs) => new()
     {
         Fingerprint = fingerprint,

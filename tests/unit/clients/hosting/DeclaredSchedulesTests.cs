@@ -67,7 +67,42 @@ public sealed class DeclaredSchedulesTests
         shop.Pass(TimeSpan.FromSeconds(90));
 
         Assert.Equal([false, true], _requests.Select(static request => request.Settled));
+        Assert.Equal([false, true], _requests.Select(static request => request.WasOwner));
         Assert.Equal(_requests[0].Schedules, _requests[1].Schedules);
+    }
+
+    [Fact]
+    public void A_request_may_take_longer_than_the_timeout()
+    {
+        using var shop = new FakeApplication(Reports);
+        shop.Start();
+        var call = shop.Cluster.NextCall();
+
+        shop.Pass(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(("ApplyScheduleSet", false), (call.Method, call.Answer.Task.IsCompleted));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_queues_are_applied_alone_if_the_schedules_cannot_be_sent(bool doesHookThrow)
+    {
+        using var shop = new FakeApplication(Reports, null, sched =>
+        {
+            sched.Queues["crm"] = new() { MaxConcurrency = 2 };
+            sched.OnSubmit((_, job, _) => doesHookThrow ? throw new InvalidOperationException("No tenant.") : job);
+        });
+        shop.Cluster.Serve = call => call.Request<V1.ApplyScheduleSetRequest>().Schedules.Count > 0
+            ? throw FakeCluster.Error(StatusCode.InvalidArgument, "REQUEST_TOO_LARGE")
+            : Serve(call);
+
+        shop.Start();
+        shop.PassUntil(() => shop.Cluster.HasStream);
+
+        var request = Assert.Single(_requests);
+        Assert.Equal((true, 2), (request.Partial, Assert.Single(request.Queues).Limits.MaxConcurrency));
+        Assert.Single(shop.Log.Events, static e => e.Is(LogLevel.Error, "SchedulesNotApplied", "Set=shop"));
     }
 
     [Fact]

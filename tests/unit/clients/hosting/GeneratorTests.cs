@@ -115,7 +115,7 @@ public sealed class GeneratorTests
     [InlineData("[FixedDelay(\"1m\")] class Job;", "SCHED005", "[FixedDelay]")]
     [InlineData($"[Cron(\"@daily\", \"berlin\")] class Job : IJob {{ {Run} }}", "SCHED002", "Europe/Berlin")]
     [InlineData(
-        $"[Cron(\"@daily\", \"Romance Standard Time\")] class Job : IJob {{ {Run} }}", "SCHED002", "Europe/Paris")]
+        $"[Cron(\"@daily\", \"romance standard time\")] class Job : IJob {{ {Run} }}", "SCHED002", "Europe/Paris")]
     [InlineData($"[Cron(\"@daily\", LateAfter = \"2\")] class Job : IJob {{ {Run} }}", "SCHED002", "")]
     [InlineData($"[Cron(\"@daily\")] class Job : IJob<OrderPlaced> {{ {RunOrder} }}", "SCHED003", "")]
     [InlineData($"class Outer {{ class Job : IJob {{ {Run} }} }}", "SCHED004", "'Outer.Job'")]

@@ -31,7 +31,7 @@ public sealed class HostingTests
         Assert.Equal(("application/json", """{"order":7}"""), (plain.ContentType, plain.Payload.ToStringUtf8()));
 
         var named = Submitted(application, () => jobs.EnqueueAsync(
-            new Greeting("Mr 1"), job => job with { Id = "first", Key = "customer-1" }));
+            new Greeting("Mr 1"), new() { Id = "first", Key = "customer-1" }));
         Assert.Equal(("greet", "letters", "first", "customer-1"), (named.Type, named.Queue, named.Id, named.Key));
     }
 
@@ -201,7 +201,7 @@ public sealed class HostingTests
         request.ServiceProvider.GetRequiredService<Tenant>().Name = "acme";
         var jobs = request.ServiceProvider.GetRequiredService<IJobClient>();
         var job = Submitted(
-            application, () => jobs.EnqueueAsync(new OrderPlaced(7), job => job.Then(new Greeting("a"))));
+            application, () => jobs.EnqueueAsync(new OrderPlaced(7), new() { Then = [new Greeting("a")] }));
         Assert.Equal("acme", job.Headers["tenant"]);
 
         // The follow-up inherits its parent's headers unless it has its own.

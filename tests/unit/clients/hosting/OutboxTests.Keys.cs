@@ -19,7 +19,7 @@ public sealed partial class OutboxTests
     public void A_unique_conflict_drops_only_a_job_that_asked_for_it(UniqueConflict onConflict, int rejected)
     {
         using var shop = Start();
-        Place(shop, 7, job => job with { Unique = new() { Key = "a", OnConflict = onConflict } });
+        Place(shop, 7, new() { UniqueKey = "a", OnConflict = onConflict });
         var error = new ItemError { Code = (int)StatusCode.AlreadyExists, Reason = ErrorReasons.UniqueConflict };
         shop.Cluster.Serve = _ => new SubmitJobsResponse { Results = { new V1.SubmitResult { Error = error } } };
 
@@ -38,12 +38,12 @@ public sealed partial class OutboxTests
             versions.Add(call.Request<SubmitJobsRequest>().Jobs.Single().Unique.Version);
             return Accept(call);
         };
-        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1)));
+        Commit(shop, static jobs => jobs.SetByUniqueKey("a", new OrderPlaced(1)));
         Relay(shop);
 
-        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(2)));
-        Place(shop, 2, static job => job with { Unique = new() { Key = "a", OnConflict = UniqueConflict.Replace } });
-        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(3)));
+        Commit(shop, static jobs => jobs.SetByUniqueKey("a", new OrderPlaced(2)));
+        Place(shop, 2, new() { UniqueKey = "a", OnConflict = UniqueConflict.Replace });
+        Commit(shop, static jobs => jobs.SetByUniqueKey("a", new OrderPlaced(3)));
 
         Assert.Equal(1, Count("sched_outbox"));
         Relay(shop);
@@ -57,9 +57,9 @@ public sealed partial class OutboxTests
     public void A_later_set_supersedes_a_job_only_if_it_has_another_ID(string laterId, JobResultKind? expected)
     {
         using var shop = Start();
-        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1), change: static job => job with { Id = "first" }));
+        Commit(shop, static jobs => jobs.SetByUniqueKey("a", new OrderPlaced(1), new() { Id = "first" }));
         var first = JobContext.ForTest(id: "first", headers: RelayOne(shop).Headers);
-        Commit(shop, jobs => jobs.Set("a", new OrderPlaced(1), change: job => job with { Id = laterId }));
+        Commit(shop, jobs => jobs.SetByUniqueKey("a", new OrderPlaced(1), new() { Id = laterId }));
         var check = new OutboxVersionCheck(shop.Get<Outbox>());
 
         var result = shop.Pump.RunHere(() => check.CheckAsync(first, TestContext.Current.CancellationToken).AsTask());
@@ -71,7 +71,7 @@ public sealed partial class OutboxTests
     public void A_rejected_job_that_outlived_a_cancel_is_not_retried_at_startup()
     {
         using var shop = Start();
-        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1)));
+        Commit(shop, static jobs => jobs.SetByUniqueKey("a", new OrderPlaced(1)));
 
         // This is the state after a cancel skipped the row that a relay had locked, and was then delivered.
         Run("UPDATE sched_outbox SET rejected = 'QUEUE_NOT_FOUND'; UPDATE sched_outbox_versions SET version = 9e15");
@@ -89,14 +89,14 @@ public sealed partial class OutboxTests
         {
             for (var number = 0; number < 300; number++)
             {
-                jobs.Set($"{number}", new OrderPlaced(number));
+                jobs.SetByUniqueKey($"{number}", new OrderPlaced(number));
             }
         });
-        Commit(shop, static jobs => jobs.Cancel("old"));
+        Commit(shop, static jobs => jobs.CancelByUniqueKey("old"));
         var error = new ItemError { Code = (int)StatusCode.ResourceExhausted, Reason = ErrorReasons.QuotaExceeded };
         shop.Cluster.Serve = call => call.Request<object>() is SubmitJobsRequest request
             ? new SubmitJobsResponse { Results = { request.Jobs.Select(_ => new V1.SubmitResult { Error = error }) } }
-            : new CancelByKeyResponse();
+            : new CancelByUniqueKeyResponse();
 
         Assert.Equal(1, Relay(shop));
         Assert.Equal(ErrorReasons.QuotaExceeded, Assert.Throws<SchedException>(() => Relay(shop)).Reason);
@@ -109,8 +109,8 @@ public sealed partial class OutboxTests
     public void A_set_waits_for_a_delayed_cancel_but_not_for_a_rejected_one(StatusCode code, string reason, int left)
     {
         using var shop = Start();
-        Commit(shop, static jobs => jobs.Cancel("a"));
-        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1)));
+        Commit(shop, static jobs => jobs.CancelByUniqueKey("a"));
+        Commit(shop, static jobs => jobs.SetByUniqueKey("a", new OrderPlaced(1)));
         shop.Cluster.Serve = call =>
             call.Request<object>() is SubmitJobsRequest ? Accept(call) : throw FakeCluster.Error(code, reason);
         var relay = new OutboxRelay(shop.Get<Outbox>().Databases[0], shop.Get<SchedClient>(), shop.Log);
@@ -123,14 +123,38 @@ public sealed partial class OutboxTests
     }
 
     [Fact]
+    public void A_batch_is_not_closed_until_its_jobs_are_accepted()
+    {
+        using var shop = Start();
+        Commit(shop, static jobs => jobs.EnqueueBatch("video", [new OrderPlaced(1)]));
+        var methods = new List<string>();
+        void Serve(Func<FakeCall, SubmitJobsResponse> submit) => shop.Cluster.Serve = call =>
+        {
+            methods.Add(call.Method);
+            return call.Method == "SubmitJobs" ? submit(call) : (object)new Batch();
+        };
+
+        Serve(AcceptEven);
+        Relay(shop);
+        Relay(shop);
+        Assert.Equal(["OpenBatch", "SubmitJobs"], methods);
+
+        Run("UPDATE sched_outbox SET rejected = NULL");
+        Serve(Accept);
+        Relay(shop);
+        Assert.Equal(["OpenBatch", "SubmitJobs", "SubmitJobs", "CloseBatch"], methods);
+    }
+
+    [Fact]
     public void An_invalid_operation_is_rejected_when_it_is_recorded()
     {
         using var shop = Start();
         var (jobs, order) = (shop.Get<IJobClient>().RecordTo(static _ => Assert.Fail()), new OrderPlaced(1));
 
-        Assert.Throws<ArgumentException>(() => jobs.Cancel(""));
-        Assert.Throws<ArgumentException>(() => jobs.Cancel(new string('k', 129)));
-        Assert.Throws<ArgumentException>(() => jobs.Set("a", order, after: TimeSpan.Zero, at: shop.Now));
+        Assert.Throws<ArgumentException>(() => jobs.CancelByUniqueKey(""));
+        Assert.Throws<ArgumentException>(() => jobs.CancelByUniqueKey(new string('k', 129)));
+        Assert.Throws<ArgumentException>(
+            () => jobs.SetByUniqueKey("a", order, new() { Delay = TimeSpan.Zero, Due = shop.Now }));
     }
 
     private void Commit(FakeApplication shop, Action<JobRecorder> record)

@@ -21,7 +21,7 @@ public sealed partial class OutboxTests
         var requests = ServeQueue(shop, ordering);
         foreach (var (number, key) in new[] { (1, "a"), (2, "a"), (3, "b"), (4, "a"), (5, null) })
         {
-            Place(shop, number, job => job with { Id = $"{number}", Key = key });
+            Place(shop, number, new() { Id = $"{number}", Key = key });
         }
 
         Assert.Equal(5, Relay(shop));
@@ -40,7 +40,7 @@ public sealed partial class OutboxTests
             for (var number = 0; number <= Backlog; number++)
             {
                 jobs.Enqueue(
-                    new OrderPlaced(number), job => job with { Id = $"{number}", Key = number < Backlog ? "a" : "b" });
+                    new OrderPlaced(number), new() { Id = $"{number}", Key = number < Backlog ? "a" : "b" });
             }
         });
         var requests = ServeQueue(shop, Ordering.Block);
@@ -63,9 +63,9 @@ public sealed partial class OutboxTests
     {
         using var shop = Start();
         var requests = ServeQueue(shop, Ordering.Block);
-        Place(shop, 1, static job => job with { Id = "1", Key = "a" });
-        Commit(shop, static jobs => jobs.Set("set", new OrderPlaced(2), change: static job => job with { Key = "a" }));
-        Place(shop, 3, static job => job with { Id = "3", Key = "a" });
+        Place(shop, 1, new() { Id = "1", Key = "a" });
+        Commit(shop, static jobs => jobs.SetByUniqueKey("set", new OrderPlaced(2), new() { Key = "a" }));
+        Place(shop, 3, new() { Id = "3", Key = "a" });
         Run("UPDATE sched_outbox_versions SET version = 9e15");
 
         Assert.Equal(3, Relay(shop));
@@ -77,7 +77,7 @@ public sealed partial class OutboxTests
     {
         using var shop = Start();
         var (placed, deadline) = (shop.Now, TimeSpan.FromMinutes(10));
-        Place(shop, 1, job => job with { Key = "a", StartDeadline = deadline });
+        Place(shop, 1, new() { Key = "a", StartDeadline = deadline });
         shop.Pass(TimeSpan.FromMinutes(1));
 
         var sent = RelayOne(shop);
@@ -92,7 +92,7 @@ public sealed partial class OutboxTests
     public void A_start_deadline_at_a_limit_is_not_extended(int days)
     {
         using var shop = Start();
-        Place(shop, 1, job => job with { Key = "a", StartDeadline = TimeSpan.FromDays(days) });
+        Place(shop, 1, new() { Key = "a", StartDeadline = TimeSpan.FromDays(days) });
 
         Assert.Equal(TimeSpan.FromDays(days), RelayOne(shop).StartDeadline.ToTimeSpan());
     }
@@ -101,7 +101,7 @@ public sealed partial class OutboxTests
     public void A_job_with_a_delay_of_zero_gets_its_due_time_from_the_cluster()
     {
         using var shop = Start();
-        Place(shop, 1, static job => job with { Delay = TimeSpan.Zero });
+        Place(shop, 1, new() { Delay = TimeSpan.Zero });
 
         Assert.Null(RelayOne(shop).Due);
     }
@@ -122,8 +122,8 @@ public sealed partial class OutboxTests
         List<string> PlaceAndRelay(int start, string reason)
         {
             using var shop = Start();
-            Place(shop, 1, job => job with { Id = $"{start}a", Key = "a" });
-            Place(shop, 2, job => job with { Id = $"{start}b", Key = "a" });
+            Place(shop, 1, new() { Id = $"{start}a", Key = "a" });
+            Place(shop, 2, new() { Id = $"{start}b", Key = "a" });
             var accepted = ServeQueue(shop, Ordering.Block);
             var serve = shop.Cluster.Serve!;
             shop.Cluster.Serve = call => call.Request<object>() is SubmitJobsRequest { Jobs: [{ Id: "0a" }] }
@@ -147,10 +147,10 @@ public sealed partial class OutboxTests
             requests.Add("|");
             return new SqliteConnection(_database);
         });
-        var unique = new Sched.Sdk.UniqueKey { Key = "u", OnConflict = onConflict };
+        var unique = new JobOptions { UniqueKey = "u", OnConflict = onConflict };
         foreach (var number in new[] { 1, 2, 3, 4 })
         {
-            Place(shop, number, job => job with { Id = $"{number}", Key = "a", Unique = number == 2 ? unique : null });
+            Place(shop, number, (number == 2 ? unique : new JobOptions()) with { Id = $"{number}", Key = "a" });
         }
 
         requests = ServeQueue(shop, Ordering.Block);
@@ -164,8 +164,8 @@ public sealed partial class OutboxTests
     {
         using var shop = Start();
         var requests = ServeQueue(shop, Ordering.Block);
-        Place(shop, 1, static job => job with { Id = "1", Key = "a", Queue = "" });
-        Place(shop, 2, static job => job with { Id = "2", Key = "a", Queue = "default" });
+        Place(shop, 1, new() { Id = "1", Key = "a", Queue = "" });
+        Place(shop, 2, new() { Id = "2", Key = "a", Queue = "default" });
 
         Relay(shop);
 

@@ -226,7 +226,7 @@ public sealed partial class OutboxTests : IDisposable
     {
         using var shop = Start();
         Place(shop, 1);
-        Place(shop, 2, static job => job with { Queue = "forbidden" });
+        Place(shop, 2, new() { Queue = "forbidden" });
         Place(shop, 3);
         shop.Cluster.Serve = call => call.Request<SubmitJobsRequest>().Jobs.Any(static job => job.Queue == "forbidden")
             ? throw FakeCluster.Error(StatusCode.PermissionDenied, ErrorReasons.PermissionDenied)
@@ -283,7 +283,7 @@ public sealed partial class OutboxTests : IDisposable
             async () => await jobs.In(transaction).EnqueueAsync(order),
             () => jobs.In(_connection).EnqueueAsync(order),
             () => jobs.EnqueueManyAsync([order]),
-            () => jobs.SetAsync("key", order),
+            () => jobs.SetByUniqueKeyAsync("key", order),
             () => jobs.PutScheduleAsync("a", daily, order),
             () => jobs.OpenBatchAsync("import"),
             () => shop.Get<JobClient>().BatchOf("import").EnqueueAsync(order, "7"),
@@ -364,7 +364,7 @@ public sealed partial class OutboxTests : IDisposable
     {
         using var shop = Start();
         var placed = shop.Now;
-        Place(shop, 7, job => job with { Delay = TimeSpan.FromMinutes(10) });
+        Place(shop, 7, new() { Delay = TimeSpan.FromMinutes(10) });
         shop.Pass(TimeSpan.FromMinutes(1));
 
         DateTimeOffset? due = null;
@@ -414,11 +414,11 @@ public sealed partial class OutboxTests : IDisposable
     public void A_job_known_to_be_invalid_fails_inside_the_transaction()
     {
         using var shop = Start();
-        var large = Assert.Throws<SchedException>(() => Place(
-            shop, 1, static job => job with { Payload = new byte[65_537] }));
+        var large = Assert.Throws<SchedException>(() => shop.Get<IJobClient>().RecordTo(static _ => { })
+            .Enqueue(new JobRequest { Type = "large", Payload = new byte[65_537] }));
         Assert.Equal(ErrorReasons.PayloadTooLarge, large.Reason);
         Assert.Throws<ArgumentException>(() => Place(
-            shop, 2, static job => job with { Due = DateTimeOffset.UnixEpoch, Delay = TimeSpan.Zero }));
+            shop, 2, new() { Due = DateTimeOffset.UnixEpoch, Delay = TimeSpan.Zero }));
     }
 
     [Fact]
@@ -438,11 +438,11 @@ public sealed partial class OutboxTests : IDisposable
     }
 
     /// <summary>Stores an order and its job in one transaction. Returns the job's id.</summary>
-    private string Place(FakeApplication shop, int number, Func<JobRequest, JobRequest>? change = null)
+    private string Place(FakeApplication shop, int number, JobOptions? options = null)
     {
         using var transaction = _connection.BeginTransaction();
         Run($"INSERT INTO orders VALUES ({number})", transaction);
-        var id = Enqueue(shop, transaction, number, change);
+        var id = Enqueue(shop, transaction, number, options);
         transaction.Commit();
         return id;
     }
@@ -451,9 +451,9 @@ public sealed partial class OutboxTests : IDisposable
         FakeApplication shop,
         SqliteTransaction transaction,
         int number,
-        Func<JobRequest, JobRequest>? change = null) =>
+        JobOptions? options = null) =>
         shop.Pump.RunHere(() => shop.Get<IJobClient>().In(transaction).EnqueueAsync(
-            new OrderPlaced(number), change, TestContext.Current.CancellationToken)).Id;
+            new OrderPlaced(number), options, TestContext.Current.CancellationToken)).Id;
 
     private static OutboxRelays RelayOf(FakeApplication shop) =>
         shop.Get<IEnumerable<IHostedService>>().OfType<OutboxRelays>().Single();

@@ -47,9 +47,14 @@ public sealed class ZoneDataTests
     public void Old_zone_names_share_the_table_of_the_current_name() =>
         Assert.Same(ZoneData.Embedded.GetZone("Asia/Calcutta"), ZoneData.Embedded.GetZone("Asia/Kolkata"));
 
+    [Fact]
+    public void Every_Windows_name_is_a_zone() => Assert.All(
+        ZoneData.Embedded.WindowsToIanaNames,
+        static zone => Assert.Same(ZoneData.Embedded.GetZone(zone.Value), ZoneData.Embedded.GetZone(zone.Key)));
+
     [Theory]
     [InlineData("europe/berlin", "Europe/Berlin")]
-    [InlineData("W. Europe Standard Time", "Europe/Berlin")]
+    [InlineData("w. europe standard time", "Europe/Berlin")]
     [InlineData("new york", "America/New_York")]
     [InlineData("Mars/Olympus", "")]
     [InlineData("", "")]

@@ -52,6 +52,7 @@ internal static class FilledMessage
         FieldType.String => $"\"{field.Name}\"\n",
         FieldType.Bool => true,
         FieldType.Int32 => int.MaxValue,
+        FieldType.SInt32 => int.MinValue,
         FieldType.Int64 => long.MaxValue,
         FieldType.Bytes => ByteString.CopyFrom(choice % 2 == 0 ? "{\"n\": 1e400}"u8 : [0, 255]),
         FieldType.Enum => System.Enum.ToObject(

@@ -55,6 +55,8 @@ internal sealed class JobCounter
         merged.OtherSchedules.Add(one.OtherSchedules.Concat(other.OtherSchedules).Append(one.Schedule)
             .Append(other.Schedule).Distinct().Where(name => name.Length > 0 && name != merged.Schedule)
             .Take(MaxOtherSchedules));
+        merged.Keys.Clear();
+        merged.Keys.Add(one.Keys.Union(other.Keys).Take(KeyText.MaxKeysPerErrorGroup));
         return merged;
     }
 

@@ -5,12 +5,16 @@ namespace Sched.Sdk.Internal;
 /// <summary>Gives generated gRPC clients the SDK's retry and error handling.</summary>
 internal sealed class RetryingInvoker(ClientCore core) : CallInvoker
 {
+    // ApplyScheduleSet reads every schedule of the namespace, which can take far longer than other requests.
+    private static readonly TimeSpan ScheduleSetExtraTime = TimeSpan.FromMinutes(2);
+
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => new(
-            core.CallAsync(
+            core.Executor.RunAsync(async () => await core.Caller.CallAsync(
                 (invoker, own) => invoker.AsyncUnaryCall(method, host, own, request),
-                static response => response,
-                options.CancellationToken),
+                core.Caller.NewDeadline(),
+                request is V1.ApplyScheduleSetRequest ? ScheduleSetExtraTime : TimeSpan.Zero,
+                options.CancellationToken)),
             Task.FromResult(new Metadata()),
             static () => Status.DefaultSuccess,
             static () => [],

@@ -14,7 +14,7 @@ internal sealed class TokenSource(string? token, string? file, TimeProvider time
     private string? _token = token;
     private long? _readAt;
 
-    public CallInvoker AddTo(CallInvoker invoker) => _token is null && file is null
+    public CallInvoker AddTo(CallInvoker invoker) => string.IsNullOrEmpty(_token) && file is null
         ? invoker
         : invoker.Intercept(headers =>
         {

@@ -22,6 +22,9 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly string _clientName = HeaderOf(options.ClientName);
 
+    // Null if the client has no ordered queues, or once they all exist.
+    private V1.DeclareQueueOrderingRequest? _pendingOrdering = Messages.ToOrderingDeclaration(options);
+
     /// <summary>Returns the deadline for a request that starts now, as a time provider timestamp.</summary>
     public long NewDeadline() =>
         _time.GetTimestamp() + (long)(options.Timeout.TotalSeconds * _time.TimestampFrequency);
@@ -32,9 +35,55 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start, CancellationToken cancellationToken) =>
         CallAsync(start, NewDeadline(), cancellationToken);
 
-    public async Task<TResponse> CallAsync<TResponse>(
+    public Task<TResponse> CallAsync<TResponse>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
         long deadline,
+        CancellationToken cancellationToken) =>
+        CallAsync(start, deadline, TimeSpan.Zero, cancellationToken);
+
+    /// <summary>Gives each attempt <paramref name="extraTime"/> more. No attempt starts after the deadline.</summary>
+    public Task<TResponse> CallAsync<TResponse>(
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
+        long deadline,
+        TimeSpan extraTime,
+        CancellationToken cancellationToken) =>
+        _pendingOrdering is { } declaration
+            ? DeclareOrderingAndCallAsync(declaration, start, deadline, extraTime, cancellationToken)
+            : RetryAsync(start, deadline, extraTime, cancellationToken);
+
+    // Every request waits, because many can create a queue: submissions, moves, batches and schedules.
+    private async Task<TResponse> DeclareOrderingAndCallAsync<TResponse>(
+        V1.DeclareQueueOrderingRequest declaration,
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
+        long deadline,
+        TimeSpan extraTime,
+        CancellationToken cancellationToken)
+    {
+        try
+        {
+            var response = await RetryAsync(
+                (invoker, call) =>
+                    new V1.QueueService.QueueServiceClient(invoker).DeclareQueueOrderingAsync(declaration, call),
+                deadline,
+                TimeSpan.Zero,
+                cancellationToken);
+            if (response.MissingQueues.Count == 0)
+            {
+                _pendingOrdering = null;
+            }
+        }
+        catch (SchedException error) when (error.Code is ErrorCode.PermissionDenied or ErrorCode.NotFound)
+        {
+            // A submission would be rejected for the same reason, but this request may be of another kind.
+        }
+
+        return await RetryAsync(start, deadline, extraTime, cancellationToken);
+    }
+
+    private async Task<TResponse> RetryAsync<TResponse>(
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
+        long deadline,
+        TimeSpan extraTime,
         CancellationToken cancellationToken)
     {
         // Retries reuse this call ID, so that the server can recognize a change made by an earlier attempt.
@@ -58,7 +107,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             try
             {
                 var timeout = TimeSpan.FromTicks(Math.Min(Remaining(deadline).Ticks, options.PerNodeTimeout.Ticks));
-                return await AttemptAsync(endpoint, headers, Start, timeout, failure, cancellationToken);
+                return await AttemptAsync(endpoint, headers, Start, timeout + extraTime, failure, cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {

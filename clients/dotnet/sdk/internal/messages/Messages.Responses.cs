@@ -12,7 +12,7 @@ internal static partial class Messages
         Superseded = response.Superseded,
     };
 
-    public static CancelByKeyResult ToCancel(V1.CancelByKeyResponse response) =>
+    public static CancelByUniqueKeyResult ToCancel(V1.CancelByUniqueKeyResponse response) =>
         new() { Jobs = [.. response.Jobs.Select(job => ToCancel(job.Id, job))], Superseded = response.Superseded };
 
     public static CancelResult ToCancel(string id, V1.CancelResult result) =>

@@ -20,9 +20,23 @@ internal static partial class Messages
             Failed = ToDuration(rules.FailedRetention),
         },
         Aging = ToDuration(rules.Aging),
-        Ordering = rules.Ordering == QueueOrdering.None ? V1.Ordering.Unspecified : (V1.Ordering)(rules.Ordering + 1),
+        Ordering = ToOrdering(rules.Ordering),
         ResetDeclaredLimits = rules.ResetDeclaredLimits,
     };
+
+    public static V1.DeclareQueueOrderingRequest? ToOrderingDeclaration(SchedClientOptions options) =>
+        options.OrderedQueues is not { Count: > 0 } queues ? null : new()
+        {
+            Namespace = options.Namespace,
+            Queues =
+            {
+                queues.Select(
+                    static queue => new V1.OrderedQueue { Name = queue.Key, Ordering = ToOrdering(queue.Value) }),
+            },
+        };
+
+    private static V1.Ordering ToOrdering(QueueOrdering ordering) =>
+        ordering == QueueOrdering.None ? V1.Ordering.Unspecified : (V1.Ordering)(ordering + 1);
 
     public static V1.QueueLimits ToLimits(QueueLimits limits)
     {

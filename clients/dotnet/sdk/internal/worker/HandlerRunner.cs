@@ -20,6 +20,7 @@ internal sealed partial class HandlerRunner(
     private const int StartsPerTask = 32;
 
     private readonly ConcurrentQueue<Lease> _starting = new();
+    private readonly WaitingHandlers _waitingHandlers = new(options);
     private int _isStartPlanned;
 
     public bool Knows(string type) => handlers.Find(type) is not null;
@@ -90,6 +91,7 @@ internal sealed partial class HandlerRunner(
         try
         {
             NotifyStart(job.Context);
+            _waitingHandlers.EnterHandler(job.Context);
             activity = Telemetry.StartRun(job.Context, options.TimeProvider);
 
             // Treat a null result as success.

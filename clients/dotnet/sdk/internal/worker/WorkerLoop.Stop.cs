@@ -22,6 +22,14 @@ internal sealed partial class WorkerLoop
         EndIfStopped();
     }
 
+    // The stop signal may also have reached the handler's subprocesses or services, so a retryable failure uses no
+    // attempt. A drain sends no signal, and a run timeout or a cancellation has its own cause.
+    private JobResult ReleaseIfShuttingDown(FinishedRun run) =>
+        _isStoppingInTime && run.Result.Kind == JobResultKind.Retry
+        && run.Job.Context.StopReason is StopReason.None or StopReason.WorkerStopping
+            ? JobResult.Release("The handler failed during a worker shutdown.")
+            : run.Result;
+
     /// <summary>
     /// Exits the loop if nothing is left to do. If a stream is open, sends Goodbye first and waits for the server to
     /// close it.

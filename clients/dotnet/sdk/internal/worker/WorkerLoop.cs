@@ -261,7 +261,7 @@ internal sealed partial class WorkerLoop : IDisposable
         var now = _deadlineTimer.Now;
         foreach (var run in finished)
         {
-            _leases.Finish(run.Job, run.Result, now);
+            _leases.Finish(run.Job, ReleaseIfShuttingDown(run), now);
         }
 
         _stream?.Wake();

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from datetime import datetime
 from enum import StrEnum
@@ -59,6 +60,7 @@ class JobContext:
         self._output = bytearray()
         self._progress: Progress | None = None
         self._job = job
+        self._awaited: list[str] = []
 
     @property
     def cancelled(self) -> bool:
@@ -106,7 +108,20 @@ class JobContext:
         return typed_result({"id": self.headers.get("sched-parent", ""), **fields}, codec)
 
 
+RunMiddleware = Callable[[JobContext], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
+
 CURRENT_JOB = ContextVar[JobContext]("schedclient.current_job")
+
+
+@contextmanager
+def waiting_for(path: str) -> Iterator[None]:
+    """If a handler is calling, records that it waits for the jobs that a GET of the path returns."""
+    awaited = job._awaited if (job := CURRENT_JOB.get(None)) else []
+    awaited.append(path)
+    try:
+        yield
+    finally:
+        awaited.remove(path)
 
 
 def current_job() -> JobContext:

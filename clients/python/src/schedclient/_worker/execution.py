@@ -4,10 +4,8 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
-import queue
-import threading
 import traceback
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Sequence
 from concurrent.futures import Future
 from typing import Any
 
@@ -16,46 +14,32 @@ from .._codec import UNSTORED_RESULT, encode_request, escape_surrogates, read_pa
 from .._core import Handler
 from .._errors import Fail, Snooze
 from .._models import Json
-from .context import CURRENT_JOB
+from .context import CURRENT_JOB, RunMiddleware
 from .lease import Lease
+from .middleware import await_on_loop, run_coroutine, run_function
 from .settings import log
+from .threads import CURRENT_CALLS, ThreadCalls, ThreadPool
 
 # The cluster stores only a few KiB of a result or an error, so longer text need not be sent.
 MAX_TEXT_CHARS = 32_000
 
 
-class ThreadPool:
-    """Reuses threads, and starts another whenever all are busy. Unlike ThreadPoolExecutor's, they never delay exit."""
-
-    def __init__(self) -> None:
-        self._calls: queue.SimpleQueue[tuple[Callable[[], Json | None], Future[Json | None]] | None]
-        self._calls = queue.SimpleQueue()
-        self._idle = threading.Semaphore(0)
-
-    def submit(self, call: Callable[[], Json | None], future: Future[Json | None]) -> None:
-        if not self._idle.acquire(blocking=False):
-            threading.Thread(target=self._serve, name="schedclient-handler", daemon=True).start()
-        self._calls.put((call, future))
-
-    def close(self) -> None:
-        self._calls.put(None)
-
-    def _serve(self) -> None:
-        while item := self._calls.get():
-            call, future = item
-            result = call()
-            self._idle.release()
-            future.set_result(result)
-        self._calls.put(None)
-
-
 class Execution:
-    """One call of a handler. ``ack`` completes when it returns, with None if the lease did not allow it to start."""
+    """One call of a handler. ``ack`` completes when it returns, with None if the lease did not allow it to start.
 
-    def __init__(self, handler: Handler, lease: Lease, loop: asyncio.AbstractEventLoop) -> None:
+    ``ended`` completes when the ``asyncio.to_thread`` calls that the handler abandoned have also returned.
+    """
+
+    def __init__(
+        self, handler: Handler, middleware: Sequence[RunMiddleware], lease: Lease, loop: asyncio.AbstractEventLoop
+    ) -> None:
         self.ack = Future[Json | None]()
         self.ack.set_running_or_notify_cancel()
+        self.ended = Future[None]()
+        self._calls = ThreadCalls()
+        self.ack.add_done_callback(lambda _: self._calls.after_abandoned(lambda: self.ended.set_result(None)))
         self._handler = handler
+        self._middleware = middleware
         self._lease = lease
         self._loop = loop
         self._task: asyncio.Task[Any] | None = None
@@ -89,25 +73,26 @@ class Execution:
         if not self._lease.may_start():
             return None
         with self._scope():
-            return await self._finish(self._call)
+            try:
+                attempt = run_coroutine(self._middleware, self._lease.context, self._call)
+                return self._success(await self._await(attempt))
+            except BaseException as error:  # Even sys.exit() ends only the job. It would otherwise stop the event loop.
+                return self._failure(error)
 
     def _run_function(self) -> Json | None:
         if not self._lease.may_start():
             return None
         with self._scope():
             try:
-                result = self._call()
-                if inspect.isawaitable(result):  # A decorator has hidden that the handler is a coroutine function.
-                    return asyncio.run_coroutine_threadsafe(self._finish(lambda: result), self._loop).result()
-                return self._success(result)
+                return self._success(run_function(self._middleware, self._lease.context, self._block, self._loop))
             except BaseException as error:
                 return self._failure(error)
 
-    async def _finish(self, call: Callable[[], Awaitable[Any]]) -> Json:
-        try:
-            return self._success(await self._await(call()))
-        except BaseException as error:  # Even sys.exit() ends only the job. It would otherwise stop the event loop.
-            return self._failure(error)
+    def _block(self) -> Any:
+        result = self._call()
+        if inspect.isawaitable(result):  # A decorator has hidden that the handler is a coroutine function.
+            return await_on_loop(self._await(result), self._loop)
+        return result
 
     async def _await(self, awaitable: Awaitable[Any]) -> Any:
         self._task, self._is_awaiting = asyncio.current_task(), True
@@ -123,6 +108,7 @@ class Execution:
 
     def _scope(self) -> contextlib.AbstractContextManager[Any]:
         CURRENT_JOB.set(self._lease.context)
+        CURRENT_CALLS.set(self._calls)
         return _tracing.run_span(self._lease.job, self._lease.context.queue)
 
     def _success(self, result: Any) -> Json:

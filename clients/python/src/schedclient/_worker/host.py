@@ -3,23 +3,28 @@
 import asyncio
 import contextvars
 import time
+from collections.abc import Sequence
 
 from .._core import Handler
 from .._models import Json
-from .context import StopReason
-from .execution import Execution, ThreadPool
+from .context import RunMiddleware, StopReason
+from .execution import Execution
 from .keep_alive import KeepAlive
 from .lease import Lease
 from .settings import WorkerSettings, log
+from .threads import DefaultExecutor, ThreadPool
 
 # An event loop that is unresponsive for this long is reported.
 BLOCKED_SECONDS = 5.0
+
+# How long a failure waits for the event loop to handle a stop signal that may have caused it.
+SIGNAL_SECONDS = 0.25
 
 
 class HandlerHost:
     """Runs handlers, and replaces the slots of handlers that do not stop."""
 
-    def __init__(self, settings: WorkerSettings, keep_alive: KeepAlive) -> None:
+    def __init__(self, settings: WorkerSettings, keep_alive: KeepAlive, middleware: Sequence[RunMiddleware]) -> None:
         """Captures the caller's event loop and context variables for the handlers."""
         self.settings = settings
         self.keep_alive = keep_alive
@@ -27,13 +32,18 @@ class HandlerHost:
         self.stopping = asyncio.Event()
         self.exhausted = asyncio.Event()
         self.lost: set[Execution] = set()
+
+        # An operator's drain stops the polls without setting this, so its handlers finish and fail as usual.
+        self.shutdown = asyncio.Event()
+        self._middleware = middleware
         self._loop = asyncio.get_running_loop()
+        DefaultExecutor.install(self._loop)
         self._context = contextvars.copy_context()
         self._probe: asyncio.Future[None] | None = None
 
     async def execute(self, handler: Handler, lease: Lease) -> Json | None:
         """Returns the handler's ack, or None if the lease did not allow it to start."""
-        execution = Execution(handler, lease, self._loop)
+        execution = Execution(handler, self._middleware, lease, self._loop)
         execution.start(self.threads, self._context.copy())
         ack = asyncio.wrap_future(execution.ack)
         stop = asyncio.create_task(lease.stop_requested.wait())
@@ -41,12 +51,14 @@ class HandlerHost:
         stop.cancel()
         if not ack.done():
             execution.cancel()
-            await asyncio.wait([ack], timeout=self.settings.stop_grace)
-        if ack.done():
-            return ack.result()
-
-        ack.add_done_callback(lambda _: self.lost.discard(execution))
-        self._lose_slot(execution, lease)
+            await asyncio.wait([asyncio.wrap_future(execution.ended)], timeout=self.settings.stop_grace)
+            self._lose_slot_unless_ended(execution, lease)
+        elif not execution.ended.done():
+            asyncio.get_running_loop().call_later(
+                self.settings.stop_grace, self._lose_slot_unless_ended, execution, lease
+            )
+        if execution.ack.done():
+            return await self._release_if_shutting_down(execution.ack.result(), lease)
         detail = f"The handler did not stop within {self.settings.stop_grace:g} s; its slot is lost."
         return lease.interrupted(detail, is_running=True)
 
@@ -80,15 +92,26 @@ class HandlerHost:
                     return
             log.warning("The event loop was blocked for %.0f s.", time.monotonic() - since)
 
-    def _lose_slot(self, execution: Execution, lease: Lease) -> None:
+    async def _release_if_shutting_down(self, ack: Json | None, lease: Lease) -> Json | None:
+        """The stop signal may also have reached the handler's subprocesses, so its failure uses no attempt."""
+        if ack is None or "retry" not in ack or lease.context.stop_reason not in (None, StopReason.WORKER_STOPPING):
+            return ack
+        await self.loop_responds(SIGNAL_SECONDS)
+        return {"release": True} if self.shutdown.is_set() else ack
+
+    def _lose_slot_unless_ended(self, execution: Execution, lease: Lease) -> None:
+        if execution.ended.done():
+            return
         self.lost.add(execution)
+        asyncio.wrap_future(execution.ended).add_done_callback(lambda _: self.lost.discard(execution))
         limit = self.settings.max_lost_slots
         log.error(
-            "Lost a slot: job %s of type '%s' did not stop within %g s of %s. %d are lost; the worker exits at %d.",
+            "Lost a slot: %s %s of type '%s' did not stop within %g s of %s. %d are lost; the worker exits at %d.",
+            "an asyncio.to_thread call of job" if execution.ack.done() else "job",
             lease.context.id,
             lease.context.type,
             self.settings.stop_grace,
-            lease.context.stop_reason,
+            lease.context.stop_reason or "the end of its handler",
             len(self.lost),
             limit,
         )

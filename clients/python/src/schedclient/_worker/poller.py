@@ -11,7 +11,7 @@ from .._errors import SchedError
 from .._models import Json
 from .._transport import back_off, segment
 from . import settings
-from .context import StopReason
+from .context import JobContext, StopReason
 from .host import HandlerHost
 from .lease import Lease, may_have_expired
 from .settings import log
@@ -23,7 +23,7 @@ class QueuePoller:
     def __init__(self, core: Core, host: HandlerHost, queue: str) -> None:
         self._core = core
         self._host = host
-        self._queue = queue
+        self.queue = queue
         self._path = f"/v1/queues/{segment(queue)}:poll"
         self._session = str(uuid.uuid4())
         self._is_interrupted = False
@@ -34,6 +34,15 @@ class QueuePoller:
 
         # A revoked lease frees its slot in the cluster before its handler returns, so slots are also counted here.
         self._slots = asyncio.Semaphore(host.settings.slots)
+
+    @property
+    def jobs(self) -> list[JobContext]:
+        return [lease.context for lease in self._leases.values()]
+
+    @property
+    def are_all_slots_waiting(self) -> bool:
+        """Whether every slot has a handler that waits for another job."""
+        return sum(bool(job._awaited) for job in self.jobs) >= self._host.settings.slots
 
     async def run(self) -> None:
         """Polls until the worker stops, and then waits for the jobs."""
@@ -63,14 +72,14 @@ class QueuePoller:
                 try:
                     response = await self._poll()
                 except SchedError as error:
-                    log.warning("Cannot poll queue %s: %s", self._queue, error)
+                    log.warning("Cannot poll queue %s: %s", self.queue, error)
                     await asyncio.sleep(settings.POLL_SECONDS)
                     continue
                 for job in response["jobs"]:
                     if may_have_expired(job, requested_at):
                         has_skipped_jobs = True  # The next poll redelivers the job if its lease is still held.
                     elif job["lease"] not in self._leases:
-                        lease = Lease(self._core.transport, self._host.settings, job, self._queue, requested_at)
+                        lease = Lease(self._core.transport, self._host.settings, job, self.queue, requested_at)
                         self._leases[lease.name] = lease
                         jobs.create_task(self._supervise(lease))
                 if response.get("stop"):

@@ -1,4 +1,4 @@
-"""Sends the schedules that are declared in code to the cluster, which decides which build's declarations apply."""
+"""Sends the declared schedules and queues to the cluster, which decides which build's declarations apply."""
 
 import asyncio
 import contextlib
@@ -14,7 +14,7 @@ from .._codec import encode_request
 from .._core import Core
 from .._errors import SchedError
 from .._models import Json
-from .._options import PreparedJob, ScheduleOptions, check_continuation, check_options
+from .._options import PreparedJob, QueueOptions, ScheduleOptions, check_continuation, check_options
 from .settings import log, parse_seconds
 
 # The delays after a failed request. After a response, the cluster sets the delay.
@@ -23,7 +23,33 @@ PERMANENT_ERROR_SECONDS = 120.0
 
 RELEASE_SECONDS = 2.0
 
+# Extends each attempt. The cluster reads every schedule of the namespace, which can take longer than the timeout.
+APPLY_SECONDS = 120.0
+
 _TIMES = ("cron", "every", "every_days", "rrule", "at", "fixed_delay", "manual")
+_LIMITS = ("max_concurrency", "rate", "max_concurrency_per_key", "key_rate")
+
+
+def declare_queue(core: Core, name: str, options: Mapping[str, Any]) -> None:
+    if not core.name:
+        raise ValueError(f"The queue '{name}' needs an application name as its owner. Pass name= to the client.")
+    if name in core.queues:
+        raise ValueError(f"The queue '{name}' is declared twice. Remove one declaration.")
+    checked = check_options(options, QueueOptions)
+    if checked.get("ordering") not in (None, "BLOCK", "CONTINUE"):
+        raise ValueError(f"'ordering' is {checked['ordering']!r}, but must be 'BLOCK' or 'CONTINUE'.")
+    for limit in ("max_concurrency", "max_concurrency_per_key"):
+        if checked.get(limit, 1) < 1:
+            raise ValueError(f"'{limit}' is {checked[limit]}, but must be at least 1. For no limit, omit it.")
+    core.queues[name] = checked
+    if "ordering" in checked:
+        core.transport.pending_orderings.append({"name": name, "ordering": checked["ordering"]})
+
+
+def _queue_spec_of(name: str, options: Json) -> Json:
+    limits = {limit: options[limit] for limit in _LIMITS if limit in options}
+    spec: Json = json.loads(encode_request({"name": name, "limits": limits}))
+    return spec | {"ordering": options["ordering"]} if "ordering" in options else spec
 
 
 def declare_schedule(core: Core, name: str, job: PreparedJob[Any] | str, options: Mapping[str, Any]) -> None:
@@ -57,10 +83,17 @@ class ScheduleSet:
         self._transport = core.transport
         self._set = core.name or ""
         self._declared = [_spec_of(core, name, *core.schedules[name]) for name in sorted(core.schedules)]
-        content = json.dumps([os.environ.get("SCHED_WORKER_VERSION", ""), self._declared], sort_keys=True)
+        self._queues = [_queue_spec_of(name, core.queues[name]) for name in sorted(core.queues)]
+        content = json.dumps([os.environ.get("SCHED_WORKER_VERSION", ""), self._declared, self._queues], sort_keys=True)
         self._build = hashlib.sha256(content.encode()).hexdigest()[:16]
         self._process = secrets.randbits(63)
         self._logged: set[str] = set()
+        self._queues_declared = asyncio.Event()
+
+    async def wait_for_queues(self) -> None:
+        """Waits until the cluster has applied or rejected the declared queues, or the worker stops."""
+        if self._queues:
+            await self._queues_declared.wait()
 
     async def keep(self, stopping: asyncio.Event) -> None:
         """Applies the set until the worker stops, and then releases it for an older build that is still running."""
@@ -68,33 +101,50 @@ class ScheduleSet:
             applying = tasks.create_task(self._apply_repeatedly())
             await stopping.wait()
             applying.cancel()
+            self._queues_declared.set()
 
         # If this fails, the cluster counts the build as stopped after a timeout.
         with contextlib.suppress(SchedError, TimeoutError):
             await asyncio.wait_for(self._send(stopping=True), RELEASE_SECONDS)
 
     async def _apply_repeatedly(self) -> None:
-        settled = False
+        previous = {"settled": False, "was_owner": False}
         while True:
             try:
-                response = await self._send(schedules=self._declared, settled=settled)
+                response = await self._apply(previous)
+                self._queues_declared.set()
                 self._log_response(response)
-                settled, delay = response.get("settled", False), parse_seconds(response["next_request_delay"])
+                previous = {"settled": response.get("settled", False), "was_owner": response.get("is_owner", False)}
+                delay = parse_seconds(response["next_request_delay"])
             except SchedError as error:
                 # The worker keeps running: its API token may be allowed to run jobs but not to manage schedules.
                 log.error("Cannot apply the schedules of '%s': %s", self._set, error)
                 delay = TRANSIENT_ERROR_SECONDS if error.transient else PERMANENT_ERROR_SECONDS
+                if not error.transient:
+                    self._queues_declared.set()
             await asyncio.sleep(delay)
+
+    async def _apply(self, previous: Mapping[str, bool]) -> Json:
+        try:
+            return await self._send(schedules=self._declared, queues=self._queues, **previous)
+        except SchedError as error:
+            # The schedules may be the cause, and the worker must not start without its limits and ordering.
+            if self._queues and not error.transient:
+                self._log_response(await self._send(queues=self._queues, partial=True))
+            raise
 
     async def _send(self, **fields: object) -> Json:
         body = {"set": self._set, "build": self._build, "process": str(self._process), **fields}
-        return await self._transport.call("POST", "/v1/schedule-sets:apply", body)
+        return await self._transport.call("POST", "/v1/schedule-sets:apply", body, wait=APPLY_SECONDS)
 
     def _log_response(self, response: Json) -> None:
         if not response.get("is_owner"):
             self._log_once(
                 logging.INFO, "A newer build of '%s' is running. Its schedules apply until it stops.", self._set
             )
+        for queue in response.get("rejected_queues", ()):
+            level = logging.ERROR if queue["error"]["reason"] == "INVALID_STATE" else logging.INFO
+            self._log_once(level, "%s", queue["error"]["message"])
         for schedule in response.get("schedules", ()):
             name = schedule["name"]
             match schedule["outcome"]:

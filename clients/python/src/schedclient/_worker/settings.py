@@ -30,7 +30,7 @@ class WorkerOptions(TypedDict, total=False):
     queues: Sequence[str] | None
     """Default: the queues of all job definitions."""
     shutdown_timeout: float | None
-    """How long a shutdown waits before it cancels handlers, which uses an attempt, or None. Default: 20."""
+    """How long a shutdown waits before it cancels handlers and releases their jobs, or None. Default: 20."""
     stop_grace: float
     """How long a cancelled handler has to return before its slot counts as lost and is replaced. Default: 5."""
     max_lost_slots: int

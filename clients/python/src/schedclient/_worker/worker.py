@@ -14,6 +14,8 @@ from typing import Self
 from .._core import Core
 from .._io import io_thread
 from .._options import check_names
+from .context import RunMiddleware
+from .deadlocks import watch_waits
 from .host import HandlerHost
 from .keep_alive import KeepAlive
 from .poller import QueuePoller
@@ -31,25 +33,25 @@ class Worker:
         check_names(options, WorkerOptions)
         self._core = core
         self._settings = WorkerSettings(**options)
-        self._queues = sorted(set(self._settings.queues or (each.options["queue"] for each in core.handlers.values())))
+        known = {each.options["queue"] for each in core.handlers.values()} | core.queues.keys()
+        served = (queue for queue in known if core.queues.get(queue, {}).get("run_worker", True))
+        self._queues = sorted(set(self._settings.queues or served))
         if not self._queues and not core.name:
             raise ValueError("There is no queue to poll. Import the modules with @sched.job before the worker starts.")
         self._host: HandlerHost | None = None
         self._stopped: Future[None] | None = None
 
-        # An operator's drain stops the polls without setting this, so the shutdown timeout does not apply to it.
-        self._shutdown = asyncio.Event()
-
     @property
     def lost_slots(self) -> int:
-        """The number of handlers that were asked to stop and are still running after ``stop_grace``."""
+        """The number of attempts whose handler, or cancelled ``asyncio.to_thread`` call, outlasts ``stop_grace``."""
         return len(self._host.lost) if self._host else 0
 
     async def __aenter__(self) -> Self:
         if self._host is not None:
             raise RuntimeError("A worker can be started only once. Create another with sched.worker().")
         schedules = ScheduleSet(self._core) if self._core.name else None
-        self._host = host = HandlerHost(self._settings, KeepAlive(self._core.transport, self._settings.session_ttl))
+        keep_alive = KeepAlive(self._core.transport, self._settings.session_ttl)
+        self._host = host = HandlerHost(self._settings, keep_alive, _django_middleware() + self._core.run_middleware)
         pollers = [QueuePoller(self._core, host, queue) for queue in self._queues]
         self._stopped = io_thread().start(self._serve(host, pollers, schedules))
         return self
@@ -68,7 +70,7 @@ class Worker:
     def stop(self) -> None:
         """Begins a graceful shutdown. It can be called from any thread."""
         if self._host is not None:
-            for event in (self._host.stopping, self._shutdown):
+            for event in (self._host.stopping, self._host.shutdown):
                 io_thread().loop.call_soon_threadsafe(event.set)
 
     async def wait(self) -> None:
@@ -84,11 +86,13 @@ class Worker:
                 helpers = [
                     tasks.create_task(host.keep_alive.stand_by()),
                     tasks.create_task(host.watch_loop()),
-                    tasks.create_task(_interrupt_after(self._shutdown, self._settings.shutdown_timeout, pollers)),
+                    tasks.create_task(watch_waits(self._core.transport, pollers)),
+                    tasks.create_task(_interrupt_after(host.shutdown, self._settings.shutdown_timeout, pollers)),
                     tasks.create_task(_interrupt_after(host.exhausted, self._settings.stop_grace, pollers)),
                 ]
                 if schedules is not None:
                     tasks.create_task(schedules.keep(host.stopping))
+                    await schedules.wait_for_queues()
                 polling = [tasks.create_task(poller.run()) for poller in pollers]
                 await asyncio.wait([*polling, tasks.create_task(host.stopping.wait())])
                 for helper in helpers:
@@ -111,6 +115,15 @@ def run_in_new_loop(worker: Worker) -> None:
         # Closing the runner would wait forever for a coroutine that ignores cancellation.
         if not worker.lost_slots:
             runner.close()
+
+
+def _django_middleware() -> list[RunMiddleware]:
+    """Applies to every worker in a Django process, however the worker was started."""
+    if not ("django.conf" in sys.modules and sys.modules["django.conf"].settings.configured):
+        return []
+    from ..django._connections import ConnectionRenewal
+
+    return [lambda _: ConnectionRenewal()]
 
 
 async def _interrupt_after(event: asyncio.Event, delay: float | None, pollers: Sequence[QueuePoller]) -> None:

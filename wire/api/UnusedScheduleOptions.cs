@@ -1,19 +1,20 @@
 using Sched.V1;
-using Sched.Wire.Api;
 
-namespace Sched.Server.Schedules;
+namespace Sched.Wire.Api;
 
 /// <summary>
-/// Rejects the options that would have no effect on a manual schedule or on one with a fixed delay. Default values are
+/// Finds the options that would have no effect on a manual schedule or on one with a fixed delay. Default values are
 /// accepted, because a schedule that was read from the cluster has them.
 /// </summary>
-internal static class UnusedOptionValidator
+public static class UnusedScheduleOptions
 {
-    public static ApiError? Validate(string field, ScheduleSpec schedule)
+    /// <summary>Returns the path of each such option, and why it is rejected.</summary>
+    public static IEnumerable<(string Field, string Problem)> Find(ScheduleSpec schedule)
     {
+        ArgumentNullException.ThrowIfNull(schedule);
         if (schedule.Times is not (({ FixedDelay.Length: > 0 } or { Manual: true }) and var times))
         {
-            return null;
+            return [];
         }
 
         var policy = schedule.Policy ?? new SchedulePolicy();
@@ -24,8 +25,7 @@ internal static class UnusedOptionValidator
         return ListFixedTimeOptions(times, policy, schedule.Job)
             .Concat(times.Manual ? ListOccurrenceOptions(times, policy) : ListOverlapOptions(policy))
             .Where(static option => option.IsSet)
-            .Aggregate(
-                (ApiError?)null, (errors, option) => errors | ApiErrors.InvalidField($"{field}.{option.Field}", why));
+            .Select(option => (option.Field, why));
     }
 
     private static (string Field, bool IsSet)[] ListFixedTimeOptions(

@@ -1,0 +1,129 @@
+using Sched.Sdk;
+
+namespace Sched.Hosting;
+
+/// <summary>
+/// The options of one job: <c>jobs.EnqueueAsync(message, new() { Priority = 0 })</c>. An option that is set overrides
+/// the message's <see cref="JobAttribute"/>.
+/// </summary>
+public sealed record JobOptions
+{
+    /// <inheritdoc cref="JobRequest.Id"/>
+    public string? Id { get; init; }
+
+    /// <summary>The job's queue. Default: the message's queue, or else <see cref="SchedOptions.Queue"/>.</summary>
+    public string? Queue { get; init; }
+
+    /// <inheritdoc cref="JobRequest.Key"/>
+    public string? Key { get; init; }
+
+    /// <summary>
+    /// A string of 1 to 128 characters that only one unfinished job in the namespace may hold, such as
+    /// <c>invoice-17</c>. Default: none.
+    /// </summary>
+    public string? UniqueKey { get; init; }
+
+    /// <summary>
+    /// What happens while another job holds the <see cref="UniqueKey"/>. Default: <see cref="UniqueConflict.Reject"/>.
+    /// </summary>
+    public UniqueConflict? OnConflict { get; init; }
+
+    /// <summary>How long the job holds its <see cref="UniqueKey"/>. Default: until it finishes.</summary>
+    public UniqueScope? UniqueScope { get; init; }
+
+    /// <summary>
+    /// How long to wait before the job runs. In a transaction it counts from the call, not the commit. Set this or
+    /// <see cref="Due"/>, not both. Default: zero.
+    /// </summary>
+    public TimeSpan? Delay { get; init; }
+
+    /// <summary>When to run the job. A time in the past means now. Default: now.</summary>
+    public DateTimeOffset? Due { get; init; }
+
+    /// <inheritdoc cref="JobRequest.Priority"/>
+    public int? Priority { get; init; }
+
+    /// <summary>The number of attempts, including the first, 1 to 1,000. It overrides <see cref="Retry"/>.</summary>
+    public int? MaxAttempts { get; init; }
+
+    /// <summary>How often and when the job is retried. Default: the message's policy, or else the queue's.</summary>
+    public RetryPolicy? Retry { get; init; }
+
+    /// <inheritdoc cref="JobRequest.RunTimeout"/>
+    public TimeSpan? RunTimeout { get; init; }
+
+    /// <inheritdoc cref="JobRequest.StartDeadline"/>
+    public TimeSpan? StartDeadline { get; init; }
+
+    /// <inheritdoc cref="JobRequest.Delivery"/>
+    public Delivery? Delivery { get; init; }
+
+    /// <inheritdoc cref="JobRequest.Headers"/>
+    public IReadOnlyDictionary<string, string>? Headers { get; init; }
+
+    /// <inheritdoc cref="JobRequest.Labels"/>
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    /// <inheritdoc cref="JobRequest.Runbook"/>
+    public string? Runbook { get; init; }
+
+    /// <summary>
+    /// The messages of follow-up jobs (continuations). Each runs after the previous job has succeeded; see
+    /// <see cref="JobRequest.OnSuccess"/>. For a follow-up with options, use <see cref="IJobClient.JobFor"/>.
+    /// </summary>
+    public IReadOnlyList<object> Then { get; init; } = [];
+
+    /// <summary>The message of a job to run if this job dies; see <see cref="JobRequest.OnDead"/>.</summary>
+    public object? OnDead { get; init; }
+
+    internal static JobOptions WithDelay(JobOptions? options, TimeSpan delay) =>
+        Untimed(options) with { Delay = delay };
+
+    internal static JobOptions WithDue(JobOptions? options, DateTimeOffset due) => Untimed(options) with { Due = due };
+
+    internal JobRequest ApplyTo(JobRequest job, Func<object, JobRequest> followUpFor)
+    {
+        var retry = Retry ?? job.Retry;
+        var changed = job with
+        {
+            Id = Id ?? job.Id,
+            Key = Key ?? job.Key,
+            Unique = ToUniqueKey() ?? job.Unique,
+            Delay = Delay ?? job.Delay,
+            Due = Due ?? job.Due,
+            Priority = Priority ?? job.Priority,
+            Queue = Queue ?? job.Queue,
+            Retry = MaxAttempts is { } attempts ? (retry ?? new RetryPolicy()) with { MaxAttempts = attempts } : retry,
+            RunTimeout = RunTimeout ?? job.RunTimeout,
+            StartDeadline = StartDeadline ?? job.StartDeadline,
+            Labels = Labels ?? job.Labels,
+            Runbook = Runbook ?? job.Runbook,
+            OnDead = OnDead is null ? job.OnDead : followUpFor(OnDead),
+        };
+        if (Delivery is { } delivery)
+        {
+            changed = changed with { Delivery = delivery };
+        }
+
+        // Headers are added, because a method-call job already has headers for its culture.
+        changed = Headers?.Aggregate(changed, static (each, header) => each.With(header.Key, header.Value)) ?? changed;
+        return Then.Aggregate(changed, (each, next) => each.Then(followUpFor(next)));
+    }
+
+    private static JobOptions Untimed(JobOptions? options) => options is null or { Delay: null, Due: null }
+        ? options ?? new JobOptions()
+        : throw new ArgumentException("The call sets the job's time. Remove Delay and Due.", nameof(options));
+
+    private Sdk.UniqueKey? ToUniqueKey()
+    {
+        if (UniqueKey is null)
+        {
+            return OnConflict is null && UniqueScope is null
+                ? null
+                : throw new ArgumentException("OnConflict and UniqueScope require a UniqueKey. Set it or remove them.");
+        }
+
+        var unique = new Sdk.UniqueKey { Key = UniqueKey };
+        return unique with { OnConflict = OnConflict ?? unique.OnConflict, Scope = UniqueScope ?? unique.Scope };
+    }
+}

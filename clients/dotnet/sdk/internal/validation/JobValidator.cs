@@ -1,0 +1,128 @@
+using Sched.Wire.Api;
+using static Sched.Sdk.Internal.FieldErrors;
+
+namespace Sched.Sdk.Internal;
+
+/// <summary>
+/// Applies the cluster's rules for the form of a job. <c>OutboxValidationTests</c> compares it with a node's rules.
+/// </summary>
+internal static class JobValidator
+{
+    private const int MaxPayloadBytes = 64 * 1_024;
+    private const int MaxFollowUpMetadataBytes = 16 * 1_024;
+
+    // A node measures a follow-up in its storage format, which is at most this much larger than the protobuf message.
+    private const int FollowUpOverheadBytes = 32;
+
+    private const int MaxPriority = 7;
+    private const int MaxAttempts = 1_000;
+    private const int MaxRetryDelays = 16;
+    private const long MaxBackoffMs = 30 * DayMs;
+    private const string GeneratedIdPrefix = "53636865-6400-8000-8000-";
+
+    /// <summary>Validates a job and its follow-ups.</summary>
+    /// <param name="errors">Receives the invalid fields.</param>
+    /// <param name="job">The job. Its nesting depth has been checked.</param>
+    /// <param name="path">The prefix of the field names: empty, or a path that ends with a dot.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.PayloadTooLarge"/>.</exception>
+    public static void Validate(FieldErrors errors, V1.JobSpec job, string path = "")
+    {
+        var followUps = ListFollowUps(job, path).ToList();
+        var followUpPayloadBytes = followUps.Sum(static each => each.Job.Payload.Length);
+        if (job.Payload.Length + followUpPayloadBytes is > MaxPayloadBytes and var bytes)
+        {
+            throw new SchedException(
+                ErrorCode.InvalidArgument,
+                ErrorReasons.PayloadTooLarge,
+                $"The payload has {bytes} bytes, including follow-ups; the maximum is {MaxPayloadBytes}. Store the "
+                + "data elsewhere, and put a reference to it in the job.");
+        }
+
+        var field = job.OnSuccess is null ? $"{path}on_dead" : $"{path}on_success";
+        var metadataBytes = (job.OnSuccess?.CalculateSize() ?? 0) + (job.OnDead?.CalculateSize() ?? 0)
+            + (followUps.Count * FollowUpOverheadBytes) - followUpPayloadBytes;
+        errors.AddIf(
+            followUps.Count > Nesting.MaxTotalFollowUps, field,
+            $"the job has {followUps.Count} follow-ups; the limit is {Nesting.MaxTotalFollowUps}.");
+        errors.AddIf(
+            metadataBytes > MaxFollowUpMetadataBytes, field,
+            $"the follow-up jobs have {metadataBytes} bytes excluding payloads; the limit is "
+            + $"{MaxFollowUpMetadataBytes}.");
+        ValidateId(errors, job, $"{path}id");
+        ValidateFields(errors, job, path);
+        foreach (var (next, nextPath) in followUps)
+        {
+            errors.AddIf(next.Id.Length > 0, $"{nextPath}id", "it must be empty: the cluster assigns the job's ID.");
+            errors.AddIf(next.Batch.Length > 0, $"{nextPath}batch", "it must be empty: it joins its parent's batch.");
+            errors.AddIf(
+                next.Unique is { Version: not 0 }, $"{nextPath}unique.version", "a follow-up cannot have a version.");
+            ValidateFields(errors, next, nextPath);
+        }
+    }
+
+    private static IEnumerable<(V1.JobSpec Job, string Path)> ListFollowUps(V1.JobSpec job, string path) =>
+        ListWithFollowUps(job.OnSuccess, $"{path}on_success.").Concat(ListWithFollowUps(job.OnDead, $"{path}on_dead."));
+
+    private static IEnumerable<(V1.JobSpec Job, string Path)> ListWithFollowUps(V1.JobSpec? job, string path) =>
+        job is null ? [] : ListFollowUps(job, path).Prepend((job, path));
+
+    private static void ValidateId(FieldErrors errors, V1.JobSpec job, string field)
+    {
+        var id = job.Batch.Length == 0 ? job.Id : $"{job.Batch}/{job.Id}";
+        errors.Add(field, FieldRules.CheckLine(id));
+        errors.AddIf(job.Batch.Length > 0 && job.Id.Length == 0, field, "a job in a batch requires an ID.");
+        errors.AddIf(
+            id.StartsWith(GeneratedIdPrefix, StringComparison.Ordinal) && Guid.TryParseExact(id, "D", out _), field,
+            "it looks like a server-generated ID. Choose another.");
+    }
+
+    private static void ValidateFields(FieldErrors errors, V1.JobSpec job, string path)
+    {
+        errors.Add($"{path}type", FieldRules.CheckName(job.Type));
+        errors.Add($"{path}queue", FieldRules.CheckLine(job.Queue));
+        errors.Add($"{path}key", FieldRules.CheckLine(job.Key));
+        errors.Add($"{path}content_type", FieldRules.CheckLine(job.ContentType));
+        errors.Add($"{path}headers", FieldRules.CheckMap(job.Headers));
+        errors.Add($"{path}labels", FieldRules.CheckMap(job.Labels));
+        errors.Add($"{path}runbook", FieldRules.CheckLine(job.Runbook, FieldRules.MaxNoteChars));
+        errors.AddIf(
+            job.Priority is < 0 or > MaxPriority, $"{path}priority", $"it must be between 0 and {MaxPriority}.");
+        errors.CheckDuration($"{path}start_deadline", job.StartDeadline, 1, YearMs, "1 ms to 1 year");
+        if (job.RunTimeout is { Seconds: >= 0, Nanos: >= 0 } timeout)
+        {
+            errors.CheckDuration(
+                $"{path}run_timeout", timeout, SecondMs, 7 * DayMs, "1 s to 7 days, or negative for no limit");
+        }
+
+        if (job.Retry is { } retry)
+        {
+            ValidateRetry(errors, retry, $"{path}retry.");
+        }
+
+        if (job.Unique is { } unique)
+        {
+            errors.Add($"{path}unique.key", FieldRules.CheckName(unique.Key));
+            errors.CheckEnum($"{path}unique.scope", unique.Scope);
+            errors.CheckEnum($"{path}unique.on_conflict", unique.OnConflict);
+        }
+    }
+
+    private static void ValidateRetry(FieldErrors errors, V1.RetryPolicy retry, string path)
+    {
+        errors.CheckCount($"{path}max_attempts", retry.MaxAttempts, MaxAttempts);
+        errors.CheckDuration($"{path}max_age", retry.MaxAge, SecondMs, YearMs, "1 s to 1 year");
+        errors.CheckDuration($"{path}backoff", retry.Backoff, 1, MaxBackoffMs, "1 ms to 30 days");
+        var backoffMs = retry.Backoff is null ? SecondMs : ToMs(retry.Backoff);
+        var backoffMaxMs = retry.BackoffMax is null ? HourMs : ToMs(retry.BackoffMax);
+        errors.AddIf(
+            backoffMaxMs < backoffMs || backoffMaxMs > MaxBackoffMs, $"{path}backoff_max",
+            "it must be at least the backoff and at most 30 days.");
+        errors.AddIf(
+            retry.Delays.Count > MaxRetryDelays, $"{path}delays",
+            $"the limit is {MaxRetryDelays}; the last one repeats.");
+        foreach (var (i, delay) in retry.Delays.Index())
+        {
+            errors.CheckDuration($"{path}delays[{i}]", delay, 1, MaxBackoffMs, "1 ms to 30 days");
+        }
+    }
+}

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { it } from "node:test";
+import { Sched } from "schedclient";
+import { connect, type Json, proxy } from "./support.js";
+
+// Well below the 15 s that one attempt may take, and generous for a slow machine.
+const BOUND = { timeout: 12_000 };
+
+it("all attempts of a call have one call ID, and the next call has another", async (t) => {
+  const ids: unknown[] = [];
+  const url = await proxy(t, ({ request, response }) =>
+    ids.push(request.headers["sched-call"]) === 1 ? response.destroy() : response.end("{}"),
+  );
+  const sched = new Sched({ urls: [url] });
+
+  await sched.call("POST", "/v1/schedules", {});
+  await sched.call("POST", "/v1/schedules", {});
+
+  assert.deepEqual([ids.length, ids[0] === ids[1], ids[1] === ids[2]], [3, true, false]);
+  assert.ok(ids.every((id) => BigInt(`${id}`) > 0n && BigInt(`${id}`) < 2n ** 63n));
+});
+
+it("a retried put does not recreate a schedule that was deleted between its attempts", async (t) => {
+  const { client, read } = await connect();
+  let requests = 0;
+  const url = await proxy(t, async ({ response, upstream, pass }) => {
+    if (++requests > 1) return pass();
+    await (await upstream()).toArray();
+    await client().call("POST", "/v1/schedules:delete", { names: ["s"] });
+    return response.destroy();
+  });
+  const schedules = [{ schedule: { name: "s", cron: ["0 0 1 1 *"], job: { type: "t" } }, etag: "none" }];
+
+  const { results } = await client({ urls: [url] }).call<Json>("POST", "/v1/schedules", { schedules });
+
+  assert.deepEqual([requests, results[0].changed.created], [2, true]);
+  await assert.rejects(read("schedules/s"), { reason: "SCHEDULE_NOT_FOUND" });
+});
+
+for (const stage of ["headers", "body"]) {
+  it(`the timeout bounds calls to a single node that freezes before the response's ${stage}`, BOUND, async (t) => {
+    const url = await proxy(t, ({ response }) => stage === "body" && response.write("{"));
+    const sched = new Sched({ urls: [url], timeout: 300 });
+    const job = sched.job<number>("t", { key: "k" });
+
+    // These are more requests than are sent concurrently.
+    const submissions = Array.from({ length: 6_000 }, (_, number) => job.submit(number));
+    const ordered = job.submitMany([1, 2]).catch((error) => Promise.reject(error.errors[1]));
+
+    const calls = [sched.handle("a"), ordered, ...submissions];
+    await Promise.all(calls.map((call) => assert.rejects(call, { name: "SchedError", code: 14 })));
+  });
+}
+
+it("a call that is rejected until its timeout reports the rejection", BOUND, async (t) => {
+  const error = { code: 8, reason: "QUOTA_EXCEEDED", message: "Full." };
+  const url = await proxy(t, ({ body, response }) =>
+    body.jobs
+      ? response.end(JSON.stringify({ results: body.jobs.map((_: Json) => ({ error })) }))
+      : response.writeHead(429).end(JSON.stringify(error)),
+  );
+  const sched = new Sched({ urls: [url], timeout: "5s" });
+
+  const calls = [sched.handle("a"), sched.job("t").submit()];
+
+  await Promise.all(calls.map((call) => assert.rejects(call, { reason: "QUOTA_EXCEEDED" })));
+});

@@ -1,0 +1,78 @@
+"""Runs the middleware of an attempt, in the handler's thread or on the event loop."""
+
+import asyncio
+import contextlib
+import contextvars
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from typing import Any
+
+from .context import JobContext, RunMiddleware
+
+# A result, or an exception. Raising SystemExit in a task would stop the event loop.
+_Outcome = tuple[Any, BaseException | None]
+
+
+async def run_coroutine(middleware: Sequence[RunMiddleware], job: JobContext, handler: Callable[[], Any]) -> Any:
+    """Returns the handler's result, or None if a middleware suppressed its exception."""
+    async with contextlib.AsyncExitStack() as stack:
+        for each in middleware:
+            if isinstance(manager := each(job), AbstractAsyncContextManager):
+                await stack.enter_async_context(manager)
+            else:
+                stack.enter_context(manager)
+        return await handler()
+
+
+def run_function(
+    middleware: Sequence[RunMiddleware], job: JobContext, handler: Callable[[], Any], loop: asyncio.AbstractEventLoop
+) -> Any:
+    """The form of ``run_coroutine`` for a handler's thread."""
+    with contextlib.ExitStack() as stack:
+        for each in middleware:
+            manager = each(job)
+            stack.enter_context(manager if isinstance(manager, AbstractContextManager) else _on_loop(manager, loop))
+        return handler()
+
+
+def await_on_loop(awaitable: Awaitable[Any], loop: asyncio.AbstractEventLoop) -> Any:
+    return _unwrap(asyncio.run_coroutine_threadsafe(_capture(awaitable), loop).result())
+
+
+@contextlib.contextmanager
+def _on_loop(manager: AbstractAsyncContextManager[Any], loop: asyncio.AbstractEventLoop) -> Iterator[None]:
+    """Enters and exits the manager in one task, and gives this thread the context variables that it sets."""
+    entered, handled = Future[Any](), Future[_Outcome]()
+
+    async def hold() -> None:
+        async with manager:
+            entered.set_result(contextvars.copy_context())
+            _unwrap(await asyncio.shield(asyncio.wrap_future(handled)))
+
+    exited = asyncio.run_coroutine_threadsafe(_capture(hold()), loop)
+    wait((entered, exited), return_when=FIRST_COMPLETED)
+    if not entered.done():
+        _unwrap(exited.result())
+    for variable, value in entered.result().items():
+        variable.set(value)
+    try:
+        yield
+        handled.set_result((None, None))
+    except BaseException as error:
+        handled.set_result((None, error))
+    _unwrap(exited.result())
+
+
+async def _capture(awaitable: Awaitable[Any]) -> _Outcome:
+    try:
+        return await awaitable, None
+    except BaseException as error:
+        return None, error
+
+
+def _unwrap(outcome: _Outcome) -> Any:
+    result, error = outcome
+    if error is not None:
+        raise error
+    return result

@@ -1,0 +1,6 @@
+from django.apps import AppConfig
+
+
+class SchedConfig(AppConfig):
+    name = "schedclient.django"
+    label = "schedclient"

@@ -1,0 +1,120 @@
+"""A Django project with a real PostgreSQL server."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from schedclient import AsyncSched, JobState
+
+from .support import free_port, list_jobs, python
+
+SETTINGS = """
+SECRET_KEY = "test"
+INSTALLED_APPS = ["schedclient.django", "shop"]
+DATABASES = {"default": {
+    "ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "postgres", "HOST": "127.0.0.1",
+    "PORT": %d, "CONN_MAX_AGE": None, "CONN_HEALTH_CHECKS": True,
+}}
+"""
+
+JOBS = """
+from asgiref.sync import sync_to_async
+from django.db import connection
+from . import sched
+
+@sched.job
+def query(n=0):
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT pg_backend_pid()")
+        return cursor.fetchone()[0]
+
+@sched.job
+async def query_async():
+    return await sync_to_async(lambda: query())()
+"""
+
+DJANGO = ("-m", "django")
+
+Restart = Callable[[], object]
+
+
+@pytest.fixture(scope="module")
+def postgres() -> Iterator[tuple[int, Restart]]:
+    """The port of a server, and a function that restarts it."""
+    found = shutil.which("initdb") or max(map(str, Path("/usr/lib/postgresql").glob("*/bin/initdb")), default=None)
+    programs = Path(found or pytest.fail("PostgreSQL is not installed. Run .ci/install.")).parent
+    user, port = "postgres" if os.geteuid() == 0 else None, free_port()  # PostgreSQL does not run as root.
+    options = f"-p {port} -c listen_addresses=127.0.0.1 -c unix_socket_directories='' -c fsync=off"
+    with tempfile.TemporaryDirectory() as data:
+
+        def run(program: str, *arguments: str) -> None:
+            subprocess.run([programs / program, "-D", data, *arguments], user=user, cwd=data, check=True)
+
+        if user:
+            shutil.chown(data, user)
+        run("initdb", "--auth", "trust", "--username", "postgres", "--no-sync")
+        run("pg_ctl", "start", "--log", "log", "--options", options)
+        try:
+            yield port, lambda: run("pg_ctl", "restart", "--log", "log")
+        finally:
+            run("pg_ctl", "stop")
+
+
+@pytest.fixture
+def project(tmp_path: Path, postgres: tuple[int, Restart], monkeypatch: pytest.MonkeyPatch) -> Path:
+    (tmp_path / "shop").mkdir()
+    (tmp_path / "shop/__init__.py").write_text("from schedclient import Sched\nsched = Sched()\n")
+    (tmp_path / "shop/jobs.py").write_text(JOBS)
+    (tmp_path / "settings.py").write_text(SETTINGS % postgres[0])
+    monkeypatch.setenv("DJANGO_SETTINGS_MODULE", "settings")
+    return tmp_path
+
+
+async def test_20_of_20_jobs_succeed_after_a_database_restart(
+    sched: AsyncSched, url: str, name: str, project: Path, postgres: tuple[int, Restart]
+) -> None:
+    async def run_20_jobs() -> list[JobState]:
+        types = ["query", "query_async"] * 10
+        handles = await sched.submit_many(sched.prepare(t, {}, queue=name, retry={"max_attempts": 1}) for t in types)
+        return [(await handle.wait()).state for handle in handles]
+
+    async with python(url, project, *DJANGO, "sched_worker", "shop:sched", "--queue", name) as worker:
+        assert await run_20_jobs() == [JobState.SUCCEEDED] * 20
+        postgres[1]()
+        assert await run_20_jobs() == [JobState.SUCCEEDED] * 20
+
+        worker.terminate()
+        assert await worker.wait() == 0
+
+
+async def test_submit_on_commit_submits_only_what_was_committed(
+    sched: AsyncSched, url: str, name: str, project: Path
+) -> None:
+    script = f"""
+from django.db import transaction
+from shop.jobs import query, sched
+job, tenant = query.using(queue="{name}"), "at the call"
+sched.on_submit(lambda job: job.using(key=tenant))
+sched.call("PUT", "/v1/queues/{name}", {{}})
+with transaction.atomic():
+    job.submit_on_commit(1)
+    tenant = "later"
+    with transaction.atomic():
+        job.submit_on_commit(2)
+        transaction.set_rollback(True)
+    assert sched.call("GET", "/v1/jobs?queue={name}")["jobs"] == []
+with transaction.atomic():
+    job.submit_on_commit(3)
+    transaction.set_rollback(True)
+job.submit_on_commit(4)
+"""
+    async with python(url, project, "-c", script) as process:
+        assert await process.wait() == 0
+
+    jobs = [(await sched.handle(each["id"]).get()).raw for each in await list_jobs(sched, queue=name)]
+    assert sorted((each["payload"]["n"], each["key"]) for each in jobs) == [(1, "at the call"), (4, "later")]

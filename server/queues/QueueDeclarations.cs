@@ -1,0 +1,92 @@
+using Grpc.Core;
+using Sched.Engine;
+using Sched.Server.Membership;
+using Sched.V1;
+
+namespace Sched.Server.Queues;
+
+/// <summary>Applies what one request declares for queues. See <see cref="DeclaredQueue"/> for the rules.</summary>
+internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, bool isDryRun)
+{
+    // Marks a command as a declaration. Ordering has no owner, so any ID except an operator's 0 will do.
+    private const long AnyApplication = 1;
+
+    public QueueView? FindQueue(string name) => node.Host.Read(engine =>
+        engine.Namespaces.TryGetNumber(ns, out var number) && engine.Queues.TryGetNumber(number, name, out var queue)
+            ? engine.Queues.GetView(queue)
+            : (QueueView?)null);
+
+    /// <summary>Turns ordering on, and returns null if the queue then has it. Requires a read barrier.</summary>
+    public async Task<ApiError?> ApplyOrderingAsync(string name, Ordering ordering)
+    {
+        var put = new PutQueueRequest { Name = name, Ordering = ordering };
+        if (QueueRequests.Validate(put) is { } invalid)
+        {
+            return invalid;
+        }
+
+        // Processes repeat their declarations, so propose only a command that will change something.
+        var (declared, existing) = (QueueRequests.ToKeyOrdering(ordering), FindQueue(name));
+        if (declared == KeyOrdering.None || existing?.Ordering == declared)
+        {
+            return null;
+        }
+
+        if (existing is { } queue
+            && (queue.Ordering != KeyOrdering.None || queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount > 0))
+        {
+            return OrderingNotApplied(name, declared);
+        }
+
+        // Whoever may submit could also create a missing queue with a job.
+        return existing is null || MayChangeQueue(name)
+            ? await ProposeAsync(put, AnyApplication)
+            : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
+    }
+
+    /// <summary>Replaces the limits that a build or a file has declared under the name of its set.</summary>
+    public async Task<ApiError?> ApplyLimitsAsync(DeclaredQueue queue, string set, bool isFile)
+    {
+        var put = new PutQueueRequest { Name = queue.Name, Limits = queue.Limits };
+        if (QueueRequests.Validate(put) is { } invalid)
+        {
+            return invalid;
+        }
+
+        var ownsSet = isFile || caller.HasOperateRole(ns)
+            || caller.IsOwner(node.Host.Read(engine => engine.Schedules.GetSetOwnerId(ns, set)));
+        if (!ownsSet || !MayChangeQueue(queue.Name))
+        {
+            return AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
+        }
+
+        // Nobody claims a file's set, so an application could otherwise replace the limits of an operator's file by
+        // using the same name.
+        var declarer = isFile ? $"{set}\n{caller.GetUniqueKeyOwner(ns):x}" : set;
+        return await ProposeAsync(put, Principal.ComputeOwnerId(declarer));
+    }
+
+    private bool MayChangeQueue(string name) => caller.HasOperateRole(ns)
+        || (caller.Principal.HasRole(Role.App, ns) && caller.Principal.CanLeaseFromQueue(ns, name));
+
+    private async Task<ApiError?> ProposeAsync(PutQueueRequest put, long application)
+    {
+        var code = node.Host.Read(engine => engine.Namespaces.TryGetNumber(ns, out _))
+            ? ResultCode.Done
+            : ResultCode.NamespaceNotFound;
+        if (code == ResultCode.Done && !isDryRun)
+        {
+            var command = QueueRequests.ToCommand(ns, put) with { Application = application };
+            code = (await node.Runtime.ProposeAsync(caller.DisplayName, command)).Result.Code;
+        }
+
+        return node.CreateNamespaceErrors(ns).FromResultCode(code, put.Name, put.Name);
+    }
+
+    private ApiError OrderingNotApplied(string name, KeyOrdering declared) => new(
+        StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+        $"Queue '{name}' does not have its declared ordering, because it has unfinished jobs or another ordering. "
+        + $"Use a new queue, or run this when it is empty: schedctl queue put {ShellCommand.Quote(name)} --ordering "
+        + $"{(declared == KeyOrdering.Block ? "block" : "continue")} --namespace {ShellCommand.Quote(ns)}",
+        ("queue", name));
+}
