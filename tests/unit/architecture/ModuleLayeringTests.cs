@@ -63,7 +63,7 @@ public sealed class ModuleLayeringTests
     [InlineData("Memory", "MemoryMonitor")]
     [InlineData("IsMemoryFull", "MemoryMonitor")]
     [InlineData("OpenWaitRequestCount", "WaitInterceptor")]
-    [InlineData("IsLow", "DiskMonitor")]
+    [InlineData("IsLowOnSpace", "DiskMonitor")]
     [InlineData("IsOutOfSpace", "DiskMonitor")]
     public void A_status_flag_has_one_writer(string flag, string writer) => Assert.Equal(
         [writer],

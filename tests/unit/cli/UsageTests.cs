@@ -64,11 +64,20 @@ public sealed class UsageTests
     [InlineData("job cancel c1 --forec", "'--forec'")]
     [InlineData("job cancel -f c1", "'-f'")]
     [InlineData("queue put --list", "'--list'")]
-    [InlineData("worker run -q w --slot 4 -- echo", "'--slot'")]
     [InlineData("job get a b", "'b'")]
     [InlineData("job get a -e 7070", "'7070'|http://HOST:PORT")]
     [InlineData("job get a --endpoint ftp://x", "http://HOST:PORT")]
     [InlineData("queue put q --backoff long", "--backoff|'long'")]
+    public async Task A_usage_error_is_reported_and_exits_with_2(string line, string data)
+    {
+        Assert.Equal(2, await _terminal.RunAsync(line));
+        Golden.Check(_terminal.Error, data);
+        Assert.Single(_terminal.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Empty(_terminal.Cluster.Endpoints);
+    }
+
+    [Theory]
+    [InlineData("worker run -q w --slot 4 -- echo", "'--slot'")]
     [InlineData("worker run -- true", "--queue")]
     [InlineData("worker run --queue q", "")]
     [InlineData("worker run --queue q --slots 0 -- true", "--slots|'0'|1|4096")]
@@ -77,13 +86,8 @@ public sealed class UsageTests
     [InlineData("worker run --queue q --dead-on 0 -- true", "--dead-on|'0'|1|255")]
     [InlineData("worker run --queue q --keep-output no -- true", "--keep-output|'no'")]
     [InlineData("worker run --queue q --stop-timeout soon -- true", "--stop-timeout|'soon'")]
-    public async Task A_usage_error_is_reported_and_exits_with_2(string line, string data)
-    {
-        Assert.Equal(2, await _terminal.RunAsync(line));
-        Golden.Check(_terminal.Error, data);
-        Assert.Single(_terminal.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Empty(_terminal.Cluster.Endpoints);
-    }
+    public Task A_usage_error_of_a_worker_is_reported_and_exits_with_2(string line, string data) =>
+        A_usage_error_is_reported_and_exits_with_2(line, data);
 
     [Fact]
     public async Task An_empty_value_is_detected_for_every_argument_and_option()

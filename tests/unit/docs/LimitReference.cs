@@ -23,7 +23,7 @@ internal static class LimitReference
     [
         ("Jobs", [
             .. InEngine(nameof(MaxPayloadBytes), nameof(MaxJobIdChars), nameof(MaxNameChars)),
-            .. In(typeof(FieldValidator), "MaxMapEntries", "MaxMapBytes"),
+            .. In(typeof(FieldRules), "MaxMapEntries", "MaxMapBytes"),
             .. InEngine(
                 nameof(MaxResultBytes), nameof(MaxErrorBytes), nameof(MaxFollowUpMetadataBytes),
                 nameof(MaxFollowUpBytes), nameof(MaxDueMs), nameof(PriorityCount), nameof(DefaultPriority))]),

@@ -175,7 +175,7 @@ public sealed class JobListTests
             _ => throw FakeCluster.Error(Grpc.Core.StatusCode.NotFound, "SCHEDULE_NOT_FOUND"),
         };
         Assert.Equal(1, await terminal.RunAsync(line));
-        Assert.StartsWith("SCHEDULE_NOT_FOUND", terminal.Error, StringComparison.Ordinal);
+        Assert.Matches("^(Namespace: default\n)?SCHEDULE_NOT_FOUND", terminal.Error);
     }
 
     private Terminal NewTerminal(Func<ListJobsRequest, ListJobsResponse> answer, int? width = null)

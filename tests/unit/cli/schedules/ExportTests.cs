@@ -74,6 +74,11 @@ public sealed class ExportTests
           - name: delayed
             fixed_delay: 5m
             job: {type: t}
+          - name: third-business-day
+            cron: 0 9 * * *
+            calendar: holidays
+            business_day: 3
+            job: {type: t}
           - name: on-demand
             manual: true
             job: {type: t}
@@ -91,7 +96,7 @@ public sealed class ExportTests
         var applied = await RunAsync("apply --file - --prune -o json", exported);
 
         var changes = applied.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal(6, changes.Length);
+        Assert.Equal(7, changes.Length);
         Assert.All(changes, change => Assert.Contains("\"result\":\"unchanged\"", change, StringComparison.Ordinal));
 
         // The sample covers every field except "paused", which depends on the current state, and the output "build".

@@ -86,15 +86,21 @@ public sealed partial class OutboxTests
         Assert.Equal(placed + deadline, sent.Due.ToDateTimeOffset() + sent.StartDeadline.ToTimeSpan());
     }
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(365)]
-    public void A_start_deadline_at_a_limit_is_not_extended(int days)
+    [Fact]
+    public void A_start_deadline_at_the_limit_is_not_extended()
     {
         using var shop = Start();
-        Place(shop, 1, new() { Key = "a", StartDeadline = TimeSpan.FromDays(days) });
+        Place(shop, 1, new() { Key = "a", StartDeadline = TimeSpan.FromDays(365) });
 
-        Assert.Equal(TimeSpan.FromDays(days), RelayOne(shop).StartDeadline.ToTimeSpan());
+        Assert.Equal(TimeSpan.FromDays(365), RelayOne(shop).StartDeadline.ToTimeSpan());
+    }
+
+    [Fact]
+    public void A_start_deadline_of_zero_is_rejected_before_the_commit()
+    {
+        using var shop = Start();
+
+        Assert.Throws<SchedException>(() => Place(shop, 1, new() { Key = "a", StartDeadline = TimeSpan.Zero }));
     }
 
     [Fact]
