@@ -72,6 +72,7 @@ internal static class LoginCommands
                 return ExitCodes.Ok;
             }
 
+            await context.ResolveNamespaceAsync(stop);
             context.Printer.Facts(
                 ("cluster", string.Join(", ", context.Endpoints)),
                 ("namespace", context.Namespace),

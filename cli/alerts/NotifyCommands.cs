@@ -93,6 +93,7 @@ internal sealed class NotifyCommands(GlobalOptions globals, CliEnvironment envir
                 target, parsed.GetValue(way));
             if (context.HasNamespace || target.HasQueue)
             {
+                await context.ResolveNamespaceAsync(stop);
                 target.Namespaces.Add(context.Namespace);
             }
 

@@ -187,6 +187,7 @@ internal sealed class SubmitCommand
             throw new UsageException($"{alone.Name} cannot be combined with --from. Set it in the JSON lines.");
         }
 
+        await context.ResolveNamespaceAsync(stop);
         var recovery = context.Parsed.GetValue(_again)
             ? new JobRecovery(context, context.Parsed.GetValue(_allowDuplicateRun))
             : null;

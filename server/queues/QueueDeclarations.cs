@@ -25,6 +25,12 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
             return invalid;
         }
 
+        // A job or a poll also creates a missing queue.
+        if (!caller.Principal.HasRole(Role.Submit, ns) && !caller.Principal.CanLeaseFromQueue(ns, name))
+        {
+            return AuthErrors.PermissionDenied(caller.Principal, Role.Submit, ns);
+        }
+
         // Processes repeat their declarations, so propose only a command that will change something.
         var (declared, existing) = (QueueRequests.ToKeyOrdering(ordering), FindQueue(name));
         if (declared == KeyOrdering.None || existing?.Ordering == declared)
@@ -38,7 +44,6 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
             return OrderingNotApplied(name, declared);
         }
 
-        // Whoever may submit could also create a missing queue with a job.
         return existing is null || MayChangeQueue(name)
             ? await ProposeAsync(put, AnyApplication)
             : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
@@ -71,9 +76,11 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
 
     private async Task<ApiError?> ProposeAsync(PutQueueRequest put, long application)
     {
-        var code = node.Host.Read(engine => engine.Namespaces.TryGetNumber(ns, out _))
-            ? ResultCode.Done
-            : ResultCode.NamespaceNotFound;
+        // A rejected command is also written to the log, and no quota limits such commands.
+        var code = node.Host.Read(engine =>
+            !engine.Namespaces.TryGetNumber(ns, out var number) ? ResultCode.NamespaceNotFound
+            : isDryRun ? ResultCode.Done
+            : engine.Queues.CheckFindOrCreate(number, put.Name));
         if (code == ResultCode.Done && !isDryRun)
         {
             var command = QueueRequests.ToCommand(ns, put) with { Application = application };

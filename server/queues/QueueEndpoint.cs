@@ -61,8 +61,14 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             var response = new DeclareQueueOrderingResponse();
             foreach (var queue in request.Queues)
             {
-                if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is not null
-                    && declarations.FindQueue(queue.Name) is null)
+                context.CancellationToken.ThrowIfCancellationRequested();
+                if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is not { } error)
+                {
+                    continue;
+                }
+
+                response.RejectedQueues.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });
+                if (error.Reason != ErrorReason.PermissionDenied && declarations.FindQueue(queue.Name) is null)
                 {
                     response.MissingQueues.Add(queue.Name);
                 }

@@ -131,8 +131,7 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
     /// <summary>Discards the operations on purpose.</summary>
     public void Clear()
     {
-        _operations.ForEach(static operation => operation.AllowUnsaved());
-        AllowAmbientCommits();
+        AllowUnsaved();
         _operations.Clear();
         _written = 0;
     }
@@ -193,8 +192,13 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
     }
 
     // The caller gets the exception, and may repeat its work with a new context.
-    private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs save) =>
+    private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs save) => AllowUnsaved();
+
+    private void AllowUnsaved()
+    {
         _operations.ForEach(static operation => operation.AllowUnsaved());
+        AllowAmbientCommits();
+    }
 
     private void EnlistInAmbientTransaction(OutboxOperation operation)
     {

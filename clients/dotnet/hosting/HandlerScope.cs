@@ -46,24 +46,31 @@ internal sealed partial class HandlerScope(
             await settings.RunAsync(job, services, () =>
             {
                 hasRun = true;
-                return handling = entry.RunAsync(services, settings.Json, job, cancellationToken);
+                try
+                {
+                    return handling = entry.RunAsync(services, settings.Json, job, cancellationToken);
+                }
+                catch (Exception error)
+                {
+                    return handling = Task.FromException(error);
+                }
             });
             if (!hasRun)
             {
                 throw new InvalidOperationException(
                     "OnRun has not called next(), so the handler did not run. To fail the job without running it, "
-                    + "throw a "
-                    + "JobFailedException.");
+                    + "throw a JobFailedException.");
             }
 
+            // Middleware that logs and swallows exceptions must not turn a failed or interrupted attempt into a success.
+            await handling;
             unsaved.ThrowIfAny();
             if (cancellationToken.IsCancellationRequested)
             {
                 Log.MayBeHalfDone(log, job.Id, job.Type, job.StopReason);
             }
 
-            // There is no result if the middleware has swallowed the handler's exception.
-            return entry.HasResult && handling is Task<byte[]> { IsCompletedSuccessfully: true } result
+            return entry.HasResult && handling is Task<byte[]> result
                 ? JobResult.Success(await result)
                 : JobResult.Success();
         }

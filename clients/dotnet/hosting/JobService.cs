@@ -19,6 +19,9 @@ internal sealed partial class JobService(
     IOptions<HostOptions> host,
     ILoggerFactory logs) : IHostedLifecycleService, IDisposable
 {
+    // The cluster's limit for one session.
+    private const int MaxQueuesPerWorker = 16;
+
     // The delay before restarting the worker or the schedule updates after an error. Errors such as an unknown
     // namespace need an operator, so faster retries would not help.
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(10);
@@ -27,6 +30,8 @@ internal sealed partial class JobService(
     private readonly CancellationTokenSource _stop = new();
     private JobWorkerOptions _options = new();
     private Task _running = Task.CompletedTask;
+
+    private bool RunsWorker => settings.RunWorker && catalog.Entries.Count > 0;
 
     /// <summary>Validates the options, so that invalid options fail at startup.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
@@ -39,14 +44,18 @@ internal sealed partial class JobService(
         }
 
         _options = OptionsOfWorker();
-        _ = NewWorkers();
+        if (RunsWorker)
+        {
+            _ = NewWorkers();
+        }
+
         return Task.CompletedTask;
     }
 
     /// <summary>Starts the worker when all other services have started, because handlers may need them.</summary>
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        if (settings.RunWorker && catalog.Entries.Count > 0)
+        if (RunsWorker)
         {
             _running = RunAsync(_stop.Token);
         }
@@ -116,6 +125,14 @@ internal sealed partial class JobService(
     {
         var alone = _options.Queues.Where(queue => SlotsOf(queue) is not null).ToArray();
         string[] others = [.. _options.Queues.Except(alone)];
+        if (others.Length > MaxQueuesPerWorker)
+        {
+            // Several workers could not share the slots.
+            throw new InvalidOperationException(
+                $"{others.Length} queues share the worker's slots, but the limit is {MaxQueuesPerWorker}. In "
+                + $"sched.Queues, set Slots or RunWorker = false for some of them, such as '{others[^1]}'.");
+        }
+
         return
         [
             .. others.Length == 0 ? [] : new[] { NewWorker(_options with { Queues = others }) },

@@ -158,7 +158,8 @@ public sealed class SchedOptions
 
     /// <summary>
     /// Adds middleware around each handler, before its services are created: <c>sched.OnRun(async (job, services, next)
-    /// => { ...; await next(); })</c>. The first one added is the outermost.
+    /// => { ...; await next(); })</c>. The first one added is the outermost. Middleware can replace the handler's
+    /// exception, but cannot suppress it.
     /// </summary>
     /// <param name="around">Receives the job, the attempt's services, and a delegate that runs the handler.</param>
     public void OnRun(Func<JobContext, IServiceProvider, Func<Task>, Task> around) => _onRun.Add(around);

@@ -77,7 +77,15 @@ public sealed partial class SchedClient
     private async Task<SchedException?> ApplyAsync(V1.SubmitJobsRequest add, CancellationToken cancellationToken)
     {
         var results = await SendAllAsync([.. add.Jobs], cancellationToken);
-        return results.Select(static result => result.Error).FirstOrDefault(static error => error is not null);
+
+        // The caller decides from one error whether to send the jobs again, so report the error that a retry can most
+        // likely fix.
+        return results.Select(static result => result.Error).OfType<SchedException>().MinBy(static error => error switch
+        {
+            { Reason: ErrorReasons.JobIdReused } => 2,
+            { IsTransient: true } or { Code: ErrorCode.ResourceExhausted or ErrorCode.Internal } => 0,
+            _ => 1,
+        });
     }
 
     private async Task<SchedException?> ApplyAsync(V1.CloseBatchRequest close, CancellationToken cancellationToken)

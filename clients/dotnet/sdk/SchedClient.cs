@@ -38,7 +38,7 @@ public sealed partial class SchedClient : IDisposable
     /// <param name="options">The endpoints and timeouts; null for the defaults.</param>
     /// <exception cref="ArgumentException">An endpoint is malformed, or an option is out of range.</exception>
     public SchedClient(SchedClientOptions? options = null)
-        : this(new ClientCore(options ?? new SchedClientOptions()), options?.Namespace ?? "", isOwner: true)
+        : this(new ClientCore(options ??= new SchedClientOptions()), options.Namespace, isOwner: true)
     {
     }
 

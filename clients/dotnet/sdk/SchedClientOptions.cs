@@ -84,8 +84,8 @@ public sealed record SchedClientOptions
     public int MaxQueuedSubmits { get; init; } = 65_536;
 
     /// <summary>
-    /// Queues in <see cref="Namespace"/> that the client creates with an ordering before its first request, so that
-    /// none of its jobs creates them unordered. The <c>submit</c> role suffices. Default: null, no queues.
+    /// Queues in <see cref="Namespace"/> that the client creates with an ordering before a change, at most every
+    /// 10 s, so that its jobs do not create them unordered. The <c>submit</c> role suffices. Default: null, no queues.
     /// </summary>
     public IReadOnlyDictionary<string, QueueOrdering>? OrderedQueues { get; init; }
 

@@ -2,7 +2,6 @@ import type { JobState, WaitOptions } from "./handle.js";
 import type { Transport } from "./transport.js";
 import { waitUntil, watchUntil } from "./waiting.js";
 import type { WireBatch } from "./wire.js";
-import { currentHandler } from "./worker/deadlock-detector.js";
 
 export type BatchState = "OPEN" | "CLOSED" | "DONE" | "BATCH_CANCELLED";
 
@@ -25,11 +24,13 @@ export class Batch {
   readonly name: string;
   readonly #transport: Transport;
   readonly #path: string;
+  readonly #readyJobsPath: string;
 
   constructor(transport: Transport, name: string) {
     this.name = name;
     this.#transport = transport;
     this.#path = `/v1/batches/${encodeURIComponent(name)}`;
+    this.#readyJobsPath = `/v1/jobs?batch=${encodeURIComponent(name)}&states=READY`;
   }
 
   /** Reads the batch's current state. */
@@ -49,14 +50,13 @@ export class Batch {
 
   /** Waits until the batch is done or cancelled. */
   async wait(options: WaitOptions = {}): Promise<BatchInfo> {
-    currentHandler.getStore()?.checkBatchWait(this.name);
-    return infoOf(await waitUntil(this.#transport, this.#path, isFinal, options));
+    return infoOf(await waitUntil(this.#transport, this.#path, isFinal, options, this.#readyJobsPath));
   }
 
   /** Yields the current state and then its changes, until the batch is done or cancelled. */
   async *watch(options: WaitOptions = {}): AsyncGenerator<BatchInfo, void> {
-    currentHandler.getStore()?.checkBatchWait(this.name);
-    for await (const batch of watchUntil(this.#transport, this.#path, isFinal, options)) yield infoOf(batch);
+    const updates = watchUntil(this.#transport, this.#path, isFinal, options, this.#readyJobsPath);
+    for await (const batch of updates) yield infoOf(batch);
   }
 }
 

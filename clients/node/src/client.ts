@@ -45,7 +45,7 @@ export type SchedOptions = Optional<{
   name: string;
   /**
    * How long a call may take, including its retries. A change that times out may still be applied. With 0, each request
-   * is sent once and may take 15 s. Waiting for a job or batch has no timeout. Default: 15 s.
+   * is sent once and may take 15 s. Waiting for a job or batch has no timeout. Default: 30 s.
    */
   timeout: Duration;
   /** Default: `console`. */
@@ -86,7 +86,7 @@ export class Sched {
 
   constructor(options: SchedOptions = {}) {
     const checked = schedOptions(options, "options");
-    const { urls, token, caFile, namespace, name, timeout = 15_000, logger = console } = checked;
+    const { urls, token, caFile, namespace, name, timeout = 30_000, logger = console } = checked;
     this.#transport = new Transport({
       urls: urls ?? process.env.SCHED_ENDPOINTS?.match(/[^,\s]+/g) ?? ["http://127.0.0.1:7070"],
       token,
@@ -168,7 +168,7 @@ export class Sched {
     const queue = declaredQueue(nonEmptyText(name, "The queue name"), options);
     this.#declare("queue", this.#declaredQueues, queue);
     (options.runWorker === false ? this.#unservedQueues : this.#queues).add(name);
-    if (queue.ordering) this.#transport.pendingOrderings.set(name, queue.ordering);
+    if (queue.ordering) this.#transport.orderings.set(name, queue.ordering);
   }
 
   /** Looks up a job. Throws `SchedError` with the reason `JOB_NOT_FOUND` if it does not exist. */
@@ -233,6 +233,12 @@ export class Sched {
     const served = [...this.#queues].filter((queue) => !this.#unservedQueues.has(queue));
     const settings = workerSettings(options, served, ownsProcess);
     const [transport, logger, name] = [this.#transport, this.#logger, this.#name];
+
+    // The worker of a named client also applies schedules and queues, so it is useful without a queue to poll.
+    if (settings.queues.length === 0 && name === undefined) {
+      throw new Error("The worker has no queue to poll. Define a job with a handler first.");
+    }
+
     const schedules =
       name === undefined
         ? undefined

@@ -19,7 +19,6 @@ import type { Transport } from "./transport.js";
 import { type TriggerOptions, trigger } from "./trigger.js";
 import { invalid, nonEmptyText } from "./validation.js";
 import type { WireJobSpec, WireScheduleSpec } from "./wire.js";
-import { currentHandler } from "./worker/deadlock-detector.js";
 
 // The compiler does not reject unknown properties in a function's return value by itself.
 type Exact<Options> = Options & Record<Exclude<keyof Options, keyof SubmitOptions>, never>;
@@ -60,10 +59,8 @@ export class JobDefinition<Payload, Result> {
   /**
    * Submits one job per payload. For per-job options such as `id`, pass a function.
    *
-   * Jobs with the same key or unique key are submitted in order. If one of them fails with a transient error, the later
-   * jobs fail with the same error, so that resubmitting the failed jobs keeps the order.
-   *
-   * The client's `timeout` applies to the whole call.
+   * The jobs are sent in order, in requests of up to 1,000 jobs, and the client's `timeout` applies to each request.
+   * After a transient failure, the unsent jobs fail with the same error, so that resubmitting them keeps the order.
    *
    * @throws {SubmitManyError} Some jobs were rejected. The error has the outcome of each job.
    */
@@ -136,7 +133,6 @@ export class JobDefinition<Payload, Result> {
       throw new TypeError("A job in a batch needs an id, so that it is not added twice if the program starts over.");
     }
 
-    currentHandler.getStore()?.recordSubmission(spec);
     return spec;
   }
 

@@ -5,7 +5,6 @@ import type { Transport } from "./transport.js";
 import { fields, flag, nonEmptyText } from "./validation.js";
 import { waitUntil, watchUntil } from "./waiting.js";
 import type { WireJob, WireSubmitted } from "./wire.js";
-import { currentHandler } from "./worker/deadlock-detector.js";
 
 /** `SCHEDULED`, `READY` and `LEASED` jobs are unfinished. The other states are final. */
 export type JobState = "SCHEDULED" | "READY" | "LEASED" | "SUCCEEDED" | "DEAD" | "CANCELLED" | "EXPIRED" | "UNKNOWN";
@@ -96,10 +95,7 @@ export class JobHandle<Result = unknown> {
 
   /** Yields the current state and then its changes. Updates may be skipped or repeated, except the final update. */
   async *watch(options: WaitOptions = {}): AsyncGenerator<JobInfo, void> {
-    for await (const job of watchUntil(this.#transport, jobPath(this.id), isFinal, options)) {
-      if (!isFinal(job)) currentHandler.getStore()?.checkJobWait(job);
-      yield this.#update(job);
-    }
+    for await (const job of watchUntil(this.#transport, jobPath(this.id), isFinal, options)) yield this.#update(job);
   }
 
   /** Cancels the job. A running handler is asked to stop and may still succeed, unless `force` revokes its lease. */
@@ -121,8 +117,7 @@ export class JobHandle<Result = unknown> {
   }
 
   #waitUntilFinal(options: WaitOptions): Promise<WireJob> {
-    const handler = currentHandler.getStore();
-    return waitUntil<WireJob>(this.#transport, jobPath(this.id), isFinal, options, handler?.checkJobWait.bind(handler));
+    return waitUntil<WireJob>(this.#transport, jobPath(this.id), isFinal, options);
   }
 
   #update(job: WireJob): JobInfo {

@@ -26,8 +26,8 @@ const UNKNOWN_OUTCOME = [2, 4, 13];
 
 interface Submission {
   json: string;
-  /** The keys that the job shares with other jobs of its call, and the errors that have stopped the call's keys. */
-  order?: { keys: string[]; failures: Map<string, SchedError> };
+  /** The `submitMany` call of the job, with the error that has stopped that call. */
+  call?: { failure?: SchedError };
   deadline: Deadline;
   failures: number;
   /** The cluster's transient rejection of the job, while the job waits for its retry. */
@@ -53,32 +53,26 @@ export class Submitter {
   }
 
   /** Takes ownership of `spec`. The job gets its ID before the first attempt, so that retries are idempotent. */
-  submit(spec: WireJobSpec, deadline = Deadline.after(this.#transport.timeoutMs)): Promise<WireSubmitted> {
+  submit(spec: WireJobSpec): Promise<WireSubmitted> {
     this.#scheduleSending();
-    return this.#enqueue(spec, this.#waiting, { deadline });
+    return this.#enqueue(spec, this.#waiting, { deadline: Deadline.after(this.#transport.timeoutMs) });
   }
 
-  /** Like `submit` for each job, but jobs that share a key are sent in order, one request at a time. */
+  /** Like `submit` for each job, but sends the jobs in order, one request at a time. */
   submitMany(specs: WireJobSpec[]): Promise<WireSubmitted>[] {
-    const counts = new Map<string, number>();
-    for (const key of specs.flatMap(keysOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
-    const ordered: Submission[] = [];
-    const failures = new Map<string, SchedError>();
-    const deadline = Deadline.after(this.#transport.timeoutMs);
-    const responses = specs.map((spec) => {
-      const keys = keysOf(spec).filter((key) => counts.get(key) !== 1);
-      return keys.length === 0
-        ? this.submit(spec, deadline)
-        : this.#enqueue(spec, ordered, { deadline, order: { keys, failures } });
-    });
-    void this.#sendAll(ordered);
+    const queue: Submission[] = [];
+
+    // A job does not time out while it waits for its request.
+    const shared = { deadline: Deadline.forRetries(Infinity), call: {} };
+    const responses = specs.map((spec) => this.#enqueue(spec, queue, shared));
+    void this.#sendInOrder(queue);
     return responses;
   }
 
   async #enqueue(
     spec: WireJobSpec,
     queue: Submission[],
-    call: Pick<Submission, "deadline" | "order">,
+    fields: Pick<Submission, "deadline" | "call">,
   ): Promise<WireSubmitted> {
     const isGenerated = spec.id === undefined;
     spec.id ??= newId();
@@ -86,11 +80,11 @@ export class Submitter {
     const response = await traceSubmit(spec, () => {
       const json = JSON.stringify(spec);
       return new Promise<WireSubmitted>((resolve, reject) => {
-        const submission: Submission = { json, failures: 0, isSettled: false, resolve, reject, ...call };
+        const submission: Submission = { json, failures: 0, isSettled: false, resolve, reject, ...fields };
         queue.push(submission);
 
         // The job can also time out while it waits for a sender, or in a request that it shares with a later call.
-        timer = call.deadline.startTimer((error) => fail(submission, submission.rejection ?? error));
+        timer = fields.deadline.startTimer((error) => fail(submission, submission.rejection ?? error));
       });
     }).finally(() => clearTimeout(timer));
 
@@ -116,12 +110,17 @@ export class Submitter {
 
   async #sendWaiting(): Promise<void> {
     this.#senders++;
-    await this.#sendAll(this.#waiting);
+    while (this.#waiting.length > 0) await this.#send(takeRequest(this.#waiting));
     this.#senders--;
   }
 
-  async #sendAll(queue: Submission[]): Promise<void> {
-    while (queue.length > 0) await this.#send(takeRequest(queue));
+  async #sendInOrder(queue: Submission[]): Promise<void> {
+    while (queue.length > 0) {
+      const request = takeRequest(queue);
+      const deadline = Deadline.after(this.#transport.timeoutMs);
+      for (const submission of request) submission.deadline = deadline;
+      await this.#send(request);
+    }
   }
 
   // Settles every submission, or schedules the retry of unordered submissions. Never throws.
@@ -130,7 +129,7 @@ export class Submitter {
     if (submissions.length === 0) return;
     try {
       const unsettled = await this.#post(submissions);
-      if (unsettled[0]?.order) await backOffFor(unsettled).then(() => this.#send(unsettled));
+      if (unsettled[0]?.call) await backOffFor(unsettled).then(() => this.#send(unsettled));
       else if (unsettled.length > 0) void this.#retryLater(unsettled);
     } catch (error) {
       if (submissions.length > 1 && hasReason(error, ...CAUSED_BY_ONE_JOB)) {
@@ -193,27 +192,22 @@ function latestDeadline(submissions: Submission[]): Deadline {
   return submissions.map(({ deadline }) => deadline).reduce((a, b) => (a.retryUntil > b.retryUntil ? a : b));
 }
 
-// A queue's name cannot contain a line break.
-function keysOf({ queue, key, unique }: WireJobSpec): string[] {
-  return [...(key ? [`${queue || "default"}\n${key}`] : []), ...(unique ? [`\n${unique.key}`] : [])];
-}
-
-// If the caller may submit the job again, the error also stops the job's keys.
+// If the caller may submit the job again, the error also stops its `submitMany` call. Later jobs would overtake the
+// job, and an unreachable cluster would cost one timeout per request.
 function fail(submission: Submission, error: unknown): void {
-  const { order, reject } = submission;
+  const { call, reject } = submission;
   submission.isSettled = true;
-  if (order && error instanceof SchedError && (error.transient || UNKNOWN_OUTCOME.includes(error.code))) {
-    for (const key of order.keys) order.failures.set(key, error);
+  if (call && error instanceof SchedError && (error.transient || UNKNOWN_OUTCOME.includes(error.code))) {
+    call.failure ??= error;
   }
 
   reject(error);
 }
 
-// Fails a job that has no time left for its retry, or would overtake a failed job of its key.
+// Fails a job that has no time left for its retry, or whose call has stopped.
 function maySend(submission: Submission): boolean {
-  const { order, rejection, deadline } = submission;
-  const lastError = deadline.allowsRetry ? undefined : rejection;
-  const error = lastError ?? order?.keys.map((key) => order.failures.get(key)).find(Boolean);
+  const { call, rejection, deadline } = submission;
+  const error = deadline.allowsRetry && !call?.failure ? undefined : (rejection ?? call?.failure);
   if (error) fail(submission, error);
   return !submission.isSettled;
 }

@@ -21,6 +21,9 @@ export const HEADERS = { "content-type": "application/json", "sched-client": "sc
 
 const DECLARE_ORDERING = "/v1/queues:declare-ordering";
 
+// Ordered queues are declared again after this long, because an operator can delete an empty queue.
+const ORDERING_MS = 10_000;
+
 const UNKNOWN = 2;
 const TRANSIENT_STATUSES = [429, 502, 503, 504];
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
@@ -52,8 +55,9 @@ export class Transport {
   readonly timeoutMs: number;
   /** The CA certificates in PEM format, or undefined for those of Node.js. */
   readonly ca: string | undefined;
-  /** The ordering of each declared queue that may not exist yet. */
-  readonly pendingOrderings = new Map<string, string>();
+  /** The ordering of each declared queue. */
+  readonly orderings = new Map<string, string>();
+  readonly #orderingDue = new Map<string, number>();
   readonly #token: string | undefined;
   readonly #namespace: string | undefined;
 
@@ -80,7 +84,7 @@ export class Transport {
 
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
     const { deadline = Deadline.after(this.timeoutMs), waitMs = 0, signal } = options;
-    if (this.pendingOrderings.size > 0 && method !== "GET" && !/^\/v1\/(queues|leases)/.test(path)) {
+    if (this.orderings.size > 0 && method !== "GET" && !/^\/v1\/(queues|leases|sessions)/.test(path)) {
       await this.#declareOrderings({ deadline, signal });
     }
 
@@ -127,11 +131,17 @@ export class Transport {
 
   // Creates the ordered queues before a job, batch or schedule can create them unordered.
   async #declareOrderings(options: RequestOptions): Promise<void> {
-    const queues = [...this.pendingOrderings].map(([name, ordering]) => ({ name, ordering }));
+    const now = performance.now();
+    const queues = [...this.orderings]
+      .filter(([name]) => (this.#orderingDue.get(name) ?? now) <= now)
+      .map(([name, ordering]) => ({ name, ordering }));
+    if (queues.length === 0) return;
     try {
       const request = { ...options, body: { queues } };
       const response = await this.request<{ missing_queues?: string[] }>("POST", DECLARE_ORDERING, request);
-      for (const { name } of queues) if (!response.missing_queues?.includes(name)) this.pendingOrderings.delete(name);
+      for (const { name } of queues) {
+        if (!response.missing_queues?.includes(name)) this.#orderingDue.set(name, now + ORDERING_MS);
+      }
     } catch (error) {
       // A submission would be rejected for the same reason, but the caller's request may be of another kind.
       const isDenied =

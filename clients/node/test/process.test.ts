@@ -127,6 +127,17 @@ describe("worker process", { concurrency: true }, () => {
     });
   }
 
+  it("a job whose handler ignores the shutdown is released when the process exits", async (t) => {
+    const options = { concurrency: 1, shutdownTimeout: 0, stopGrace: 10 };
+    const { sched, worker } = await start(t, script("runWorker", options));
+    const handle = await sched.job("hang").submit();
+    await worker.prints("hanging");
+
+    worker.process.kill("SIGTERM");
+
+    assert.deepEqual([await worker.exit, (await handle.get()).state], [0, "READY"]);
+  });
+
   it("a second signal exits immediately", async (t) => {
     const { sched, worker } = await start(t, [...CLI, "--shutdown-timeout", "1h", "--concurrency", "1"]);
     await sched.job("hang").submit();

@@ -93,20 +93,41 @@ for (const order of ["key", "unique"]) {
   });
 }
 
-it("submitMany does not send the later jobs of a key whose job has timed out", async (t) => {
+it("submitMany sends no further request after a transient failure", async (t) => {
   const url = await proxy(t, ({ body, response, pass }) =>
     body.jobs?.[0].id === "0" ? response.writeHead(503).end() : pass(),
   );
   const { sched, list } = await connect({ urls: [url], timeout: 0 });
-  const keys = [...Array(1_001).fill("a"), "b", "b"];
+  const keys = [...Array(1_001).fill("a"), "b", undefined];
 
   const error = await sched
     .job<string>("t")
     .submitMany(keys, (key, index) => ({ key, id: `${index}` }))
     .catch((error) => error);
 
-  assert.equal(error.results[1_000].code, 14);
-  assert.deepEqual((await list()).map(({ id }) => id).sort(), ["1001", "1002"]);
+  assert.deepEqual(new Set(error.results.map(({ code }: SchedError) => code)), new Set([14]));
+  assert.deepEqual(await list(), []);
+});
+
+it("each request of submitMany has the default timeout of 30 s", async (t) => {
+  const now = performance.now.bind(performance);
+  let [skippedMs, requests] = [0, 0];
+  t.mock.method(performance, "now", () => now() + skippedMs);
+
+  // Each request is rejected after 20 s, and its retry succeeds.
+  const url = await proxy(t, ({ body, response }) => {
+    if (++requests % 2 === 1) {
+      skippedMs += 20_000;
+      return response.writeHead(503).end();
+    }
+
+    const results = body.jobs.map(({ id }: Json) => ({ submitted: { id, state: "READY" } }));
+    return response.end(JSON.stringify({ results }));
+  });
+
+  const handles = await new Sched({ urls: [url] }).job<number>("t").submitMany(Array(1_001).keys(), { key: "k" });
+
+  assert.deepEqual([handles.length, requests], [1_001, 4]);
 });
 
 it("jobs that wait for a quota do not hold up other jobs", async (t) => {

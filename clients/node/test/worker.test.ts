@@ -227,7 +227,7 @@ describe("worker", { concurrency: 6 }, () => {
     assert.deepEqual([...jobs.map(({ state }) => state), jobs[0]?.attempts], ["READY", "UNKNOWN", "DEAD", 0]);
   });
 
-  it("a job whose handler ignores the shutdown is released", async (t) => {
+  it("a job whose handler ignores the shutdown is not released while the process continues", async (t) => {
     const { sched } = await connect();
     const started = deferred();
     const hang = () => new Promise(() => started.resolve());
@@ -237,32 +237,48 @@ describe("worker", { concurrency: 6 }, () => {
 
     await worker.stop();
 
-    assert.equal((await handle.get()).state, "READY");
+    assert.equal((await handle.get()).state, "LEASED");
   });
 
-  it("a handler that waits for a job or batch in its own queue is reported once per type", async (t) => {
+  it("a wait is reported once per type, and only if it keeps the awaited job from starting", async (t) => {
     const warnings: string[] = [];
-    const { sched } = await connect({ logger: { ...SILENT, warn: (message) => warnings.push(message) } });
-    const child = sched.job("child");
-    const submit = (queue: string) => child.submit(undefined, { queue, delay: "1h" });
-    const waits: Record<string, (queue: string, job: JobContext) => Promise<unknown>> = {
-      result: async (queue, { signal }) => (await submit(queue)).result({ signal }),
-      watch: async (queue, { signal }) => (await submit(queue)).watch({ signal }).next(),
-      batch: async (queue, { id, signal }) => {
-        const batch = await sched.openBatch(id);
-        await child.submit(undefined, { queue, delay: "1h", batch, id: `${id}-child` });
-        await batch.wait({ signal });
-      },
+    const logger = { ...SILENT, warn: (message: string) => warnings.push(message) };
+    const { sched } = await connect({ name: "app", logger });
+    sched.queue("ordered", { ordering: "BLOCK" });
+    const started = deferred();
+    const child = sched.job("child", {}, (_, { signal }) => once(signal, "abort"));
+    const result = async (_: unknown, { queue, key, signal }: JobContext) => {
+      await (await child.submit(undefined, { queue, key })).result({ signal });
     };
-    const parents = Object.entries(waits).map(([type, wait]) => sched.job(type, {}, wait));
-    const harmless = sched.job("harmless", {}, waits.watch);
-    work(t, sched, { concurrency: 7 });
+    const watch = async (_: unknown, { queue, signal }: JobContext) => {
+      for await (const _update of (await child.submit(undefined, { queue })).watch({ signal }));
+    };
+    const batch = async (_: unknown, { id, queue, signal }: JobContext) => {
+      const batch = await sched.openBatch(id);
+      await child.submit(undefined, { queue, batch, id: "child" });
+      await batch.wait({ signal });
+    };
 
-    await (await harmless.submit("other")).wait();
-    for (const parent of parents) await parent.submitMany(["default", "default"]);
+    // These waits begin first, so they have been examined when the other waits are reported.
+    const harmless = sched.job("harmless", { queue: "harmless" }, async (_, { queue, signal }) => {
+      const options = [{ queue }, { queue, delay: "1h" }, { queue: "unserved" }] as const;
+      const handles = await Promise.all(options.map((each) => child.submit(undefined, each)));
+      started.resolve();
+      await Promise.all(handles.map((handle) => handle.wait({ signal })));
+    });
+    const filling = Object.entries({ result, watch, batch }).map(([type, run]) =>
+      sched.job(type, { queue: type }, run),
+    );
+    const ordered = sched.job("ordered", { queue: "ordered", key: "k" }, result);
+    await harmless.submit(undefined, { key: "k" });
+    work(t, sched, { concurrency: 2 });
+    await started.promise;
 
-    await eventually(() => warnings.length >= 3);
-    assert.deepEqual(warnings.map((warning) => warning.split("'")[1]).sort(), ["batch", "result", "watch"]);
+    await Promise.all([ordered.submit(1), ...filling.map((job) => job.submitMany([1, 2]))]);
+
+    await eventually(() => warnings.length >= 4);
+    const types = warnings.map((warning) => warning.match(/\((\w+)\)/)?.[1]);
+    assert.deepEqual(types.sort(), ["batch", "ordered", "result", "watch"]);
   });
 
   it("a full worker is listed with its slots, and with none while it stops", async (t) => {

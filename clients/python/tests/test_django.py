@@ -11,7 +11,7 @@ import pytest
 
 from schedclient import AsyncSched, JobState
 
-from .support import free_port, list_jobs, python
+from .support import eventually, free_port, list_jobs, python, read_until
 
 SETTINGS = """
 SECRET_KEY = "test"
@@ -23,6 +23,7 @@ DATABASES = {"default": {
 """
 
 JOBS = """
+import asyncio, functools, threading
 from asgiref.sync import sync_to_async
 from django.db import connection
 from . import sched
@@ -36,6 +37,29 @@ def query(n=0):
 @sched.job
 async def query_async():
     return await sync_to_async(lambda: query())()
+
+@sched.job
+def is_connected(backend):
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT 1 FROM pg_stat_activity WHERE pid = %s", [backend])
+        return cursor.fetchone() is not None
+
+def decorate(function):
+    return functools.wraps(function)(lambda: function())
+
+@sched.job
+@decorate
+async def query_decorated():
+    return await sync_to_async(lambda: query())()
+
+@sched.job
+async def abandon_call():
+    loop, started = asyncio.get_running_loop(), asyncio.Event()
+    hang = sync_to_async(lambda: (loop.call_soon_threadsafe(started.set), threading.Event().wait()))
+    call = asyncio.create_task(hang())
+    await started.wait()
+    call.cancel()
+    await asyncio.wait([call])
 """
 
 DJANGO = ("-m", "django")
@@ -79,7 +103,7 @@ async def test_20_of_20_jobs_succeed_after_a_database_restart(
     sched: AsyncSched, url: str, name: str, project: Path, postgres: tuple[int, Restart]
 ) -> None:
     async def run_20_jobs() -> list[JobState]:
-        types = ["query", "query_async"] * 10
+        types = ["query", "query_async", "query", "query_decorated"] * 5
         handles = await sched.submit_many(sched.prepare(t, {}, queue=name, retry={"max_attempts": 1}) for t in types)
         return [(await handle.wait()).state for handle in handles]
 
@@ -88,6 +112,24 @@ async def test_20_of_20_jobs_succeed_after_a_database_restart(
         postgres[1]()
         assert await run_20_jobs() == [JobState.SUCCEEDED] * 20
 
+        worker.terminate()
+        assert await worker.wait() == 0
+
+
+async def test_a_hung_sync_to_async_call_is_a_lost_slot_and_delays_neither_jobs_nor_the_exit(
+    sched: AsyncSched, url: str, name: str, project: Path
+) -> None:
+    command = ("sched_worker", "shop:sched", "--queue", name, "--stop-grace", "0.1")
+    async with python(url, project, *DJANGO, *command) as worker:
+        assert (await (await sched.submit("abandon_call", {}, queue=name)).wait()).state is JobState.SUCCEEDED
+        await read_until(worker, "Lost a slot")
+        backend = await (await sched.submit("query_async", {}, queue=name)).result()
+
+        # The attempt's thread closes its connection, although nothing waits for that.
+        async def is_connected() -> bool:
+            return bool(await (await sched.submit("is_connected", {"backend": backend}, queue=name)).result())
+
+        await eventually(is_connected, lambda connected: not connected)
         worker.terminate()
         assert await worker.wait() == 0
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from schedclient import AsyncSched, Sched, _io
+from schedclient import AsyncSched, JobState, Sched, _io
 
 from .support import python, read_until
 
@@ -64,7 +64,7 @@ sched.work()
         assert await worker.wait() == 0
 
 
-async def test_handlers_that_outlast_a_shutdown_do_not_turn_it_into_a_failure(
+async def test_a_process_whose_handlers_outlast_the_shutdown_releases_their_jobs_and_exits_with_0(
     sched: AsyncSched, url: str, name: str, tmp_path: Path
 ) -> None:
     script = """
@@ -72,14 +72,18 @@ import sys, threading
 from schedclient import Sched
 sched = Sched()
 sched.job(name="hang", queue=sys.argv[1])(lambda: (print("started"), threading.Event().wait()))
-sched.work(shutdown_timeout=0, stop_grace=0, max_lost_slots=1)
+sched.work(slots=2, shutdown_timeout=0, stop_grace=0, max_lost_slots=1)
 """
-    await sched.submit("hang", queue=name)
+    handles = [await sched.submit("hang", queue=name, retry={"max_attempts": count}) for count in (1, 2)]
     async with python(url, tmp_path, "-c", script, name) as worker:
-        await read_until(worker, "started")
+        for _ in handles:
+            await read_until(worker, "started")
         worker.terminate()
 
         assert await worker.wait() == 0
+
+    jobs = [await handle.get() for handle in handles]
+    assert [(job.state, job.attempts) for job in jobs] == [(JobState.UNKNOWN, 1), (JobState.READY, 0)]
 
 
 def test_an_interrupted_submission_does_not_block_later_ones(url: str, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from schedclient import AsyncSched, Fail, JobContext, JobState, PreparedJob
+from schedclient import AsyncSched, Fail, JobContext, JobState, PreparedJob, Snooze, current_job
 
-from .support import list_jobs
+from .support import eventually, list_jobs
 
 TENANT = ContextVar[str]("tenant")
 
@@ -88,19 +88,56 @@ async def test_on_run_surrounds_each_attempt_of_every_kind_of_handler(sched: Asy
     assert events == ["acme", "inner 1", "outer", "acme", "inner 2", "outer"]
 
 
-async def test_on_run_can_reject_an_attempt_or_suppress_its_failure(sched: AsyncSched, name: str) -> None:
+async def test_on_run_can_reject_an_attempt(sched: AsyncSched, name: str) -> None:
     @sched.on_run
     @asynccontextmanager
     async def guard(job: JobContext) -> AsyncIterator[None]:
         if not job.key:
             raise Fail("no key")
-        with suppress(ZeroDivisionError):
-            yield
+        yield
 
-    job = sched.job(name="t", queue=name)(lambda: 1 / 0)
+    job = sched.job(name="t", queue=name)(lambda: None)
     async with sched.worker():
         assert (await (await job.submit()).wait()).error == "no key"
         assert (await (await job.using(key="a").submit()).wait()).state is JobState.SUCCEEDED
+
+
+@pytest.mark.parametrize("is_coroutine", [False, True])
+async def test_on_run_cannot_suppress_a_failure_a_snooze_or_an_interruption(
+    sched: AsyncSched, name: str, is_coroutine: bool
+) -> None:
+    seen: list[str] = []
+    started = threading.Event()
+
+    @sched.on_run
+    @asynccontextmanager
+    async def outer(job: JobContext) -> AsyncIterator[None]:
+        try:
+            yield
+        except BaseException:
+            seen.append(job.key)
+
+    sched.on_run(lambda _: suppress(BaseException))
+
+    def function() -> None:
+        if (job := current_job()).key == "interrupt":
+            started.set()
+            job.wait_cancelled()
+            job.raise_if_cancelled()
+        raise Snooze("1h") if job.key == "snooze" else Fail("invalid")
+
+    async def coroutine() -> None:
+        await asyncio.to_thread(function)
+
+    definition = sched.job(name="t", queue=name)(coroutine if is_coroutine else function)
+    keys = ["fail", "snooze", "interrupt"]
+    handles = [await definition.using(key=key).submit() for key in keys]
+    async with sched.worker(slots=3, shutdown_timeout=0):
+        await asyncio.to_thread(started.wait)
+        await eventually(handles[0].get, lambda _: len(seen) == 2)
+
+    assert [(await each.get()).state for each in handles] == [JobState.DEAD, JobState.SCHEDULED, JobState.READY]
+    assert sorted(seen) == sorted(keys)
 
 
 def test_a_generator_without_its_decorator_is_rejected(sched: AsyncSched) -> None:

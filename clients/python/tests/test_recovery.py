@@ -61,6 +61,27 @@ hang.submit()
         assert await worker.wait() == 0
 
 
+@pytest.mark.parametrize("is_coroutine", [False, True])
+async def test_a_job_is_not_released_while_its_thread_runs_in_a_process_that_continues(
+    sched: AsyncSched, name: str, is_coroutine: bool
+) -> None:
+    started, release = threading.Event(), threading.Event()
+
+    def function() -> None:
+        started.set()
+        release.wait()
+
+    async def coroutine() -> None:
+        await asyncio.to_thread(function)
+
+    handle = await sched.job(name="t", queue=name)(coroutine if is_coroutine else function).submit()
+    async with sched.worker(slots=1, shutdown_timeout=0, stop_grace=0.1):
+        await asyncio.to_thread(started.wait)
+    release.set()
+
+    assert (await handle.get()).state is JobState.LEASED
+
+
 async def test_only_a_retryable_failure_after_the_stop_signal_is_a_release(sched: AsyncSched, name: str) -> None:
     started, stopped = asyncio.Barrier(4), asyncio.Event()
 

@@ -176,6 +176,17 @@ async def test_a_rotated_token_file_is_read_again(
     assert [request.authorization for request in proxy.requests] == ["Bearer first", "Bearer second"]
 
 
+@pytest.mark.parametrize("variable", ["SCHED_TOKEN", "SCHED_TOKEN_FILE"])
+async def test_an_empty_token_overrides_the_environment(
+    proxy: Proxy, variable: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv(variable, "secret")
+
+    await AsyncSched(proxy.url, token="").submit("t")
+
+    assert [request.authorization for request in proxy.requests] == [""]
+
+
 async def test_a_line_break_after_a_token_is_ignored(proxy: Proxy) -> None:
     await AsyncSched(proxy.url, token="secret\n").submit("t")
 

@@ -30,6 +30,12 @@ public sealed class QueueQueries
     public bool CanSubmitTo(uint namespaceNumber, string name) =>
         _queues.GetNamespace(namespaceNumber).AutoCreatesQueues || TryGetNumber(namespaceNumber, name, out _);
 
+    /// <summary>Returns why a queue can be neither found nor created implicitly, or else <c>Done</c>.</summary>
+    public ResultCode CheckFindOrCreate(uint namespaceNumber, string name) =>
+        TryGetNumber(namespaceNumber, name, out _) ? ResultCode.Done
+        : !CanSubmitTo(namespaceNumber, name) ? ResultCode.QueueNotFound
+        : _queues.CheckQueueLimits(_queues.GetNamespace(namespaceNumber));
+
     /// <summary>
     /// Returns the numbers of a namespace's queues in name order, followed by its deleted queues whose history is still
     /// retained.

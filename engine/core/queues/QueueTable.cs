@@ -95,10 +95,14 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
     public ResultCode CheckQueueQuota(NamespaceState ns)
     {
         PurgeDeletedQueues();
-        return Count >= Limits.MaxQueues && _freeQueueIds.Count == 0 ? ResultCode.TooManyQueues
-            : ns.HasCapacityForQueue ? ResultCode.Done
-            : ResultCode.QueueQuota;
+        return CheckQueueLimits(ns);
     }
+
+    /// <summary>Like <see cref="CheckQueueQuota"/>, but changes nothing. Unpurged queues count.</summary>
+    public ResultCode CheckQueueLimits(NamespaceState ns) =>
+        Count >= Limits.MaxQueues && _freeQueueIds.Count == 0 ? ResultCode.TooManyQueues
+        : ns.HasCapacityForQueue ? ResultCode.Done
+        : ResultCode.QueueQuota;
 
     public NamespaceState GetNamespaceOfQueue(uint queue) => GetNamespace(this[queue].NamespaceNumber);
 

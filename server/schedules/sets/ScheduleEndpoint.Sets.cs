@@ -59,6 +59,7 @@ internal sealed partial class ScheduleEndpoint
         var declarations = NewQueueDeclarations(request, context);
         foreach (var queue in ordered)
         {
+            context.CancellationToken.ThrowIfCancellationRequested();
             if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is { } error)
             {
                 rejected.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });

@@ -49,10 +49,34 @@ public sealed class NamespaceSelectionTests
         MessageAssert.Mentions(_terminal.Error, "shop");
     }
 
+    [Theory]
+    [InlineData("job submit --from -")]
+    [InlineData("notify add alerts --queue alerts")]
+    [InlineData("whoami")]
+    public async Task A_command_assumes_the_only_namespace_of_its_API_token(string line)
+    {
+        var terminal = new Terminal { Input = """{"type":"t","id":"a","namespace":"shop"}""" };
+        terminal.Variables["SCHED_TOKEN"] = "secret";
+        terminal.Cluster.Serve = static call => call.Request<object>() switch
+        {
+            SubmitJobsRequest => new SubmitJobsResponse { Results = { new SubmitResult { Submitted = new() } } },
+            PutNotificationChannelRequest { Channel.Namespaces: ["shop"] } put => put.Channel,
+            GetCurrentTokenRequest => new Token
+            {
+                Grants = { new RoleBinding { Role = Role.Operate, Namespace = "shop" } },
+            },
+            _ => throw FakeCluster.Error(Grpc.Core.StatusCode.PermissionDenied, "PERMISSION_DENIED"),
+        };
+
+        Assert.Equal(0, await terminal.RunAsync(line));
+
+        Assert.DoesNotContain("default", terminal.Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_file_is_applied_in_the_only_namespace_of_the_API_token()
     {
-        var terminal = new Terminal { Input = "set: billing\nschedules: []\n" };
+        var terminal = new Terminal { Input = "set: billing\nschedules: [{name: a, every: 5m, job: {type: t}}]\n" };
         var requested = new List<string>();
         terminal.Variables["SCHED_TOKEN"] = "secret";
         terminal.Cluster.Serve = call =>

@@ -23,7 +23,7 @@ public interface IOutboxWriter : IJobWriter
     /// <param name="messages">Up to 10,000,000 messages. They are held in memory until they are written.</param>
     /// <param name="onSuccess">A message to submit when all jobs have succeeded. Default: none.</param>
     /// <param name="onFinish">A message to submit when the batch is done, whatever the outcome. Default: none.</param>
-    /// <param name="options">Returns each job's options. The default ID derives from its position and message.</param>
+    /// <param name="options">Returns each job's options. The default ID derives from its message.</param>
     /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
     /// <exception cref="ArgumentException">A job has a unique key, or two jobs have the same ID.</exception>
     Task EnqueueBatchAsync<T>(

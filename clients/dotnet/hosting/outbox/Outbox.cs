@@ -58,11 +58,11 @@ internal sealed class Outbox(
     {
         OutboxTimesValidator.ValidateDue(onSuccess, time.GetUtcNow());
         OutboxTimesValidator.ValidateDue(onFinish, time.GetUtcNow());
-        return client.PrepareBatch(name, jobs.Select(ToBatchJob), onSuccess, onFinish).Select(prepared =>
-            new OutboxOperation($"batch {name} {NewId()}", prepared, keyHash: null)
-            {
-                OrderHash = HashOf("batch", name),
-            });
+
+        // The rows share an ID, so that an operator can discard the batch with one DELETE.
+        var id = $"batch {name} {NewId()}";
+        return client.PrepareBatch(name, ToBatchJobs(jobs), onSuccess, onFinish).Select(
+            prepared => new OutboxOperation(id, prepared, keyHash: null) { OrderHash = HashOf("batch", name) });
     }
 
     public OutboxOperation NewPut(ScheduleRequest schedule)
@@ -210,13 +210,24 @@ internal sealed class Outbox(
         return operations.Take(operations.FindIndex(each => each.Id == id && each.Receipt?.Version == version) + 1);
     }
 
-    // The ID makes a repeated batch idempotent. It includes the content, because the cluster would ignore a different
-    // payload under the same ID.
-    private JobRequest ToBatchJob(JobRequest job, int position)
+    // The default ID makes a repeated batch idempotent, in any order. It is the content's hash, followed by a counter
+    // that tells equal jobs apart.
+    private IEnumerable<JobRequest> ToBatchJobs(IEnumerable<JobRequest> jobs)
     {
-        OutboxTimesValidator.ValidateDue(job, time.GetUtcNow());
-        var hash = SHA256.HashData([.. Encoding.UTF8.GetBytes($"{job.Type}\0{job.Queue}\0"), .. job.Payload.Span]);
-        return CountFromNow(job) with { Id = job.Id ?? $"{position}-{Convert.ToHexStringLower(hash, 0, 8)}" };
+        var occurrences = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var job in jobs)
+        {
+            OutboxTimesValidator.ValidateDue(job, time.GetUtcNow());
+            yield return CountFromNow(job) with { Id = job.Id ?? NextId(job) };
+        }
+
+        string NextId(JobRequest job)
+        {
+            byte[] content = [.. Encoding.UTF8.GetBytes($"{job.Type}\0{job.Queue}\0"), .. job.Payload.Span];
+            var hash = Convert.ToHexStringLower(SHA256.HashData(content), 0, 8);
+            occurrences[hash] = occurrences.GetValueOrDefault(hash) + 1;
+            return $"{hash}-{occurrences[hash]}";
+        }
     }
 
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();

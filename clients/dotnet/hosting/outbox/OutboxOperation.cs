@@ -8,7 +8,7 @@ public sealed class OutboxOperation
     internal OutboxOperation(string id, PreparedOperation prepared, string? keyHash) =>
         (Id, Prepared, KeyHash) = (id, prepared, keyHash);
 
-    /// <summary>The job's ID, or a unique description of an operation that creates no job.</summary>
+    /// <summary>The job's ID, or a unique description of another operation or of a whole batch.</summary>
     internal string Id { get; }
 
     internal PreparedOperation Prepared { get; }

@@ -25,7 +25,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
     /// <summary>
     /// Submits the oldest jobs that the cluster has room for, and returns their count. A permanently rejected job stays
-    /// in the table with the reason, and blocks only the later jobs of its fairness key in an ordered queue.
+    /// in the table with the reason, and blocks only the later rows of its batch or its ordered fairness key.
     /// </summary>
     /// <exception cref="SchedException">The cluster is not accepting any of the jobs right now.</exception>
     public async Task<int> RelayAsync(CancellationToken cancellationToken)
@@ -264,8 +264,8 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     {
         [LoggerMessage(1, LogLevel.Error,
             "The cluster rejected outbox job '{Id}': {Why} The job stays in the table sched_outbox. Unless it reuses "
-            + "an ID, it is submitted again at the next application startup, and blocks its fairness key in an "
-            + "ordered queue.")]
+            + "an ID or a batch name, it is submitted again at the next application startup. It can block its batch, "
+            + "or its fairness key in an ordered queue. To discard it, delete all rows with this ID.")]
         public static partial void Rejected(ILogger logger, string id, string why);
 
         [LoggerMessage(2, LogLevel.Warning,

@@ -35,9 +35,13 @@ internal sealed record OutboxSql
 
     private const string KeyVersion = "(SELECT version FROM sched_outbox_versions WHERE key_hash = @key)";
 
-    // Leaves out jobs that were rejected for reusing a job ID. Retrying those would succeed once the original job's
-    // retention expires, and would run the job a second time. As they are never sent again, they block no other row.
-    private const string IsRetryable = "rejected NOT LIKE 'JOB_ID_REUSED%'";
+    // Leaves out rows that were rejected for reusing a job ID or a batch name. Retrying those would succeed once the
+    // original's retention expires, and would run the jobs a second time.
+    private const string IsRetryable = "rejected NOT LIKE 'JOB_ID_REUSED%' AND rejected NOT LIKE 'BATCH_EXISTS%'";
+
+    // A job that is never sent again blocks no other row. A rejected row of a batch, which has no queue, always blocks:
+    // the later rows would add jobs to another batch, or close an incomplete batch.
+    private const string IsBlocking = $"(rejected IS NOT NULL AND (queue IS NULL OR ({IsRetryable})))";
 
     /// <summary>Creates the tables. Users can also run it manually; see docs/develop/outbox.md.</summary>
     public required string Tables { get; init; }
@@ -362,7 +366,7 @@ internal sealed record OutboxSql
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.
     private string IsBlocked => $"""
         (blocked_by IS NOT NULL AND EXISTS (SELECT 1 FROM sched_outbox blocker {ReadHint}
-            WHERE blocker.position = sched_outbox.blocked_by AND blocker.{IsRetryable}))
+            WHERE blocker.position = sched_outbox.blocked_by AND {IsBlocking}))
         """;
 
     /// <summary>
@@ -375,7 +379,7 @@ internal sealed record OutboxSql
         SELECT order_hash, MIN(position), COALESCE(MIN(CASE WHEN rejected IS NOT NULL THEN position END), 0)
         FROM sched_outbox {ReadAllHint}
         WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)})
-        AND (rejected IS NULL OR {IsRetryable})
+        AND (rejected IS NULL OR {IsBlocking})
         AND order_hash IN ({string.Join(',', Enumerable.Range(0, hashes).Select(static i => $"@order{i}"))})
         GROUP BY order_hash
         """;

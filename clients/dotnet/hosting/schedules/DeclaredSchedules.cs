@@ -55,7 +55,8 @@ internal sealed partial class DeclaredSchedules(
         catch (Exception error) when (IsPermanent(error))
         {
             // Let the worker start: the API token may be allowed to run jobs but not to manage schedules. The caller
-            // logs the error.
+            // logs the error. The worker would create its queues unordered, so it waits for their ordering.
+            await DeclareOrderingAsync(cancellationToken);
             _queuesDeclared.TrySetResult();
             throw;
         }
@@ -96,8 +97,20 @@ internal sealed partial class DeclaredSchedules(
         var request = new V1.DeclareQueueOrderingRequest { Namespace = client.Namespace };
         request.Queues.Add(settings.GetOrderedQueues().Select(
             static queue => new V1.OrderedQueue { Name = queue.Key, Ordering = ToMessage(queue.Value) }));
-        await new V1.QueueService.QueueServiceClient(client.Invoker)
+        if (request.Queues.Count == 0)
+        {
+            return;
+        }
+
+        var response = await new V1.QueueService.QueueServiceClient(client.Invoker)
             .DeclareQueueOrderingAsync(request, cancellationToken: cancellationToken);
+        foreach (var queue in response.RejectedQueues)
+        {
+            if (_logged.Add($"queue {queue.Name} {queue.Error.Reason}"))
+            {
+                Log.OrderingNotApplied(logger, queue.Name, queue.Error.Message);
+            }
+        }
     }
 
     private static bool IsPermanent(Exception error) =>
@@ -241,5 +254,8 @@ internal sealed partial class DeclaredSchedules(
 
         [LoggerMessage(6, LogLevel.Error, "Cannot apply the schedules of '{Set}': {Why}")]
         public static partial void SchedulesNotApplied(ILogger logger, string set, string why);
+
+        [LoggerMessage(7, LogLevel.Error, "Cannot apply the declared ordering of queue '{Name}': {Why}")]
+        public static partial void OrderingNotApplied(ILogger logger, string name, string why);
     }
 }

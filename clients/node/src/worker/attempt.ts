@@ -39,6 +39,7 @@ export class Attempt {
   readonly #output: JobOutput;
   readonly #controller = new AbortController();
   #onAbort: (() => void) | undefined;
+  #isLeftToExpire = false;
 
   constructor(services: AttemptServices, queue: string, job: WireLease) {
     this.#services = services;
@@ -59,7 +60,14 @@ export class Attempt {
   async run(previous: WireAck | undefined): Promise<WireAck | undefined> {
     const ack = previous ?? (await this.#execute());
     await this.#output.close();
-    return (await this.#lease.ack(ack)) ? undefined : ack;
+    if (!this.#isLeftToExpire) return (await this.#lease.ack(ack)) ? undefined : ack;
+    this.#lease.stopHeartbeats();
+    return undefined;
+  }
+
+  /** Whether no ack is sent, so that the attempt ends with the session, as if the worker had been killed. */
+  get isLeftToExpire(): boolean {
+    return this.#isLeftToExpire;
   }
 
   /** Asks a running handler to stop. Only the first reason counts. */
@@ -90,7 +98,12 @@ export class Attempt {
     }
 
     this.#services.onLostSlot(this.#job, "ignored its signal", settled);
-    if (this.#stopReason === "WORKER_STOPPING") return { release: true };
+    if (this.#stopReason === "WORKER_STOPPING") {
+      // A released job runs again immediately, and only the exit of the process stops this handler.
+      this.#isLeftToExpire = !this.#services.settings.ownsProcess;
+      return { release: true };
+    }
+
     return { retry: `${messageOf(this.#controller.signal.reason)} The handler did not stop within ${stopGraceMs} ms.` };
   }
 

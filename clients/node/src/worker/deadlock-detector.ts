@@ -1,59 +1,98 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Logger } from "../logger.js";
-import type { WireJobSpec } from "../wire.js";
+import type { WireJob } from "../wire.js";
 import type { JobContext } from "./context.js";
+import type { WorkerServices } from "./settings.js";
 
-/** Identifies the running handler to the calls that it makes. */
-export const currentHandler = new AsyncLocalStorage<HandlerCalls>();
+// A wait is examined once it has lasted this long, so another worker has had time to take the job.
+const CHECK_MS = 2_000;
 
-/** Warns once per job type about handlers that wait for jobs which need the slots that these handlers occupy. */
-export class DeadlockDetector {
-  readonly #logger: Logger;
-  readonly #concurrency: number;
-  readonly #reportedTypes = new Set<string>();
+// Limits the requests of one check for a handler that waits for many jobs.
+const MAX_READS_PER_HANDLER = 3;
 
-  constructor(logger: Logger, concurrency: number) {
-    this.#logger = logger;
-    this.#concurrency = concurrency;
-  }
-
-  /** Runs a job's handler, and observes what it submits and waits for. */
-  observe<T>(job: JobContext, handler: () => T): T {
-    return currentHandler.run(new HandlerCalls(job, (awaited) => this.#report(job, awaited)), handler);
-  }
-
-  #report({ type, queue }: JobContext, awaited: string): void {
-    if (this.#reportedTypes.has(type)) return;
-    this.#reportedTypes.add(type);
-    this.#logger.warn(
-      `A handler of '${type}' waits for ${awaited}, which needs a slot of the handler's own queue '${queue}'. ` +
-        `If all ${this.#concurrency} slots wait like this and no other worker has a free slot, the queue deadlocks. ` +
-        "Use a follow-up job (onSuccess), or submit the awaited jobs to another queue.",
-    );
-  }
+interface Wait {
+  jobsPath: string;
+  startedAt: number;
 }
 
-/** Receives the submissions and waits of one running handler. */
-class HandlerCalls {
-  readonly #queue: string;
-  readonly #batchesInOwnQueue: Set<string | undefined>;
-  readonly #report: (awaited: string) => void;
+const currentWaits = new AsyncLocalStorage<Set<Wait>>();
 
-  constructor(job: JobContext, report: (awaited: string) => void) {
-    this.#queue = job.queue;
-    this.#batchesInOwnQueue = new Set([job.batch]);
-    this.#report = report;
+/** Records that the calling handler, if any, waits for the jobs at the path. The returned function ends the wait. */
+export function beginWait(jobsPath: string): () => void {
+  const waits = currentWaits.getStore();
+  const wait = { jobsPath, startedAt: performance.now() };
+  waits?.add(wait);
+  return () => waits?.delete(wait);
+}
+
+/** Warns once per job type about handlers that wait for a job which cannot start until they return. */
+export class DeadlockDetector {
+  readonly #services: WorkerServices;
+  readonly #handlers = new Map<JobContext, Set<Wait>>();
+  readonly #reportedTypes = new Set<string>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(services: WorkerServices) {
+    this.#services = services;
   }
 
-  recordSubmission({ queue, batch }: WireJobSpec): void {
-    if (queue === this.#queue) this.#batchesInOwnQueue.add(batch);
+  /** Runs a job's handler, and observes what it waits for. */
+  async observe<T>(job: JobContext, handler: () => Promise<T>): Promise<T> {
+    const waits = new Set<Wait>();
+    this.#handlers.set(job, waits);
+    this.#scheduleCheck();
+    try {
+      return await currentWaits.run(waits, handler);
+    } finally {
+      this.#handlers.delete(job);
+    }
   }
 
-  checkJobWait({ id, queue }: { id: string; queue: string }): void {
-    if (queue === this.#queue) this.#report(`job '${id}'`);
+  #scheduleCheck(): void {
+    this.#timer ??= setTimeout(async () => {
+      await this.#check();
+      this.#timer = undefined;
+      if (this.#handlers.size > 0) this.#scheduleCheck();
+    }, CHECK_MS).unref();
   }
 
-  checkBatchWait(name: string): void {
-    if (this.#batchesInOwnQueue.has(name)) this.#report(`batch '${name}'`);
+  async #check(): Promise<void> {
+    // A handler whose signal is aborted is about to free or lose its slot.
+    const waiting = [...this.#handlers].filter(([job, waits]) => waits.size > 0 && !job.signal.aborted);
+    const { queues, concurrency } = this.#services.settings;
+    const blocked = queues.filter((queue) => waiting.filter(([job]) => job.queue === queue).length >= concurrency);
+    for (const [job, waits] of waiting) {
+      if (blocked.length === 0 && !job.key) continue;
+      for (const { jobsPath, startedAt } of [...waits].slice(0, MAX_READS_PER_HANDLER)) {
+        if (this.#reportedTypes.has(job.type) || performance.now() - startedAt < CHECK_MS) break;
+        const cause = await this.#findCause(job, jobsPath, blocked);
+        if (cause) this.#report(job, cause);
+      }
+    }
+  }
+
+  async #findCause(waiter: JobContext, jobsPath: string, blockedQueues: string[]): Promise<string | undefined> {
+    // The handler's own wait reports a failure.
+    const response = await this.#services.transport
+      .request<WireJob | { jobs: WireJob[] }>("GET", jobsPath)
+      .catch(() => ({ jobs: [] }));
+    for (const { id, queue, state, behind } of "jobs" in response ? response.jobs : [response]) {
+      if (behind === waiter.id) return `job '${id}', which is behind it in the ordered queue '${queue}'`;
+      if (state === "READY" && blockedQueues.includes(queue)) {
+        return (
+          `job '${id}' in queue '${queue}', but all of this worker's slots for that queue are held by waiting ` +
+          "handlers, and no other worker has taken the job"
+        );
+      }
+    }
+
+    return undefined;
+  }
+
+  #report({ id, type }: JobContext, cause: string): void {
+    this.#reportedTypes.add(type);
+    this.#services.logger.warn(
+      `Possible deadlock: job '${id}' (${type}) waits for ${cause}. ` +
+        "Use a continuation (onSuccess) instead of waiting, or submit the awaited job to another queue.",
+    );
   }
 }

@@ -46,11 +46,15 @@ export class Lease {
     try {
       return await this.#send(ack);
     } finally {
-      clearInterval(this.#heartbeats);
-      clearTimeout(this.#progressTimer);
-      this.#released.abort(null);
-      this.#thread.releaseJob(this.#job);
+      this.stopHeartbeats();
     }
+  }
+
+  stopHeartbeats(): void {
+    clearInterval(this.#heartbeats);
+    clearTimeout(this.#progressTimer);
+    this.#released.abort(null);
+    this.#thread.releaseJob(this.#job);
   }
 
   async #send(ack: WireAck): Promise<boolean> {

@@ -27,6 +27,7 @@ export class Poller {
   readonly #session = randomUUID();
   readonly #running = new Map<string, Attempt>();
   readonly #unsentAcks = new Map<string, WireAck>();
+  readonly #expiringLeases: string[] = [];
   #onSlotFreed = () => {};
   #abortReason: StopReason | undefined;
 
@@ -82,7 +83,7 @@ export class Poller {
       max: Math.min(JOBS_PER_POLL, settings.concurrency - this.#running.size),
       wait: `${WAIT_MS}ms`,
       session_ttl: `${settings.sessionTtlMs}ms`,
-      held_leases: [...this.#running.keys()],
+      held_leases: [...this.#running.keys(), ...this.#expiringLeases],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
     const deadline = Deadline.forRetries(RETRY_MS);
@@ -114,6 +115,7 @@ export class Poller {
     this.#unsentAcks.delete(lease);
     if (unsent) this.#unsentAcks.set(lease, unsent);
     if (this.#unsentAcks.size > UNSENT_ACKS_MAX) this.#unsentAcks.delete(this.#unsentAcks.keys().next().value ?? "");
+    if (attempt.isLeftToExpire) this.#expiringLeases.push(lease);
     this.#running.delete(lease);
     this.#onSlotFreed();
   }

@@ -74,7 +74,6 @@ const workerOptions = fields({
 export function workerSettings(options: WorkerOptions, handledQueues: string[], ownsProcess: boolean): WorkerSettings {
   const given = workerOptions(options, "options");
   const queues = [...new Set(given.queues ?? handledQueues)];
-  if (queues.length === 0) throw new Error("The worker has no queue to poll. Define a job with a handler first.");
   const sessionTtlMs = given.sessionTtl ?? 15_000;
   const heartbeatInterval = between("10ms", `${sessionTtlMs}ms`);
   return {

@@ -28,7 +28,7 @@ export class Worker {
     const shared = {
       ...services,
       thread,
-      deadlockDetector: new DeadlockDetector(services.logger, services.settings.concurrency),
+      deadlockDetector: new DeadlockDetector(services),
       isStopping: () => this.#shutdownTimer !== undefined,
       onLostSlot: this.#loseSlot.bind(this),
     };

@@ -70,7 +70,7 @@ class _Client:
 
         Args:
             urls: The nodes. Default: SCHED_ENDPOINTS (comma-separated), or http://127.0.0.1:7070.
-            token: The API token. Default: the content of SCHED_TOKEN_FILE, or SCHED_TOKEN.
+            token: The API token, or "" for none. Default: the content of SCHED_TOKEN_FILE, or SCHED_TOKEN.
             ca_file: A PEM file with the only CAs to trust for https URLs. Other connections of the process are not
                 affected. Default: SCHED_CA_FILE, or the system's CAs.
             namespace: Default: SCHED_NAMESPACE, or the API token's only namespace.
@@ -90,7 +90,7 @@ class _Client:
         """Declares a queue, which this client's workers also poll. Call it before the first job or worker.
 
         The ordering is applied before this client's first job, and the limits when a worker starts. A limit that an
-        operator sets overrides the declared one.
+        operator sets overrides the declared one. Raises ``RuntimeError`` if a worker has started.
         """
         declare_queue(self._core, name, options)
 
@@ -98,7 +98,7 @@ class _Client:
         """Declares a schedule, which the workers of the application's newest running build create and update.
 
         A schedule that is no longer declared is paused. A schedule that an operator pauses stays paused, and a deleted
-        schedule stays deleted until its declaration changes.
+        schedule stays deleted until its declaration changes. Raises ``RuntimeError`` if a worker has started.
         """
         declare_schedule(self._core, name, job, options)
 
@@ -118,11 +118,13 @@ class _Client:
 
         Add it before the worker starts. The first one is outermost. A synchronous manager runs where the handler does,
         and an asynchronous manager on the event loop. Both apply to every handler, which sees their context variables.
-        An exception counts as the handler's own, and suppressing the handler's exception makes the job succeed.
+        An exception counts as the handler's own. A manager can replace the handler's exception, but cannot suppress it.
         """
         kinds = (inspect.isgeneratorfunction, inspect.isasyncgenfunction, inspect.iscoroutinefunction)
         if any(is_kind(middleware) for is_kind in kinds):
             raise TypeError("on_run needs a context manager. Put @contextmanager or @asynccontextmanager below it.")
+        if self._core.has_started_worker:
+            raise RuntimeError("on_run is called too late. Add all middleware before a worker starts.")
         self._core.run_middleware.append(middleware)
         return middleware
 
@@ -131,8 +133,11 @@ class _Client:
         return Worker(self._core, options)
 
     def work(self, **options: Unpack[WorkerOptions]) -> None:
-        """Runs a worker on a new event loop until SIGTERM or Ctrl-C, and then waits for its running jobs."""
-        run_in_new_loop(self.worker(**options))
+        """Runs a worker on a new event loop until SIGTERM or Ctrl-C, and then waits for its running jobs.
+
+        Let the process exit afterwards: the jobs of handlers that did not stop have been released to other workers.
+        """
+        run_in_new_loop(Worker(self._core, options, owns_process=True))
 
     @classmethod
     def _sharing(cls, core: Core) -> Self:

@@ -47,6 +47,7 @@ class Core:
         self.schedules: dict[str, tuple[PreparedJob[Any] | str, Json]] = {}
         self.submit_middleware: list[SubmitMiddleware] = []
         self.run_middleware: list[RunMiddleware] = []
+        self.has_started_worker = False
         self._submitter: Submitter | None = None
 
     @property

@@ -39,6 +39,9 @@ AVOID_SECONDS = 30.0
 # A stream that is silent for this long is reopened, in case its connection was dropped.
 STREAM_IDLE_SECONDS = 60.0
 
+# Ordered queues are declared again after this long, because an operator can delete an empty queue.
+ORDERING_SECONDS = 10.0
+
 _NETWORK_ERRORS = (aiohttp.ClientError, OSError)
 _CODES = {429: RESOURCE_EXHAUSTED, 502: UNAVAILABLE, 503: UNAVAILABLE, 504: UNAVAILABLE}
 
@@ -77,13 +80,14 @@ class Transport:
     ) -> None:
         urls = urls or os.environ.get("SCHED_ENDPOINTS", "").replace(",", " ").split() or ["http://127.0.0.1:7070"]
         self.urls = [_check_url(url) for url in urls]
-        self.token = (token or os.environ.get("SCHED_TOKEN", "")).strip()
-        self.token_file = "" if token else os.environ.get("SCHED_TOKEN_FILE", "")
+        self.token = (os.environ.get("SCHED_TOKEN", "") if token is None else token).strip()
+        self.token_file = os.environ.get("SCHED_TOKEN_FILE", "") if token is None else ""
         self.ca_file = os.fspath(ca_file or os.environ.get("SCHED_CA_FILE", ""))
         self.namespace = namespace or os.environ.get("SCHED_NAMESPACE", "")
         self.timeout = timeout
-        # The ordered queues that the client has declared, and that may not exist yet.
-        self.pending_orderings: list[Json] = []
+        # The ordered queues that the client has declared, and when each is due to be sent again.
+        self.orderings: list[Json] = []
+        self._ordering_due: dict[str, float] = {}
         self._nodes = [_Node(url) for url in self.urls]
         self._node = self._nodes[0]
 
@@ -108,7 +112,7 @@ class Transport:
             may_retry: Is checked just before each retry.
         """
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
-        if self.pending_orderings and method != "GET" and not path.startswith(("/v1/queues", "/v1/leases")):
+        if self.orderings and method != "GET" and not path.startswith(("/v1/queues", "/v1/leases", "/v1/sessions")):
             await self._declare_orderings(deadline)
         data = body if body is None or isinstance(body, bytes) else encode_request(body)
 
@@ -157,17 +161,20 @@ class Transport:
 
     async def _declare_orderings(self, deadline: float) -> None:
         """Creates the ordered queues before a job, batch or schedule can create them unordered."""
-        body, seconds = {"queues": list(self.pending_orderings)}, deadline - time.monotonic()
+        now = time.monotonic()
+        due = [queue for queue in self.orderings if self._ordering_due.get(queue["name"], now) <= now]
+        if not due:
+            return
         try:
-            response = await self.call("POST", "/v1/queues:declare-ordering", body, timeout=seconds)
+            response = await self.call("POST", "/v1/queues:declare-ordering", {"queues": due}, timeout=deadline - now)
         except SchedError as error:
             # A submission would be rejected for the same reason, but the caller's request may be of another kind.
             if error.reason not in ("PERMISSION_DENIED", "NAMESPACE_NOT_FOUND"):
                 raise
             return
-        for queue in body["queues"]:
-            if queue in self.pending_orderings and queue["name"] not in response.get("missing_queues", ()):
-                self.pending_orderings.remove(queue)
+        for queue in due:
+            if queue["name"] not in response.get("missing_queues", ()):
+                self._ordering_due[queue["name"]] = now + ORDERING_SECONDS
 
     async def _read(self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]) -> Json:
         async with await self._open(node, method, path, data, headers) as response:

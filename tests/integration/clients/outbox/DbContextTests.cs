@@ -202,6 +202,31 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
     }
 
     [Fact]
+    public async Task A_scope_commits_if_a_failed_save_is_repeated_with_another_context()
+    {
+        using var host = NewHost();
+        using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            using (Open(host, out var db, out var jobs))
+            {
+                db.Orders.Remove(new Order { Id = 1 });
+                jobs.In(db).Enqueue(new Digest(1));
+                await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => db.SaveChangesAsync(Cancelled));
+            }
+
+            using (Open(host, out var db, out var jobs))
+            {
+                jobs.In(db).Enqueue(new Digest(1));
+                await db.SaveChangesAsync(Cancelled);
+            }
+
+            scope.Complete();
+        }
+
+        Assert.Equal(1, await JobsAsync());
+    }
+
+    [Fact]
     public async Task A_nested_save_does_not_write_the_operations_again()
     {
         using var host = NewHost();

@@ -242,6 +242,40 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     }
 
     [Fact]
+    public async Task A_worker_creates_only_the_ordered_queues_that_it_may_poll()
+    {
+        var grant = new V1.RoleBinding { Role = V1.Role.Work, Namespace = AuthCluster.Shop, Queues = { "polled" } };
+        var token = await cluster.Admin.CreateTokenAsync(
+            new V1.CreateTokenRequest { Name = "ordering-worker", Grants = { grant } });
+        using var worker = cluster.Connect(token.Secret);
+
+        var response = await DeclareOrderingAsync(worker, AuthCluster.Shop, "polled", "not-polled");
+
+        var rejected = Assert.Single(response.RejectedQueues);
+        Assert.Equal(("not-polled", ErrorReasons.PermissionDenied), (rejected.Name, rejected.Error.Reason));
+    }
+
+    [Theory]
+    [InlineData("no-new-queues", false, ErrorReasons.QueueNotFound)]
+    [InlineData("one-queue-only", true, ErrorReasons.QuotaExceeded)]
+    public async Task Queues_that_cannot_be_created_are_not_proposed(string space, bool createsQueues, string reason)
+    {
+        var queues = new V1.QueueService.QueueServiceClient(cluster.Admin.Invoker);
+        await queues.PutNamespaceAsync(
+            new() { Name = space, CreateQueues = createsQueues, Limits = new() { Queues = 1 } },
+            cancellationToken: Stop);
+        var before = await queues.PutQueueAsync(new() { Namespace = space, Name = "first" }, cancellationToken: Stop);
+
+        var response = await DeclareOrderingAsync(
+            cluster.Admin, space, [.. Enumerable.Range(0, 200).Select(static number => $"queue-{number}")]);
+
+        var after = await queues.GetQueueOrderingAsync(
+            new() { Namespace = space, Name = "first" }, cancellationToken: Stop);
+        Assert.Equal((200, reason), (response.MissingQueues.Count, response.RejectedQueues[0].Error.Reason));
+        Assert.InRange(after.Revision - before.Revision, 0, 99);
+    }
+
+    [Fact]
     public async Task An_application_declares_limits_only_for_queues_that_it_may_poll()
     {
         var grant = new V1.RoleBinding { Role = V1.Role.App, Namespace = AuthCluster.Shop, Queues = { "mine" } };
@@ -254,6 +288,14 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
             ErrorReasons.PermissionDenied,
             await DeclareQueueAsync(shop, "OneQueue", "pay", ordering: V1.Ordering.Unspecified));
     }
+
+    private static async Task<V1.DeclareQueueOrderingResponse> DeclareOrderingAsync(
+        SchedClient client, string space, params string[] names) =>
+        await new V1.QueueService.QueueServiceClient(client.Invoker).DeclareQueueOrderingAsync(new()
+        {
+            Namespace = space,
+            Queues = { names.Select(static name => new V1.OrderedQueue { Name = name, Ordering = V1.Ordering.Block }) },
+        });
 
     /// <summary>Declares a queue with a limit, and returns the reason for its rejection, if any.</summary>
     private static async Task<string?> DeclareQueueAsync(

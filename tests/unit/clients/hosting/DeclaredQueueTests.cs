@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Sched.Hosting;
 using Sched.Sdk;
@@ -66,6 +67,67 @@ public sealed class DeclaredQueueTests
     }
 
     [Fact]
+    public void Ordering_is_declared_again_after_ten_seconds()
+    {
+        using var application = NewApplication();
+
+        application.Run(() => SubmitAsync(application));
+        application.Pass(TimeSpan.FromSeconds(10));
+        application.Run(() => SubmitAsync(application));
+
+        Assert.Equal(["DeclareQueueOrdering", "SubmitJobs", "DeclareQueueOrdering", "SubmitJobs"], _methods);
+    }
+
+    [Fact]
+    public void The_only_read_that_waits_for_the_declaration_is_that_of_the_ordering()
+    {
+        using var application = NewApplication();
+        var viewer = application.Get<SchedClient>().OnBehalfOf("anna", allowStaleReads: true);
+
+        application.Run(() => viewer.Admin.ListQueuesAsync(TestContext.Current.CancellationToken));
+        application.Run(() => new V1.QueueService.QueueServiceClient(viewer.Invoker).GetQueueOrderingAsync(
+            new() { Name = "hooks" }, cancellationToken: TestContext.Current.CancellationToken).ResponseAsync);
+
+        Assert.Equal(["ListQueues", "DeclareQueueOrdering", "GetQueueOrdering"], _methods);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_process_that_cannot_apply_its_set_logs_a_rejected_ordering_once(bool runsWorker)
+    {
+        _declared.RejectedQueues.Add(new V1.RejectedQueue { Name = "hooks", Error = new() { Message = "why" } });
+        using var application = NewApplication(sched => sched.RunWorker = runsWorker);
+        application.Cluster.Serve = call => call.Method == "ApplyScheduleSet"
+            ? throw FakeCluster.Error(StatusCode.PermissionDenied, ErrorReasons.PermissionDenied)
+            : Serve(call);
+
+        application.Start();
+        application.Pass(TimeSpan.FromSeconds(11));
+
+        Assert.Single(application.Log.Events, static e => e.Is(LogLevel.Error, "OrderingNotApplied", "Name=hooks"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void More_than_16_shared_queues_are_rejected_only_if_a_worker_runs(bool runsWorker)
+    {
+        using var application = NewApplication(sched =>
+        {
+            sched.RunWorker = runsWorker;
+            foreach (var number in Enumerable.Range(1, 15))
+            {
+                sched.Queues[$"queue-{number}"] = new();
+            }
+        });
+
+        var error = Record.Exception(application.Start);
+
+        Assert.Equal(runsWorker ? typeof(InvalidOperationException) : null, error?.GetType());
+    }
+
+    [Fact]
     public void No_job_is_sent_while_the_ordering_cannot_be_declared()
     {
         using var application = NewApplication();
@@ -123,6 +185,8 @@ public sealed class DeclaredQueueTests
                 var queue = Assert.Single(call.Request<V1.DeclareQueueOrderingRequest>().Queues);
                 Assert.Equal(("hooks", V1.Ordering.Block), (queue.Name, queue.Ordering));
                 return _declared;
+            case "GetQueueOrdering":
+                return new V1.GetQueueOrderingResponse();
             case "ListQueues":
                 return new V1.ListQueuesResponse { Queues = { _stored } };
             case "SubmitJobs":

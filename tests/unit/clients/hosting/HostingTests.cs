@@ -214,6 +214,20 @@ public sealed class HostingTests
     }
 
     [Fact]
+    public async Task Middleware_cannot_suppress_the_exception_of_a_handler()
+    {
+        using var application = new FakeApplication(
+            new JobCatalog().Add<Quitter>(), null, static sched => sched.OnRun(
+                static async (_, _, next) => await next().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing)));
+        var entry = application.Get<JobCatalog>().Entries.Single();
+
+        var result = await application.Get<HandlerScope>()
+            .RunAsync(entry, JobContext.ForTest(), CancellationToken.None);
+
+        Assert.Equal(JobResult.Fail("There is no such address."), result);
+    }
+
+    [Fact]
     public void Job_options_are_read_from_the_message_attribute()
     {
         using var application = new FakeApplication(new JobCatalog());

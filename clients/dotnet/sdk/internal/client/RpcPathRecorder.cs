@@ -6,8 +6,19 @@ namespace Sched.Sdk.Internal;
 /// <summary>Records which RPC a generated client calls, so that its options can be looked up.</summary>
 internal sealed class RpcPathRecorder : Interceptor
 {
+    private bool _isDryRun;
+
     /// <summary>The RPC's path; empty before the first call.</summary>
     public string Path { get; private set; } = "";
+
+    /// <summary>Returns the path of the RPC that <paramref name="start"/> calls, without sending a request.</summary>
+    public static string FindPath<TResponse>(
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start, CallInvoker invoker)
+    {
+        var recorder = new RpcPathRecorder { _isDryRun = true };
+        using var call = start(invoker.Intercept(recorder), default);
+        return recorder.Path;
+    }
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request,
@@ -15,6 +26,13 @@ internal sealed class RpcPathRecorder : Interceptor
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
         Path = context.Method.FullName;
-        return continuation(request, context);
+        return _isDryRun
+            ? new AsyncUnaryCall<TResponse>(
+                Task.FromResult<TResponse>(default!),
+                Task.FromResult(new Metadata()),
+                static () => Status.DefaultSuccess,
+                static () => [],
+                static () => { })
+            : continuation(request, context);
     }
 }

@@ -19,11 +19,17 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
     private const string OldStateHeader = "sched-allow-stale";
     private const int MaxClientChars = 100;
 
+    // An operator can delete an empty queue, and the next job would recreate it unordered. So a declaration expires.
+    private static readonly TimeSpan OrderingLifetime = TimeSpan.FromSeconds(10);
+
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly string _clientName = HeaderOf(options.ClientName);
 
-    // Null if the client has no ordered queues, or once they all exist.
-    private V1.DeclareQueueOrderingRequest? _pendingOrdering = Messages.ToOrderingDeclaration(options);
+    // Null if the client has no ordered queues.
+    private readonly V1.DeclareQueueOrderingRequest? _ordering = Messages.ToOrderingDeclaration(options);
+
+    // The timestamp of the last declaration that left no queue missing.
+    private long? _declaredAt;
 
     /// <summary>Returns the deadline for a request that starts now, as a time provider timestamp.</summary>
     public long NewDeadline() =>
@@ -47,11 +53,18 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         long deadline,
         TimeSpan extraTime,
         CancellationToken cancellationToken) =>
-        _pendingOrdering is { } declaration
+        _ordering is { } declaration && MustDeclareBefore(start)
             ? DeclareOrderingAndCallAsync(declaration, start, deadline, extraTime, cancellationToken)
             : RetryAsync(start, deadline, extraTime, cancellationToken);
 
-    // Every request waits, because many can create a queue: submissions, moves, batches and schedules.
+    // Every change waits, because many can create a queue: submissions, moves, batches and schedules. The only read
+    // that waits is GetQueueOrdering, from which a submitter decides whether to send a key's jobs concurrently.
+    private bool MustDeclareBefore<TResponse>(Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start) =>
+        (_declaredAt is not { } declaredAt || _time.GetElapsedTime(declaredAt) >= OrderingLifetime)
+        && (typeof(TResponse) == typeof(V1.GetQueueOrderingResponse)
+            || V1.RpcOptions.Find(RpcPathRecorder.FindPath(start, connections.CurrentInvoker))
+                is not { IsReadOnly: true });
+
     private async Task<TResponse> DeclareOrderingAndCallAsync<TResponse>(
         V1.DeclareQueueOrderingRequest declaration,
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
@@ -69,7 +82,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 cancellationToken);
             if (response.MissingQueues.Count == 0)
             {
-                _pendingOrdering = null;
+                _declaredAt = _time.GetTimestamp();
             }
         }
         catch (SchedException error) when (error.Code is ErrorCode.PermissionDenied or ErrorCode.NotFound)

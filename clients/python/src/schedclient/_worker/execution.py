@@ -27,7 +27,7 @@ MAX_TEXT_CHARS = 32_000
 class Execution:
     """One call of a handler. ``ack`` completes when it returns, with None if the lease did not allow it to start.
 
-    ``ended`` completes when the ``asyncio.to_thread`` calls that the handler abandoned have also returned.
+    ``ended`` completes when the calls that the handler abandoned in other threads have also returned.
     """
 
     def __init__(

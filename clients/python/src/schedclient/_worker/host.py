@@ -24,7 +24,9 @@ SIGNAL_SECONDS = 0.25
 class HandlerHost:
     """Runs handlers, and replaces the slots of handlers that do not stop."""
 
-    def __init__(self, settings: WorkerSettings, keep_alive: KeepAlive, middleware: Sequence[RunMiddleware]) -> None:
+    def __init__(
+        self, settings: WorkerSettings, keep_alive: KeepAlive, middleware: Sequence[RunMiddleware], owns_process: bool
+    ) -> None:
         """Captures the caller's event loop and context variables for the handlers."""
         self.settings = settings
         self.keep_alive = keep_alive
@@ -36,6 +38,7 @@ class HandlerHost:
         # An operator's drain stops the polls without setting this, so its handlers finish and fail as usual.
         self.shutdown = asyncio.Event()
         self._middleware = middleware
+        self._owns_process = owns_process
         self._loop = asyncio.get_running_loop()
         DefaultExecutor.install(self._loop)
         self._context = contextvars.copy_context()
@@ -58,9 +61,15 @@ class HandlerHost:
                 self.settings.stop_grace, self._lose_slot_unless_ended, execution, lease
             )
         if execution.ack.done():
-            return await self._release_if_shutting_down(execution.ack.result(), lease)
-        detail = f"The handler did not stop within {self.settings.stop_grace:g} s; its slot is lost."
-        return lease.interrupted(detail, is_running=True)
+            outcome = await self._release_if_shutting_down(execution.ack.result(), lease)
+        else:
+            detail = f"The handler did not stop within {self.settings.stop_grace:g} s; its slot is lost."
+            outcome = lease.interrupted(detail)
+
+        # A released job runs again immediately, and only the exit of the process stops what is left of this attempt.
+        is_exiting = self._owns_process or self.exhausted.is_set()
+        lease.is_left_to_expire = "release" in (outcome or ()) and not execution.ended.done() and not is_exiting
+        return outcome
 
     async def loop_responds(self, timeout: float) -> bool:
         """Whether the application's event loop runs a callback within the timeout."""
@@ -107,7 +116,7 @@ class HandlerHost:
         limit = self.settings.max_lost_slots
         log.error(
             "Lost a slot: %s %s of type '%s' did not stop within %g s of %s. %d are lost; the worker exits at %d.",
-            "an asyncio.to_thread call of job" if execution.ack.done() else "job",
+            "an asyncio.to_thread or sync_to_async call of job" if execution.ack.done() else "job",
             lease.context.id,
             lease.context.type,
             self.settings.stop_grace,

@@ -36,6 +36,8 @@ class Lease:
         self.name: str = job["lease"]
         self.context = JobContext(job, queue, self._request_report)
         self.stop_requested = asyncio.Event()
+        self.is_left_to_expire = False
+        """If set, no ack is sent, so the attempt ends with the session, as if the worker had been killed."""
         self._transport = transport
         self._settings = settings
         self._loop = asyncio.get_running_loop()
@@ -64,10 +66,10 @@ class Lease:
             self.context._stopped.set()
             self.stop_requested.set()
 
-    def interrupted(self, detail: str, *, is_running: bool = False) -> Json:
+    def interrupted(self, detail: str) -> Json:
         """Returns the ack for a handler that was asked to stop and did not succeed."""
         reason = self.context.stop_reason
-        if reason is StopReason.WORKER_STOPPING and not is_running:
+        if reason is StopReason.WORKER_STOPPING:
             return {"release": True}
         if reason is StopReason.RUN_TIMEOUT:
             # The cluster recognizes a timeout by this prefix.
@@ -108,6 +110,8 @@ class Lease:
     async def acknowledge(self, ack: Json, stopping: asyncio.Event) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
         await self._send_output()
+        if self.is_left_to_expire:
+            return
         give_up_at = time.monotonic() + self._settings.session_ttl
         is_replaced = False
         while True:

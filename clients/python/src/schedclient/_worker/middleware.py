@@ -15,25 +15,36 @@ _Outcome = tuple[Any, BaseException | None]
 
 
 async def run_coroutine(middleware: Sequence[RunMiddleware], job: JobContext, handler: Callable[[], Any]) -> Any:
-    """Returns the handler's result, or None if a middleware suppressed its exception."""
-    async with contextlib.AsyncExitStack() as stack:
-        for each in middleware:
-            if isinstance(manager := each(job), AbstractAsyncContextManager):
-                await stack.enter_async_context(manager)
-            else:
-                stack.enter_context(manager)
+    """Returns the handler's result. A middleware can replace an exception, but cannot suppress it."""
+    if not middleware:
         return await handler()
+    async with contextlib.AsyncExitStack() as stack:
+        if isinstance(manager := middleware[0](job), AbstractAsyncContextManager):
+            await stack.enter_async_context(manager)
+        else:
+            stack.enter_context(manager)
+        try:
+            return await run_coroutine(middleware[1:], job, handler)
+        except BaseException as error:
+            suppressed = error
+            raise
+    raise suppressed
 
 
 def run_function(
     middleware: Sequence[RunMiddleware], job: JobContext, handler: Callable[[], Any], loop: asyncio.AbstractEventLoop
 ) -> Any:
     """The form of ``run_coroutine`` for a handler's thread."""
-    with contextlib.ExitStack() as stack:
-        for each in middleware:
-            manager = each(job)
-            stack.enter_context(manager if isinstance(manager, AbstractContextManager) else _on_loop(manager, loop))
+    if not middleware:
         return handler()
+    manager = middleware[0](job)
+    with manager if isinstance(manager, AbstractContextManager) else _on_loop(manager, loop):
+        try:
+            return run_function(middleware[1:], job, handler, loop)
+        except BaseException as error:
+            suppressed = error
+            raise
+    raise suppressed
 
 
 def await_on_loop(awaitable: Awaitable[Any], loop: asyncio.AbstractEventLoop) -> Any:

@@ -30,6 +30,7 @@ class QueuePoller:
 
         # A lease stays here until its ack is decided, so the cluster never redelivers a job that has run.
         self._leases: dict[str, Lease] = {}
+        self._expiring_leases: list[str] = []
         self._lease_ended = asyncio.Event()
 
         # A revoked lease frees its slot in the cluster before its handler returns, so slots are also counted here.
@@ -105,7 +106,7 @@ class QueuePoller:
             "max": min(self._host.settings.slots - len(self._leases), MAX_JOBS_PER_POLL),
             "wait": f"{settings.POLL_SECONDS}s",
             "session_ttl": f"{round(self._host.settings.session_ttl * 1_000)}ms",
-            "held_leases": list(self._leases),
+            "held_leases": [*self._leases, *self._expiring_leases],
         }
 
         # A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
@@ -125,6 +126,8 @@ class QueuePoller:
         finally:
             maintenance.cancel()
             del self._leases[lease.name]
+            if lease.is_left_to_expire:
+                self._expiring_leases.append(lease.name)
             self._lease_ended.set()
 
     async def _execute(self, handler: Handler, lease: Lease) -> Json:

@@ -30,9 +30,15 @@ _TIMES = ("cron", "every", "every_days", "rrule", "at", "fixed_delay", "manual")
 _LIMITS = ("max_concurrency", "rate", "max_concurrency_per_key", "key_rate")
 
 
-def declare_queue(core: Core, name: str, options: Mapping[str, Any]) -> None:
+def _check_can_declare(core: Core, kind: str, name: str) -> None:
     if not core.name:
-        raise ValueError(f"The queue '{name}' needs an application name as its owner. Pass name= to the client.")
+        raise ValueError(f"The {kind} '{name}' needs an application name as its owner. Pass name= to the client.")
+    if core.has_started_worker:
+        raise RuntimeError(f"The {kind} '{name}' is declared too late. Declare all {kind}s before a worker starts.")
+
+
+def declare_queue(core: Core, name: str, options: Mapping[str, Any]) -> None:
+    _check_can_declare(core, "queue", name)
     if name in core.queues:
         raise ValueError(f"The queue '{name}' is declared twice. Remove one declaration.")
     checked = check_options(options, QueueOptions)
@@ -43,7 +49,7 @@ def declare_queue(core: Core, name: str, options: Mapping[str, Any]) -> None:
             raise ValueError(f"'{limit}' is {checked[limit]}, but must be at least 1. For no limit, omit it.")
     core.queues[name] = checked
     if "ordering" in checked:
-        core.transport.pending_orderings.append({"name": name, "ordering": checked["ordering"]})
+        core.transport.orderings.append({"name": name, "ordering": checked["ordering"]})
 
 
 def _queue_spec_of(name: str, options: Json) -> Json:
@@ -53,8 +59,7 @@ def _queue_spec_of(name: str, options: Json) -> Json:
 
 
 def declare_schedule(core: Core, name: str, job: PreparedJob[Any] | str, options: Mapping[str, Any]) -> None:
-    if not core.name:
-        raise ValueError(f"The schedule '{name}' needs an application name as its owner. Pass name= to the client.")
+    _check_can_declare(core, "schedule", name)
     if name in core.schedules:
         raise ValueError(f"Two schedules have the name '{name}'. Rename one.")
     check_continuation("job", job)

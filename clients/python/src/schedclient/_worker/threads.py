@@ -43,7 +43,7 @@ class ThreadPool:
         self._calls.put(None)
 
 
-class _Call(Future[Any]):
+class ThreadCall(Future[Any]):
     def __init__(self, function: Callable[[], object], abandoned: set[Future[Any]]) -> None:
         super().__init__()
         self._function = function
@@ -64,16 +64,20 @@ class _Call(Future[Any]):
 
 
 class ThreadCalls:
-    """One attempt's calls to the event loop's default executor."""
+    """One attempt's calls in other threads, such as those of the event loop's default executor."""
 
     def __init__(self) -> None:
         self._abandoned: set[Future[Any]] = set()
         self._lock = threading.Lock()  # Protects the next two fields.
-        self._waiting: deque[_Call] = deque()
+        self._waiting: deque[ThreadCall] = deque()
         self._threads = 0
 
+    def create(self, function: Callable[[], object]) -> ThreadCall:
+        """Returns a call that ``after_abandoned`` waits for if it is cancelled while it runs."""
+        return ThreadCall(function, self._abandoned)
+
     def submit(self, function: Callable[[], T], pool: ThreadPool) -> Future[T]:
-        call = _Call(function, self._abandoned)
+        call = self.create(function)
         with self._lock:
             self._waiting.append(call)
             if self._threads < MAX_THREADS_PER_ATTEMPT:

@@ -29,13 +29,11 @@ class Worker:
     ``async with sched.worker():`` runs it in the background, and shuts it down gracefully at the end of the block.
     """
 
-    def __init__(self, core: Core, options: WorkerOptions) -> None:
+    def __init__(self, core: Core, options: WorkerOptions, *, owns_process: bool = False) -> None:
         check_names(options, WorkerOptions)
         self._core = core
         self._settings = WorkerSettings(**options)
-        known = {each.options["queue"] for each in core.handlers.values()} | core.queues.keys()
-        served = (queue for queue in known if core.queues.get(queue, {}).get("run_worker", True))
-        self._queues = sorted(set(self._settings.queues or served))
+        self._owns_process = owns_process
         if not self._queues and not core.name:
             raise ValueError("There is no queue to poll. Import the modules with @sched.job before the worker starts.")
         self._host: HandlerHost | None = None
@@ -43,15 +41,24 @@ class Worker:
 
     @property
     def lost_slots(self) -> int:
-        """The number of attempts whose handler, or cancelled ``asyncio.to_thread`` call, outlasts ``stop_grace``."""
+        """The number of attempts whose handler, or cancelled call in a thread, outlasts ``stop_grace``."""
         return len(self._host.lost) if self._host else 0
+
+    @property
+    def _queues(self) -> list[str]:
+        declared = self._core.queues
+        known = {each.options["queue"] for each in self._core.handlers.values()} | declared.keys()
+        served = (queue for queue in known if declared.get(queue, {}).get("run_worker", True))
+        return sorted(set(self._settings.queues or served))
 
     async def __aenter__(self) -> Self:
         if self._host is not None:
             raise RuntimeError("A worker can be started only once. Create another with sched.worker().")
         schedules = ScheduleSet(self._core) if self._core.name else None
         keep_alive = KeepAlive(self._core.transport, self._settings.session_ttl)
-        self._host = host = HandlerHost(self._settings, keep_alive, _django_middleware() + self._core.run_middleware)
+        middleware = _django_middleware() + self._core.run_middleware
+        self._host = host = HandlerHost(self._settings, keep_alive, middleware, self._owns_process)
+        self._core.has_started_worker = True
         pollers = [QueuePoller(self._core, host, queue) for queue in self._queues]
         self._stopped = io_thread().start(self._serve(host, pollers, schedules))
         return self
