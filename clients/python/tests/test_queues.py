@@ -1,5 +1,7 @@
 """Queues declared in code."""
 
+from contextlib import nullcontext
+
 import pytest
 
 from schedclient import AsyncSched
