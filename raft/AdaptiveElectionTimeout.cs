@@ -11,7 +11,7 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed partial class AdaptiveElectionTimeout : IDisposable
 {
-    private const int FailuresBeforeBackoff = 3;
+    private const int FailedElectionsBeforeBackoff = 3;
 
     /// <summary>The longest timeout, in milliseconds.</summary>
     public const int MaxTimeoutMs = 5_000;
@@ -46,7 +46,8 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
             TimeSpan.FromMilliseconds(options.ElectionTimeoutLowerMs + options.ElectionTimeoutUpperMs);
         _maxFactor = Math.Max(1, MaxTimeoutMs / 2 / options.ElectionTimeoutLowerMs);
         _adjustTimer =
-            options.Time.CreateTimer(_ => AdjustFactor(), null, _electionRoundDuration, Timeout.InfiniteTimeSpan);
+            options.TimeProvider.CreateTimer(
+                _ => AdjustFactor(), null, _electionRoundDuration, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The current multiplier for the configured election timeouts.</summary>
@@ -122,7 +123,7 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
             {
                 SetFactor(Math.Max(1, _timeoutFactor / 2));
             }
-            else if (_hasQuorum() && ++_failedElectionCount >= FailuresBeforeBackoff)
+            else if (_hasQuorum() && ++_failedElectionCount >= FailedElectionsBeforeBackoff)
             {
                 SetFactor(Math.Min(_timeoutFactor * 2, _maxFactor));
             }

@@ -22,7 +22,7 @@ public static class DataDirVerifier
             }
         });
 
-        var checkpoints = new CheckpointStore(directory, options.Parts, NullLogger.Instance);
+        var checkpoints = new CheckpointStore(directory, options.CheckpointParts, NullLogger.Instance);
         if (StateRemoval.IsPending(directory))
         {
             faults.Add(CheckpointStore.CreateInterruptedFault(directory));

@@ -81,7 +81,7 @@ internal sealed partial class LeaderLossDetector
         SetFastTimeout(rank == 0 ? _fastTimeoutMs : VoteGrantDelayMs);
         await Task.Delay(FirstCampaignDelayMs + _fastTimeoutMs, CancellationToken.None).ConfigureAwait(false);
         SetFastTimeout(_fastTimeoutMs);
-        await Task.Delay(FastElectionPeriod, _options.Time).ConfigureAwait(false);
+        await Task.Delay(FastElectionPeriod, _options.TimeProvider).ConfigureAwait(false);
         EndFastElection();
     }
 

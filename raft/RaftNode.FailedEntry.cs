@@ -31,7 +31,7 @@ public sealed partial class RaftNode
     {
         var last = _stateMachine!.SkippedEntries.Concat(Log.SkipRecords)
             .Where(static record => !record.IsForcedByOperator)
-            .MaxBy(static record => record.RecordIndex);
+            .MaxBy(static record => record.OwnLogIndex);
         return new FailedEntryInfo
         {
             OwnStatus = ownStatus,
@@ -40,7 +40,7 @@ public sealed partial class RaftNode
             HasLaterCommand = Log.HasLaterCommand(ownStatus.FailedEntry!.Index, ownStatus.FailedEntry.Term),
             LastAutoSkippedEntry = last is null
                 ? null
-                : new SkippedEntry(last.SkippedIndex, last.SkippedTerm, last.RecordIndex, last.SkippedAtMs),
+                : new SkippedEntry(last.SkippedIndex, last.SkippedTerm, last.OwnLogIndex, last.SkippedAtMs),
         };
     }
 
@@ -68,7 +68,7 @@ public sealed partial class RaftNode
         }
 
         var record = new SkipEntryRecord(entry.Index, entry.Term, nowMs, entry.RequestFingerprint, isForced);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopCancellation.Token);
         deadline.CancelAfter(SkipEntryTimeout);
         try
         {
@@ -105,7 +105,7 @@ public sealed partial class RaftNode
 
         var manifest = Path.Combine(_checkpoints.GetDirectory(checkpoint), CheckpointManifest.FileName);
         return CheckpointOffer.Encode(
-            _options.FilesAddress, await File.ReadAllBytesAsync(manifest, token).ConfigureAwait(false));
+            _options.FileDownloadAddress, await File.ReadAllBytesAsync(manifest, token).ConfigureAwait(false));
     }
 
     /// <summary>

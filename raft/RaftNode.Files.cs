@@ -41,7 +41,7 @@ public sealed partial class RaftNode
     /// </summary>
     public (string Path, long Length)? FindCheckpointFile(long checkpoint, string path)
     {
-        Volatile.Write(ref _lastFileRequestAt, _options.Time.GetTimestamp());
+        Volatile.Write(ref _lastFileRequestAt, _options.TimeProvider.GetTimestamp());
         return _checkpoints.FindFile(checkpoint, path);
     }
 
@@ -72,7 +72,7 @@ public sealed partial class RaftNode
     private bool TryScheduleStateRemoval(long bytes)
     {
         var stateBytes = _checkpoints.GetFiles(_checkpoints.Current.Latest).Sum(static file => file.Length);
-        if (bytes > stateBytes || !Log.TrySuspendAcks(_options.Peers.IsSavedByOthers))
+        if (bytes > stateBytes || !Log.TrySuspendAcks(_options.Peers.IsPersistedByOtherMajority))
         {
             return false;
         }
@@ -97,7 +97,7 @@ public sealed partial class RaftNode
     {
         var requestedAt = Volatile.Read(ref _lastFileRequestAt);
         return requestedAt != long.MinValue
-            && _options.Time.GetElapsedTime(requestedAt) < CheckpointPinDuration
+            && _options.TimeProvider.GetElapsedTime(requestedAt) < CheckpointPinDuration
             && RetainedEntryCount < _options.MaxRetainedEntries
             && _options.Host.AvailableDiskBytes > 0;
     }

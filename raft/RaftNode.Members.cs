@@ -32,7 +32,7 @@ public sealed partial class RaftNode
     /// </summary>
     public void FormCluster(IEnumerable<ClusterMember> members)
     {
-        if (!IsAdmitted)
+        if (!IsMemberOrJoining)
         {
             LogRecovery.CreateFilesIfMissing(_options.DataDirectory);
             _memberStore.StoreInitialList(members);
@@ -45,7 +45,7 @@ public sealed partial class RaftNode
     /// </summary>
     public void PrepareToJoin()
     {
-        if (!IsAdmitted)
+        if (!IsMemberOrJoining)
         {
             LogRecovery.CreateFilesIfMissing(_options.DataDirectory);
             _memberStore.StoreEmptyList();
@@ -72,12 +72,12 @@ public sealed partial class RaftNode
         var members = MemberSet.Decode(list.Span);
         return members.FindByNodeId(_options.Self.NodeId) is null
             ? Task.CompletedTask
-            : SaveMembersOrExitAsync(_memberStore.StoreIfNewerAsync(members, version, _stopping.Token));
+            : SaveMembersOrExitAsync(_memberStore.StoreIfNewerAsync(members, version, _stopCancellation.Token));
     }
 
     /// <inheritdoc/>
     public Task UpdateMemberAddressAsync(ClusterMember member) =>
-        SaveMembersOrExitAsync(_memberStore.UpdateAddressAsync(member, _stopping.Token));
+        SaveMembersOrExitAsync(_memberStore.UpdateAddressAsync(member, _stopCancellation.Token));
 
     private async Task SaveMembersOrExitAsync(ValueTask<bool> saving)
     {
@@ -85,7 +85,7 @@ public sealed partial class RaftNode
         {
             await saving.ConfigureAwait(false);
         }
-        catch (Exception e) when (!_stopping.IsCancellationRequested)
+        catch (Exception e) when (!_stopCancellation.IsCancellationRequested)
         {
             // Exit, because after a failed flush even a successful retry does not guarantee that the member list is on
             // disk.

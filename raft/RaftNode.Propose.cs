@@ -18,7 +18,7 @@ public sealed partial class RaftNode
     {
         while (term >= 0 && CanPropose(term) && Log.UnflushedBytes > MaxUnflushedBytes)
         {
-            await Task.Delay(FlushPollInterval, _options.Time).ConfigureAwait(false);
+            await Task.Delay(FlushPollInterval, _options.TimeProvider).ConfigureAwait(false);
         }
 
         if (term < 0 || !CanPropose(term))
@@ -33,7 +33,7 @@ public sealed partial class RaftNode
             // term in which this node is leader.
             var logEntry = new BinaryLogEntry { Content = entry, Term = term, Context = proposal };
             var startedAt = Stopwatch.GetTimestamp();
-            await Cluster.ReplicateAsync(logEntry, _stopping.Token).ConfigureAwait(false);
+            await Cluster.ReplicateAsync(logEntry, _stopCancellation.Token).ConfigureAwait(false);
             RaftMetrics.CommitDuration.RecordElapsedSince(startedAt);
         }
         catch (StaleTermException)
@@ -58,8 +58,8 @@ public sealed partial class RaftNode
     public async Task<long> ReadBarrierAsync(long term, CancellationToken token)
     {
         ThrowIfNotLeading(term);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
-        var timeout = _options.Hooks.ReadBarrierTimeout;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopCancellation.Token);
+        var timeout = _options.TestHooks.ReadBarrierTimeout;
         deadline.CancelAfter(timeout);
         try
         {
@@ -103,13 +103,13 @@ public sealed partial class RaftNode
     // Raises Leading once the new leader's initial no-op entry is applied, because all entries of earlier terms are
     // then applied too. The library appends that entry while it is still a candidate, and a sole member can apply it
     // before the library has finished its transition, so this waits for both.
-    private async Task RaiseLeadingAsync(long term, long noOpIndex)
+    private async Task RaiseBecameLeaderAsync(long term, long noOpIndex)
     {
         CancellationToken leadership;
         try
         {
-            leadership = await Cluster.WaitForLeadershipAsync(_stopping.Token).ConfigureAwait(false);
-            await Log.WaitForApplyAsync(noOpIndex, _stopping.Token).ConfigureAwait(false);
+            leadership = await Cluster.WaitForLeadershipAsync(_stopCancellation.Token).ConfigureAwait(false);
+            await Log.WaitForApplyAsync(noOpIndex, _stopCancellation.Token).ConfigureAwait(false);
         }
         catch (Exception)
         {
@@ -122,7 +122,7 @@ public sealed partial class RaftNode
             return;
         }
 
-        Leading?.Invoke(term);
+        BecameLeader?.Invoke(term);
         leadership.UnsafeRegister(_ => ThreadPool.QueueUserWorkItem(_ => Stopped?.Invoke(term)), null);
     }
 }

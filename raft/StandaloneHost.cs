@@ -11,11 +11,11 @@ internal sealed class StandaloneHost : IRaftHost, IPeerDirectory, ICheckpointObs
 
     public void ExitProcess(string reason, int exitCode) => Environment.Exit(exitCode);
 
-    public bool IsExpected(PeerCertificate certificate) => true;
+    public bool IsTrustedLeaderWhileJoining(PeerCertificate certificate) => true;
 
-    public bool IsSavedByOthers(long index) => false;
+    public bool IsPersistedByOtherMajority(long index) => false;
 
-    public ReadOnlyMemory<byte> ReadDigest() => ReadOnlyMemory<byte>.Empty;
+    public ReadOnlyMemory<byte> ReadStateDigest() => ReadOnlyMemory<byte>.Empty;
 
     public void OnCheckpointEnded(Exception? failure)
     {

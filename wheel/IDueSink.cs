@@ -6,11 +6,11 @@ namespace Sched.Wheel;
 /// </summary>
 public interface IDueSink
 {
-    void Due(in Ticket ticket);
+    void OnTicketDue(in Ticket ticket);
 
     /// <summary>
     /// Receives jobs of one queue and priority that are due together, in order. The implementation must remove all
     /// tickets from the list. <paramref name="live"/> is the number of tickets that were not withdrawn.
     /// </summary>
-    void DueTogether(uint queue, int priority, TicketList tickets, long live);
+    void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live);
 }

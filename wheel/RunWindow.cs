@@ -16,6 +16,6 @@ public ref struct RunWindow(Span<long> seqs, long bytes)
     {
         Invariant.Holds(!IsFull);
         _seqs[Count++] = ticket.Seq;
-        _bytesLeft -= 1L << ticket.SizeClass;
+        _bytesLeft -= 1L << ticket.SizeBytesLog2;
     }
 }

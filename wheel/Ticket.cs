@@ -51,7 +51,7 @@ public readonly record struct Ticket(ulong High, ulong Low)
     /// ⌈log₂⌉ of the payload size in bytes. It lets the engine check whether a job fits in a worker's remaining byte
     /// allowance without reading the payload.
     /// </summary>
-    public int SizeClass => (int)(High >> 8) & 31;
+    public int SizeBytesLog2 => (int)(High >> 8) & 31;
 
     public TicketKind Kind => (TicketKind)((High >> 5) & 7);
 

@@ -65,7 +65,7 @@ public sealed unsafe partial class TimingWheel
             }
 
             _isPartlyFired = true;
-            sink.DueTogether(queue, priority, _handedOver, live);
+            sink.OnTicketsDueTogether(queue, priority, _handedOver, live);
             Invariant.Holds(_handedOver.Count == 0);
         }
 
@@ -87,7 +87,7 @@ public sealed unsafe partial class TimingWheel
             if (!IsDead(in ticket))
             {
                 _isPartlyFired = true;
-                sink.Due(in ticket);
+                sink.OnTicketDue(in ticket);
             }
         }
 

@@ -31,9 +31,9 @@ internal static class AdvanceLatency
         GC.Collect();
 
         var (own, wall) = (new Latencies("thread CPU time"), new Latencies("wall clock"));
-        while (engine.DueRuns.NextDueMs != long.MaxValue)
+        while (engine.DueRunQueries.NextDueMs != long.MaxValue)
         {
-            var clockMs = Math.Max(engine.Clock.NowMs, engine.DueRuns.NextDueMs);
+            var clockMs = Math.Max(engine.Clock.NowMs, engine.DueRunQueries.NextDueMs);
             var begin = ThreadTime.Nanoseconds();
             var elapsed = apply.Do(clockMs, new AdvanceTime(clockMs));
             own.Add(ThreadTime.Nanoseconds() - begin);

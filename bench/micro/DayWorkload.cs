@@ -55,13 +55,13 @@ internal sealed class DayWorkload
         lengths.AsSpan().Fill(PayloadBytes);
         return new JobBlock
         {
-            IdHigh = 0x0197f1b2_3c4d_75b1,
-            IdLow = (ulong)_random.NextInt64() & ~0x3FFUL,
+            UuidHighBits = 0x0197f1b2_3c4d_75b1,
+            FirstUuidLowBits = (ulong)_random.NextInt64() & ~0x3FFUL,
             DueMs = dueMs,
-            Spec = default,
-            Hashes = new byte[count * JobBlock.BytesPerHash],
+            SharedSpec = default,
+            ContentHashes = new byte[count * JobBlock.BytesPerHash],
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
-            Bodies = new byte[count * PayloadBytes],
+            BodySuffixes = new byte[count * PayloadBytes],
         };
     }
 }

@@ -22,7 +22,7 @@ internal sealed class EntryFeeder
     public EntryFeeder(EngineHost host, long index = 0)
     {
         (Host, _index) = (host, index);
-        host.Applied += applied => Last = applied;
+        host.EntryApplied += applied => Last = applied;
         if (index == 0)
         {
             Do(new Genesis(0, default, Guid.Empty, 1));

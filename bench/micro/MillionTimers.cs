@@ -16,9 +16,9 @@ public abstract class MillionTimers : IDueSink
     protected SeqBits Live { get; private set; } = null!;
     protected TimingWheel Wheel { get; private set; } = null!;
 
-    public abstract void Due(in Ticket ticket);
+    public abstract void OnTicketDue(in Ticket ticket);
 
-    public abstract void DueTogether(uint queue, int priority, TicketList tickets, long live);
+    public abstract void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live);
 
     [GlobalCleanup]
     public void Dispose()

@@ -16,9 +16,9 @@ public class SpikeBenchmarks : MillionTimers
     [Params(16, 100_000)]
     public int Queues { get; set; }
 
-    public override void Due(in Ticket ticket) => _ready[ticket.Queue].Append(in ticket);
+    public override void OnTicketDue(in Ticket ticket) => _ready[ticket.Queue].Append(in ticket);
 
-    public override void DueTogether(uint queue, int priority, TicketList tickets, long live) =>
+    public override void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live) =>
         _ready[queue].TakeAll(tickets);
 
     [GlobalSetup]

@@ -21,9 +21,9 @@ public class WheelBenchmarks : MillionTimers
     [Params(0, 1, 60, 30 * 24 * 60)]
     public long SpanMinutes { get; set; }
 
-    public override void Due(in Ticket ticket) => _fired += ticket.Seq;
+    public override void OnTicketDue(in Ticket ticket) => _fired += ticket.Seq;
 
-    public override void DueTogether(uint queue, int priority, TicketList tickets, long live)
+    public override void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live)
     {
         _fired += live;
         tickets.Clear();

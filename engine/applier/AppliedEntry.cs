@@ -25,5 +25,5 @@ public sealed record AppliedEntry(
     public required long NextDueMs { get; init; }
 
     /// <summary>The number of clock rewinds up to and including this entry.</summary>
-    public int RewindCount { get; init; }
+    public int ClockRewindCount { get; init; }
 }

@@ -14,7 +14,7 @@ internal sealed class CachingStore(IJobStore store, JobCache jobCache) : IJobSto
 
     public void ReplaceStore(IJobStore store)
     {
-        jobCache.Stop();
+        jobCache.DisableAndClear();
         _innerStore = store;
     }
 
@@ -22,7 +22,7 @@ internal sealed class CachingStore(IJobStore store, JobCache jobCache) : IJobSto
     {
         TestHooks.BeforePutJob?.Invoke(record);
         _innerStore.Put(record);
-        if (jobCache.IsRunning && record.DueMs - record.SubmittedMs <= CacheDueWindowMs)
+        if (jobCache.IsEnabled && record.DueMs - record.SubmittedMs <= CacheDueWindowMs)
         {
             // Copy the record: its buffers are slices of the log entry and would keep the whole entry alive. Omit the
             // template, which workers do not need.
@@ -36,7 +36,7 @@ internal sealed class CachingStore(IJobStore store, JobCache jobCache) : IJobSto
 
         // Cache the jobs of a block only if they are already due. If they are due later, reading the block back from
         // the store is cheaper than caching each job.
-        var isDue = jobCache.IsRunning && record.DueMs <= record.SubmittedMs;
+        var isDue = jobCache.IsEnabled && record.DueMs <= record.SubmittedMs;
         for (var i = 0; i < record.JobCount && (isDue || TestHooks.BeforePutJob is not null); i++)
         {
             var job = record.GetJobRecord(i);

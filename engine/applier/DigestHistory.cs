@@ -5,7 +5,7 @@ namespace Sched.Engine.Applier;
 /// </summary>
 public sealed class DigestHistory
 {
-    public const int IndexInterval = 1_024;
+    public const int EntriesPerDigest = 1_024;
     private const int MaxDigests = 16;
 
     // Guards the fields below, which the apply thread writes and other threads read.
@@ -31,7 +31,7 @@ public sealed class DigestHistory
         lock (_digestsLock)
         {
             _digests.Clear();
-            _nextDigestNumber = (index + IndexInterval - 1) / IndexInterval;
+            _nextDigestNumber = (index + EntriesPerDigest - 1) / EntriesPerDigest;
         }
     }
 
@@ -40,14 +40,14 @@ public sealed class DigestHistory
     /// </summary>
     public void RecordUpToIndex(long index, Func<ulong> getDigest)
     {
-        if (Volatile.Read(ref _nextDigestNumber) * IndexInterval >= index)
+        if (Volatile.Read(ref _nextDigestNumber) * EntriesPerDigest >= index)
         {
             return;
         }
 
         lock (_digestsLock)
         {
-            for (var current = getDigest(); _nextDigestNumber * IndexInterval < index; _nextDigestNumber++)
+            for (var current = getDigest(); _nextDigestNumber * EntriesPerDigest < index; _nextDigestNumber++)
             {
                 _digests.Enqueue(current);
                 if (_digests.Count > MaxDigests)

@@ -6,7 +6,7 @@ using Sched.Wire.Format;
 namespace Sched.Engine.Applier;
 
 /// <summary>
-/// Owns the engine and its lock. Decodes committed entries, applies them, and raises <see cref="Applied"/>. Other
+/// Owns the engine and its lock. Decodes committed entries, applies them, and raises <see cref="EntryApplied"/>. Other
 /// threads can read the engine between two entries. The thread that holds the lock is called the apply thread.
 /// </summary>
 [SuppressMessage("Reliability", "CA2000", Justification = "An engine lives until it is replaced.")]
@@ -26,7 +26,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private long _appliedIndex;
     private long _liveRunCount;
     private long _appliedTerm;
-    private volatile bool _reportsChanges;
+    private volatile bool _reportsStateChanges;
 
     public EngineHost(IJobStore store)
     {
@@ -37,7 +37,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     /// <summary>
     /// Raised after each entry, in order, on the apply thread, outside the lock. Handlers must return quickly.
     /// </summary>
-    public event Action<AppliedEntry>? Applied;
+    public event Action<AppliedEntry>? EntryApplied;
 
     public long AppliedIndex => Volatile.Read(ref _appliedIndex);
 
@@ -64,10 +64,10 @@ public sealed class EngineHost : ILogApplier, IDisposable
     /// Whether entries fill <see cref="Effects.StateChanges"/>. After this is set, each change is either reported or
     /// visible to the next <see cref="Read"/>.
     /// </summary>
-    public bool ReportsChanges
+    public bool ReportsStateChanges
     {
-        get => _reportsChanges;
-        set => _reportsChanges = value;
+        get => _reportsStateChanges;
+        set => _reportsStateChanges = value;
     }
 
     public string? ValidateEntry(long term, ReadOnlyMemory<byte> entry) =>
@@ -86,7 +86,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         var bytes = entry.ToArray();
         UnsupportedFeatureLevelException.ThrowIfUnsupported(EntryReader.LevelOf(bytes));
         var applied = Apply(index, DecodeEntry(index, term, bytes), context);
-        Applied?.Invoke(applied);
+        EntryApplied?.Invoke(applied);
     }
 
     /// <summary>Reads the engine between entries. Must be short, because it blocks the apply thread.</summary>
@@ -255,7 +255,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
                 ClockRewindCount = entry.Rewinds,
                 Callers = entry.Callers,
             };
-            effects.SetChangeTracking(_reportsChanges);
+            effects.SetChangeTracking(_reportsStateChanges);
             _isConsistent = false;
             Apply(header, entry, results, effects);
             _isConsistent = true;
@@ -266,8 +266,8 @@ public sealed class EngineHost : ILogApplier, IDisposable
             return new AppliedEntry(
                 index, entry.Term, context, entry, results, effects, fullSessions, _engine.Clock.NowMs)
             {
-                NextDueMs = _engine.DueRuns.NextDueMs,
-                RewindCount = _engine.Clock.RewindCount,
+                NextDueMs = _engine.DueRunQueries.NextDueMs,
+                ClockRewindCount = _engine.Clock.RewindCount,
             };
         }
     }
@@ -328,7 +328,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private static (long Index, long Term) ReadSnapshotSections(Stream input, JobEngine engine, bool verifyOnly)
     {
         SectionKind[] kinds =
-            [HostSnapshot.HostSection, .. EngineSnapshot.Sections.Select(HostSnapshot.GetSectionKind)];
+            [HostSnapshot.HostSectionKind, .. EngineSnapshot.Sections.Select(HostSnapshot.GetSectionKind)];
         var reader = new SnapshotReader(input, kinds);
         var (next, index, term) = (0, 0L, 0L);
         for (; reader.TryRead(out var section); next++)
@@ -340,7 +340,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
             try
             {
-                if (section.Id == HostSnapshot.HostSection.Id)
+                if (section.Id == HostSnapshot.HostSectionKind.Id)
                 {
                     var content = reader.ReadBlock();
                     index = BinaryPrimitives.ReadInt64LittleEndian(content);

@@ -11,7 +11,7 @@ namespace Sched.Engine.Applier;
 public sealed class HostSnapshot : IDisposable
 {
     private const int HostSectionBytes = 16;
-    internal static readonly SectionKind HostSection = new(0x1000, "host", 1);
+    internal static readonly SectionKind HostSectionKind = new(0x1000, "host", 1);
 
     private readonly Action _releaseSnapshot;
     private readonly byte[] _indexAndTermBytes = new byte[HostSectionBytes];
@@ -30,13 +30,13 @@ public sealed class HostSnapshot : IDisposable
     public long SizeBytes => EngineSnapshot.Sections.Sum(_engineSnapshot.GetSectionLength);
 
     /// <summary>The bytes copied so far by copy-on-write for this snapshot.</summary>
-    public long CopiedBytes => _engineSnapshot.CopyOnWriteBytes;
+    public long CopyOnWriteBytes => _engineSnapshot.CopyOnWriteBytes;
 
     /// <summary>Writes the snapshot. May run on any thread.</summary>
     public void WriteTo(Stream output)
     {
         var writer = new SnapshotWriter(output);
-        writer.Write(HostSection, content => content.Write(_indexAndTermBytes));
+        writer.Write(HostSectionKind, content => content.Write(_indexAndTermBytes));
         foreach (var section in EngineSnapshot.Sections)
         {
             writer.Write(GetSectionKind(section), content => _engineSnapshot.WriteSection(section, content));

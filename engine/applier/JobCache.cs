@@ -14,28 +14,28 @@ public sealed class JobCache(long maxBytes = JobCache.DefaultMaxBytes)
     private const int OverheadBytesPerJob = 320;
 
     // Above this capacity, a mostly empty dictionary is shrunk. After a burst of jobs it can waste tens of megabytes.
-    private const int ShrinkAboveCapacity = 16_384;
+    private const int ShrinkCapacityThreshold = 16_384;
 
     private readonly Lock _jobsLock = new();
     private Dictionary<long, JobRecord> _youngGeneration = [];
     private Dictionary<long, JobRecord> _oldGeneration = [];
     private long _youngBytes;
-    private volatile bool _isRunning;
+    private volatile bool _isEnabled;
 
     public long MaxBytes => maxBytes;
 
     /// <summary>While false, <see cref="Add"/> does nothing.</summary>
-    public bool IsRunning => _isRunning;
+    public bool IsEnabled => _isEnabled;
 
     /// <summary>Starts caching jobs.</summary>
-    public void Start() => _isRunning = true;
+    public void Enable() => _isEnabled = true;
 
     /// <summary>Drops all jobs and stops caching.</summary>
-    public void Stop()
+    public void DisableAndClear()
     {
         lock (_jobsLock)
         {
-            _isRunning = false;
+            _isEnabled = false;
             _youngGeneration = [];
             _oldGeneration = [];
             _youngBytes = 0;
@@ -46,7 +46,7 @@ public sealed class JobCache(long maxBytes = JobCache.DefaultMaxBytes)
     {
         lock (_jobsLock)
         {
-            if (!_isRunning)
+            if (!_isEnabled)
             {
                 return;
             }
@@ -103,7 +103,7 @@ public sealed class JobCache(long maxBytes = JobCache.DefaultMaxBytes)
     private void RotateGenerations()
     {
         var isMostlyEmpty =
-            _oldGeneration.Count < _oldGeneration.Capacity / 4 && _oldGeneration.Capacity > ShrinkAboveCapacity;
+            _oldGeneration.Count < _oldGeneration.Capacity / 4 && _oldGeneration.Capacity > ShrinkCapacityThreshold;
         _oldGeneration.Clear();
         (_youngGeneration, _oldGeneration) = (isMostlyEmpty ? [] : _oldGeneration, _youngGeneration);
         _youngBytes = 0;
@@ -112,7 +112,7 @@ public sealed class JobCache(long maxBytes = JobCache.DefaultMaxBytes)
     private static bool TryTake(Dictionary<long, JobRecord> generation, long seq, out JobRecord job)
     {
         var isFound = generation.Remove(seq, out job);
-        if (isFound && generation.Count == 0 && generation.Capacity > ShrinkAboveCapacity)
+        if (isFound && generation.Count == 0 && generation.Capacity > ShrinkCapacityThreshold)
         {
             generation.TrimExcess();
         }

@@ -28,8 +28,8 @@ public sealed partial class CompiledSchedule
         _stepBudget = budget;
         _rules = TimeSpecCompiler.Compile(definition, _zone, budget);
         _exclusions = new Exclusions(definition.Exclusions);
-        (_businessCalendar, _businessDay) = (definition.Calendar, definition.BusinessDay);
-        _nonBusinessDayPolicy = _businessDay == 0 ? definition.NonBusinessDay : NonBusinessDayPolicy.Previous;
+        (_businessCalendar, _businessDayOfMonth) = (definition.Calendar, definition.BusinessDay);
+        _nonBusinessDayPolicy = _businessDayOfMonth == 0 ? definition.NonBusinessDay : NonBusinessDayPolicy.Previous;
         _timeOfDayMs = _nonBusinessDayPolicy == NonBusinessDayPolicy.Skip ? 0 : FindSingleTimeOfDayMs();
         _startMs = definition.StartMs is { } startMs ? ToUnmovedBoundMs(startMs) : long.MinValue;
         _endMs = definition.EndMs is { } endMs ? ToUnmovedBoundMs(endMs) : long.MaxValue;

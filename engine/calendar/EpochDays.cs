@@ -11,16 +11,16 @@ internal static class EpochDays
 {
     public const int SecondsPerDay = 86_400;
 
-    // Days are counted from 1968-03-01. EpochOffsetDays is the day number of 1970-01-01. MissingLeapDay is where
+    // Days are counted from 1968-03-01. EpochOffsetDays is the day number of 1970-01-01. Year2100LeapDayNumber is where
     // 2100-02-29 would fall if 2100 were a leap year.
     private const int EpochOffsetDays = 671;
-    private const int MissingLeapDay = 48_212;
+    private const int Year2100LeapDayNumber = 48_212;
     private const int BaseYear = 1968;
 
     public static void ToDate(int day, out int year, out int month, out int dayOfMonth)
     {
         var days = day + EpochOffsetDays;
-        if (days >= MissingLeapDay)
+        if (days >= Year2100LeapDayNumber)
         {
             days++;
         }
@@ -39,7 +39,7 @@ internal static class EpochDays
         var marchYear = (month > 2 ? year : year - 1) - BaseYear;
         var monthFromMarch = month > 2 ? month - 3 : month + 9;
         var days = (1_461 * marchYear / 4) + (((153 * monthFromMarch) + 2) / 5) + dayOfMonth - 1;
-        return days - EpochOffsetDays - (days >= MissingLeapDay ? 1 : 0);
+        return days - EpochOffsetDays - (days >= Year2100LeapDayNumber ? 1 : 0);
     }
 
     public static int DaysInMonth(int year, int month) => month switch

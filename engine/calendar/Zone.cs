@@ -8,7 +8,7 @@ internal sealed class Zone
 {
     // A grid cell covers 2^23 seconds, or 97 days. That is shorter than most segments, so lookups are fast, yet 866
     // cells cover all supported years.
-    private const int GridCellBits = 23;
+    private const int GridCellSecondsLog2 = 23;
 
     private readonly long[] _segmentStarts;
     private readonly int[] _segmentOffsets;
@@ -27,10 +27,10 @@ internal sealed class Zone
         }
 
         (_segmentStarts, _segmentOffsets) = (starts, offsets);
-        _segmentByGridCell = new ushort[(int)(Limits.EndUnixSeconds >> GridCellBits) + 1];
+        _segmentByGridCell = new ushort[(int)(Limits.EndUnixSeconds >> GridCellSecondsLog2) + 1];
         for (var (cell, segment) = (0, 0); cell < _segmentByGridCell.Length; cell++)
         {
-            while (segment + 1 < starts.Length && starts[segment + 1] <= (long)cell << GridCellBits)
+            while (segment + 1 < starts.Length && starts[segment + 1] <= (long)cell << GridCellSecondsLog2)
             {
                 segment++;
             }
@@ -67,7 +67,7 @@ internal sealed class Zone
             return 0;
         }
 
-        var cell = Math.Min(instant >> GridCellBits, _segmentByGridCell.Length - 1);
+        var cell = Math.Min(instant >> GridCellSecondsLog2, _segmentByGridCell.Length - 1);
         int segment = _segmentByGridCell[cell];
         while (segment + 1 < _segmentStarts.Length && _segmentStarts[segment + 1] <= instant)
         {

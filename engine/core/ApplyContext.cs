@@ -13,7 +13,7 @@ internal sealed class ApplyContext
     public int FeatureLevel { get; set; }
 
     // A forward clock step larger than this starts a new era (see Era).
-    private const long EraStepThresholdMs = 600_000;
+    private const long NewEraClockStepMs = 600_000;
 
     // The current log entry's timestamp.
     private long _entryTimestampMs;
@@ -69,7 +69,7 @@ internal sealed class ApplyContext
     public string CallerName { get; set; } = "";
 
     /// <summary>The restrictions of the command that is being applied.</summary>
-    public Restrictions Restrictions { get; set; }
+    public Restrictions CommandRestrictions { get; set; }
 
     /// <summary>Work units left for the current entry: see <see cref="Limits.MaxWorkUnitsPerEntry"/>.</summary>
     public int WorkUnitsLeft { get; private set; }
@@ -78,7 +78,7 @@ internal sealed class ApplyContext
     /// The remaining byte budget for schedule runs in this log entry. A small command can write a lot, because each
     /// occurrence stores its own copy of the job. The last schedule processed may overshoot the budget.
     /// </summary>
-    public long ScheduleBytesLeft { get; set; }
+    public long ScheduleRunBytesLeft { get; set; }
 
     /// <summary>Hash of all results, in order.</summary>
     public ulong ResultsHash { get; set; }
@@ -95,7 +95,7 @@ internal sealed class ApplyContext
             : ClockMs;
         _entryTimestampMs = header.ClockMs;
         WorkUnitsLeft = Limits.MaxWorkUnitsPerEntry;
-        ScheduleBytesLeft = Limits.MaxSubmitBytes;
+        ScheduleRunBytesLeft = Limits.MaxSubmitBytes;
         Effects = effects;
         effects.Clear();
     }
@@ -108,7 +108,7 @@ internal sealed class ApplyContext
         var byMs = toMs - ClockMs;
         Invariant.Holds(byMs >= 0);
         (ClockMs, ClockCorrectionMs) = (toMs, ClockCorrectionMs + byMs);
-        if (byMs > EraStepThresholdMs)
+        if (byMs > NewEraClockStepMs)
         {
             BeginClockEra(lastSeq, lastOutcome);
         }
@@ -142,7 +142,7 @@ internal sealed class ApplyContext
     public void AddToResultsHash(ulong hash) => ResultsHash = HashMixer.Combine(ResultsHash, hash);
 
     /// <summary>Adds a state item's hash to the digest, or removes it if it was added before.</summary>
-    public void ToggleStateHash(ulong hash) => StateHash ^= hash;
+    public void XorIntoStateHash(ulong hash) => StateHash ^= hash;
 
     private void BeginClockEra(long lastSeq, long lastOutcome) =>
         (ClockEra, EraFirstRunSeq, LastOutcomeBeforeEra) = (ClockEra + 1, lastSeq + 1, lastOutcome);

@@ -80,11 +80,11 @@ public static class ContentHash
         [
             (long)Compute(schedule.Job, queue), (long)HashBytes(schedule.Definition.Span), (long)schedulePolicy.Overlap,
             schedulePolicy.MaxConcurrent, (long)schedulePolicy.Misfire, schedulePolicy.MisfireThresholdMs,
-            schedulePolicy.WindowMs, schedulePolicy.MaxMissed, schedulePolicy.MissedIntervalMs,
+            schedulePolicy.CatchUpWindowMs, schedulePolicy.MaxMissed, schedulePolicy.CatchUpIntervalMs,
             schedulePolicy.LateAfterMs, schedulePolicy.JitterMs, schedulePolicy.MaxRuns,
-            schedulePolicy.PauseAfterFailures, schedulePolicy.CatchesUp ? 1 : 0, schedulePolicy.FixedDelayMs,
+            schedulePolicy.PauseAfterFailures, schedulePolicy.CatchesUpOnResume ? 1 : 0, schedulePolicy.FixedDelayMs,
             schedule.BackfillAfterMs ?? -1, schedulePolicy.MovesOccurrences ? 1 : 0,
-            (long)HashBytes(System.Text.Encoding.UTF8.GetBytes(schedulePolicy.Calendar ?? "")),
+            (long)HashBytes(System.Text.Encoding.UTF8.GetBytes(schedulePolicy.CalendarName ?? "")),
         ];
         Span<byte> bytes = stackalloc byte[fields.Length * sizeof(long)];
         for (var i = 0; i < fields.Length; i++)

@@ -27,10 +27,10 @@ public sealed partial class JobEngine : IDisposable
     private readonly ChunkPool _chunkPool = new();
     private readonly RunTable _runs;
     private readonly QueueTable _queues;
-    private readonly ReadyRuns _ready;
+    private readonly ReadyRuns _readyRuns;
     private readonly LeaseTable _leases;
     private readonly RunHistory _history;
-    private readonly ScheduleChangeLog _changes;
+    private readonly ScheduleChangeLog _scheduleChangeLog;
     private readonly ScheduleTable _schedules;
     private readonly ScheduleRuns _scheduleRuns;
     private readonly BulkTable _bulkOperations;
@@ -44,14 +44,14 @@ public sealed partial class JobEngine : IDisposable
         var (entry, pool, reads) = (_applyContext, _chunkPool, new EntryRecordCache(store));
         var runs = _runs = new RunTable(entry, pool);
         var queues = _queues = new QueueTable(entry, reads, pool, runs);
-        var ready = _ready = new ReadyRuns(entry, pool, runs, queues);
+        var ready = _readyRuns = new ReadyRuns(entry, pool, runs, queues);
         var leases = _leases = new LeaseTable(entry, reads, pool, runs, queues, ready);
         var batches = _batches = new BatchTable(entry, queues);
         _bulkOperations = new BulkTable(entry);
         var history = _history = new RunHistory(entry, reads, pool, runs, queues, batches, _bulkOperations);
         var zones = ZoneTable = new TimeZoneTable(entry);
         AppBuildTable = new AppBuildTable(entry, queues);
-        var changes = _changes = new ScheduleChangeLog(entry, reads, runs, queues, history);
+        var changes = _scheduleChangeLog = new ScheduleChangeLog(entry, reads, runs, queues, history);
         var schedules = _schedules = new ScheduleTable(entry, reads, pool, runs, queues, history, changes);
         var scheduleRuns = _scheduleRuns = new ScheduleRuns(entry, runs, batches, schedules);
         _auditLog = new AuditLog(entry, runs, new AuditSettings(entry, queues, zones, _bulkOperations));
@@ -83,16 +83,16 @@ public sealed partial class JobEngine : IDisposable
             [ready, firing, transitions, LeaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), CalendarHandler],
             [
                 zones.DiscardExpiredUpload, changes.RemoveExpired, _bulkOperations.RemoveExpired,
-                queues.PurgeDeletedQueues, sweeper.SweepIfWasteful,
+                queues.PurgeDeletedQueues, sweeper.SweepIfTooManyStaleTickets,
             ]);
 
         Clock = new ClockQueries(_applyContext, _runs);
-        DueRuns = new DueQueries(_runs, _queues, _schedules, TimeAdvanceHandler);
+        DueRunQueries = new DueQueries(_runs, _queues, _schedules, TimeAdvanceHandler);
         Namespaces = new NamespaceQueries(_applyContext, _queues);
-        Queues = new QueueQueries(_queues, _ready);
+        Queues = new QueueQueries(_queues, _readyRuns);
         Runs = new RunQueries(store, _runs, _runLookup);
         History = new HistoryQueries(_applyContext, _history, _batches);
-        Sessions = new SessionQueries(_applyContext, _queues, _ready, _leases);
+        Sessions = new SessionQueries(_applyContext, _queues, _readyRuns, _leases);
         Schedules = new ScheduleQueries(
             _applyContext, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
         SchedulePlanning = new PlanningQueries(_schedules, ZoneTable);
@@ -104,7 +104,7 @@ public sealed partial class JobEngine : IDisposable
     }
 
     public ClockQueries Clock { get; }
-    public DueQueries DueRuns { get; }
+    public DueQueries DueRunQueries { get; }
     public NamespaceQueries Namespaces { get; }
     public QueueQueries Queues { get; }
     public RunQueries Runs { get; }
@@ -180,7 +180,7 @@ public sealed partial class JobEngine : IDisposable
         _applyContext.BeginEntry(in header, effects);
         _chunkPool.Trim();
         _batches.RemoveExpired();
-        _queues.Versions.RemoveExpired();
+        _queues.KeyVersions.RemoveExpired();
         foreach (var command in commands)
         {
             command.ExpandLeaseBlocks(_leases);
@@ -189,7 +189,7 @@ public sealed partial class JobEngine : IDisposable
         _runLookup.PrefetchRecords(commands);
         for (var i = 0; i < commands.Length; i++)
         {
-            (_applyContext.CallerName, _applyContext.Restrictions) =
+            (_applyContext.CallerName, _applyContext.CommandRestrictions) =
                 (header.Callers?[i] ?? "", commands[i].Restrictions);
 
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
@@ -227,13 +227,13 @@ public sealed partial class JobEngine : IDisposable
     {
         _runs.Dispose();
         _queues.Dispose();
-        _ready.Dispose();
+        _readyRuns.Dispose();
         _leases.Dispose();
         _history.Dispose();
         _batches.Dispose();
         _schedules.Dispose();
         _clockRewinder.Dispose();
-        _changes.Dispose();
+        _scheduleChangeLog.Dispose();
         _chunkPool.Dispose();
     }
 

@@ -17,10 +17,10 @@ public readonly record struct QueueView(
     public long DeadCount { get; init; }
     public long CancelledCount { get; init; }
     public long ExpiredCount { get; init; }
-    public long UnknownCount { get; init; }
+    public long UnknownOutcomeCount { get; init; }
 
     /// <summary>The number of ready runs that are blocked by a per-key limit.</summary>
-    public long ThrottledCount { get; init; }
+    public long KeyThrottledRunCount { get; init; }
 
     /// <summary>The policy for runs that specify no options.</summary>
     public RunPolicy EffectivePolicy => DefaultPolicy.WithQueueDefaults(RunPolicy.Default);
@@ -34,7 +34,7 @@ public readonly record struct QueueView(
     /// <summary>
     /// When a success last ended a streak of at least <see cref="FailureStreakThreshold"/> failures; 0 for never.
     /// </summary>
-    public long RecoveredAtMs { get; init; }
+    public long FailureStreakEndedAtMs { get; init; }
 
     /// <summary>
     /// Whether the whole queue appears to be failing: it still has live or dead jobs, and its consecutive failures are
@@ -42,7 +42,7 @@ public readonly record struct QueueView(
     /// </summary>
     public bool IsFailing =>
         ConsecutiveFailures >= FailureStreakThreshold
-        && ScheduledCount + ReadyCount + LeasedCount + DeadCount + UnknownCount > 0;
+        && ScheduledCount + ReadyCount + LeasedCount + DeadCount + UnknownOutcomeCount > 0;
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
     public long FailedCount { get; init; }
@@ -112,7 +112,7 @@ public sealed record NamespaceView(string Name, NamespaceLimits Limits)
     public long FailedCount { get; init; }
 
     public long DeadCount { get; init; }
-    public long UnknownCount { get; init; }
+    public long UnknownOutcomeCount { get; init; }
 
     /// <summary>The number of open worker sessions.</summary>
     public int SessionCount { get; init; }
@@ -164,7 +164,7 @@ public readonly record struct RunView(
 public readonly record struct PlanningRequest(
     long ScheduleSeq, long Revision, long PlanAfterMs, long PausedUntilMs, int MaxOccurrences, bool IsBackfill)
 {
-    /// <summary>See <see cref="ScheduleStep.ReplacesMs"/>.</summary>
+    /// <summary>See <see cref="ScheduleStep.ReplacedFireTimeMs"/>.</summary>
     public long? ReplacedFireTimeMs { get; init; }
 
     /// <summary>The due time of the last planned catch-up run; 0 for none.</summary>
@@ -216,7 +216,7 @@ public readonly record struct FiredRange(long FromMs, long ToMs)
 public sealed record ScheduleView(long Seq, long Revision, uint NamespaceNumber, uint QueueNumber)
 {
     /// <summary>The maximum length of <see cref="RecentRuns"/>.</summary>
-    public const int MaxRecentRuns = OccurrenceHistory.MaxRecent;
+    public const int MaxRecentRuns = OccurrenceHistory.MaxRecentOccurrences;
 
     /// <summary>Hash of the whole definition: <see cref="Engine.ContentHash"/>.</summary>
     public ulong ContentHash { get; init; }
@@ -227,7 +227,7 @@ public sealed record ScheduleView(long Seq, long Revision, uint NamespaceNumber,
     public string PauseNote { get; init; } = "";
 
     /// <summary>Whether the schedule is paused only by <see cref="ScheduleChange.PauseUndeclared"/>.</summary>
-    public bool IsPausedBySet { get; init; }
+    public bool IsPausedAsUndeclared { get; init; }
 
     public bool IsBackfill { get; init; }
 

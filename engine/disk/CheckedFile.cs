@@ -66,7 +66,7 @@ public static class CheckedFile
     /// Checks that this machine reports failed writes and syncs. Call it once at startup: a node that cannot detect a
     /// failed fsync must not vote.
     /// </summary>
-    public static void VerifyErrorReporting() => HostSystem.Current.CheckDiskErrorReporting();
+    public static void VerifyOsReportsDiskErrors() => HostSystem.Current.CheckDiskErrorReporting();
 
     private static void ThrowIfSyncFailed(int error, string name, string path)
     {

@@ -60,7 +60,7 @@ public sealed class ThrottledStream : Stream
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         RandomAccess.Write(_fileHandle, buffer, Position);
-        if (AddBytesAndCheckPause(buffer.Length))
+        if (AddBytesAndCheckIfPauseDue(buffer.Length))
         {
             Flush();
             PauseForRateLimit();
@@ -70,7 +70,7 @@ public sealed class ThrottledStream : Stream
     public override int Read(Span<byte> buffer)
     {
         var read = RandomAccess.Read(_fileHandle, buffer, Position);
-        if (AddBytesAndCheckPause(read))
+        if (AddBytesAndCheckIfPauseDue(read))
         {
             PauseForRateLimit();
         }
@@ -99,7 +99,7 @@ public sealed class ThrottledStream : Stream
         base.Dispose(disposing);
     }
 
-    private bool AddBytesAndCheckPause(int bytes)
+    private bool AddBytesAndCheckIfPauseDue(int bytes)
     {
         _throttle.AddBytes(bytes);
         _bytesSincePause += bytes;

@@ -8,7 +8,7 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class BackgroundTasks(SerialScheduler scheduler, TimeProvider time, Action<Exception> onFailure)
 {
-    public TimeProvider Time => time;
+    public TimeProvider TimeProvider => time;
 
     /// <summary>Runs an action on the leader's scheduler, after the tasks already queued.</summary>
     public void Post(Action action) => scheduler.Post(() =>

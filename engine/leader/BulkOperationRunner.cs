@@ -33,7 +33,7 @@ internal sealed partial class BulkOperationRunner(
 
     private void EnsureLoopRunning()
     {
-        if (_isLeading && !_isLoopRunning && options.BulkSteps is { } steps)
+        if (_isLeading && !_isLoopRunning && options.BulkStepSource is { } steps)
         {
             _isLoopRunning = true;
             tasks.ObserveFailure(RunOperationsAsync(steps));

@@ -27,7 +27,7 @@ internal sealed partial class FollowUpSubmitter(
 
     // The maximum number of bytes of the parent job's result or error that are copied into a header of the follow-up
     // job. The text is cut further if the headers would exceed their total size limit.
-    private const int MaxParentTextBytes = 1_024;
+    private const int MaxParentResultOrErrorBytes = 1_024;
     private const int MaxTotalHeaderBytes = 4_096;
     private const string ParentResultHeader = "sched-parent-result";
     private const string ParentErrorHeader = "sched-parent-error";
@@ -37,7 +37,7 @@ internal sealed partial class FollowUpSubmitter(
     private readonly HashSet<FollowUp> _corruptFollowUps = [];
 
     // Follow-ups of groups that failed. They are retried after all others, so that they cannot fill every group.
-    private readonly HashSet<FollowUp> _retryLastFollowUps = [];
+    private readonly HashSet<FollowUp> _deprioritizedFollowUps = [];
     private bool _isLeading;
     private bool _isLoopRunning;
 
@@ -45,7 +45,7 @@ internal sealed partial class FollowUpSubmitter(
     {
         _isLeading = true;
         _corruptFollowUps.Clear();
-        _retryLastFollowUps.Clear();
+        _deprioritizedFollowUps.Clear();
         EnsureLoopRunning();
     }
 
@@ -70,7 +70,7 @@ internal sealed partial class FollowUpSubmitter(
 
     private async Task SubmitAllPendingAsync()
     {
-        while (_isLeading && ListPending() is var pending && pending.Count + _retryLastFollowUps.Count > 0)
+        while (_isLeading && ListPending() is var pending && pending.Count + _deprioritizedFollowUps.Count > 0)
         {
             try
             {
@@ -84,13 +84,13 @@ internal sealed partial class FollowUpSubmitter(
             {
                 // Retry after any error: unsubmitted follow-ups remain pending in the engine.
                 Log.CannotSubmit(logger, pending.Count, error);
-                _retryLastFollowUps.UnionWith(pending);
+                _deprioritizedFollowUps.UnionWith(pending);
                 await Task.Delay(options.RetryDelay, time);
             }
 
             if (pending.Count < MaxConcurrentSubmits)
             {
-                _retryLastFollowUps.Clear();
+                _deprioritizedFollowUps.Clear();
             }
         }
 
@@ -100,8 +100,8 @@ internal sealed partial class FollowUpSubmitter(
     private IReadOnlyList<FollowUp> ListPending() =>
     [
         .. host.Read(engine => engine.History.ListPendingFollowUps(
-                MaxConcurrentSubmits + _corruptFollowUps.Count + _retryLastFollowUps.Count))
-            .Where(pending => !_corruptFollowUps.Contains(pending) && !_retryLastFollowUps.Contains(pending))
+                MaxConcurrentSubmits + _corruptFollowUps.Count + _deprioritizedFollowUps.Count))
+            .Where(pending => !_corruptFollowUps.Contains(pending) && !_deprioritizedFollowUps.Contains(pending))
             .Take(MaxConcurrentSubmits),
     ];
 
@@ -192,7 +192,7 @@ internal sealed partial class FollowUpSubmitter(
         if (!outcome.ResultOrError.IsEmpty && (!isSuccess || Utf8.IsValid(outcome.ResultOrError.Span)))
         {
             metadata[isSuccess ? ParentResultHeader : ParentErrorHeader] =
-                Encoding.UTF8.GetString(Utf8Text.Cut(outcome.ResultOrError, MaxParentTextBytes).Span);
+                Encoding.UTF8.GetString(Utf8Text.Cut(outcome.ResultOrError, MaxParentResultOrErrorBytes).Span);
         }
 
         return metadata;

@@ -5,7 +5,7 @@ namespace Sched.Leader;
 /// <summary>Limits and dependencies of the leader runtime.</summary>
 public sealed record LeaderOptions
 {
-    public const long BytesWaitingDefault = 256L * 1024 * 1024;
+    public const long DefaultMaxQueuedSubmitBytes = 256L * 1024 * 1024;
 
     /// <summary>
     /// The maximum number of log entries being replicated at a time. A higher limit would only spread the same commands
@@ -28,52 +28,52 @@ public sealed record LeaderOptions
     /// <summary>
     /// The maximum number of commands queued in the control lane, which holds all commands except submits.
     /// </summary>
-    public int MaxControlWaiting { get; init; } = 65_536;
+    public int MaxQueuedControlCommands { get; init; } = 65_536;
 
     /// <summary>
     /// The maximum total size of schedule definitions and time zone data queued in the control lane, enough for about
     /// twelve maximum-size requests. Other commands are exempt from this limit, so large schedule changes never cause
     /// an ack to be rejected.
     /// </summary>
-    public long MaxControlBytesWaiting { get; init; } = 64L * 1024 * 1024;
+    public long MaxQueuedControlBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
     /// The maximum number of submitted jobs waiting to be proposed. This is about one second of peak throughput;
     /// requests beyond it would time out anyway.
     /// </summary>
-    public int MaxJobsWaiting { get; init; } = 200_000;
+    public int MaxQueuedSubmitJobs { get; init; } = 200_000;
 
     /// <summary>The maximum total size in bytes of submitted jobs waiting to be proposed.</summary>
-    public long MaxBytesWaiting { get; init; } = BytesWaitingDefault;
+    public long MaxQueuedSubmitBytes { get; init; } = DefaultMaxQueuedSubmitBytes;
 
     /// <summary>
     /// The maximum number of lease grants per log entry. Workers that do not get one are served by the next entry.
     /// </summary>
-    public int GrantsPerEntry { get; init; } = 64;
+    public int MaxLeaseGrantsPerEntry { get; init; } = 64;
 
     /// <summary>A keep-alive is acknowledged only if a quorum responded to this node within this time.</summary>
-    public TimeSpan MaxQuorumAge { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan MaxQuorumContactAge { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether a new cluster requires API tokens.</summary>
-    public bool NeedsTokens { get; init; }
+    public bool RequiresApiTokens { get; init; }
 
     /// <summary>If null, a new cluster has a random ID, the newest feature level and no API token.</summary>
     public IClusterBootstrap? Bootstrap { get; init; }
 
     /// <summary>Computes fire times. If null, no schedule fires.</summary>
-    public ICalendar? Calendar { get; init; }
+    public ICalendar? FireTimeCalculator { get; init; }
 
     /// <summary>The scheduler for potentially slow calendar work. Defaults to the leader's scheduler.</summary>
-    public SerialScheduler? Planning { get; init; }
+    public SerialScheduler? PlanningScheduler { get; init; }
 
     /// <summary>If null, cluster time starts from the local wall clock, and no time is agreed.</summary>
-    public IMemberClocks? Clocks { get; init; }
+    public IMemberClocks? MemberClocks { get; init; }
 
     /// <summary>If null, this leader does not run bulk operations.</summary>
-    public IBulkStepSource? BulkSteps { get; init; }
+    public IBulkStepSource? BulkStepSource { get; init; }
 
     /// <summary>By default, the disks are always responsive and have space.</summary>
-    public IDiskStatus Disk { get; init; } = new HealthyDisk();
+    public IDiskStatus DiskStatus { get; init; } = new HealthyDisk();
 
     /// <summary>
     /// The clock used to detect unresponsive workers. Defaults to the node's clock. Tests that jump the node's clock

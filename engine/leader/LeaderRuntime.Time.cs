@@ -8,7 +8,7 @@ public sealed partial class LeaderRuntime
 {
     /// <summary>This node's view of cluster time, or null if it has not received any yet.</summary>
     public ClusterTime? CurrentClusterTime => IsLeading
-        ? new ClusterTime(Term, _clock.OffsetTicks, _clock.RewindCount)
+        ? new ClusterTime(Term, _clock.OffsetFromBootClockTicks, _clock.RewindCount)
         : _lastReceivedTime;
 
     /// <summary>Cluster time in engine milliseconds. On a follower, the time of the last entry.</summary>
@@ -48,7 +48,7 @@ public sealed partial class LeaderRuntime
             return;
         }
 
-        _clock.RecordAgreedTime(_options.Clocks?.AgreedTime?.OffsetTicks);
+        _clock.RecordAgreedTime(_options.MemberClocks?.AgreedTime?.OffsetTicks);
         _clock.SteerToward(agreed);
         _timeAdvancer.RescheduleTimer();
         var isBehind = _clock.LagBehindAgreedTime > ClusterTime.SkewTolerance;
@@ -145,7 +145,7 @@ public sealed partial class LeaderRuntime
     }
 
     // Determines the cluster time for a new leader, retrying until it is known. Returns null if the term ends first.
-    private async Task<ClusterTime?> FindClusterTimeAsync(long term)
+    private async Task<ClusterTime?> DetermineInitialTimeAsync(long term)
     {
         while (Term == term)
         {
@@ -157,7 +157,7 @@ public sealed partial class LeaderRuntime
                 return lastReceived;
             }
 
-            var clusterTime = _options.Clocks is { } clocks
+            var clusterTime = _options.MemberClocks is { } clocks
                 ? await clocks.FindInitialTimeAsync()
                 : new ClusterTime(0, _timeProvider.WallOffsetTicks(), 0);
             if (Term == term && clusterTime is not null)

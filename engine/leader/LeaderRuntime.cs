@@ -10,7 +10,7 @@ namespace Sched.Leader;
 /// </summary>
 public sealed partial class LeaderRuntime : IAsyncDisposable
 {
-    private const int RewindHeadroomDays = 366;
+    private const int EpochBackdateDays = 366;
 
     // A follower needs at least this many new entries to take a checkpoint.
     private const int MinEntriesForCheckpoint = 8;
@@ -46,7 +46,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private long _timeReceivedAtTicks;
     private bool _isCorrectingTime;
     private long _lastEndedTerm = -1;
-    private long _termStartIndex;
+    private long _appliedIndexAtServingStart;
 
     public LeaderRuntime(
         IReplicatedLog log,
@@ -61,15 +61,15 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         (_replicatedLog, _engineHost, _scheduler, _timeProvider) = (log, host, scheduler, time);
         (_random, _options, _logger) = (random, options, logger);
         _backgroundTasks = new BackgroundTasks(scheduler, time, RestartAfterError);
-        _clock = new LeaderClock(time, options.Clocks);
+        _clock = new LeaderClock(time, options.MemberClocks);
         _proposalLanes = new ProposalLanes(log, _backgroundTasks, _clock, options, logger);
-        _timeAdvancer = new TimeAdvancer(_clock, _proposalLanes, _backgroundTasks, options.Disk);
+        _timeAdvancer = new TimeAdvancer(_clock, _proposalLanes, _backgroundTasks, options.DiskStatus);
         _dispatcher = new Dispatcher(host, _proposalLanes, options);
         _prefetcher = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _backgroundTasks, logger);
         _sessionTracker = new SessionTracker(
             host, _proposalLanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock,
             _backgroundTasks, options, logger);
-        var planner = new BlockPlanner(payloads, _clock, options.Planning ?? scheduler, logger);
+        var planner = new BlockPlanner(payloads, _clock, options.PlanningScheduler ?? scheduler, logger);
         _scheduleDriver =
             new ScheduleDriver(host, _proposalLanes, _dispatcher, planner, _backgroundTasks, time, options, logger);
         _components =
@@ -126,7 +126,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     public void Start()
     {
         _timeReceivedAtTicks = _timeProvider.BootTicks();
-        _engineHost.Applied += _appliedEntryMailbox.Post;
+        _engineHost.EntryApplied += _appliedEntryMailbox.Post;
         _replicatedLog.LeadershipAcquired += OnLeadershipAcquired;
         _replicatedLog.LeadershipLost += OnLeadershipLost;
     }
@@ -176,7 +176,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// Appends enough log entries to let another node take a checkpoint, then performs a read barrier and returns its
     /// index. See <see cref="ReadBarrierAsync"/>.
     /// </summary>
-    public async Task<long> AdvanceForCheckpointAsync(CancellationToken token)
+    public async Task<long> PadLogForCheckpointAsync(CancellationToken token)
     {
         await WhenServingAsync();
         for (var i = 0; i < MinEntriesForCheckpoint; i++)
@@ -265,7 +265,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         _replicatedLog.LeadershipAcquired -= OnLeadershipAcquired;
         _replicatedLog.LeadershipLost -= OnLeadershipLost;
-        _engineHost.Applied -= _appliedEntryMailbox.Post;
+        _engineHost.EntryApplied -= _appliedEntryMailbox.Post;
         await _scheduler.Factory.StartNew(() => EndTerm(Term));
         _sessionTracker.Dispose();
         _prefetcher.Dispose();
@@ -342,7 +342,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
         IsLeading = false;
         Term = -1;
-        _engineHost.JobCache.Stop();
+        _engineHost.JobCache.DisableAndClear();
         _proposalLanes.CloseTerm();
         foreach (var part in _components.Reverse())
         {
@@ -357,12 +357,12 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private async Task InitializeTermAsync(long term, TimeSpan delay)
     {
         await Task.Delay(delay, _timeProvider);
-        if (await FindClusterTimeAsync(term) is not { } clusterTime)
+        if (await DetermineInitialTimeAsync(term) is not { } clusterTime)
         {
             return;
         }
 
-        _clock.StartTerm(clusterTime, _options.Clocks?.AgreedTime);
+        _clock.StartTerm(clusterTime, _options.MemberClocks?.AgreedTime);
         while (Term == term && !IsLeading)
         {
             var (isBootstrapped, epochUnixMs, level, clockMs, rewinds) = _engineHost.Read(static engine =>
@@ -394,11 +394,11 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
     private Genesis CreateGenesisCommand()
     {
-        var now = DateTimeOffset.UnixEpoch.AddTicks(_clock.OffsetTicks + _timeProvider.BootTicks());
+        var now = DateTimeOffset.UnixEpoch.AddTicks(_clock.OffsetFromBootClockTicks + _timeProvider.BootTicks());
 
         // Set the epoch a year in the past. The nodes' clocks may be wrongly ahead right now, and cluster time can
         // never be rewound to before its epoch.
-        var midnight = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero).AddDays(-RewindHeadroomDays);
+        var midnight = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero).AddDays(-EpochBackdateDays);
         Span<byte> id = stackalloc byte[16];
         BitConverter.TryWriteBytes(id, _random());
         BitConverter.TryWriteBytes(id[8..], _random());
@@ -406,7 +406,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         return new Genesis(
             midnight.ToUnixTimeMilliseconds(), new HashKey(_random(), _random()), clusterId, InitialFeatureLevel)
         {
-            NeedsTokens = _options.NeedsTokens,
+            NeedsTokens = _options.RequiresApiTokens,
         };
     }
 
@@ -450,13 +450,13 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             // The cluster was just resumed after a restore. All worker sessions predate the restore, so they expire
             // now. It is unknown which of their leased runs had started, so all are treated as started.
             _clock.Resume();
-            _sessionTracker.Begin();
+            _sessionTracker.LoadInheritedSessions();
         }
 
-        _clock.SyncToLog(applied.ClockMs, applied.RewindCount);
+        _clock.SyncToLog(applied.ClockMs, applied.ClockRewindCount);
 
         // Skip entries that were already applied when Serve read the engine's state.
-        if (applied.Index > _termStartIndex)
+        if (applied.Index > _appliedIndexAtServingStart)
         {
             foreach (var part in _components)
             {
@@ -473,8 +473,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         var start = _engineHost.Read(engine => new TermStart(
             _engineHost.AppliedIndex, engine.FeatureLevel, engine.EpochUnixMs, engine.Clock.NowMs,
-            engine.Clock.RewindCount, engine.DueRuns.NextDueMs, engine.IsPaused));
-        _termStartIndex = start.AppliedIndex;
+            engine.Clock.RewindCount, engine.DueRunQueries.NextDueMs, engine.IsPaused));
+        _appliedIndexAtServingStart = start.AppliedIndex;
         IsLeading = true;
         _clock.SetEpochAndSync(start.EpochUnixMs, start.ClockMs, start.RewindCount);
         if (start.IsClusterPaused)
@@ -482,7 +482,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             _clock.Pause(start.ClockMs);
         }
 
-        _engineHost.JobCache.Start();
+        _engineHost.JobCache.Enable();
         foreach (var part in _components)
         {
             part.OnTermStarted(in start);

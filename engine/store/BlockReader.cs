@@ -23,7 +23,7 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
 
     private readonly List<RecordKey> _keyBuffer = [];
     private readonly List<int> _nonBlockJobIndexes = [];
-    private readonly SeriesRecord[] _seriesBuffer = new SeriesRecord[1];
+    private readonly SeriesRecord[] _seriesRecordBuffer = new SeriesRecord[1];
     private BlockRecord[] _blockRecordBuffer = [];
 
     /// <summary>
@@ -122,10 +122,10 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
             {
                 last = RecordKey.OfSeries(keys[i]);
                 recordReader.Read<RecordKey, SeriesRecord>(
-                    [last], _seriesBuffer, static key => key, SeriesRecordLayout.TryRead);
+                    [last], _seriesRecordBuffer, static key => key, SeriesRecordLayout.TryRead);
             }
 
-            if (_seriesBuffer[0].SeqAt(keys[i].PositionInSeries) is > 0 and var seq)
+            if (_seriesRecordBuffer[0].SeqAt(keys[i].PositionInSeries) is > 0 and var seq)
             {
                 positions.Add(i);
                 seqs.Add(seq);

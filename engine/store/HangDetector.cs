@@ -15,7 +15,7 @@ internal sealed class HangDetector : IDisposable
     private readonly Thread _watchdogThread;
 
     // Incremented when a call starts and ends, so it is odd during a call. Only the apply thread writes it.
-    private long _callEdgeCounter;
+    private long _callStartAndEndCount;
 
     public HangDetector(FaultLatch faultLatch, TimeSpan callTimeout)
     {
@@ -39,7 +39,7 @@ internal sealed class HangDetector : IDisposable
         _stopSignal.Dispose();
     }
 
-    private void MarkCallStartOrEnd() => Volatile.Write(ref _callEdgeCounter, _callEdgeCounter + 1);
+    private void MarkCallStartOrEnd() => Volatile.Write(ref _callStartAndEndCount, _callStartAndEndCount + 1);
 
     private void RunWatchdogLoop()
     {
@@ -47,7 +47,7 @@ internal sealed class HangDetector : IDisposable
         var polls = 0;
         while (!_stopSignal.Wait(_pollInterval))
         {
-            var calls = Volatile.Read(ref _callEdgeCounter);
+            var calls = Volatile.Read(ref _callStartAndEndCount);
             var isSameCall = calls == last && (calls & 1) == 1;
             polls = isSameCall ? polls + 1 : 0;
             last = calls;

@@ -55,7 +55,7 @@ public sealed class JobReader : IDisposable
     public void ReadOutcomePages(ReadOnlySpan<long> pages, Span<OutcomePage> found) =>
         _recordReader.Read(pages, found, RecordKey.OfEnds, OutcomePageLayout.TryRead);
 
-    public void ReadPeriods(ReadOnlySpan<PeriodKey> keys, Span<PeriodRecord> found) =>
+    public void ReadPeriodStats(ReadOnlySpan<PeriodKey> keys, Span<PeriodRecord> found) =>
         _recordReader.Read(keys, found, static key => RecordKey.OfPeriod(in key), PeriodRecordLayout.TryRead);
 
     public void Dispose() => _fasterSession.Dispose();

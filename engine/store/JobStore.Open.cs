@@ -76,7 +76,7 @@ public sealed partial class JobStore
     /// Recomputes a checkpoint's file hashes after another checkpoint, <paramref name="opened"/>, was opened in the
     /// same directory. Opening rewrites the last sector of their shared log.
     /// </summary>
-    public static StoreCheckpoint RehashAfterOpening(
+    public static StoreCheckpoint RehashCheckpointFiles(
         string directory, StoreCheckpoint checkpoint, StoreCheckpoint opened) =>
         checkpoint with { Files = CheckpointFiles.RehashSegmentsFrom(directory, checkpoint, opened.LastPageAddress) };
 

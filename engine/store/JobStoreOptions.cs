@@ -56,7 +56,7 @@ public sealed record JobStoreOptions
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
     /// <summary>Settings for a laptop and for tests.</summary>
-    public static JobStoreOptions Small => new() { ExpectedJobs = 10_000 };
+    public static JobStoreOptions SmallPreset => new() { ExpectedJobs = 10_000 };
 
     /// <summary>The number of hash buckets needed for the given number of index entries.</summary>
     internal static long ComputeIndexBuckets(long entries) => Math.Max(

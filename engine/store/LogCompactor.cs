@@ -23,7 +23,7 @@ public sealed class LogCompactor : IDisposable
     // The number of pages sampled to estimate how much data is live. Kept low, because each sample reads a whole page.
     private const int SamplePagesPerRange = 2;
     private const int SamplePagesPerLog = 8;
-    private const int RunsPerSample = 1_024;
+    private const int RunsPerSampleBatch = 1_024;
 
     // The number of jobs read per batch. Kept low because payloads may be large.
     private const int RunsPerBatch = 64;
@@ -31,7 +31,7 @@ public sealed class LogCompactor : IDisposable
     private readonly Faster _faster;
     private readonly Session _fasterSession;
     private readonly JobReader _reader;
-    private readonly IRecordLiveness _liveness;
+    private readonly IRecordLiveness _recordLiveness;
     private readonly Lock _checkpointStartLock;
     private readonly FaultLatch _faultLatch;
     private readonly long _compactionRangeBytes;
@@ -40,7 +40,8 @@ public sealed class LogCompactor : IDisposable
         Faster faster, Session session, Session readSession, IRecordLiveness liveness, Lock checkpointStartLock,
         FaultLatch faultLatch, long partBytes)
     {
-        (_faster, _fasterSession, _liveness, _checkpointStartLock) = (faster, session, liveness, checkpointStartLock);
+        (_faster, _fasterSession, _recordLiveness, _checkpointStartLock) =
+            (faster, session, liveness, checkpointStartLock);
         (_faultLatch, _compactionRangeBytes) = (faultLatch, partBytes);
         _reader = new JobReader(readSession, faster, faultLatch);
     }
@@ -68,7 +69,7 @@ public sealed class LogCompactor : IDisposable
             return null;
         }
 
-        var scan = new LivenessScan(_faster, _reader, _liveness, _faultLatch);
+        var scan = new LivenessScan(_faster, _reader, _recordLiveness, _faultLatch);
         scan.AddRecords(begin, until);
         scan.MarkObsolete();
         RewriteJobs(scan.JobsToExtractFromBlocks, static job => job);
@@ -105,11 +106,11 @@ public sealed class LogCompactor : IDisposable
     {
         var pages = (AlignDownToPage(end) - AlignDownToPage(begin)) / PageBytes;
         var samples = Math.Min(pages, maxSamples);
-        var scan = new LivenessScan(_faster, _reader, _liveness, _faultLatch);
+        var scan = new LivenessScan(_faster, _reader, _recordLiveness, _faultLatch);
         for (var i = 0; i < samples; i++)
         {
             var page = AlignDownToPage(begin) + (pages * i / samples * PageBytes);
-            scan.AddRecords(Math.Max(begin, page), page + PageBytes, RunsPerSample);
+            scan.AddRecords(Math.Max(begin, page), page + PageBytes, RunsPerSampleBatch);
         }
 
         scan.MarkObsolete();

@@ -14,7 +14,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
     // not stall the Raft log's fsyncs on the same disk.
     private const uint MaxTransferBytes = 64 << 20;
 
-    private readonly ReadAheadCache _readAhead = new(read => Read(inner, faultLatch, read));
+    private readonly ReadAheadCache _readAheadCache = new(read => Read(inner, faultLatch, read));
 
     private delegate void Transfer(uint at, uint count, DeviceIOCompletionCallback then);
 
@@ -46,7 +46,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
             numBytesToWrite,
             (error, count, _) =>
             {
-                _readAhead.Invalidate(alignedDestinationAddress, numBytesToWrite);
+                _readAheadCache.Invalidate(alignedDestinationAddress, numBytesToWrite);
                 callback(error, count, context);
             },
             context);
@@ -69,7 +69,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         uint aligned_read_length,
         DeviceIOCompletionCallback callback,
         object context) =>
-        _readAhead.Read(
+        _readAheadCache.Read(
             new FileRead(alignedSourceAddress, alignedDestinationAddress, aligned_read_length, callback, context));
 
     public void ReadAsync(

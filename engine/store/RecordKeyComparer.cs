@@ -20,7 +20,7 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
     private const int TagShift = 50;
 
     // For each requested key, the value of CorruptKeyHitCount when its lookup last hit a corrupt stored key.
-    private readonly ConcurrentDictionary<RecordKey, long> _lastCorruptHitByKey = [];
+    private readonly ConcurrentDictionary<RecordKey, long> _lastCorruptHitNumberByKey = [];
     private long _corruptKeyHitCount;
 
     /// <summary>How many times a lookup has hit a corrupt key.</summary>
@@ -30,7 +30,7 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
     /// Whether a lookup of this key hit a corrupt key after <see cref="CorruptKeyHitCount"/> was read.
     /// </summary>
     public bool HasHitCorruptKey(RecordKey key, long hitCountBefore) =>
-        CorruptKeyHitCount != hitCountBefore && _lastCorruptHitByKey.GetValueOrDefault(key) > hitCountBefore;
+        CorruptKeyHitCount != hitCountBefore && _lastCorruptHitNumberByKey.GetValueOrDefault(key) > hitCountBefore;
 
     public long GetHashCode64(ref RecordKey k)
     {
@@ -68,6 +68,6 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
     private void RecordCorruptKey(RecordKey requested)
     {
         var seen = Interlocked.Increment(ref _corruptKeyHitCount);
-        _lastCorruptHitByKey.AddOrUpdate(requested, seen, (_, last) => Math.Max(last, seen));
+        _lastCorruptHitNumberByKey.AddOrUpdate(requested, seen, (_, last) => Math.Max(last, seen));
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class CheckpointFetcher(
     // Sync in chunks, because one large fsync would stall log writes on the same disk.
     private const int BytesPerSync = 16 << 20;
 
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopCancellation = new();
     private readonly Lock _startLock = new();
     private CancellationTokenSource _downloadCancellation = new();
     private CheckpointOffer? _currentOffer;
@@ -64,13 +64,13 @@ internal sealed partial class CheckpointFetcher(
         {
             var isSame = _currentOffer?.Manifest.Id == offer.Manifest.Id
                 && _currentOffer.DownloadAddress == offer.DownloadAddress;
-            if (_stopping.IsCancellationRequested || (isSame && !_downloadTask.IsCompleted))
+            if (_stopCancellation.IsCancellationRequested || (isSame && !_downloadTask.IsCompleted))
             {
                 return;
             }
 
             _currentOffer = offer;
-            ReplaceDownloadTask((previous, token) => DownloadAfterAsync(previous, offer, token));
+            ReplaceDownloadTask((previous, token) => DownloadAfterPreviousAsync(previous, offer, token));
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed partial class CheckpointFetcher(
         lock (_startLock)
         {
             BlockingReason = null;
-            if (!_stopping.IsCancellationRequested && Directory.Exists(IncomingDir))
+            if (!_stopCancellation.IsCancellationRequested && Directory.Exists(IncomingDir))
             {
                 ReplaceDownloadTask((previous, _) => DeleteDownloadAfterAsync(previous));
             }
@@ -113,21 +113,21 @@ internal sealed partial class CheckpointFetcher(
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopCancellation.CancelAsync().ConfigureAwait(false);
         await _downloadTask.ConfigureAwait(false);
         _downloadCancellation.Dispose();
-        _stopping.Dispose();
+        _stopCancellation.Dispose();
     }
 
     private void ReplaceDownloadTask(Func<Task, CancellationToken, Task> next)
     {
         _downloadedCheckpoint = default;
         _downloadCancellation.Cancel();
-        _downloadCancellation = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        _downloadCancellation = CancellationTokenSource.CreateLinkedTokenSource(_stopCancellation.Token);
         _downloadTask = next(_downloadTask, _downloadCancellation.Token);
     }
 
-    private async Task DownloadAfterAsync(Task previous, CheckpointOffer offer, CancellationToken token)
+    private async Task DownloadAfterPreviousAsync(Task previous, CheckpointOffer offer, CancellationToken token)
     {
         await Task.Yield();
         await previous.ConfigureAwait(false);

@@ -18,7 +18,7 @@ internal sealed partial class CheckpointScrubber(
     private static readonly TimeSpan InitialDelay = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromDays(1);
 
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopCancellation = new();
     private Task _scrubTask = Task.CompletedTask;
 
     public void Start() => _scrubTask = Task.Factory.StartNew(
@@ -26,15 +26,15 @@ internal sealed partial class CheckpointScrubber(
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopCancellation.CancelAsync().ConfigureAwait(false);
         await _scrubTask.ConfigureAwait(false);
-        _stopping.Dispose();
+        _stopCancellation.Dispose();
     }
 
     // Runs on a dedicated thread, which sleeps most of the time.
     private void RunScrubLoop()
     {
-        for (var delay = InitialDelay; !_stopping.Token.WaitHandle.WaitOne(delay); delay = ScrubInterval)
+        for (var delay = InitialDelay; !_stopCancellation.Token.WaitHandle.WaitOne(delay); delay = ScrubInterval)
         {
             try
             {
@@ -77,8 +77,8 @@ internal sealed partial class CheckpointScrubber(
         void Throttle(int read)
         {
             throttle.AddBytes(read);
-            _stopping.Token.WaitHandle.WaitOne(throttle.RequiredDelay);
-            _stopping.Token.ThrowIfCancellationRequested();
+            _stopCancellation.Token.WaitHandle.WaitOne(throttle.RequiredDelay);
+            _stopCancellation.Token.ThrowIfCancellationRequested();
         }
     }
 

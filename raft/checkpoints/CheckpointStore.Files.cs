@@ -77,7 +77,7 @@ internal sealed partial class CheckpointStore
     // until then a restart would load the old checkpoints.
     private void DeleteObsoleteFiles()
     {
-        var (latest, previous) = _current;
+        var (latest, previous) = _currentCheckpoints;
         foreach (var id in _manifestsById.Keys.Where(id => id != latest && id != previous).ToArray())
         {
             _manifestsById.TryRemove(id, out _);

@@ -32,8 +32,8 @@ internal sealed partial class CheckpointStore
                 $"The installed checkpoint {checkpoint.Index} cannot be opened: {error?.Message}", error);
         }
 
-        _current = new CurrentCheckpoints(checkpoint, checkpoint);
-        RewriteManifestsAfterOpen(_current);
+        _currentCheckpoints = new CurrentCheckpoints(checkpoint, checkpoint);
+        RewriteManifestsAfterOpen(_currentCheckpoints);
         DeleteObsoleteFiles();
         Log.Installed(_logger, checkpoint.Index);
     }

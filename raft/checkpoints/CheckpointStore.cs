@@ -30,7 +30,7 @@ internal sealed partial class CheckpointStore
     // The manifests of the retained checkpoints. Concurrent because the threads that serve downloads to other nodes
     // also read it.
     private readonly ConcurrentDictionary<CheckpointId, CheckpointManifest> _manifestsById = [];
-    private volatile CurrentCheckpoints _current = CurrentCheckpoints.None;
+    private volatile CurrentCheckpoints _currentCheckpoints = CurrentCheckpoints.None;
     private volatile bool _isFrozen;
 
     public CheckpointStore(string dataDirectory, IReadOnlyList<ICheckpointPart> parts, ILogger logger)
@@ -54,7 +54,7 @@ internal sealed partial class CheckpointStore
     }
 
     /// <summary>The content of the file CURRENT.</summary>
-    public CurrentCheckpoints Current => _current;
+    public CurrentCheckpoints Current => _currentCheckpoints;
 
     /// <summary>The path of the file CURRENT.</summary>
     public string CurrentFilePath => _currentFilePath;
@@ -77,7 +77,7 @@ internal sealed partial class CheckpointStore
 
         LoadPreviousManifest(current.Previous);
         RewriteManifestsAfterOpen(current);
-        _current = current;
+        _currentCheckpoints = current;
         DeleteObsoleteFiles();
         return current.Latest;
     }
@@ -111,10 +111,10 @@ internal sealed partial class CheckpointStore
             throw;
         }
 
-        var (latest, previous) = _current;
+        var (latest, previous) = _currentCheckpoints;
         var next = new CurrentCheckpoints(pending.Id, isPreviousInUse() ? previous : latest);
         next.Write(_currentFilePath);
-        _current = next;
+        _currentCheckpoints = next;
         DeleteObsoleteFiles();
     }
 
@@ -139,8 +139,8 @@ internal sealed partial class CheckpointStore
     /// </summary>
     public void ThrowIfNoSpace(long freeBytes)
     {
-        var directory = Path.Combine(DirectoryName, _current.Latest.DirectoryName);
-        var bytes = GetFiles(_current.Latest).Where(file => Path.GetDirectoryName(file.Path) == directory)
+        var directory = Path.Combine(DirectoryName, _currentCheckpoints.Latest.DirectoryName);
+        var bytes = GetFiles(_currentCheckpoints.Latest).Where(file => Path.GetDirectoryName(file.Path) == directory)
             .Sum(static file => file.Length);
         if (bytes > freeBytes)
         {
@@ -151,25 +151,25 @@ internal sealed partial class CheckpointStore
     }
 
     /// <summary>Makes the next startup load a checkpoint from before the given entry.</summary>
-    public void RollBackBefore(long index)
+    public void RollBackBeforeIndex(long index)
     {
         FreezeAfterFailure();
-        if (_current.Latest.Index < index)
+        if (_currentCheckpoints.Latest.Index < index)
         {
             return;
         }
 
-        if (_current.Previous.Index >= index)
+        if (_currentCheckpoints.Previous.Index >= index)
         {
             throw new InvalidDataException($"No checkpoint from before entry {index} remains. Replace this node.");
         }
 
-        new CurrentCheckpoints(_current.Previous, _current.Previous).Write(_currentFilePath);
+        new CurrentCheckpoints(_currentCheckpoints.Previous, _currentCheckpoints.Previous).Write(_currentFilePath);
     }
 
     /// <summary>The entries skipped before the latest checkpoint.</summary>
     public IReadOnlyList<SkipEntryRecord> SkippedEntries =>
-        _manifestsById.TryGetValue(_current.Latest, out var manifest) ? manifest.SkippedEntries : [];
+        _manifestsById.TryGetValue(_currentCheckpoints.Latest, out var manifest) ? manifest.SkippedEntries : [];
 
     /// <summary>The files of a checkpoint; empty when the checkpoint has been replaced.</summary>
     public IReadOnlyList<HashedFile> GetFiles(CheckpointId checkpoint) =>
@@ -181,7 +181,9 @@ internal sealed partial class CheckpointStore
     /// </summary>
     public (string Path, long Length)? FindFile(long checkpointIndex, string path)
     {
-        var id = _current.Previous.Index == checkpointIndex ? _current.Previous : _current.Latest;
+        var id = _currentCheckpoints.Previous.Index == checkpointIndex
+            ? _currentCheckpoints.Previous
+            : _currentCheckpoints.Latest;
         var file = id.Index == checkpointIndex ? GetFiles(id).FirstOrDefault(file => file.Path == path) : null;
         return file is null ? null : (Path.Combine(_dataDirectory, path), file.Length);
     }
@@ -189,7 +191,7 @@ internal sealed partial class CheckpointStore
     /// <summary>Opens the latest checkpoint's files. Must not run concurrently with a checkpoint write.</summary>
     public OpenCheckpoint OpenLatestFiles()
     {
-        var latest = _current.Latest;
+        var latest = _currentCheckpoints.Latest;
         var manifest = _manifestsById[latest];
         var files = new List<(SafeFileHandle File, long Length)>();
         try

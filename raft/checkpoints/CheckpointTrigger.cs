@@ -7,15 +7,15 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider time)
 {
-    private const double IdleGrowthThreshold = 0.5;
-    private const double MaxIdleGrowth = 0.01;
+    private const double MinGrowthForIdleCheckpoint = 0.5;
+    private const double MaxGrowthConsideredIdle = 0.01;
 
     private static readonly TimeSpan IdleCheckpointInterval = TimeSpan.FromDays(1);
 
     private long _bytesSinceCheckpoint;
     private long _entriesSinceCheckpoint;
     private long? _lastCheckpointAt;
-    private double _jitteredThreshold = PickJitteredThreshold();
+    private double _jitteredGrowthThreshold = PickJitteredThreshold();
     private double _growthAtLastIdleCheck;
 
     // The log growth since the last checkpoint, as a fraction of the policy's threshold.
@@ -27,7 +27,7 @@ internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider ti
     // crash-looping node's log would grow without bound.
     private bool HasMinIntervalElapsed => IsCheckpointOlderThan(policy.MinInterval);
 
-    private bool IsIdleIntervalDue =>
+    private bool IsPeriodicIdleCheckpointDue =>
         _entriesSinceCheckpoint >= policy.IdleEntryThreshold && IsCheckpointOlderThan(IdleCheckpointInterval);
 
     /// <summary>Call this for each applied entry, under the apply lock. True when a checkpoint is due.</summary>
@@ -35,7 +35,7 @@ internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider ti
     {
         _bytesSinceCheckpoint += bytes;
         _entriesSinceCheckpoint++;
-        return LogGrowthRatio >= _jitteredThreshold && HasMinIntervalElapsed;
+        return LogGrowthRatio >= _jitteredGrowthThreshold && HasMinIntervalElapsed;
     }
 
     /// <summary>
@@ -44,9 +44,10 @@ internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider ti
     /// </summary>
     public bool IsDueWhileIdle()
     {
-        var isIdle = LogGrowthRatio - _growthAtLastIdleCheck < MaxIdleGrowth;
+        var isIdle = LogGrowthRatio - _growthAtLastIdleCheck < MaxGrowthConsideredIdle;
         _growthAtLastIdleCheck = LogGrowthRatio;
-        return isIdle && HasMinIntervalElapsed && (LogGrowthRatio >= IdleGrowthThreshold || IsIdleIntervalDue);
+        return isIdle && HasMinIntervalElapsed
+            && (LogGrowthRatio >= MinGrowthForIdleCheckpoint || IsPeriodicIdleCheckpointDue);
     }
 
     /// <summary>Call this when a checkpoint has begun.</summary>
@@ -56,7 +57,7 @@ internal sealed class CheckpointTrigger(CheckpointPolicy policy, TimeProvider ti
         _entriesSinceCheckpoint = 0;
         _growthAtLastIdleCheck = 0;
         _lastCheckpointAt = time.GetTimestamp();
-        _jitteredThreshold = PickJitteredThreshold();
+        _jitteredGrowthThreshold = PickJitteredThreshold();
     }
 
     private bool IsCheckpointOlderThan(TimeSpan age) =>

@@ -9,7 +9,7 @@ internal sealed partial class Checkpointer(
     Func<bool> isPreviousInUse, RaftOptions options, FailStop failStop, ILogger logger)
     : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopCancellation = new();
     private Task _checkpointTask = Task.CompletedTask;
     private int _isCheckpointRunning;
 
@@ -18,7 +18,7 @@ internal sealed partial class Checkpointer(
     /// </summary>
     public void StartInBackground()
     {
-        if (Interlocked.Exchange(ref _isCheckpointRunning, 1) == 0 && !_stopping.IsCancellationRequested)
+        if (Interlocked.Exchange(ref _isCheckpointRunning, 1) == 0 && !_stopCancellation.IsCancellationRequested)
         {
             _checkpointTask = Task.Run(RunBackgroundCheckpointAsync);
         }
@@ -30,13 +30,13 @@ internal sealed partial class Checkpointer(
     /// </summary>
     public async Task<long> TakeCheckpointAsync(CancellationToken token)
     {
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(token, _stopCancellation.Token);
         await stateMachine.CheckpointFilesLock.WaitAsync(linked.Token).ConfigureAwait(false);
         try
         {
-            var startedAt = options.Time.GetTimestamp();
+            var startedAt = options.TimeProvider.GetTimestamp();
             if (stateMachine.TryBeginCheckpoint(
-                options.Parts, options.CheckpointObserver.ReadDigest, log.LeaderTerm, out var pending))
+                options.CheckpointParts, options.CheckpointObserver.ReadStateDigest, log.LeaderTerm, out var pending))
             {
                 // Flush first, so that the checkpoint is never ahead of the on-disk log. A majority can commit an entry
                 // before this node has persisted it.
@@ -48,7 +48,7 @@ internal sealed partial class Checkpointer(
                 // The node has caught up, so any partial download is no longer needed.
                 await fetch.AbortAsync().ConfigureAwait(false);
                 Log.Written(
-                    logger, pending.Id.Index, options.Time.GetElapsedTime(startedAt).TotalSeconds,
+                    logger, pending.Id.Index, options.TimeProvider.GetElapsedTime(startedAt).TotalSeconds,
                     pending.CaptureDuration.TotalMilliseconds, checkpoints.Current.Previous.Index);
                 options.CheckpointObserver.OnCheckpointEnded(null);
             }
@@ -74,20 +74,20 @@ internal sealed partial class Checkpointer(
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopCancellation.CancelAsync().ConfigureAwait(false);
         await _checkpointTask.ConfigureAwait(false);
         await stateMachine.CheckpointFilesLock.WaitAsync().ConfigureAwait(false);
         stateMachine.CheckpointFilesLock.Release();
-        _stopping.Dispose();
+        _stopCancellation.Dispose();
     }
 
     private async Task RunBackgroundCheckpointAsync()
     {
         try
         {
-            await TakeCheckpointAsync(_stopping.Token).ConfigureAwait(false);
+            await TakeCheckpointAsync(_stopCancellation.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (_stopCancellation.IsCancellationRequested)
         {
             // The node is shutting down. The next startup uses the existing checkpoints.
         }

@@ -4,7 +4,7 @@ namespace Sched.Raft;
 public interface ICheckpointObserver
 {
     /// <summary>Returns the state digest. Never called while an entry is being applied.</summary>
-    ReadOnlyMemory<byte> ReadDigest();
+    ReadOnlyMemory<byte> ReadStateDigest();
 
     /// <summary>Called after each checkpoint attempt, with the exception or null.</summary>
     void OnCheckpointEnded(Exception? failure);

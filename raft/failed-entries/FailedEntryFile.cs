@@ -50,7 +50,7 @@ internal sealed partial class FailedEntryFile
             Caller = error.Caller,
             RequestFingerprint = error.RequestHash,
             ErrorText = error.InnerException?.ToString() ?? error.Message,
-            LastFailedBuild = _options.Build,
+            LastFailedBuild = _options.BuildId,
             ClusterTimeMs = error.EntryUnixMs,
             IsUnacknowledged = isUnacknowledged,
             IsInternalCommand = error.IsLeaderCommand,

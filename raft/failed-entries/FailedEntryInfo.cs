@@ -29,7 +29,8 @@ public sealed record FailedEntryInfo
     /// True when a majority has applied all entries before the failed entry. Those entries can no longer be skipped, so
     /// the state is safe to read.
     /// </summary>
-    public bool IsSafeToRead => IsMajority(OtherMembers.Count(other => other.AppliedIndex >= Entry.Index - 1) + 1);
+    public bool IsPriorStateSafeToRead =>
+        IsMajority(OtherMembers.Count(other => other.AppliedIndex >= Entry.Index - 1) + 1);
 
     internal FailedEntry Entry => OwnStatus.FailedEntry
         ?? throw new InvalidOperationException($"Node {OwnStatus.Name} has not failed on an entry.");

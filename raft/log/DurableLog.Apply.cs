@@ -33,8 +33,8 @@ internal abstract partial class DurableLog
             var stop = _stateMachine.BlockedEntryIndex;
             foreach (var skip in _entries.SkipRecords)
             {
-                stop = skip.RecordIndex > commit && skip.SkippedIndex > applied ? Math.Min(stop, skip.SkippedIndex)
-                    : skip.RecordIndex <= commit && skip.SkippedIndex == stop ? long.MaxValue
+                stop = skip.OwnLogIndex > commit && skip.SkippedIndex > applied ? Math.Min(stop, skip.SkippedIndex)
+                    : skip.OwnLogIndex <= commit && skip.SkippedIndex == stop ? long.MaxValue
                     : stop;
             }
 
@@ -59,9 +59,10 @@ internal abstract partial class DurableLog
     /// </summary>
     public bool HasLaterCommand(long index, long term)
     {
-        var later = _entries.FindIndexAfter(index, (kind, other) => other != term || kind == RecordKind.SkipEntry);
+        var later = _entries.FindNextMatchingIndex(
+            index, (kind, other) => other != term || kind == RecordKind.SkipEntry);
         return later > 0
-            && _entries.FindIndexAfter(
+            && _entries.FindNextMatchingIndex(
                 later - 1, static (kind, _) => kind is RecordKind.Commands or RecordKind.MemberList) > 0;
     }
 
@@ -165,7 +166,7 @@ internal abstract partial class DurableLog
     // rather than applied, because this node may stall before reaching the record.
     private void ThrowIfSkippedEntryApplied()
     {
-        foreach (var record in _entries.SkipRecords.Where(record => record.RecordIndex <= LastCommittedEntryIndex))
+        foreach (var record in _entries.SkipRecords.Where(record => record.OwnLogIndex <= LastCommittedEntryIndex))
         {
             _stateMachine.ThrowIfSkippedEntryApplied(record);
         }

@@ -28,7 +28,7 @@ internal abstract partial class DurableLog
     // The last term for which ElectionWon was raised. A win is detected from the Raft library's no-op entry, but the
     // library can append more no-ops later in the term, and those must not raise the event again.
     private long _lastWonTerm = -1;
-    private int _resendsLeft;
+    private int _resendsLeftInTerm;
 
     /// <summary>Raised when this node wins an election, with the term and the index of its first entry.</summary>
     public event Action<long, long>? ElectionWon;
@@ -44,7 +44,7 @@ internal abstract partial class DurableLog
     public long LeaderTerm => Volatile.Read(ref _leaderTerm);
 
     /// <summary>The send time of the last heartbeat that a quorum acknowledged.</summary>
-    public long QuorumContactAt => _memberProgress.GetLastQuorumContact(GetMembers());
+    public long QuorumContactAt => _memberProgress.GetQuorumContactTimestamp(GetMembers());
 
     /// <inheritdoc cref="MemberProgress.GetMatchIndex"/>
     public long GetMatchIndex(EndPoint member) => _memberProgress.GetMatchIndex(member);
@@ -133,7 +133,7 @@ internal abstract partial class DurableLog
     private void BecomeLeader(long term, long termStart)
     {
         _memberProgress.BeginTerm(term);
-        Volatile.Write(ref _resendsLeft, MaxResendsPerTerm);
+        Volatile.Write(ref _resendsLeftInTerm, MaxResendsPerTerm);
         _termStartIndex = termStart;
         _isFollowing = false;
         _lastWonTerm = term;
@@ -193,7 +193,7 @@ internal abstract partial class DurableLog
         }
 
         var term = LeaderTerm;
-        var sentAt = _time.GetTimestamp();
+        var sentAt = _timeProvider.GetTimestamp();
         var response = first <= last && first <= _entries.LastCompacted.Index
             ? await OfferSnapshotAsync(peer, term, token).ConfigureAwait(false)
             : await SendEntriesAsync(peer, first, last, token).ConfigureAwait(false);
@@ -207,7 +207,8 @@ internal abstract partial class DurableLog
             _memberProgress.RecordResponse(DotNextAdapter.GetPeerAddress(peer), term, response.Value.LastIndex, sentAt);
             CommitAsLeader(isApplyQueued: false);
         }
-        else if (response.Value.Result == HeartbeatResult.Rejected && Interlocked.Decrement(ref _resendsLeft) >= 0)
+        else if (response.Value.Result == HeartbeatResult.Rejected
+            && Interlocked.Decrement(ref _resendsLeftInTerm) >= 0)
         {
             PeerBehind?.Invoke();
         }
@@ -221,18 +222,18 @@ internal abstract partial class DurableLog
     {
         var entries = ReadEntriesOrFail(first, last, _blockSizer.GetBlockBytes(peer));
         var sent = Array.ConvertAll(entries, static entry => new RaftLogEntryAdapter(entry));
-        var sentAt = _time.GetTimestamp();
+        var sentAt = _timeProvider.GetTimestamp();
         try
         {
             var response = await peer.ReadAsync<RaftLogEntryAdapter, RaftLogEntryAdapter[]>(sent, null, token)
                 .ConfigureAwait(false);
             var bytes = entries.Sum(static entry => (long)LogRecord.GetEncodedSize(entry.Bytes.Length));
-            _blockSizer.RecordResponse(peer, bytes, _time.GetElapsedTime(sentAt));
+            _blockSizer.RecordResponse(peer, bytes, _timeProvider.GetElapsedTime(sentAt));
             return response;
         }
         catch (Exception)
         {
-            _blockSizer.RecordFailure(peer, _time.GetElapsedTime(sentAt));
+            _blockSizer.RecordFailure(peer, _timeProvider.GetElapsedTime(sentAt));
             throw;
         }
     }

@@ -18,7 +18,7 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     private readonly VoteFile _voteFile;
     private readonly ILogStateMachine _stateMachine;
     private readonly ILogApplier _applier;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _timeProvider;
     private readonly LogTestHooks _hooks;
     private readonly EndPoint _ownEndPoint;
     private readonly ITimer _flushMarkerTimer;
@@ -45,16 +45,17 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
 
         _stateMachine = machine;
         _applier = options.Applier;
-        _time = options.Time;
-        _hooks = options.Hooks;
+        _timeProvider = options.TimeProvider;
+        _hooks = options.TestHooks;
         _ownEndPoint = options.Self;
         _term = _voteFile.Term;
         _appliedIndex = checkpoints.Previous.Index;
         _lastMemberListIndex = _entries.LastEntry.Index;
-        _offerLimiter = new SnapshotOfferLimiter(_time);
+        _offerLimiter = new SnapshotOfferLimiter(_timeProvider);
         _blockSizer = new ReplicationBlockSizer(options.RequestTimeout);
         _flushMarkerTimer =
-            _time.CreateTimer(_ => WriteFlushMarker(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timeProvider.CreateTimer(
+                _ => WriteFlushMarker(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _flushThread = new Thread(RunLeaderFlushLoop) { IsBackground = true, Name = "log" };
         _flushThread.Start();
     }

@@ -8,23 +8,24 @@ internal sealed class EntryLog : IDisposable
 {
     // Guards the table and the order of the records. Never held while waiting for the disk.
     private readonly Lock _lock = new();
-    private readonly EntryTable _table;
+    private readonly EntryTable _entryTable;
     private readonly LogFiles _files;
     private long _commitIndex;
     private long _flushedIndex;
-    private long _lastMarkerPosition;
+    private long _lastFlushMarkerPosition;
 
     // The skip records in the log. Almost always empty.
     private volatile SkipEntryRecord[] _skipRecords = [];
 
     /// <summary>Opens the log from the files in a directory.</summary>
     /// <exception cref="InvalidDataException">A file was corrupt or is missing.</exception>
-    public EntryLog(ILogDirectory directory, int fileBytes, long maxCachedBytes = RaftOptions.CachedLogBytesDefault)
+    public EntryLog(ILogDirectory directory, int fileBytes, long maxCachedBytes = RaftOptions.DefaultMaxCachedLogBytes)
     {
-        _table = new EntryTable(maxCachedBytes);
+        _entryTable = new EntryTable(maxCachedBytes);
         _files = LogFiles.Open(directory, fileBytes, ReplayRecord);
-        _lastMarkerPosition = _files.EndPosition;
-        for (var index = 0L; (index = FindIndexAfter(index, static (kind, _) => kind == RecordKind.SkipEntry)) > 0;)
+        _lastFlushMarkerPosition = _files.EndPosition;
+        for (var index = 0L;
+            (index = FindNextMatchingIndex(index, static (kind, _) => kind == RecordKind.SkipEntry)) > 0;)
         {
             _skipRecords = [.. _skipRecords, SkipEntryRecord.DecodeAtIndex(index, Read(index).Bytes.Span)];
         }
@@ -44,7 +45,7 @@ internal sealed class EntryLog : IDisposable
         {
             lock (_lock)
             {
-                return (_table.BaseIndex, _table.BaseTerm);
+                return (_entryTable.IndexBeforeFirstEntry, _entryTable.BaseTerm);
             }
         }
     }
@@ -56,7 +57,7 @@ internal sealed class EntryLog : IDisposable
         {
             lock (_lock)
             {
-                return (_table.LastIndex, _table.LastTerm);
+                return (_entryTable.LastIndex, _entryTable.LastTerm);
             }
         }
     }
@@ -108,8 +109,8 @@ internal sealed class EntryLog : IDisposable
     {
         lock (_lock)
         {
-            AppendRecord(kind, _table.LastIndex + 1, term, entry);
-            return _table.LastIndex;
+            AppendRecord(kind, _entryTable.LastIndex + 1, term, entry);
+            return _entryTable.LastIndex;
         }
     }
 
@@ -125,12 +126,14 @@ internal sealed class EntryLog : IDisposable
         {
             foreach (var (kind, index, term, bytes) in entries)
             {
-                if (index > _table.LastIndex + 1)
+                if (index > _entryTable.LastIndex + 1)
                 {
-                    throw new InvalidDataException($"Received entry {index}, but the log ends at {_table.LastIndex}.");
+                    throw new InvalidDataException(
+                        $"Received entry {index}, but the log ends at {_entryTable.LastIndex}.");
                 }
 
-                if (index <= _table.BaseIndex || (index <= _table.LastIndex && _table[index].Term == term))
+                if (index <= _entryTable.IndexBeforeFirstEntry
+                    || (index <= _entryTable.LastIndex && _entryTable[index].Term == term))
                 {
                     continue;
                 }
@@ -139,10 +142,10 @@ internal sealed class EntryLog : IDisposable
                 {
                     throw new InvalidDataException(
                         $"Received entry {index} with term {term}, but it is committed here with term "
-                        + $"{_table[index].Term}.");
+                        + $"{_entryTable[index].Term}.");
                 }
 
-                _table.TruncateAfter(index - 1);
+                _entryTable.TruncateAfter(index - 1);
                 RetainSkipRecords(0, index - 1);
                 Volatile.Write(ref _flushedIndex, Math.Min(_flushedIndex, index - 1));
                 AppendRecord(kind, index, term, bytes.Span);
@@ -155,7 +158,7 @@ internal sealed class EntryLog : IDisposable
     {
         lock (_lock)
         {
-            index = Math.Min(index, _table.LastIndex);
+            index = Math.Min(index, _entryTable.LastIndex);
             if (index <= _commitIndex)
             {
                 return false;
@@ -171,7 +174,7 @@ internal sealed class EntryLog : IDisposable
     {
         lock (_lock)
         {
-            return index <= _table.LastIndex ? _table.GetTermAt(index) : null;
+            return index <= _entryTable.LastIndex ? _entryTable.GetTermAt(index) : null;
         }
     }
 
@@ -182,13 +185,14 @@ internal sealed class EntryLog : IDisposable
         EntrySlot slot;
         lock (_lock)
         {
-            if (index <= _table.BaseIndex || index > _table.LastIndex)
+            if (index <= _entryTable.IndexBeforeFirstEntry || index > _entryTable.LastIndex)
             {
                 throw new IOException(
-                    $"The log contains entries {_table.BaseIndex + 1} to {_table.LastIndex}, not {index}.");
+                    $"The log contains entries {_entryTable.IndexBeforeFirstEntry + 1} "
+                    + $"to {_entryTable.LastIndex}, not {index}.");
             }
 
-            slot = _table[index];
+            slot = _entryTable[index];
         }
 
         // Read without the lock, so that reading old entries does not delay appending.
@@ -197,13 +201,15 @@ internal sealed class EntryLog : IDisposable
     }
 
     /// <summary>Finds the first entry after an index whose kind and term match. Returns 0 when there is none.</summary>
-    public long FindIndexAfter(long index, Func<RecordKind, long, bool> matches)
+    public long FindNextMatchingIndex(long index, Func<RecordKind, long, bool> matches)
     {
         lock (_lock)
         {
-            for (index = Math.Max(index, _table.BaseIndex) + 1; index <= _table.LastIndex; index++)
+            for (index = Math.Max(index, _entryTable.IndexBeforeFirstEntry) + 1;
+                index <= _entryTable.LastIndex;
+                index++)
             {
-                if (matches(_table[index].Kind, _table[index].Term))
+                if (matches(_entryTable[index].Kind, _entryTable[index].Term))
                 {
                     return index;
                 }
@@ -236,7 +242,7 @@ internal sealed class EntryLog : IDisposable
         lock (_lock)
         {
             // Check that the entry was not overwritten by another leader during the flush.
-            if (index <= _table.LastIndex && _table.GetTermAt(index) == term)
+            if (index <= _entryTable.LastIndex && _entryTable.GetTermAt(index) == term)
             {
                 Volatile.Write(ref _flushedIndex, Math.Max(_flushedIndex, index));
             }
@@ -252,15 +258,16 @@ internal sealed class EntryLog : IDisposable
     {
         lock (_lock)
         {
-            if (_lastMarkerPosition == _files.EndPosition)
+            if (_lastFlushMarkerPosition == _files.EndPosition)
             {
                 return false;
             }
 
             if (_files.FlushedPosition == _files.EndPosition)
             {
-                _files.Append(RecordKind.FlushMarker, _table.LastIndex, _table.LastTerm, _commitIndex, default);
-                _lastMarkerPosition = _files.EndPosition;
+                _files.Append(
+                    RecordKind.FlushMarker, _entryTable.LastIndex, _entryTable.LastTerm, _commitIndex, default);
+                _lastFlushMarkerPosition = _files.EndPosition;
             }
         }
 
@@ -276,20 +283,21 @@ internal sealed class EntryLog : IDisposable
         long keepFrom;
         lock (_lock)
         {
-            if (index > _table.LastIndex)
+            if (index > _entryTable.LastIndex)
             {
-                throw new ArgumentOutOfRangeException(nameof(index), index, $"The log ends at {_table.LastIndex}.");
+                throw new ArgumentOutOfRangeException(
+                    nameof(index), index, $"The log ends at {_entryTable.LastIndex}.");
             }
 
-            if (index >= _table.BaseIndex)
+            if (index >= _entryTable.IndexBeforeFirstEntry)
             {
-                _table.RemoveThrough(index, term);
+                _entryTable.RemoveThrough(index, term);
                 RetainSkipRecords(index + 1, long.MaxValue);
             }
 
             Volatile.Write(ref _commitIndex, Math.Max(_commitIndex, index));
-            keepFrom = _table.LastIndex > _table.BaseIndex
-                ? _table[_table.BaseIndex + 1].LogPosition
+            keepFrom = _entryTable.LastIndex > _entryTable.IndexBeforeFirstEntry
+                ? _entryTable[_entryTable.IndexBeforeFirstEntry + 1].LogPosition
                 : _files.FlushedPosition;
         }
 
@@ -304,7 +312,7 @@ internal sealed class EntryLog : IDisposable
             // A checkpoint never rolls back committed entries.
             Invariant.Holds(index >= _commitIndex);
             _files.Append(RecordKind.CheckpointInstalled, index, term, index, default);
-            _table.ResetToIndex(index, term);
+            _entryTable.ResetToIndex(index, term);
             _skipRecords = [];
             Volatile.Write(ref _commitIndex, index);
             Volatile.Write(ref _flushedIndex, 0);
@@ -315,10 +323,10 @@ internal sealed class EntryLog : IDisposable
 
     private void AppendRecord(RecordKind kind, long index, long term, ReadOnlySpan<byte> entry)
     {
-        Invariant.Holds(index == _table.LastIndex + 1);
-        Invariant.Holds(term >= _table.LastTerm);
+        Invariant.Holds(index == _entryTable.LastIndex + 1);
+        Invariant.Holds(term >= _entryTable.LastTerm);
         var (position, record) = _files.Append(kind, index, term, _commitIndex, entry);
-        _table.Add(new EntrySlot
+        _entryTable.Add(new EntrySlot
         {
             Term = term,
             LogPosition = position,
@@ -326,7 +334,7 @@ internal sealed class EntryLog : IDisposable
             PayloadLength = entry.Length,
             Kind = kind,
         });
-        _table.EvictFlushedRecords(_files.FlushedPosition);
+        _entryTable.EvictFlushedRecords(_files.FlushedPosition);
         if (kind == RecordKind.SkipEntry)
         {
             _skipRecords = [.. _skipRecords, SkipEntryRecord.DecodeAtIndex(index, entry)];
@@ -337,16 +345,16 @@ internal sealed class EntryLog : IDisposable
     {
         lock (_lock)
         {
-            last = Math.Min(last, _table.LastIndex);
-            if (first <= last && _table[first].Kind == RecordKind.MemberList)
+            last = Math.Min(last, _entryTable.LastIndex);
+            if (first <= last && _entryTable[first].Kind == RecordKind.MemberList)
             {
                 return 1;
             }
 
             var (count, bytes) = (0, 0L);
-            for (; first + count <= last && _table[first + count].Kind != RecordKind.MemberList; count++)
+            for (; first + count <= last && _entryTable[first + count].Kind != RecordKind.MemberList; count++)
             {
-                bytes += LogRecord.GetEncodedSize(_table[first + count].PayloadLength);
+                bytes += LogRecord.GetEncodedSize(_entryTable[first + count].PayloadLength);
                 if (count > 0 && bytes > maxBytes)
                 {
                     break;
@@ -361,7 +369,7 @@ internal sealed class EntryLog : IDisposable
     {
         if (_skipRecords.Length > 0)
         {
-            _skipRecords = [.. _skipRecords.Where(skip => skip.RecordIndex >= first && skip.RecordIndex <= last)];
+            _skipRecords = [.. _skipRecords.Where(skip => skip.OwnLogIndex >= first && skip.OwnLogIndex <= last)];
         }
     }
 
@@ -370,22 +378,22 @@ internal sealed class EntryLog : IDisposable
         _commitIndex = Math.Max(_commitIndex, record.CommitIndex);
         switch (record.Kind)
         {
-            case RecordKind.FlushMarker when _table.LastIndex > 0:
+            case RecordKind.FlushMarker when _entryTable.LastIndex > 0:
                 return;
             case RecordKind.FlushMarker or RecordKind.CheckpointInstalled:
-                _table.ResetToIndex(record.Index, record.Term);
+                _entryTable.ResetToIndex(record.Index, record.Term);
                 return;
         }
 
         // Start the table at the first record found. Earlier entries were compacted into a checkpoint.
-        if (record.Index <= _table.BaseIndex || _table.LastIndex == 0)
+        if (record.Index <= _entryTable.IndexBeforeFirstEntry || _entryTable.LastIndex == 0)
         {
-            _table.ResetToIndex(record.Index - 1, 0);
+            _entryTable.ResetToIndex(record.Index - 1, 0);
         }
 
-        _table.TruncateAfter(record.Index - 1);
-        Invariant.Holds(_table.LastIndex == record.Index - 1);
-        _table.Add(new EntrySlot
+        _entryTable.TruncateAfter(record.Index - 1);
+        Invariant.Holds(_entryTable.LastIndex == record.Index - 1);
+        _entryTable.Add(new EntrySlot
         {
             Term = record.Term,
             LogPosition = position,

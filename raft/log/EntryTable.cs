@@ -24,9 +24,9 @@ internal sealed class EntryTable(long maxCachedBytes)
     private long _firstCachedIndex = 1;
 
     /// <summary>The index before the first entry.</summary>
-    public long BaseIndex { get; private set; }
+    public long IndexBeforeFirstEntry { get; private set; }
 
-    /// <summary>The term of the entry at <see cref="BaseIndex"/>.</summary>
+    /// <summary>The term of the entry at <see cref="IndexBeforeFirstEntry"/>.</summary>
     public long BaseTerm { get; private set; }
 
     /// <summary>The index of the last entry.</summary>
@@ -34,14 +34,16 @@ internal sealed class EntryTable(long maxCachedBytes)
 
     public long LastTerm => GetTermAt(LastIndex);
 
-    /// <summary>The entry at an index between <see cref="BaseIndex"/> and <see cref="LastIndex"/>.</summary>
+    /// <summary>
+    /// The entry at an index between <see cref="IndexBeforeFirstEntry"/> and <see cref="LastIndex"/>.
+    /// </summary>
     public ref EntrySlot this[long index] => ref _slots[index & (_slots.Length - 1)];
 
-    public long GetTermAt(long index) => index <= BaseIndex ? BaseTerm : this[index].Term;
+    public long GetTermAt(long index) => index <= IndexBeforeFirstEntry ? BaseTerm : this[index].Term;
 
     public void Add(in EntrySlot slot)
     {
-        if (LastIndex - BaseIndex == _slots.Length)
+        if (LastIndex - IndexBeforeFirstEntry == _slots.Length)
         {
             DoubleCapacity();
         }
@@ -54,7 +56,7 @@ internal sealed class EntryTable(long maxCachedBytes)
     /// <summary>Removes the entries after an index.</summary>
     public void TruncateAfter(long index)
     {
-        Invariant.Holds(index >= BaseIndex);
+        Invariant.Holds(index >= IndexBeforeFirstEntry);
         for (; LastIndex > index; LastIndex--)
         {
             ClearSlot(LastIndex);
@@ -66,22 +68,22 @@ internal sealed class EntryTable(long maxCachedBytes)
     /// <summary>Removes the entries up to the given index, which a checkpoint now covers.</summary>
     public void RemoveThrough(long index, long term)
     {
-        Invariant.Holds(index >= BaseIndex);
+        Invariant.Holds(index >= IndexBeforeFirstEntry);
         Invariant.Holds(index <= LastIndex);
-        for (var i = BaseIndex + 1; i <= index; i++)
+        for (var i = IndexBeforeFirstEntry + 1; i <= index; i++)
         {
             ClearSlot(i);
         }
 
-        (BaseIndex, BaseTerm) = (index, term);
+        (IndexBeforeFirstEntry, BaseTerm) = (index, term);
         _firstCachedIndex = Math.Max(_firstCachedIndex, index + 1);
     }
 
     /// <summary>Removes all entries. The log continues after the given index.</summary>
     public void ResetToIndex(long index, long term)
     {
-        TruncateAfter(BaseIndex);
-        (BaseIndex, BaseTerm, LastIndex, _firstCachedIndex) = (index, term, index, index + 1);
+        TruncateAfter(IndexBeforeFirstEntry);
+        (IndexBeforeFirstEntry, BaseTerm, LastIndex, _firstCachedIndex) = (index, term, index, index + 1);
     }
 
     /// <summary>Evicts the oldest flushed entries from memory when over the limit.</summary>
@@ -111,7 +113,7 @@ internal sealed class EntryTable(long maxCachedBytes)
     {
         var old = _slots;
         _slots = new EntrySlot[old.Length * 2];
-        for (var i = BaseIndex + 1; i <= LastIndex; i++)
+        for (var i = IndexBeforeFirstEntry + 1; i <= LastIndex; i++)
         {
             this[i] = old[i & (old.Length - 1)];
         }

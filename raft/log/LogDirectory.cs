@@ -13,14 +13,14 @@ internal sealed class LogDirectory(string path) : ILogDirectory
 {
     private const string Extension = ".log";
     private const string SpareFileName = "spare";
-    private const string FallbackFileName = "urgent";
+    private const string OnDemandSpareFileName = "urgent";
     private const int ZeroBytesPerSync = 1 << 20;
 
     // Zeros are written one page at a time. Larger writes would make Linux cache the file in large folios (groups of
     // pages), which slows down each later sync of a small log entry.
     private const int ZeroBytesPerWrite = 4_096;
 
-    private Task _spareFileTask = Task.CompletedTask;
+    private Task _prepareSpareFileTask = Task.CompletedTask;
 
     public IReadOnlyList<string> FileNames =>
     [
@@ -33,19 +33,19 @@ internal sealed class LogDirectory(string path) : ILogDirectory
     {
         var spare = Path.Combine(path, SpareFileName);
         var fresh = spare;
-        if (!_spareFileTask.IsCompleted || !File.Exists(spare) || new FileInfo(spare).Length < bytes)
+        if (!_prepareSpareFileTask.IsCompleted || !File.Exists(spare) || new FileInfo(spare).Length < bytes)
         {
             // The spare file is not ready. Allocate a new file instead of blocking pending entries.
-            fresh = Path.Combine(path, FallbackFileName);
-            AllocateFile(fresh, bytes);
+            fresh = Path.Combine(path, OnDemandSpareFileName);
+            CreateZeroedFile(fresh, bytes);
         }
 
         // Rename only after preallocating, because recovery assumes that every log file has its full length.
         CheckedFile.Rename(fresh, GetFilePath(name));
         CheckedFile.FsyncPath(path);
-        if (_spareFileTask.IsCompleted)
+        if (_prepareSpareFileTask.IsCompleted)
         {
-            _spareFileTask = Task.Run(() => PrepareSpareFile(spare, bytes));
+            _prepareSpareFileTask = Task.Run(() => PrepareSpareFile(spare, bytes));
         }
 
         return OpenFile(name);
@@ -57,11 +57,11 @@ internal sealed class LogDirectory(string path) : ILogDirectory
         CheckedFile.FsyncPath(path);
     }
 
-    public void Dispose() => _spareFileTask.Wait();
+    public void Dispose() => _prepareSpareFileTask.Wait();
 
     private string GetFilePath(string name) => Path.Combine(path, name + Extension);
 
-    private static void AllocateFile(string path, int bytes)
+    private static void CreateZeroedFile(string path, int bytes)
     {
         using var file = File.OpenHandle(path, FileMode.Create, FileAccess.Write, preallocationSize: bytes);
         RandomAccess.SetLength(file, bytes);

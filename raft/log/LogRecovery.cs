@@ -69,7 +69,7 @@ internal static class LogRecovery
     {
         using (var votes = new VoteFile(GetVoteFilePath(dataDirectory)))
         {
-            votes.ResetLogEnd();
+            votes.ResetEndPositions();
         }
 
         DeleteLogFiles(dataDirectory);
@@ -100,8 +100,11 @@ internal static class LogRecovery
         {
             Directory.CreateDirectory(directory);
             entries = new EntryLog(
-                options.Hooks.CreateLogDirectory(directory), options.Hooks.LogFileBytes, options.MaxCachedLogBytes);
-            if (entries.EndPosition < votes.LogEndPosition || entries.AllocatedEndPosition < votes.AllocatedEndPosition)
+                options.TestHooks.CreateLogDirectory(directory),
+                options.TestHooks.LogFileBytes,
+                options.MaxCachedLogBytes);
+            if (entries.EndPosition < votes.MinLogEndPosition
+                || entries.AllocatedEndPosition < votes.AllocatedEndPosition)
             {
                 throw new InvalidDataException(
                     $"The log in '{directory}' ends at position {entries.EndPosition}, but it was longer before: its "
@@ -120,7 +123,8 @@ internal static class LogRecovery
     }
 
     /// <summary>The difference between the node's term and the term of the last entry.</summary>
-    public static long ComputeTermJump(EntryLog entries, VoteFile votes) => votes.Term - entries.LastEntry.Term;
+    public static long GetTermGapSinceLastEntry(EntryLog entries, VoteFile votes) =>
+        votes.Term - entries.LastEntry.Term;
 
     private static void ReconcileWithCheckpoints(EntryLog entries, CurrentCheckpoints checkpoints)
     {
@@ -156,7 +160,7 @@ internal static class LogRecovery
     /// </summary>
     public static void ThrowIfTermImplausible(EntryLog entries, VoteFile votes)
     {
-        if (ComputeTermJump(entries, votes) > DurableLog.MaxTermJump)
+        if (GetTermGapSinceLastEntry(entries, votes) > DurableLog.MaxTermJump)
         {
             throw new InvalidDataException(
                 $"This node has term {votes.Term}, but the last entry of its log has term {entries.LastEntry.Term}: "

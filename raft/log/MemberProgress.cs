@@ -66,7 +66,7 @@ internal sealed class MemberProgress
         Math.Max(GetMajorityValue(members, static response => response.MatchIndex), 0);
 
     /// <summary>The send time of the last heartbeat that a majority acknowledged.</summary>
-    public long GetLastQuorumContact(IReadOnlyCollection<EndPoint> members) =>
+    public long GetQuorumContactTimestamp(IReadOnlyCollection<EndPoint> members) =>
         GetMajorityValue(members, static response => response.SentAt);
 
     private long GetMajorityValue(IReadOnlyCollection<EndPoint> members, Func<AppendResponse, long> value)

@@ -10,11 +10,11 @@ public static class OfflineLog
     /// <returns>The term that the node has now, and whether it was changed.</returns>
     public static (long Term, bool IsNew) LowerImplausibleTerm(RaftOptions options)
     {
-        var (entries, votes) = Open(options);
+        var (entries, votes) = OpenLogAndVoteFile(options);
         using (entries)
         using (votes)
         {
-            if (LogRecovery.ComputeTermJump(entries, votes) <= DurableLog.MaxTermJump)
+            if (LogRecovery.GetTermGapSinceLastEntry(entries, votes) <= DurableLog.MaxTermJump)
             {
                 return (votes.Term, false);
             }
@@ -27,7 +27,7 @@ public static class OfflineLog
     /// <summary>Returns the index and term of the last entry in the node's log.</summary>
     public static (long Index, long Term) ReadLastIndexAndTerm(RaftOptions options)
     {
-        var (entries, votes) = Open(options);
+        var (entries, votes) = OpenLogAndVoteFile(options);
         using (entries)
         using (votes)
         {
@@ -39,7 +39,7 @@ public static class OfflineLog
     /// <exception cref="InvalidDataException">A file is corrupt or missing.</exception>
     internal static void VerifyEntries(RaftOptions options)
     {
-        var (entries, votes) = Open(options);
+        var (entries, votes) = OpenLogAndVoteFile(options);
         using (entries)
         using (votes)
         {
@@ -53,8 +53,9 @@ public static class OfflineLog
     /// </summary>
     public static void CancelStateRemoval(string dataDirectory) => StateRemoval.CancelIfNotStarted(dataDirectory);
 
-    private static (EntryLog Entries, VoteFile Votes) Open(RaftOptions options) => LogRecovery.OpenLogAndVoteFile(
-        options.DataDirectory,
-        CurrentCheckpoints.Read(Path.Combine(options.DataDirectory, CheckpointStore.CurrentFileName)),
-        options);
+    private static (EntryLog Entries, VoteFile Votes) OpenLogAndVoteFile(RaftOptions options) =>
+        LogRecovery.OpenLogAndVoteFile(
+            options.DataDirectory,
+            CurrentCheckpoints.Read(Path.Combine(options.DataDirectory, CheckpointStore.CurrentFileName)),
+            options);
 }

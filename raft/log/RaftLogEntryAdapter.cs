@@ -7,7 +7,7 @@ namespace Sched.Raft;
 /// <summary>Adapts a log entry to the interface that the library sends to peers.</summary>
 internal readonly struct RaftLogEntryAdapter(in LogEntry entry) : IRaftLogEntry
 {
-    private readonly ReadOnlyMemory<byte> _bytes = entry.Bytes;
+    private readonly ReadOnlyMemory<byte> _entryBytes = entry.Bytes;
 
     public long Term { get; } = entry.Term;
 
@@ -17,14 +17,14 @@ internal readonly struct RaftLogEntryAdapter(in LogEntry entry) : IRaftLogEntry
 
     bool IDataTransferObject.IsReusable => true;
 
-    long? IDataTransferObject.Length => _bytes.Length;
+    long? IDataTransferObject.Length => _entryBytes.Length;
 
     bool IDataTransferObject.TryGetMemory(out ReadOnlyMemory<byte> memory)
     {
-        memory = _bytes;
+        memory = _entryBytes;
         return true;
     }
 
     ValueTask IDataTransferObject.WriteToAsync<TWriter>(TWriter writer, CancellationToken token) =>
-        writer.Invoke(_bytes, token);
+        writer.Invoke(_entryBytes, token);
 }

@@ -29,7 +29,7 @@ internal sealed record SkipEntryRecord(
     /// The log index of this skip record itself. In a log entry's bytes this field is 0, and it is filled in when the
     /// entry is read.
     /// </summary>
-    public long RecordIndex { get; init; }
+    public long OwnLogIndex { get; init; }
 
     /// <summary>Determines an entry's kind from its bytes.</summary>
     public static RecordKind DetectRecordKind(bool isMemberList, ReadOnlySpan<byte> entry) =>
@@ -47,7 +47,7 @@ internal sealed record SkipEntryRecord(
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(16), SkippedTerm);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), SkippedAtMs);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(32), RequestFingerprint);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(40), RecordIndex);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(40), OwnLogIndex);
         BinaryPrimitives.WriteUInt64LittleEndian(
             bytes.AsSpan(HashOffset), XxHash3.HashToUInt64(bytes.AsSpan(0, HashOffset)));
         return bytes;
@@ -56,7 +56,7 @@ internal sealed record SkipEntryRecord(
     /// <summary>Reads the record at an index of the log.</summary>
     /// <exception cref="InvalidDataException">The record is corrupt.</exception>
     public static SkipEntryRecord DecodeAtIndex(long index, ReadOnlySpan<byte> bytes) =>
-        Decode(bytes) with { RecordIndex = index };
+        Decode(bytes) with { OwnLogIndex = index };
 
     /// <exception cref="InvalidDataException">The record is corrupt.</exception>
     public static SkipEntryRecord Decode(ReadOnlySpan<byte> bytes)
@@ -75,7 +75,7 @@ internal sealed record SkipEntryRecord(
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[32..]),
             bytes[ForcedFlagOffset] != 0)
         {
-            RecordIndex = BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]),
+            OwnLogIndex = BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]),
         };
     }
 }

@@ -57,7 +57,7 @@ internal sealed class VoteFile : IDisposable
     public ClusterMemberId? VotedFor { get; private set; }
 
     /// <summary>A lower bound on the log's end position.</summary>
-    public long LogEndPosition { get; private set; }
+    public long MinLogEndPosition { get; private set; }
 
     /// <summary>The log files are allocated at least up to this position.</summary>
     public long AllocatedEndPosition { get; private set; }
@@ -89,17 +89,17 @@ internal sealed class VoteFile : IDisposable
     {
         lock (_lock)
         {
-            LogEndPosition = position;
+            MinLogEndPosition = position;
             WriteBothCopies();
         }
     }
 
     /// <summary>Resets the stored end positions to mark the log as empty.</summary>
-    public void ResetLogEnd()
+    public void ResetEndPositions()
     {
         lock (_lock)
         {
-            (LogEndPosition, AllocatedEndPosition) = (0, 0);
+            (MinLogEndPosition, AllocatedEndPosition) = (0, 0);
             WriteBothCopies();
         }
     }
@@ -130,7 +130,7 @@ internal sealed class VoteFile : IDisposable
     {
         BinaryPrimitives.WriteInt64LittleEndian(record[8..], _writeSequence);
         BinaryPrimitives.WriteInt64LittleEndian(record[16..], Term);
-        BinaryPrimitives.WriteInt64LittleEndian(record[24..], LogEndPosition);
+        BinaryPrimitives.WriteInt64LittleEndian(record[24..], MinLogEndPosition);
         BinaryPrimitives.WriteInt64LittleEndian(record[32..], AllocatedEndPosition);
         if (VotedFor is { } member)
         {
@@ -161,7 +161,7 @@ internal sealed class VoteFile : IDisposable
             isFound = true;
             _writeSequence = sequence;
             Term = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(16));
-            LogEndPosition = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(24));
+            MinLogEndPosition = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(24));
             AllocatedEndPosition = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(32));
             VotedFor = record[VoteOffset] == 0 ? null : new ClusterMemberId(record.AsSpan(VoteOffset + 1));
         }

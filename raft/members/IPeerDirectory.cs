@@ -10,10 +10,10 @@ public interface IPeerDirectory
     /// Whether the holder of an externally issued certificate may lead this node while it is joining, and so has no
     /// member list to check.
     /// </summary>
-    bool IsExpected(PeerCertificate certificate);
+    bool IsTrustedLeaderWhileJoining(PeerCertificate certificate);
 
     /// <summary>
     /// Whether a majority of the members, excluding this node, has persisted all entries up to the given index.
     /// </summary>
-    bool IsSavedByOthers(long index);
+    bool IsPersistedByOtherMajority(long index);
 }

@@ -21,7 +21,7 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
     private readonly SemaphoreSlim _saveLock = new(1, 1);
     private readonly string _path;
     private readonly ILogger _logger;
-    private volatile VersionedMemberSet _current;
+    private volatile VersionedMemberSet _currentList;
 
     private sealed record VersionedMemberSet(MemberSet Members, long Version);
 
@@ -29,7 +29,7 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
     {
         _path = Path.Combine(dataDirectory, FileName);
         _logger = logger;
-        _current = File.Exists(_path) ? ReadFile(_path) : new VersionedMemberSet(MemberSet.Empty, -1);
+        _currentList = File.Exists(_path) ? ReadFile(_path) : new VersionedMemberSet(MemberSet.Empty, -1);
     }
 
     public event Func<IClusterConfiguration<EndPoint>, CancellationToken, ValueTask>? ConfigurationChanged;
@@ -41,10 +41,10 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
         remove => ConfigurationChanged -= value;
     }
 
-    public MemberSet Members => _current.Members;
+    public MemberSet Members => _currentList.Members;
 
     /// <summary>The index of the entry that set the list; 0 for the initial one, -1 when there is none.</summary>
-    public long Version => _current.Version;
+    public long Version => _currentList.Version;
 
     /// <summary>True if a member list is stored, even if it is the empty list of a joining node.</summary>
     public bool FileExists => File.Exists(_path);
@@ -52,7 +52,7 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
     /// <summary>
     /// Stores an empty list, to be replaced through replication. Call this only if no list is stored yet.
     /// </summary>
-    public void StoreEmptyList() => WriteFile(_current);
+    public void StoreEmptyList() => WriteFile(_currentList);
 
     /// <summary>Stores the initial list of a new cluster. Call this only if no list is stored yet.</summary>
     public void StoreInitialList(IEnumerable<ClusterMember> initial) =>
@@ -68,7 +68,7 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
     ValueTask<(IDataTransferObject Configuration, long Version)> IClusterConfigurationStorage.LoadConfigurationAsync(
         CancellationToken token)
     {
-        var (members, version) = _current;
+        var (members, version) = _currentList;
         return ValueTask.FromResult<(IDataTransferObject, long)>((members, version));
     }
 
@@ -91,13 +91,13 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
         UpdateAndNotifyAsync(
             old => version <= old.Version
                 ? old
-                : new VersionedMemberSet(members.WithAddresses(old.Members.Members), version),
+                : new VersionedMemberSet(members.WithUpdatedAddresses(old.Members.Members), version),
             token);
 
     /// <summary>Records a member's new address. Its identity is unchanged.</summary>
     public ValueTask<bool> UpdateAddressAsync(ClusterMember moved, CancellationToken token) => UpdateAndNotifyAsync(
         old => old.Members.FindByNodeId(moved.NodeId)?.HasSameAddresses(moved) != false
-            ? old : old with { Members = old.Members.WithAddresses([moved]) },
+            ? old : old with { Members = old.Members.WithUpdatedAddresses([moved]) },
         token);
 
     public void Dispose() => _saveLock.Dispose();
@@ -108,8 +108,8 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
         await _saveLock.WaitAsync(token).ConfigureAwait(false);
         try
         {
-            var next = change(_current);
-            if (next == _current)
+            var next = change(_currentList);
+            if (next == _currentList)
             {
                 return false;
             }
@@ -136,7 +136,7 @@ internal sealed partial class MemberListStore : IClusterConfigurationStorage<End
         list.CopyTo(bytes, HeaderBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Crc32.HashToUInt32(bytes.AsSpan(4)));
         CheckedFile.WriteAtomically(_path, bytes);
-        _current = next;
+        _currentList = next;
     }
 
     private static VersionedMemberSet ReadFile(string path)

@@ -17,10 +17,10 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
 
     // The maximum number of removed nodes to remember. Kept small because nodes exchange their member lists every two
     // seconds. A removed node that is no longer remembered still learns at startup that it is not a member.
-    private const int MaxRemovedNodes = 100;
-    private const char RemovedPrefix = '-';
+    private const int MaxRememberedRemovals = 100;
+    private const char RemovedNodeLinePrefix = '-';
 
-    private readonly ImmutableHashSet<EndPoint> _members;
+    private readonly ImmutableHashSet<EndPoint> _memberEndPoints;
 
     // The removed nodes, oldest first, each as "ID NAME".
     private readonly ImmutableArray<string> _removedNodes;
@@ -32,16 +32,16 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
 
     private MemberSet(ImmutableHashSet<EndPoint> members, ImmutableArray<string> removed)
     {
-        (_members, _removedNodes) = (members, removed);
+        (_memberEndPoints, _removedNodes) = (members, removed);
         Members = [.. members.Cast<ClusterMember>().OrderBy(static member => member.Name, StringComparer.Ordinal)];
         EncodedBytes = Encode(Members.Select(static member => member.ToText()).Concat(
-            removed.Select(static node => RemovedPrefix + node)));
+            removed.Select(static node => RemovedNodeLinePrefix + node)));
     }
 
     /// <summary>The members, sorted by name.</summary>
     public IReadOnlyList<ClusterMember> Members { get; }
 
-    IReadOnlySet<EndPoint> IClusterConfiguration<EndPoint>.Members => _members;
+    IReadOnlySet<EndPoint> IClusterConfiguration<EndPoint>.Members => _memberEndPoints;
 
     public byte[] EncodedBytes { get; }
 
@@ -65,7 +65,7 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
                 bytes = bytes[(1 + length)..];
             }
 
-            var removed = texts.Where(static text => text.StartsWith(RemovedPrefix)).ToArray();
+            var removed = texts.Where(static text => text.StartsWith(RemovedNodeLinePrefix)).ToArray();
             return bytes.IsEmpty && count >= 0
                 ? new MemberSet(
                     [.. texts.Except(removed).Select(ClusterMember.FromText)],
@@ -94,19 +94,19 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
         && Members.All(member => member.Name != name);
 
     /// <summary>Returns the same members with their addresses updated from the given list.</summary>
-    public MemberSet WithAddresses(IEnumerable<ClusterMember> addresses)
+    public MemberSet WithUpdatedAddresses(IEnumerable<ClusterMember> addresses)
     {
-        var updated = addresses.Where(_members.Contains).ToArray();
-        return new MemberSet(_members.Except(updated).Union(updated), _removedNodes);
+        var updated = addresses.Where(_memberEndPoints.Contains).ToArray();
+        return new MemberSet(_memberEndPoints.Except(updated).Union(updated), _removedNodes);
     }
 
     public IClusterConfiguration<EndPoint> Add(EndPoint address)
-        => _members.Contains(address) ? this : new MemberSet(_members.Add(address), _removedNodes);
+        => _memberEndPoints.Contains(address) ? this : new MemberSet(_memberEndPoints.Add(address), _removedNodes);
 
     public IClusterConfiguration<EndPoint> Remove(EndPoint address)
         => Members.FirstOrDefault(address.Equals) is not { } member ? this : new MemberSet(
-            _members.Remove(address),
-            [.. _removedNodes.Append($"{member.NodeId} {member.Name}").TakeLast(MaxRemovedNodes)]);
+            _memberEndPoints.Remove(address),
+            [.. _removedNodes.Append($"{member.NodeId} {member.Name}").TakeLast(MaxRememberedRemovals)]);
 
     bool IDataTransferObject.TryGetMemory(out ReadOnlyMemory<byte> memory)
     {

@@ -14,7 +14,7 @@ public static class ClusterSecret
     /// Certificates derived from the secret are validated against this fixed time, so that a wrong clock cannot
     /// invalidate them. They only prove knowledge of the secret, so expiry is irrelevant.
     /// </summary>
-    public static readonly DateTime FixedVerificationTime = new(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+    public static readonly DateTime FixedCertValidationTime = new(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     /// <summary>Issues a node certificate, signed by the cluster CA.</summary>
     internal static X509Certificate2 IssueNodeCertificate(X509Certificate2 authority, string nodeId)

@@ -25,9 +25,9 @@ internal sealed class FrameReader
     public required int MaxMessageBytes { get; set; }
 
     /// <summary>The buffer for the next read from the connection.</summary>
-    public Memory<byte> FreeBuffer => _buffer.AsMemory(_bufferedBytes);
+    public Memory<byte> UnfilledBuffer => _buffer.AsMemory(_bufferedBytes);
 
-    /// <summary>Processes the bytes that were written to <see cref="FreeBuffer"/>.</summary>
+    /// <summary>Processes the bytes that were written to <see cref="UnfilledBuffer"/>.</summary>
     /// <param name="count">The number of bytes written.</param>
     /// <param name="message">The message, if it is complete. It stays valid until more bytes are written.</param>
     /// <exception cref="InvalidDataException">The bytes are not a frame, or the frame is corrupt.</exception>

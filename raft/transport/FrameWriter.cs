@@ -11,14 +11,14 @@ internal sealed class FrameWriter
     private readonly ArrayBufferWriter<byte> _buffer = new();
 
     /// <summary>True when a message was written that has not been sent.</summary>
-    public bool HasMessage => _buffer.WrittenCount > 0;
+    public bool HasUnsentMessage => _buffer.WrittenCount > 0;
 
     /// <summary>The type code (first byte) of the pending message.</summary>
     public byte MessageType => _buffer.WrittenSpan[FrameReader.HeaderBytes];
 
     public void Write(ReadOnlySpan<byte> part)
     {
-        if (!HasMessage)
+        if (!HasUnsentMessage)
         {
             _buffer.Write(stackalloc byte[FrameReader.HeaderBytes]);
         }

@@ -34,7 +34,7 @@ internal sealed class FramedStream(Stream stream, TimeSpan readTimeout) : IDispo
     /// <exception cref="InvalidDataException">The bytes are not a message, or the message is incomplete.</exception>
     public async ValueTask<Memory<byte>> ReceiveAsync(CancellationToken token)
     {
-        var count = await _stream.ReadAsync(_reader.FreeBuffer, token).ConfigureAwait(false);
+        var count = await _stream.ReadAsync(_reader.UnfilledBuffer, token).ConfigureAwait(false);
         return count == 0 ? default
             : _reader.TryReadMessage(count, out var message) ? message
             : await ReceiveRemainderAsync(token).ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal sealed class FramedStream(Stream stream, TimeSpan readTimeout) : IDispo
         int count;
         do
         {
-            count = await _stream.ReadAsync(_reader.FreeBuffer, deadline.Token).ConfigureAwait(false);
+            count = await _stream.ReadAsync(_reader.UnfilledBuffer, deadline.Token).ConfigureAwait(false);
             if (count == 0)
             {
                 throw new InvalidDataException("The connection closed in the middle of a message.");

@@ -22,7 +22,7 @@ internal sealed class MessageReader(
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (frames.OutgoingFrame.HasMessage)
+        if (frames.OutgoingFrame.HasUnsentMessage)
         {
             (_unreadBytes, _hasResponded) = (default, true);
             await beforeSend(cancellationToken).ConfigureAwait(false);

@@ -25,15 +25,16 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberListStore member
             : null;
 
     /// <summary>Returns why a node that has connected may not send requests; null if it may.</summary>
-    public string? ValidateCaller(PeerHello peer, PeerCertificate? certificate) =>
+    public string? ValidateIncomingPeer(PeerHello peer, PeerCertificate? certificate) =>
         certificate is not { IsFromClusterSecret: false }
         || members.Members.FindByNodeId(peer.NodeId)?.Name == peer.Name
-        || (members.Members.FindByNodeId(options.Self.NodeId) is null && options.Peers.IsExpected(certificate))
+        || (members.Members.FindByNodeId(options.Self.NodeId) is null
+            && options.Peers.IsTrustedLeaderWhileJoining(certificate))
             ? null
             : $"Node '{peer.Name}' is not in the member list of '{OwnHello.Name}'.";
 
     /// <summary>Returns an error if the responding node is not the expected member; otherwise null.</summary>
-    public static string? ValidateCallee(PeerHello peer, ClusterMember callee) =>
+    public static string? ValidateDialedPeer(PeerHello peer, ClusterMember callee) =>
         peer.NodeId == callee.NodeId && peer.Name == callee.Name ? null
             : peer.Name == callee.Name
             ? $"Node '{peer.Name}' has a new data directory, so it has lost its log and its vote. Replace the "

@@ -38,7 +38,7 @@ public sealed class PeerCertificate
                 _cachedTrust = last = new PeerTrust(keys, keys.IsCertificateTrusted(_certificate));
             }
 
-            return last.IsTrusted || _tls.IsInGracePeriod;
+            return last.IsTrusted || _tls.IsInKeyRotationGracePeriod;
         }
     }
 

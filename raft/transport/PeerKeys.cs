@@ -18,7 +18,7 @@ public sealed class PeerKeys
     /// Keys for encrypting data that only this cluster's nodes may read. One is derived from each cluster secret, and
     /// the current key comes first. Empty if the certificates are issued externally.
     /// </summary>
-    public IReadOnlyList<SettingsKey> SettingsKeys { get; private init; } = [];
+    public IReadOnlyList<SettingsKey> SettingsEncryptionKeys { get; private init; } = [];
 
     /// <summary>When these keys expire. Null for secret-derived keys, which never do.</summary>
     public CertificateExpiry? Expiry { get; private init; }
@@ -36,7 +36,7 @@ public sealed class PeerKeys
     {
         X509Certificate2Collection authorities = [.. secrets.Select(SecretAuthority.ForPeers)];
         var trust = CreateTrustPolicy(authorities);
-        trust.VerificationTime = ClusterSecret.FixedVerificationTime;
+        trust.VerificationTime = ClusterSecret.FixedCertValidationTime;
         return new PeerKeys(
             SslStreamCertificateContext.Create(
                 ClusterSecret.IssueNodeCertificate(authorities[0], nodeId), additionalCertificates: null,
@@ -44,7 +44,7 @@ public sealed class PeerKeys
             trust)
         {
             IsFromClusterSecret = true,
-            SettingsKeys = [.. secrets.Select(ClusterSecret.DeriveSettingsKey)],
+            SettingsEncryptionKeys = [.. secrets.Select(ClusterSecret.DeriveSettingsKey)],
         };
     }
 

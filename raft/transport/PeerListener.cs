@@ -11,22 +11,22 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class PeerListener : IConnectionListener
 {
-    private const int MaxReadyConnections = 64;
+    private const int MaxQueuedConnections = 64;
 
-    private readonly Func<NetworkStream, CancellationToken, Task<PeerConnection>> _handshake;
+    private readonly Func<NetworkStream, CancellationToken, Task<PeerConnection>> _runHandshake;
     private readonly Socket _socket;
-    private readonly Channel<PeerConnection> _readyConnections =
-        Channel.CreateBounded<PeerConnection>(MaxReadyConnections);
+    private readonly Channel<PeerConnection> _acceptQueue =
+        Channel.CreateBounded<PeerConnection>(MaxQueuedConnections);
     private readonly HandshakeLimiter _handshakeLimiter = new();
 
     [SuppressMessage("Usage", "CA2213", Justification = "It has no timer, and connections may still look at it.")]
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopSource = new();
 
     /// <param name="endPoint">The address to listen on.</param>
     /// <param name="handshake">Identifies the node that has connected. Fails when the node is rejected.</param>
     public PeerListener(IPEndPoint endPoint, Func<NetworkStream, CancellationToken, Task<PeerConnection>> handshake)
     {
-        (EndPoint, _handshake) = (endPoint, handshake);
+        (EndPoint, _runHandshake) = (endPoint, handshake);
         _socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         _socket.Bind(endPoint);
         _socket.Listen();
@@ -36,14 +36,14 @@ internal sealed class PeerListener : IConnectionListener
     public EndPoint EndPoint { get; }
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
-        await _readyConnections.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false)
-            && _readyConnections.Reader.TryRead(out var connection) ? connection : null;
+        await _acceptQueue.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false)
+            && _acceptQueue.Reader.TryRead(out var connection) ? connection : null;
 
     public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopSource.CancelAsync().ConfigureAwait(false);
         _socket.Dispose();
-        while (_readyConnections.Reader.TryRead(out var connection))
+        while (_acceptQueue.Reader.TryRead(out var connection))
         {
             connection.Abort();
         }
@@ -53,11 +53,11 @@ internal sealed class PeerListener : IConnectionListener
 
     private async Task RunAcceptLoopAsync()
     {
-        while (!_stopping.IsCancellationRequested)
+        while (!_stopSource.IsCancellationRequested)
         {
             try
             {
-                _ = HandshakeAsync(await _socket.AcceptAsync(_stopping.Token).ConfigureAwait(false));
+                _ = HandshakeAsync(await _socket.AcceptAsync(_stopSource.Token).ConfigureAwait(false));
             }
             catch (SocketException)
             {
@@ -71,7 +71,7 @@ internal sealed class PeerListener : IConnectionListener
             }
         }
 
-        _readyConnections.Writer.TryComplete();
+        _acceptQueue.Writer.TryComplete();
     }
 
     [SuppressMessage("Reliability", "CA2000", Justification = "The connection closes the stream, or else this method.")]
@@ -79,14 +79,14 @@ internal sealed class PeerListener : IConnectionListener
     {
         var stream = new NetworkStream(socket, ownsSocket: true);
         var isReady = false;
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
         deadline.CancelAfter(HandshakeLimiter.HandshakeTimeout);
         try
         {
             socket.NoDelay = true;
             using var slot = _handshakeLimiter.AcquireSlot(socket.RemoteEndPoint, stream.Dispose);
-            var connection = await _handshake(stream, deadline.Token).ConfigureAwait(false);
-            await _readyConnections.Writer.WriteAsync(connection, deadline.Token).ConfigureAwait(false);
+            var connection = await _runHandshake(stream, deadline.Token).ConfigureAwait(false);
+            await _acceptQueue.Writer.WriteAsync(connection, deadline.Token).ConfigureAwait(false);
             isReady = true;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException

@@ -33,7 +33,7 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     /// <summary>
     /// True for a grace period after a key change, during which connections accepted with the old keys can continue.
     /// </summary>
-    internal bool IsInGracePeriod =>
+    internal bool IsInKeyRotationGracePeriod =>
         Volatile.Read(ref _keysChangedAt) is not long.MinValue and var at
         && time.GetElapsedTime(at) < KeyRotationGracePeriod;
 

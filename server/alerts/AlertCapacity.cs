@@ -12,7 +12,7 @@ internal static class AlertCapacity
     /// <param name="firing">The alerts that are already firing.</param>
     /// <param name="changes">New alerts, and updates of firing alerts.</param>
     /// <returns>The firing alerts that must be removed before the changes are written.</returns>
-    public static AlertKey[] TrimToLimit(IEnumerable<Alert> firing, List<Alert> changes)
+    public static AlertKey[] DropAlertsOverLimit(IEnumerable<Alert> firing, List<Alert> changes)
     {
         AlertKey[] before = [.. firing.OrderBy(static alert => alert.FiringSinceMs).Select(static alert => alert.Key)];
         var (kept, bySpace) = (new HashSet<AlertKey>(), new Dictionary<string, List<AlertKey>>());

@@ -17,7 +17,7 @@ internal sealed partial class AlertEndpoint
     // The maximum number of channels. It is limited because each alert writes one notification per channel to the Raft
     // log.
     private const int MaxChannels = 50;
-    private const int MaxQueueChannels = 5;
+    private const int MaxQueueChannelsPerNamespace = 5;
 
     // How long to wait for a test notification. Clients retry after five seconds, so the response must be sent before
     // then.
@@ -32,7 +32,7 @@ internal sealed partial class AlertEndpoint
 
     public override Task<NotificationChannel> PutNotificationChannel(
         PutNotificationChannelRequest request, ServerCallContext context) =>
-        SerializeChannelPutAsync(context, async () =>
+        PutChannelExclusivelyAsync(context, async () =>
         {
             var channel = request.Channel ?? new NotificationChannel();
             ThrowIf(FieldValidator.ValidateName("channel.name", channel.Name) ?? CheckChannel(channel));
@@ -41,17 +41,18 @@ internal sealed partial class AlertEndpoint
             ThrowIf(CheckChannel(Caller.FromContext(context), channel) ?? (FindChannel(channel.Name) is { } former
                 ? CheckChannel(Caller.FromContext(context), former)
                 : null));
-            var others = _channels.All.Where(other => other.Name != channel.Name).ToArray();
+            var others = _channels.AllChannels.Where(other => other.Name != channel.Name).ToArray();
             ThrowIf(others.Length >= MaxChannels || (channel.ToCase == To.Queue && others.Count(other =>
-                    other.ToCase == To.Queue && other.Namespaces.SequenceEqual(channel.Namespaces)) >= MaxQueueChannels)
+                    other.ToCase == To.Queue
+                    && other.Namespaces.SequenceEqual(channel.Namespaces)) >= MaxQueueChannelsPerNamespace)
                 ? InvalidField("channel", "there are too many channels. Remove one with: schedctl notify remove.")
                 : null);
-            ThrowIf(channel.ToCase == To.Email && _channels.SmtpServer is null ? NoSmtpServerError() : null);
+            ThrowIf(channel.ToCase == To.Email && _channels.SmtpServer is null ? CreateNoSmtpServerError() : null);
             ThrowIf(ApiErrors.FromResultCode(
                 await _channels.PutAsync(Caller.FromContext(context).DisplayName, channel, replaces), channel.Name));
 
             // Redact the URL, which may contain a secret.
-            var redacted = NotificationChannels.Redact(channel);
+            var redacted = NotificationChannels.RedactSecrets(channel);
             redacted.SigningKey = channel.SigningKey;
             return redacted;
         });
@@ -68,9 +69,9 @@ internal sealed partial class AlertEndpoint
             {
                 Channels =
                 {
-                    _channels.All.Where(channel => CheckChannel(caller, channel) is null).Select(channel =>
+                    _channels.AllChannels.Where(channel => CheckChannel(caller, channel) is null).Select(channel =>
                     {
-                        var redacted = NotificationChannels.Redact(channel);
+                        var redacted = NotificationChannels.RedactSecrets(channel);
                         redacted.Waiting = waiting.GetValueOrDefault(channel.Name);
                         return redacted;
                     }),
@@ -146,7 +147,7 @@ internal sealed partial class AlertEndpoint
         });
 
     // Concurrent puts would all pass the limits on the number of channels.
-    private Task<NotificationChannel> SerializeChannelPutAsync(
+    private Task<NotificationChannel> PutChannelExclusivelyAsync(
         ServerCallContext context, Func<Task<NotificationChannel>> put) =>
         node.Scheduler.RunAsync(() => _putChannelLimiter.RunLimitedAsync(context, put));
 
@@ -165,7 +166,7 @@ internal sealed partial class AlertEndpoint
     }
 
     private NotificationChannel? FindChannel(string name) =>
-        _channels.All.FirstOrDefault(channel => channel.Name == name);
+        _channels.AllChannels.FirstOrDefault(channel => channel.Name == name);
 
     private NotificationChannel GetChannelOrThrow(string name) => FindChannel(name) ?? throw new ApiError(
         StatusCode.NotFound, ErrorReason.ChannelNotFound,
@@ -200,7 +201,7 @@ internal sealed partial class AlertEndpoint
             ? null
             : InvalidField(field, $"'{text}' is not a valid URL. Use https://HOST/PATH.");
 
-    private static ApiError NoSmtpServerError() => InvalidField(
+    private static ApiError CreateNoSmtpServerError() => InvalidField(
         "channel.email", "no SMTP server is configured. Set one with: schedctl notify smtp-server HOST:PORT "
         + "--from ADDRESS.");
 }

@@ -20,7 +20,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private const int RowsScannedPerLock = 10_000;
 
     // The number of failed attempts after which a job counts as repeatedly failing.
-    private const int MinFailedAttempts = 3;
+    private const int MinFailuresToCountAsFailing = 3;
 
     // The number of failing jobs needed to alert on their job type. With fewer, the fault probably lies with the
     // individual jobs.
@@ -33,14 +33,14 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private const int MaxAlertsPerKind = 100;
 
     // How long the alert fires after a quota has skipped a run. The namespace itself may recover within seconds.
-    private const long SkippedRunsAlertMs = TimeSpan.MillisecondsPerHour;
+    private const long SkippedRunsAlertDurationMs = TimeSpan.MillisecondsPerHour;
 
     // A calendar raises an alert when its last date is fewer days away than this.
     public const int CalendarExpiryWarningDays = 30;
 
     // A queue counts as stuck only after this multiple of its mean job duration, so that long-running jobs do not
     // trigger the alert.
-    private const int StuckRunTimeMultiplier = 5;
+    private const int StuckAfterMeanRunTimes = 5;
     private static readonly TimeSpan MinStuckDuration = TimeSpan.FromMinutes(10);
 
     // A queue does not count as failing if one of its jobs has succeeded within this time.
@@ -59,13 +59,13 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private HashSet<(uint Queue, string Type)> _unsupportedJobTypes = [];
     private Dictionary<AlertKey, int> _unlistedAlertCounts = [];
     private HashSet<string> _kindsWithFailedCheck = [];
-    private int _sampledQueueCount;
+    private int _failingQueueCount;
 
     /// <summary>
     /// Clears the recorded progress of all queues. Called while this node is a follower, because a queue's number may
     /// be reused in the meantime, and the old progress would make the new queue look stuck.
     /// </summary>
-    public void ResetQueueHistory()
+    public void ResetQueueProgress()
     {
         _progressByQueue.Clear();
         _floodDetector.ResetSamples();
@@ -80,12 +80,12 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         await RunCheckAsync("failing jobs", [JobsFailing, ScheduleLate], CheckFailingJobsAsync);
         await RunCheckAsync("unknown types", [NoHandler], CheckUnhandledTypesAsync);
         await RunCheckAsync(
-            "lost workers", [PoisonJob], () => CheckReturnedJobsAsync(PoisonJob, ListPoisonJobSeqs()));
+            "lost workers", [PoisonJob], () => CheckReleasedOrSnoozedAsync(PoisonJob, ListPoisonJobSeqs()));
         await RunCheckAsync("snoozed jobs", [JobsSnoozedTooLong],
-            () => CheckReturnedJobsAsync(JobsSnoozedTooLong, node.ReleasedJobs.LongSnoozedJobSeqs));
+            () => CheckReleasedOrSnoozedAsync(JobsSnoozedTooLong, node.ReleasedJobs.LongSnoozedJobSeqs));
         await RunCheckAsync(
             "released jobs", [JobsReleased],
-            () => CheckReturnedJobsAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
+            () => CheckReleasedOrSnoozedAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
         await RunCheckAsync("late schedules", [ScheduleLate, QueuePaused], CheckLateSchedulesAsync);
         await RunCheckAsync(
             "floods", [QueueFlooded], async () => _detectedAlerts.AddRange(await _floodDetector.DetectFloodsAsync()));
@@ -138,7 +138,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     // The alert's object is the quota's name, as in the option --max-NAME.
     private void CheckSkippedRuns() => _detectedAlerts.AddRange(node.Host.Read(static engine => engine.Namespaces
-        .ListWithQuotaSkippedRuns(SkippedRunsAlertMs)
+        .ListWithQuotaSkippedRuns(SkippedRunsAlertDurationMs)
         .Select(static ns => new DetectedAlert(
             new AlertKey(ns.Name, RunsSkipped, ns.Quota == ResultCode.JobQuota ? "jobs" : "bytes"), 0))
         .ToArray()));
@@ -206,7 +206,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         }
         while (from != 0);
 
-        _sampledQueueCount = 0;
+        _failingQueueCount = 0;
         foreach (var queue in queues)
         {
             await RunCheckAsync("queues", QueueAlertKinds, () => CheckQueueAsync(queue));
@@ -232,7 +232,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             });
         }
 
-        var isHeldByOrder = queue.Ordering != KeyOrdering.None && queue.ThrottledCount == queue.ReadyCount;
+        var isHeldByOrder = queue.Ordering != KeyOrdering.None && queue.KeyThrottledRunCount == queue.ReadyCount;
         if (PingQueue.ScheduleOf(queue.Name) is { } pingSchedule)
         {
             // This queue tracks an external job that reports by ping. It has no workers or retries, so alert on the
@@ -259,7 +259,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         }
         else if (queue.IsFailing && !HasRecentSuccess(queue))
         {
-            await AddFailingQueueAlertAsync(queue, isExamined: _sampledQueueCount++ < MaxAlertsPerKind);
+            await AddFailingQueueAlertAsync(queue, isExamined: _failingQueueCount++ < MaxAlertsPerKind);
         }
     }
 
@@ -267,7 +267,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private async Task AddFailingQueueAlertAsync(QueueView queue, bool isExamined)
     {
         var ns = GetNamespaceName(queue.NamespaceNumber);
-        var sample = isExamined ? await _failedJobSampler.SampleQueueAsync(ns, queue.Name) : [];
+        var sample = isExamined ? await _failedJobSampler.ListNewestFailedJobsAsync(ns, queue.Name) : [];
         string[] schedules = [.. sample.Select(static job => GetScheduleName(job.Job)).Distinct()];
         if (schedules is [{ Length: > 0 } schedule])
         {
@@ -310,7 +310,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private bool IsQueueStuck(QueueView queue)
     {
         var ended = queue.SucceededCount + queue.DeadCount + queue.CancelledCount + queue.ExpiredCount
-            + queue.UnknownCount + queue.ConsecutiveFailures;
+            + queue.UnknownOutcomeCount + queue.ConsecutiveFailures;
         var nowMs = node.Runtime.NowMs;
         if (queue is not { ReadyCount: > 0, LeasedCount: > 0 }
             || !_progressByQueue.TryGetValue(queue.Number, out var last) || last.Ended != ended)
@@ -322,7 +322,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         var typicalRunMs =
             node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, queue.Number).MeanRunUs) / 1_000;
         return nowMs - last.SinceMs
-            > Math.Max((long)MinStuckDuration.TotalMilliseconds, StuckRunTimeMultiplier * typicalRunMs);
+            > Math.Max((long)MinStuckDuration.TotalMilliseconds, StuckAfterMeanRunTimes * typicalRunMs);
     }
 
     /// <summary>Finds jobs that fail repeatedly in queues where other jobs succeed.</summary>
@@ -334,7 +334,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             static alert => alert.Key.Kind == JobsFailing));
         var runs = ListRepeatedlyFailingJobs()
             .Where(run => (isOpen || !_queuesWithAlert.Contains(run.Queue))
-                && IsFailureRelevant(run.Queue, run.FailedMs))
+                && IsRecentOrUnrecoveredFailure(run.Queue, run.FailedMs))
             .OrderBy(run => _queuesWithAlert.Contains(run.Queue)).Take(MaxJobRecordsRead)
             .ToDictionary(static run => run.Seq, run => !_queuesWithAlert.Contains(run.Queue));
         var jobs = runs.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. runs.Keys]);
@@ -359,9 +359,9 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     }
 
     // Whether a failure counts toward a job type alert: it must be recent, or later than the queue's last recovery.
-    private bool IsFailureRelevant(uint queue, long failedMs)
+    private bool IsRecentOrUnrecoveredFailure(uint queue, long failedMs)
     {
-        var recoveredMs = node.Host.Read(engine => engine.Queues.GetView(queue).RecoveredAtMs);
+        var recoveredMs = node.Host.Read(engine => engine.Queues.GetView(queue).FailureStreakEndedAtMs);
         return failedMs > recoveredMs || node.Runtime.NowMs - failedMs < (long)RecentActivityWindow.TotalMilliseconds;
     }
 
@@ -388,7 +388,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     {
         var failingRuns = ListRepeatedlyFailingJobs();
         return node.Host.Read(engine => failingRuns.Select(static run => run.Seq)
-            .Where(run => engine.Runs.FindStarted(run)
+            .Where(run => engine.Runs.FindStartedRun(run)
                 is { LostWorkerCount: >= AlertFormatter.MinLostWorkersForPoison })
             .Take(MaxJobRecordsRead).ToArray());
     }
@@ -397,7 +397,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     {
         var failingRuns = new List<(long Seq, uint Queue, long FailedMs)>();
         node.Host.RunLocked(
-            engine => engine.Runs.ListRepeatedlyFailing(MinFailedAttempts, MaxFailingRunsScanned, failingRuns));
+            engine => engine.Runs.ListRepeatedlyFailing(
+                MinFailuresToCountAsFailing, MaxFailingRunsScanned, failingRuns));
 
         // Only the first runs are read, so namespaces take turns.
         return node.Host.Read(engine => failingRuns.GroupBy(run => engine.Queues.GetView(run.Queue).NamespaceNumber)
@@ -407,13 +408,13 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     // Alerts on jobs that keep returning to the queue. Schedule runs that were released or snoozed are excluded,
     // because the late-schedule alert covers them.
-    private async Task CheckReturnedJobsAsync(string name, long[] runs)
+    private async Task CheckReleasedOrSnoozedAsync(string name, long[] runs)
     {
         var jobs = runs.Length == 0 ? [] : await node.RecordReader.ReadJobsAsync(runs);
         foreach (var group in jobs.Where(job => job.Seq > 0 && (name == PoisonJob || GetScheduleName(job).Length == 0))
             .GroupBy(static job => (job.NamespaceId, JobBody.Read(job.Spec.Body).Type)))
         {
-            var oldest = node.Host.Read(engine => engine.Runs.FindStarted(group.Min(static job => job.Seq)));
+            var oldest = node.Host.Read(engine => engine.Runs.FindStartedRun(group.Min(static job => job.Seq)));
             _detectedAlerts.Add(new DetectedAlert(
                 new AlertKey(GetNamespaceName(group.Key.NamespaceId), name, group.Key.Type), group.Count())
             {

@@ -75,7 +75,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
             QueueFailing => (
                 $"All jobs in queue '{subject}' are failing. {FormatJobCount(alert.Count)} failed: {alert.Cause}",
                 DescribeRetries(alert),
-                ShellCommand.Of(ns, "job requeue --failed", ("--queue", subject)) + GetSpreadOverOption(alert)),
+                ShellCommand.Of(ns, "job requeue --failed", ("--queue", subject)) + FormatSpreadOverOption(alert)),
             QueueWithoutWorkers => (
                 $"{WaitReasons.NoWorker(subject)} {FormatJobCount(alert.Count)} waiting.{alert.Cause}",
                 "Jobs start as soon as a worker connects.",
@@ -90,7 +90,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
             JobsFailing => (
                 $"{FormatJobCount(alert.Count)} of type '{subject}' failed repeatedly: {alert.Cause}",
                 $"{DescribeRetries(alert)} Jobs of other types succeed.",
-                ShellCommand.Of(ns, "job requeue --failed", ("--type", subject)) + GetSpreadOverOption(alert)),
+                ShellCommand.Of(ns, "job requeue --failed", ("--type", subject)) + FormatSpreadOverOption(alert)),
             NoHandler => (
                 WaitReasons.NoHandler(alert.Cause, subject),
                 "These jobs are offered again every minute.",
@@ -160,7 +160,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
     (
         $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{subject}'.{alert.Cause}",
         "Other keys run normally. A blocking job is retained until it is requeued, cancelled or deleted.",
-        ShellCommand.Of(ns, "job requeue --blocking", ("--queue", subject)) + GetSpreadOverOption(alert));
+        ShellCommand.Of(ns, "job requeue --blocking", ("--queue", subject)) + FormatSpreadOverOption(alert));
 
     private static (string Text, string Unaffected, string Command) FormatOverflowSummary(Alert alert) =>
         ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Kind == ScheduleLate
@@ -168,7 +168,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
             : ShellCommand.Of(alert.Key.Namespace, "queue list"));
 
     // Suggests spreading out a large requeue, which could overload a service that has just recovered.
-    private static string GetSpreadOverOption(Alert alert) => alert.Count > 100 ? " --spread-over 10m" : "";
+    private static string FormatSpreadOverOption(Alert alert) => alert.Count > 100 ? " --spread-over 10m" : "";
 
     private string DescribeRetries(Alert alert) => alert.RetriesEndAtMs > times.NowMs
         ? $"Jobs with attempts left will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}. "

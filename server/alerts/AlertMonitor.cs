@@ -29,7 +29,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     private static readonly TimeSpan MinAlertUpdateInterval = TimeSpan.FromMinutes(1);
 
     // The maximum number of notifications per proposal, so that they fit into one log entry together with their alerts.
-    private const int MaxNotificationsPerEntry = 25;
+    private const int MaxNotificationsPerProposal = 25;
 
     // The length to which the texts of an oversized notification are cut. Two texts and two names then always fit.
     private const int MaxTruncatedTextChars = 400;
@@ -46,32 +46,32 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     private readonly NotificationChannels _channels = new(node);
     private readonly Dictionary<AlertKey, AlertObservation> _observationsByAlert = [];
     private readonly Dictionary<AlertKey, long> _resolvedAtByAlert = [];
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _loop = Task.CompletedTask;
+    private readonly CancellationTokenSource _stopSource = new();
+    private Task _loopTask = Task.CompletedTask;
 
     private AlertChecks CheckRunner { get; } = new(alerts, loggers.CreateLogger<AlertChecks>());
 
     private AlertEvaluator Evaluator => field ??= new AlertEvaluator(node, CheckRunner);
 
-    public void Start() => _loop = node.Scheduler.RunAsync(RunLoopAsync);
+    public void Start() => _loopTask = node.Scheduler.RunAsync(RunLoopAsync);
 
     public async ValueTask DisposeAsync()
     {
 #pragma warning disable CA1849 // What waits for this token only puts a task into a queue.
-        _stopping.Cancel();
+        _stopSource.Cancel();
 #pragma warning restore CA1849
-        await _loop;
-        _stopping.Dispose();
+        await _loopTask;
+        _stopSource.Dispose();
     }
 
     private async Task RunLoopAsync()
     {
-        while (!_stopping.IsCancellationRequested)
+        while (!_stopSource.IsCancellationRequested)
         {
             await RunCheckRoundAsync();
             try
             {
-                await Task.Delay(CheckInterval, node.Time, _stopping.Token);
+                await Task.Delay(CheckInterval, node.Time, _stopSource.Token);
             }
             catch (OperationCanceledException)
             {
@@ -89,10 +89,10 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         else
         {
             _observationsByAlert.Clear();
-            Evaluator.ResetQueueHistory();
+            Evaluator.ResetQueueProgress();
         }
 
-        CheckRunner.EndRound();
+        CheckRunner.EndRoundAndClearErrors();
     }
 
     private async Task UpdateAlertsAsync()
@@ -100,7 +100,11 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         var firing = node.Host.Read(static engine => engine.Cluster.FiringAlerts)
             .ToDictionary(static alert => alert.Key);
         DetectedAlert[] found =
-            [.. await Evaluator.DetectAlertsAsync(), .. DetectNodeAlerts(), .. KeepUnreportedNodeAlerts(firing.Keys)];
+        [
+            .. await Evaluator.DetectAlertsAsync(),
+            .. DetectNodeAlerts(),
+            .. KeepAlertsOfUnreportedNodes(firing.Keys),
+        ];
         var now = node.Time.GetTimestamp();
         var upserts = new List<Alert>();
         foreach (var firingAlert in found.Where(
@@ -167,8 +171,9 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     {
         // The engine would not store alerts beyond its limit, so they would look new and trigger a notification on
         // every check.
-        var evicted = AlertCapacity.TrimToLimit(firing.Values.ExceptBy(resolved, static alert => alert.Key), upserts);
-        var perEntry = Math.Max(1, MaxNotificationsPerEntry / Math.Max(1, _channels.All.Count));
+        var evicted = AlertCapacity.DropAlertsOverLimit(
+            firing.Values.ExceptBy(resolved, static alert => alert.Key), upserts);
+        var perEntry = Math.Max(1, MaxNotificationsPerProposal / Math.Max(1, _channels.AllChannels.Count));
         HashSet<AlertKey> changed =
             [.. resolved, .. upserts.Select(static alert => alert.Key).Where(key => !firing.ContainsKey(key))];
 
@@ -176,7 +181,8 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         // is better than a missed one.
         HashSet<(string Target, AlertKey Alert)>? labelled = null;
         await CheckRunner.TryRunCheckAsync(
-            "labels", async () => labelled = await LabelledAlerts.MatchChannelsAsync(node, _channels.All, changed));
+            "labels",
+            async () => labelled = await LabelledAlerts.MatchChannelsAsync(node, _channels.AllChannels, changed));
         foreach (var chunk in resolved.Chunk(perEntry))
         {
             var ended = Array.ConvertAll(chunk, key => firing[key]);
@@ -185,7 +191,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         }
 
         // An evicted alert is not resolved, so no notification is sent.
-        foreach (var chunk in evicted.Chunk(MaxNotificationsPerEntry))
+        foreach (var chunk in evicted.Chunk(MaxNotificationsPerProposal))
         {
             await ProposeAlertChangeAsync(new ChangeAlerts([], chunk));
         }
@@ -232,7 +238,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     ];
 
     /// <summary>Keeps a member's alerts firing until that member has reported to this leader.</summary>
-    private IEnumerable<DetectedAlert> KeepUnreportedNodeAlerts(IEnumerable<AlertKey> firing)
+    private IEnumerable<DetectedAlert> KeepAlertsOfUnreportedNodes(IEnumerable<AlertKey> firing)
     {
         var lost = peers.PeerLinks.Where(static link => link.LastReport is null).Select(static link => link.Member.Name)
             .ToHashSet();
@@ -250,7 +256,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         Alert[] alerts, bool isResolved, HashSet<(string Target, AlertKey Alert)>? labelled)
     {
         var epochUnixMs = node.Host.Read(static engine => engine.EpochUnixMs);
-        var (targets, now) = (_channels.All, Times.ToTimestamp(epochUnixMs, node.Runtime.NowMs));
+        var (targets, now) = (_channels.AllChannels, Times.ToTimestamp(epochUnixMs, node.Runtime.NowMs));
         var text = new AlertFormatter(new RelativeTimes(epochUnixMs, node.Runtime.NowMs));
         return
         [

@@ -9,8 +9,8 @@ namespace Sched.Server.Alerts;
 /// <summary>Detects batches that need operator action, and rejected follow-up jobs.</summary>
 internal sealed class BatchAlerts(Replica node)
 {
-    private static readonly TimeSpan MaxBatchOpenDuration = TimeSpan.FromHours(1);
-    private static readonly TimeSpan RejectionAlertDuration = TimeSpan.FromDays(1);
+    private static readonly TimeSpan OpenBatchAlertThreshold = TimeSpan.FromHours(1);
+    private static readonly TimeSpan FollowUpAlertDuration = TimeSpan.FromDays(1);
 
     public async Task<IEnumerable<DetectedAlert>> DetectAlertsAsync()
     {
@@ -18,9 +18,9 @@ internal sealed class BatchAlerts(Replica node)
             engine.Batches.ListOpenOrFailed(), engine.History.RejectedFollowUps, engine.Clock.SteadyMs));
         var found = batches.SelectMany(DetectBatchAlerts).ToList();
         foreach (var each in rejected.Where(
-            each => steadyMs - each.RejectedAtMs < RejectionAlertDuration.TotalMilliseconds))
+            each => steadyMs - each.RejectedAtMs < FollowUpAlertDuration.TotalMilliseconds))
         {
-            found.AddRange(await CreateFollowUpAlertAsync(each) is { } alert ? [alert] : []);
+            found.AddRange(await CreateRejectedFollowUpAlertAsync(each) is { } alert ? [alert] : []);
         }
 
         return found;
@@ -30,7 +30,7 @@ internal sealed class BatchAlerts(Replica node)
     {
         var (ns, sinceMs) =
             (GetNamespaceName(batch.NamespaceNumber), Math.Max(batch.OpenedAtMs, batch.LastJobAddedAtMs));
-        if (batch.Stage == BatchStage.Open && node.Runtime.NowMs - sinceMs >= MaxBatchOpenDuration.TotalMilliseconds)
+        if (batch.Stage == BatchStage.Open && node.Runtime.NowMs - sinceMs >= OpenBatchAlertThreshold.TotalMilliseconds)
         {
             yield return new DetectedAlert(new AlertKey(ns, BatchOpen, batch.Name), 0)
             {
@@ -64,7 +64,7 @@ internal sealed class BatchAlerts(Replica node)
     }
 
     // Returns null if the parent job's retention has expired.
-    private async Task<DetectedAlert?> CreateFollowUpAlertAsync(RejectedFollowUp rejected)
+    private async Task<DetectedAlert?> CreateRejectedFollowUpAlertAsync(RejectedFollowUp rejected)
     {
         var job = (await node.RecordReader.ReadJobsAsync([rejected.FollowUp.ParentSeq]))[0];
         if (job.Seq == 0)

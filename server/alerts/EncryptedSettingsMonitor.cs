@@ -24,7 +24,7 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
     private async Task ReencryptSettingsAsync(CancellationToken token)
     {
         var encryptor = node.Encryptor;
-        var canEncrypt = IsKeyKnownToMajority(encryptor);
+        var canEncrypt = IsCurrentKeyKnownToMajority(encryptor);
         var unreadable = new List<KeyValuePair<string, ReadOnlyMemory<byte>>>();
         var puts = new List<PutSetting>();
         foreach (var setting in node.IsLeading ? node.Host.Read(EncryptedSettings.ListEncrypted) : [])
@@ -64,11 +64,13 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
         // The alert resolves only now, when the earlier secret can be removed again.
         node.Status.Alerts.RaiseOrResolve(
             NodeAlerts.SettingUnreadable,
-            RequiredSecrets.Describe(unreadable) is { } text ? $"Some settings cannot be decrypted. {text}" : null);
+            RequiredSecrets.DescribeSecretsInUse(unreadable) is { } text
+                ? $"Some settings cannot be decrypted. {text}"
+                : null);
     }
 
     // A wrong secret file on the leader must not make the settings unreadable for all other members.
-    private bool IsKeyKnownToMajority(SecretEncryptor encryptor) => encryptor.Keys is not [var key, ..]
+    private bool IsCurrentKeyKnownToMajority(SecretEncryptor encryptor) => encryptor.Keys is not [var key, ..]
         || peers.PeerLinks.Count(link => link.LastReport?.SecretFingerprints.Contains(key.Fingerprint) == true)
             >= peers.Members.Count / 2;
 

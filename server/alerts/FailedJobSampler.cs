@@ -17,7 +17,7 @@ internal sealed class FailedJobSampler(Replica node)
         [JobState.Scheduled, JobState.Ready, JobState.Leased, JobState.Dead, JobState.Unknown];
 
     /// <summary>The newest failed jobs of a queue.</summary>
-    public Task<List<FoundJob>> SampleQueueAsync(string ns, string queue) =>
+    public Task<List<FoundJob>> ListNewestFailedJobsAsync(string ns, string queue) =>
         SearchJobsAsync(
             ns, new JobFilter { Queue = queue, Failed = true, States = { SearchedStates } }, MaxSampledJobs);
 
@@ -40,17 +40,17 @@ internal sealed class FailedJobSampler(Replica node)
 
     /// <summary>Returns a sentence, with a leading space, that names the jobs' keys; empty if they have none.</summary>
     public static string DescribeKeys(IEnumerable<JobRecord> jobs) =>
-        KeyText.Describe(jobs.Where(static job => job.Seq > 0).Select(GetKey)) is { Length: > 0 } keys
+        KeyText.Describe(jobs.Where(static job => job.Seq > 0).Select(GetFairnessKey)) is { Length: > 0 } keys
             ? $" This affects {keys}."
             : "";
 
     /// <summary>Whether the failed jobs share one key, while a job with another key runs and has not failed.</summary>
     public async Task<bool> IsOnlyOneKeyFailingAsync(string ns, string queue, IEnumerable<FoundJob> failed)
     {
-        string[] keys = [.. failed.Select(static job => GetKey(job.Job)).Distinct()];
+        string[] keys = [.. failed.Select(static job => GetFairnessKey(job.Job)).Distinct()];
         var running = new JobFilter { Queue = queue, Running = true, WithoutFailed = true };
         return keys is [{ Length: > 0 }]
-            && (await SearchJobsAsync(ns, running, MaxSampledJobs)).Exists(job => GetKey(job.Job) != keys[0]);
+            && (await SearchJobsAsync(ns, running, MaxSampledJobs)).Exists(job => GetFairnessKey(job.Job) != keys[0]);
     }
 
     /// <summary>Why the newest run of a schedule has not succeeded.</summary>
@@ -74,12 +74,12 @@ internal sealed class FailedJobSampler(Replica node)
         };
     }
 
-    private static string GetKey(JobRecord job) => Encoding.UTF8.GetString(job.Spec.Key.Span);
+    private static string GetFairnessKey(JobRecord job) => Encoding.UTF8.GetString(job.Spec.Key.Span);
 
     private AlertCause CreateAlertCause(FoundJob job)
     {
         var untilMs = job.IsUnfinished
-            ? node.Host.Read(engine => JobLookup.EstimateFinalAttemptMs(
+            ? node.Host.Read(engine => JobLookup.EstimateFinalAttemptAtMs(
                 engine, job.Job.Seq, job.UnfinishedRun,
                 engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber)))
             : 0;
@@ -93,7 +93,7 @@ internal sealed class FailedJobSampler(Replica node)
         var found = new List<FoundJob>();
 
         // Finding enough jobs may take several steps, because unfinished and finished jobs are searched separately.
-        for (var steps = 0; steps < 3 && found.Count < maxCount && search.Cursor is not null; steps++)
+        for (var steps = 0; steps < 3 && found.Count < maxCount && search.ResumeCursor is not null; steps++)
         {
             found.AddRange(await search.FindNextMatchesAsync(maxCount - found.Count));
         }

@@ -63,7 +63,7 @@ internal sealed class FloodDetector(Replica node)
                 continue;
             }
 
-            var jobs = queue.ReceivedJobCount - GetCountAtWindowStart(queue);
+            var jobs = queue.ReceivedJobCount - GetReceivedAtWindowStart(queue);
             var isOpen = open.Count > 0 && open.Contains(CreateAlertKey(queue));
             if (jobs >= MinFloodJobs && jobs >= await GetFloodThresholdAsync(queue.QueueNumber))
             {
@@ -94,7 +94,7 @@ internal sealed class FloodDetector(Replica node)
 
     // Returns the queue's received-job count as of ten minutes ago, or the earliest recorded count if there is none
     // that old.
-    private long GetCountAtWindowStart(QueueLoad queue)
+    private long GetReceivedAtWindowStart(QueueLoad queue)
     {
         var nowMs = node.Runtime.NowMs;
         if (!_receivedSamplesByQueue.TryGetValue(queue.QueueNumber, out var counts))

@@ -21,7 +21,7 @@ internal sealed class NoLeaderNotifier(
     private static readonly TimeSpan DiskFullNotifyDelay = TimeSpan.FromSeconds(30);
 
     // How long to keep retrying the notification that the outage is over.
-    private static readonly TimeSpan RecoveryRetryPeriod = TimeSpan.FromDays(1);
+    private static readonly TimeSpan RecoveryNoticeRetryWindow = TimeSpan.FromDays(1);
 
     private readonly DashboardSettingsStore _dashboardSettings = new(node);
 
@@ -29,7 +29,7 @@ internal sealed class NoLeaderNotifier(
     private readonly AuxiliaryFile _outageFile =
         new(node.Settings.DataDirectory, AuxiliaryFile.OutageFileName, loggers.CreateLogger<AuxiliaryFile>());
 
-    private PeriodicTask? _loop;
+    private PeriodicTask? _checkTask;
     private LeaderlessPeriod? _leaderlessPeriod;
 
     // False while the file is out of date, which it is for as long as the disk is full.
@@ -38,13 +38,13 @@ internal sealed class NoLeaderNotifier(
     public void Start()
     {
         _leaderlessPeriod = _outageFile.Read<LeaderlessPeriod>();
-        _loop = new PeriodicTask(CheckInterval, CheckLeaderAsync, loggers.CreateLogger<NoLeaderNotifier>());
-        _loop.Start();
+        _checkTask = new PeriodicTask(CheckInterval, CheckLeaderAsync, loggers.CreateLogger<NoLeaderNotifier>());
+        _checkTask.Start();
     }
 
     public async ValueTask DisposeAsync()
     {
-        await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (_checkTask?.DisposeAsync() ?? ValueTask.CompletedTask);
 
         // A node restarts as soon as its full disk has space again, so this is the first chance to save that outage.
         SaveOutage();
@@ -74,9 +74,9 @@ internal sealed class NoLeaderNotifier(
         else if (_leaderlessPeriod is { } last && route.ServingLeaderName is not null)
         {
             last.OverAt ??= now;
-            last.Told.IntersectWith(channels.All.Select(static channel => channel.Name));
+            last.Told.IntersectWith(channels.AllChannels.Select(static channel => channel.Name));
             await NotifyChannelsAsync(last, error, isResolved: true, token);
-            if (last.Told.Count == 0 || now - last.OverAt > RecoveryRetryPeriod)
+            if (last.Told.Count == 0 || now - last.OverAt > RecoveryNoticeRetryWindow)
             {
                 _leaderlessPeriod = null;
                 _outageFile.Delete();
@@ -103,7 +103,7 @@ internal sealed class NoLeaderNotifier(
         var notice = new AlertNotification { Alert = alert, IsResolved = isResolved, At = now };
         var message = NotificationMessage.Create(node.Settings.ClusterName, _dashboardSettings.DashboardUrl, notice);
         var id = $"{leaderlessPeriod.Id}{(isResolved ? "-over" : "")}";
-        NotificationChannel[] recipients = [.. channels.All.Where(channel =>
+        NotificationChannel[] recipients = [.. channels.AllChannels.Where(channel =>
             NotificationChannels.IsSubscribed(channel, alert, hasLabels: false)
             && channel.ToCase != NotificationChannel.ToOneofCase.Queue
             && leaderlessPeriod.Told.Contains(channel.Name) == isResolved)];

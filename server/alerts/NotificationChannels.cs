@@ -18,7 +18,7 @@ internal sealed class NotificationChannels(Replica node)
     private readonly EncryptedSettings _encryptedSettings = new(node);
 
     /// <summary>All channels, including those that cannot be decrypted and must be configured again.</summary>
-    public IReadOnlyList<NotificationChannel> All =>
+    public IReadOnlyList<NotificationChannel> AllChannels =>
     [
         .. _encryptedSettings.ListDecrypted(ChannelSettingPrefix).Select(static setting => setting.Value is { } value
             ? NotificationChannel.Parser.ParseFrom(value)
@@ -50,7 +50,7 @@ internal sealed class NotificationChannels(Replica node)
         && (channel.Kinds.Count == 0 || channel.Kinds.Contains(alert.Kind));
 
     /// <summary>Returns a copy of the channel with its secrets redacted.</summary>
-    public static NotificationChannel Redact(NotificationChannel channel)
+    public static NotificationChannel RedactSecrets(NotificationChannel channel)
     {
         var redacted = channel.Clone();
         redacted.SigningKey = "";
@@ -76,7 +76,8 @@ internal sealed class NotificationChannels(Replica node)
         if (channel.ToCase == To.Webhook)
         {
             // If the webhook URL is unchanged, keep its signing key, which the receiver already has.
-            var former = All.FirstOrDefault(known => known.Name == channel.Name && known.Webhook == channel.Webhook);
+            var former =
+                AllChannels.FirstOrDefault(known => known.Name == channel.Name && known.Webhook == channel.Webhook);
             channel.SigningKey = former?.SigningKey
                 ?? $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SigningKeyBytes))}";
         }

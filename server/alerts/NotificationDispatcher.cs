@@ -41,7 +41,7 @@ internal sealed partial class NotificationDispatcher(
         {
             var (notices, nowMs) =
                 node.Host.Read(static engine => (engine.Cluster.PendingNotifications, engine.Clock.NowMs));
-            var targets = channels.All.ToDictionary(static channel => channel.Name);
+            var targets = channels.AllChannels.ToDictionary(static channel => channel.Name);
             await AckNotificationsAsync([.. notices.Where(notification =>
                 !targets.ContainsKey(notification.ChannelName)
                 || nowMs - notification.CreatedAtMs > MaxNotificationAgeMs)]);

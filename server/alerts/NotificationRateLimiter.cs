@@ -10,7 +10,7 @@ namespace Sched.Server.Alerts;
 internal sealed class NotificationRateLimiter(TimeProvider time)
 {
     public const int MaxMessagesPerHour = 20;
-    private static readonly TimeSpan Window = TimeSpan.FromHours(1);
+    private static readonly TimeSpan WindowDuration = TimeSpan.FromHours(1);
 
     private readonly List<(long At, AlertSeverity Severity)> _recentSends = [];
 
@@ -20,7 +20,7 @@ internal sealed class NotificationRateLimiter(TimeProvider time)
     /// </summary>
     public Notification[] SelectNextBatch(IEnumerable<Notification> waiting)
     {
-        _recentSends.RemoveAll(sent => time.GetElapsedTime(sent.At) >= Window);
+        _recentSends.RemoveAll(sent => time.GetElapsedTime(sent.At) >= WindowDuration);
         foreach (var severityGroup in waiting.GroupBy(GetSeverity)
             .OrderByDescending(static severityGroup => severityGroup.Key))
         {

@@ -16,7 +16,7 @@ internal sealed class TokenExpiryAlerts(Replica node)
 
     // Tokens with a shorter lifetime raise no alert, because clients such as build servers request a new one for each
     // use.
-    private static readonly TimeSpan MinTokenLifetime = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MinLifetimeToAlert = TimeSpan.FromDays(1);
     private static readonly TimeSpan OneDay = TimeSpan.FromDays(1);
 
     private readonly TokenLookup _tokenLookup = new(node);
@@ -24,7 +24,7 @@ internal sealed class TokenExpiryAlerts(Replica node)
     public IEnumerable<DetectedAlert> DetectAlerts()
     {
         var now = GetClusterTime();
-        return GetLastExpiringTokens().Where(token => ShouldAlert(token, now)).Select(token => new DetectedAlert(
+        return GetLastToExpirePerName().Where(token => ShouldAlert(token, now)).Select(token => new DetectedAlert(
             new AlertKey("", NodeAlerts.TokenExpiring, token.Name), 0)
         {
             LookUpCause = () => Task.FromResult(new AlertCause(FormatAlertMessage(token, now))),
@@ -37,7 +37,7 @@ internal sealed class TokenExpiryAlerts(Replica node)
     public string DescribeExpiredWorkerToken(string ns, string queue)
     {
         var now = GetClusterTime();
-        return GetLastExpiringTokens()
+        return GetLastToExpirePerName()
             .Where(token => GetExpiry(token) <= now && now - GetExpiry(token) < OneDay
                 && token.Grants.Any(
                     grant => grant.Namespace == ns && grant.Role is (V1.Role.Work or V1.Role.App)
@@ -46,7 +46,7 @@ internal sealed class TokenExpiryAlerts(Replica node)
     }
 
     // For each name, returns the token that expires last. Skips logins, and names with a token that never expires.
-    private IEnumerable<V1.Token> GetLastExpiringTokens() => _tokenLookup.AllTokens
+    private IEnumerable<V1.Token> GetLastToExpirePerName() => _tokenLookup.AllTokens
         .Where(static token => !token.IsLogin)
         .GroupBy(static token => token.Name).Select(static tokens => tokens.MaxBy(GetExpiry)!)
         .Where(static token => token.ExpiresAt is not null);
@@ -57,7 +57,7 @@ internal sealed class TokenExpiryAlerts(Replica node)
 
         // Clients renew certificates shortly before expiry, so alert on a certificate only in the last quarter of its
         // lifetime.
-        return lifetime >= MinTokenLifetime && (!token.IsCertificate || left < lifetime / 4)
+        return lifetime >= MinLifetimeToAlert && (!token.IsCertificate || left < lifetime / 4)
             && Array.Exists(WarningDaysBeforeExpiry, days =>
                 left < days * OneDay && left > (days - (days == 1 ? 2 : 1)) * OneDay
                 && (days == 1 || lifetime > 2 * days * OneDay));

@@ -31,8 +31,8 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             ThrowIf(request.Grants.Select(static grant => grant.Namespace)
                 .Where(ns => ns.Length > 0 && node.Host.Read(engine => engine.Namespaces.Find(ns)) is null)
                 .Select(static ns => ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, ns)).FirstOrDefault());
-            await Logins.RevokeExpiredAsync(token => token.Name == request.Name);
-            await Logins.RevokeSsoLoginsByNameAsync(request.Name);
+            await LoginService.RevokeExpiredTokensAsync(token => token.Name == request.Name);
+            await LoginService.RevokeSsoLoginsByNameAsync(request.Name);
             var now = node.Time.GetUtcNow();
             var token = new V1.Token
             {
@@ -43,13 +43,13 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
                     ? now.AddMilliseconds(Times.ToMsOrMinusOne(span)).ToTimestamp()
                     : null,
                 IsCertificate = request.IsCertificate,
-                DerivedFrom = { Caller.FromContext(context).Principal.DerivedFromNames },
+                DerivedFrom = { Caller.FromContext(context).Principal.TokenLineageNames },
             };
             var create = new CreateToken(request.Name, request.Hash.Memory, token.ToByteArray())
             {
-                Restrictions = RequireUnrevokedToken(context),
+                Restrictions = CreateCallerTokenGuard(context),
             };
-            return await Logins.ProposeTokenAsync(Caller.FromContext(context).DisplayName, create);
+            return await LoginService.ProposeTokenAsync(Caller.FromContext(context).DisplayName, create);
         });
 
     public override Task<V1.Token> CreateLogin(CreateLoginRequest request, ServerCallContext context) =>
@@ -65,7 +65,7 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             if (request.Name.Length == 0)
             {
-                return await Logins.CreateLoginAsync(caller, request);
+                return await LoginService.CreateLoginAsync(caller, request);
             }
 
             // Only a node's own calls have no token. A login created by a token would outlive that token.
@@ -78,7 +78,7 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             ThrowIf(request.ProviderHash == DashboardSettingsStore.HashOidcProvider(settings.Oidc)
                 ? null
                 : AuthErrors.OidcProviderChanged());
-            return await Logins.CreateSsoLoginAsync(caller, request, settings.DerivedFrom);
+            return await LoginService.CreateSsoLoginAsync(caller, request, settings.DerivedFrom);
         });
 
     public override Task<RevokeTokensResponse> Logout(LogoutRequest request, ServerCallContext context) =>
@@ -113,7 +113,7 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var put = _dashboardSettings.CreatePutCommand(settings, Caller.FromContext(context).Principal) with
             {
-                Restrictions = RequireUnrevokedToken(context),
+                Restrictions = CreateCallerTokenGuard(context),
             };
             var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, "dashboard"));
@@ -150,17 +150,17 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             return response;
         });
 
-    private LoginService Logins { get; } = new(node, lookup);
+    private LoginService LoginService { get; } = new(node, lookup);
 
     // What a revoked token creates afterwards would be missing from the revocation's response.
-    private static Restrictions RequireUnrevokedToken(ServerCallContext context) =>
+    private static Restrictions CreateCallerTokenGuard(ServerCallContext context) =>
         new() { ApiTokenId = Caller.FromContext(context).Principal.Token.Id };
 
     // Returns an error if the caller's login is not recent. This stops a stolen login from being used to gain lasting
     // access, for example by creating an API token.
     private ApiError? CheckLoginIsRecent(ServerCallContext context) =>
         Caller.FromContext(context).Principal.Token is { IsLogin: true } login
-        && lookup.Now - login.CreatedAt.ToDateTimeOffset() > MaxLoginAgeForChanges
+        && lookup.ExpiryCheckTime - login.CreatedAt.ToDateTimeOffset() > MaxLoginAgeForChanges
             ? AuthErrors.LoginTooOld()
             : null;
 

@@ -8,7 +8,7 @@ internal sealed partial class AuthFailureTracker(TimeProvider time, ILogger logg
     // The maximum number of addresses tracked, which bounds the memory that an attacker can consume.
     private const int MaxTrackedAddresses = 1_000;
 
-    private const int MaxLeaderLookupsPerInterval = 60;
+    private const int MaxFailuresForLeaderLookup = 60;
     private const int MaxReportsPerInterval = 10;
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
@@ -26,7 +26,7 @@ internal sealed partial class AuthFailureTracker(TimeProvider time, ILogger logg
         lock (_countLock)
         {
             return !_failuresByAddress.TryGetValue(address, out var failures)
-                || failures.Count < MaxLeaderLookupsPerInterval;
+                || failures.Count < MaxFailuresForLeaderLookup;
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             : PeerMember.FromContext(context) is { RemovalToken.IsCancellationRequested: false };
         return !isMember || tokenId is null ? throw AuthErrors.TokenRequired().ToException()
             : tokenId == 0 ? Principal.Administrator
-            : tokens.Find(tokenId.Value) ?? throw AuthErrors.UnknownToken().ToException();
+            : tokens.FindPrincipal(tokenId.Value) ?? throw AuthErrors.UnknownToken().ToException();
     }
 
     /// <summary>Authenticates a client request, and attaches the principal to it as a feature.</summary>
@@ -73,7 +73,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
 
         // Anyone can compute a certificate's hash and create a login with it, so that login must not identify the
         // certificate's holder.
-        if ((tokens.Find(hash) ?? await FindTokenOnLeaderAsync(hash, http)) is { } principal
+        if ((tokens.FindPrincipal(hash) ?? await FindTokenOnLeaderAsync(hash, http)) is { } principal
             && !(principal.Token.IsLogin && UsesClientCertificate(http)))
         {
             return principal;
@@ -145,7 +145,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
         var leader = await route.WaitForLeaderAsync(http.RequestAborted);
         if (leader is not var (link, _))
         {
-            return route.IsLocalLeader ? tokens.Find(hash) : throw route.CreateNoLeaderError().ToException();
+            return route.IsLocalLeader ? tokens.FindPrincipal(hash) : throw route.CreateNoLeaderError().ToException();
         }
 
         using var timeout = new CallTimeout(LeaderLookupTimeout, node.Time, http.RequestAborted);

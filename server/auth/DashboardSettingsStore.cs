@@ -68,7 +68,7 @@ internal sealed class DashboardSettingsStore(Replica node)
         {
             // Clients edit the settings that they have read, so an edit keeps what earlier editors have added.
             var isSame = former.Oidc?.IssuerUrl == issuer.IssuerUrl;
-            settings.DerivedFrom.Add(caller.DerivedFromNames.Union(isSame ? former.DerivedFrom : []));
+            settings.DerivedFrom.Add(caller.TokenLineageNames.Union(isSame ? former.DerivedFrom : []));
             if (isSame && issuer.ClientSecret.Length == 0)
             {
                 issuer.ClientSecret = former.Oidc!.ClientSecret;

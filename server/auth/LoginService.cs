@@ -70,7 +70,7 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
     private async Task<V1.Token> CreateLoginAsync(
         string caller, string name, V1.Token token, ReadOnlyMemory<byte> hash, long parentTokenId, Timestamp? maxExpiry)
     {
-        await RevokeExpiredAsync(static token => token.LoginParentTokenId is not null);
+        await RevokeExpiredTokensAsync(static token => token.LoginParentTokenId is not null);
         var now = node.Time.GetUtcNow();
         var latest = (now + (token.IsLink ? LoginLinkLifetime : LoginLifetime)).ToTimestamp();
         (token.CreatedAt, token.CreatedBy) = (now.ToTimestamp(), caller);
@@ -101,7 +101,7 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
     /// Revokes expired tokens, which would otherwise count against the limit on the number of tokens.
     /// </summary>
     /// <param name="filter">Selects the tokens.</param>
-    public async Task RevokeExpiredAsync(Func<Engine.Token, bool> filter)
+    public async Task RevokeExpiredTokensAsync(Func<Engine.Token, bool> filter)
     {
         foreach (var token in node.Host.Read(static engine => engine.Cluster.ApiTokens).Where(filter)
             .Select(static token => new Principal(TokenIndex.ToApiToken(token))).Where(lookup.IsExpired))

@@ -18,7 +18,7 @@ internal static class MethodPermissions
         GetRequiredAccess($"/{WorkerService.Descriptor.FullName}/Work")!;
 
     /// <summary>Whether the path is exactly that of a method that clients may call.</summary>
-    public static bool IsPublic(string method) =>
+    public static bool IsClientCallable(string method) =>
         RpcOptions.Find(method) is not null || IsHealthCheck(method) || IsReflection(method);
 
     /// <summary>Whether the method belongs to the standard health service, which requires no token.</summary>

@@ -37,7 +37,7 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
         new OpenIdConnectConfigurationRetriever(),
         new HttpDocumentRetriever(http) { RequireHttps = !new Uri(settings.IssuerUrl).IsLoopback });
 
-    public OidcProvider Settings => settings;
+    public OidcProvider ProviderSettings => settings;
 
     public string RedirectUri => redirectUri;
 
@@ -101,7 +101,7 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
         return MapClaimsToUser(claims);
     }
 
-    public static SchedException CreateLoginException(string why) => new(ErrorCode.Unauthenticated, "", why);
+    public static SchedException CreateLoginException(string reason) => new(ErrorCode.Unauthenticated, "", reason);
 
     private async Task<List<Claim>> ValidateIdTokenAsync(string idToken, OidcFlowState state)
     {
@@ -123,7 +123,7 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
     private async Task<IEnumerable<Claim>> FetchUserInfoClaimsAsync(
         string? address, string? accessToken, List<Claim> known, CancellationToken token)
     {
-        if (string.IsNullOrEmpty(address) || accessToken is null || known.Any(claim => claim.Type == GroupsClaim))
+        if (string.IsNullOrEmpty(address) || accessToken is null || known.Any(claim => claim.Type == GroupsClaimName))
         {
             return [];
         }
@@ -155,7 +155,8 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
         var name = UserNameClaims.Where(claim => claim != "email" || isEmailVerified)
             .Select(claim => GetClaimValue(claims, claim))
             .First(static name => name is { Length: > 0 })!;
-        var values = claims.Where(claim => claim.Type == GroupsClaim).Select(static claim => claim.Value).ToHashSet();
+        var values =
+            claims.Where(claim => claim.Type == GroupsClaimName).Select(static claim => claim.Value).ToHashSet();
         RoleBinding[] grants = [.. settings.Rules.Where(rule => values.Contains(rule.Value))
             .SelectMany(static rule => rule.Grants)];
         return grants.Length > 0 ? (name, grants) : throw CreateLoginException(
@@ -163,7 +164,7 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
             + "schedctl dashboard settings --allow.");
     }
 
-    private string GroupsClaim => settings.Claim.Length == 0 ? DefaultGroupsClaim : settings.Claim;
+    private string GroupsClaimName => settings.Claim.Length == 0 ? DefaultGroupsClaim : settings.Claim;
 
     private static string? GetClaimValue(IEnumerable<Claim> claims, string type) =>
         claims.FirstOrDefault(claim => claim.Type == type)?.Value;
@@ -180,7 +181,8 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
 /// <param name="ReturnUrl">The return URL.</param>
 internal sealed record OidcFlowState(string State, string Nonce, string PkceVerifier, string ReturnUrl)
 {
-    public static OidcFlowState Create(string to) => new(GenerateSecret(), GenerateSecret(), GenerateSecret(), to);
+    public static OidcFlowState Create(string returnPath) =>
+        new(GenerateSecret(), GenerateSecret(), GenerateSecret(), returnPath);
 
     public static OidcFlowState? Parse(string? text) => text?.Split('.') is [var state, var nonce, var verifier, var to]
         ? new OidcFlowState(state, nonce, verifier, Uri.UnescapeDataString(to))

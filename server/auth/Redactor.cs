@@ -10,7 +10,7 @@ internal static class Redactor
     // The header of a follow-up job that contains the start of its parent's result.
     private const string ParentResultHeader = "sched-parent-result";
 
-    public static void Redact(IMessage message)
+    public static void RedactMessage(IMessage message)
     {
         var specBytes = (message as V1.Schedule)?.Spec?.CalculateSize();
         (message as V1.JobSpec)?.Headers.Remove(ParentResultHeader);
@@ -38,12 +38,12 @@ internal static class Redactor
         switch (value)
         {
             case IMessage message:
-                Redact(message);
+                RedactMessage(message);
                 break;
             case IEnumerable messages:
                 foreach (var message in messages.OfType<IMessage>())
                 {
-                    Redact(message);
+                    RedactMessage(message);
                 }
 
                 break;

@@ -9,7 +9,7 @@ internal static class RequiredSecrets
     private const int MaxListedSettings = 5;
 
     /// <summary>Names the settings, their secrets and the remedy; null if no setting needs a secret.</summary>
-    public static string? Describe(IEnumerable<KeyValuePair<string, ReadOnlyMemory<byte>>> settings)
+    public static string? DescribeSecretsInUse(IEnumerable<KeyValuePair<string, ReadOnlyMemory<byte>>> settings)
     {
         string[] needs =
         [

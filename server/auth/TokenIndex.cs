@@ -39,9 +39,9 @@ internal sealed class TokenIndex
 
     public IReadOnlyList<Token> UnreadableTokens => _unreadableTokens;
 
-    public Principal? Find(ReadOnlySpan<byte> hash) => _principalsByHash.GetValueOrDefault(ToHashKey(hash));
+    public Principal? FindPrincipal(ReadOnlySpan<byte> hash) => _principalsByHash.GetValueOrDefault(ToHashKey(hash));
 
-    public Principal? Find(long id) => _principalsById.GetValueOrDefault(id);
+    public Principal? FindPrincipal(long id) => _principalsById.GetValueOrDefault(id);
 
     /// <summary>
     /// Converts a token to its API form, including the fields that are opaque to the engine. If those cannot be read,

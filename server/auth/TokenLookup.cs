@@ -28,10 +28,10 @@ internal sealed class TokenLookup(Replica node)
         GetCachedTokens().Index.Principals.Select(static principal => principal.Token);
 
     /// <summary>Returns null if the token is unknown or has expired.</summary>
-    public Principal? Find(ReadOnlySpan<byte> hash)
+    public Principal? FindPrincipal(ReadOnlySpan<byte> hash)
     {
         // Refresh on a cache miss, so that a new token is valid immediately.
-        var principal = GetCachedTokens().Index.Find(hash) ?? RefreshCache().Index.Find(hash);
+        var principal = GetCachedTokens().Index.FindPrincipal(hash) ?? RefreshCache().Index.FindPrincipal(hash);
         return principal is null || IsExpired(principal) ? null : principal;
     }
 
@@ -40,12 +40,13 @@ internal sealed class TokenLookup(Replica node)
     /// rejection.
     /// </summary>
     public ApiError GetRejectionError(ReadOnlySpan<byte> hash) =>
-        GetCachedTokens().Index.Find(hash) is { } principal && IsExpired(principal)
+        GetCachedTokens().Index.FindPrincipal(hash) is { } principal && IsExpired(principal)
             ? AuthErrors.TokenExpired(principal)
             : AuthErrors.UnknownToken();
 
     /// <summary>Whether a principal is still valid. Streams check this once a second.</summary>
-    public bool IsValid(Principal principal) => principal.Token.Id == 0 || Find(principal.Token.Id) is not null;
+    public bool IsPrincipalValid(Principal principal) =>
+        principal.Token.Id == 0 || FindPrincipal(principal.Token.Id) is not null;
 
     /// <summary>
     /// Checks a principal again before the leader serves its request. The node may have authenticated the request while
@@ -59,13 +60,13 @@ internal sealed class TokenLookup(Replica node)
             await node.Scheduler.RunAsync(() => node.Runtime.ReadBarrierAsync(token));
         }
 
-        ApiErrors.ThrowIf(IsValid(principal) ? null : AuthErrors.UnknownToken());
+        ApiErrors.ThrowIf(IsPrincipalValid(principal) ? null : AuthErrors.UnknownToken());
     }
 
     /// <summary>Finds a token by ID. Returns null if it was revoked or has expired.</summary>
-    public Principal? Find(long number)
+    public Principal? FindPrincipal(long number)
     {
-        var principal = GetCachedTokens().Index.Find(number) ?? RefreshCache().Index.Find(number);
+        var principal = GetCachedTokens().Index.FindPrincipal(number) ?? RefreshCache().Index.FindPrincipal(number);
         return principal is null || IsExpired(principal) ? null : principal;
     }
 
@@ -79,14 +80,15 @@ internal sealed class TokenLookup(Replica node)
         string? In(Page cache) => cache.Index.Principals.FirstOrDefault(principal => principal.OwnerId == owner)?.Name;
     }
 
-    /// <summary>Whether the token has expired by <see cref="Now"/>.</summary>
-    public bool IsExpired(Principal principal) => principal.Token.ExpiresAt is { } end && end.ToDateTimeOffset() <= Now;
+    /// <summary>Whether the token has expired by <see cref="ExpiryCheckTime"/>.</summary>
+    public bool IsExpired(Principal principal) =>
+        principal.Token.ExpiresAt is { } end && end.ToDateTimeOffset() <= ExpiryCheckTime;
 
     /// <summary>
     /// The later of cluster time and this node's clock. Cluster time is frozen in a restored cluster, and a node's
     /// clock can be set back; neither may prolong a token.
     /// </summary>
-    public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(
+    public DateTimeOffset ExpiryCheckTime => DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(
         ReportedClusterTime.ToUnixMs(node.Runtime.CurrentClusterTime, node.Time),
         node.Time.GetUtcNow().ToUnixTimeMilliseconds()));
 
@@ -154,7 +156,7 @@ internal sealed class TokenLookup(Replica node)
 
     private void ReportUnreadableTokens(TokenIndex index, bool isAuthRequired)
     {
-        node.Status.CannotAuthenticate =
+        node.Status.AreTokensUnreadable =
             isAuthRequired && index is { UnreadableTokens.Count: > 0, Principals.Count: 0 };
         node.Status.Alerts.RaiseOrResolve(NodeAlerts.TokenUnreadable, index.UnreadableTokens is [var first, ..]
             ? $"This node cannot read {NumberText.Count(index.UnreadableTokens.Count, "API token")}, starting with ID "

@@ -18,7 +18,7 @@ namespace Sched.Server.Cluster;
 /// <summary>Backups. The node that receives the request takes a checkpoint and streams its files.</summary>
 internal sealed partial class ClusterEndpoint
 {
-    private static readonly TimeSpan LeaderBarrierTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AppendBarrierTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BackupClientReadTimeout = TimeSpan.FromMinutes(1);
 
     public override async Task Backup(
@@ -110,7 +110,7 @@ internal sealed partial class ClusterEndpoint
             await node.Runtime.ProposeAsync(backupBy, new RecordAuditEvent(Engine.AuditAction.CreateBackup, ""));
         }
 
-        return await node.Runtime.AdvanceForCheckpointAsync(token);
+        return await node.Runtime.PadLogForCheckpointAsync(token);
     }
 
     private async Task<long> AppendBarrierAsync(CancellationToken token, string backupBy = "")
@@ -121,7 +121,7 @@ internal sealed partial class ClusterEndpoint
         }
 
         var leader = peers.FindLink(route.LeaderName) ?? throw NoLeader().ToException();
-        using var timeout = new CallTimeout(LeaderBarrierTimeout, node.Time, token);
+        using var timeout = new CallTimeout(AppendBarrierTimeout, node.Time, token);
         try
         {
             var response = await new PeerService.PeerServiceClient(leader.Invoker).BarrierAsync(

@@ -32,7 +32,7 @@ internal sealed partial class ClusterEndpoint
             ThrowIf(await TimeZoneDataValidator.ValidateAsync(
                 data, node.TimeZones, _scheduleLookup.FindTimeZonesInUseAsync));
             var install = request.Data.IsEmpty
-                ? InstalledTimeZones.InstallEmbeddedCommand
+                ? InstalledTimeZones.EmbeddedDataInstallCommand
                 : new InstallTimeZoneData(data.Version, request.Data.ToByteArray());
             var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, install);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, install.Version));

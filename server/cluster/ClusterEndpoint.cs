@@ -104,7 +104,7 @@ internal sealed partial class ClusterEndpoint(
             {
                 Clock = Times.ToTimestamp(epoch, node.Runtime.NowMs),
                 NodesClock = Times.ToTimestamp(epoch, agreedMs),
-                DueJobs = node.Host.Read(engine => engine.DueRuns.CountDueBy(agreedMs)),
+                DueJobs = node.Host.Read(engine => engine.DueRunQueries.CountDueBy(agreedMs)),
                 FinishedJobs = node.Host.Read(static engine => engine.History.FinishedInClockEraCount),
                 Revision = index,
             };
@@ -125,13 +125,13 @@ internal sealed partial class ClusterEndpoint(
         node.Scheduler.RunAsync(async () =>
         {
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            await ThrowIfOldClusterRunsAsync(context.CancellationToken);
+            await ThrowIfOldClusterRunningAsync(context.CancellationToken);
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var agreed = ClockMonitor.GetMajorityTime(node.Time, peers) ?? throw NoClockQuorum("").ToException();
             var agreedMs = ReportedClusterTime.ToUnixMs(agreed.OffsetTicks, node.Time) - epoch;
             var (isPaused, clockMs, leased, overdue) = node.Host.Read(engine => (
                 engine.IsPaused, engine.Clock.NowMs, engine.Sessions.LeasedCount,
-                engine.DueRuns.CountReadyOrDueBy(agreedMs)));
+                engine.DueRunQueries.CountReadyOrDueBy(agreedMs)));
             var response = new ResumeClusterResponse
             {
                 IsPaused = isPaused,
@@ -269,7 +269,7 @@ internal sealed partial class ClusterEndpoint(
 
     // Startup has checked this too, but an old node may have come back since. Only the restored node knows the old
     // members, so another leader relies on that node's alert.
-    private async Task ThrowIfOldClusterRunsAsync(CancellationToken token)
+    private async Task ThrowIfOldClusterRunningAsync(CancellationToken token)
     {
         if (!node.Runtime.IsClusterPaused)
         {

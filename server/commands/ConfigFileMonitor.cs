@@ -27,7 +27,7 @@ internal sealed partial class ConfigFileMonitor(RawSettings startupSettings, Act
     {
         var raw = startupSettings.Reread();
         var level = LogLevels.FromSettings(raw);
-        if (UpdateLastLogged(ref _lastLoggedErrors, string.Join(' ', raw.Errors)))
+        if (TryUpdateLastLoggedText(ref _lastLoggedErrors, string.Join(' ', raw.Errors)))
         {
             Log.ConfigInvalid(logger, _lastLoggedErrors);
         }
@@ -47,13 +47,13 @@ internal sealed partial class ConfigFileMonitor(RawSettings startupSettings, Act
         var changed = SettingKeys.All.Select(static key => key.Name)
             .Where(name => name != SettingKeys.LogLevel
                 && !raw.GetValues(name).SequenceEqual(startupSettings.GetValues(name)));
-        if (UpdateLastLogged(ref _lastLoggedRestartSettings, string.Join(", ", changed)))
+        if (TryUpdateLastLoggedText(ref _lastLoggedRestartSettings, string.Join(", ", changed)))
         {
             Log.RestartNeeded(logger, _lastLoggedRestartSettings);
         }
     }
 
-    private static bool UpdateLastLogged(ref string logged, string text)
+    private static bool TryUpdateLastLoggedText(ref string logged, string text)
     {
         var isNew = text.Length > 0 && text != logged;
         logged = text;

@@ -6,5 +6,5 @@ internal static class ExitCode
     public const int Failed = 1;
 
     /// <summary>The arguments or settings are invalid.</summary>
-    public const int Usage = 2;
+    public const int UsageError = 2;
 }

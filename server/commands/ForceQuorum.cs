@@ -97,12 +97,12 @@ internal static class ForceQuorum
         await using var raft = new RaftNode(
             StoppedNodeCommand.CreateRaftOptions(directory, host, [store, new EngineCheckpointPart(directory, host)]));
         var leading = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        raft.Leading += leading.SetResult;
+        raft.BecameLeader += leading.SetResult;
 
         // After an interrupted attempt, the list has only this node.
         if (raft.Members.Count > 1)
         {
-            directory.RecordOldMembers(raft.Members);
+            directory.RecordPreviousClusterMembers(raft.Members);
         }
 
         raft.ForceSingleMember();

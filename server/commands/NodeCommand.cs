@@ -9,7 +9,7 @@ namespace Sched.Server.Commands;
 /// <summary><c>schedd</c> without a subcommand: checks the settings and runs a node.</summary>
 internal static class NodeCommand
 {
-    public const string Version = "version";
+    public const string VersionOptionName = "version";
 
     private const string HelpText = """
         Runs a node of Sched, a replicated job scheduler. To try it, run: schedd --dev
@@ -51,7 +51,7 @@ internal static class NodeCommand
                 : Arguments.CreateOption(key.Name, key.ValuePlaceholder, text));
         }
 
-        command.Add(Arguments.CreateSwitch(Version, "Prints the version and the commit."));
+        command.Add(Arguments.CreateSwitch(VersionOptionName, "Prints the version and the commit."));
         command.SetAction((parsed, _) => RunAsync(parsed, terminal, backup: null));
         return command;
     }
@@ -62,7 +62,7 @@ internal static class NodeCommand
     /// <summary>Runs a node. If a backup is given, it is first restored without authentication.</summary>
     public static async Task<int> RunAsync(ParseResult parsed, Terminal terminal, string? backup)
     {
-        if (Arguments.GetLastValue(parsed, Version) is "true")
+        if (Arguments.GetLastValue(parsed, VersionOptionName) is "true")
         {
             await terminal.Output.WriteLineAsync(BuildInfo.Version);
             return 0;
@@ -74,7 +74,7 @@ internal static class NodeCommand
             await terminal.Error.WriteLineAsync(ServiceManager.AddJournalErrorPriority(
                 $"schedd: invalid settings:{string.Concat(raw.Errors.Select(static error => $"\n  - {error}"))}\n"
                 + "See schedd --help, or run schedd --dev to try Sched."));
-            return ExitCode.Usage;
+            return ExitCode.UsageError;
         }
 
         if (raw.IsSwitchOn(SettingKeys.CheckConfig))
@@ -105,17 +105,19 @@ internal static class NodeCommand
         {
             var settings = new SettingsValidator(raw).Validate();
             return settings is null || !raw.IsSwitchOn(SettingKeys.CheckConfig)
-                || OwnsDataDirectory(settings, raw.Errors)
+                || ValidateDataDirectoryOwner(settings, raw.Errors)
                 ? settings
                 : null;
         }
 
         var api = DevSettings.ReadApiEndPoint(raw);
-        return raw.Errors.Count == 0 ? DevSettings.Make(LogLevel.Warning, api, raw.DevDataDirectory) : null;
+        return raw.Errors.Count == 0
+            ? DevSettings.CreateWithDefaultPorts(LogLevel.Warning, api, raw.DevDataDirectory)
+            : null;
     }
 
     // A node that starts checks this itself, when it opens the directory.
-    private static bool OwnsDataDirectory(NodeSettings settings, IList<string> errors)
+    private static bool ValidateDataDirectoryOwner(NodeSettings settings, IList<string> errors)
     {
         try
         {

@@ -11,14 +11,14 @@ namespace Sched.Server.Commands;
 /// <summary>Runs a node in this process until a signal stops it or it fails, and returns the exit code.</summary>
 internal static class NodeRunner
 {
-    private const int MaxPortAttempts = 5;
+    private const int MaxPortBindAttempts = 5;
 
     // The smallest block that the engine allocates: one timing wheel slab.
-    private const int MinReleasedBlockBytes = 1024 * 1024;
+    private const int MinBlockBytesReturnedToOs = 1024 * 1024;
 
     public static async Task<int> RunAsync(NodeSettings settings, RawSettings raw, CancellationToken parentExited)
     {
-        HostSystem.Current.ReleaseFreedBlocks(MinReleasedBlockBytes);
+        HostSystem.Current.ReleaseFreedBlocks(MinBlockBytesReturnedToOs);
 
         // By default the thread pool grows by about two threads a second, too slow for a burst of requests.
         ThreadPool.SetMinThreads(32, 32);
@@ -33,7 +33,7 @@ internal static class NodeRunner
         }
 
         int? code = null;
-        for (var portTries = MaxPortAttempts; code is null;)
+        for (var portTries = MaxPortBindAttempts; code is null;)
         {
             try
             {
@@ -75,7 +75,7 @@ internal static class NodeRunner
                         parentExited.CanBeCanceled ? FormatDevStartupLine(settings) : FormatDevBanner(settings));
                 }
 
-                await node.WaitForRestartAsync(stop.Token);
+                await node.WaitUntilRestartNeededAsync(stop.Token);
                 await node.StopAsync();
                 return null;
             }
@@ -104,7 +104,7 @@ internal static class NodeRunner
                 }
             }
         }
-        catch (Exception e) when ((isLastTry || !IsPortInUse(e)) && GetOperatorMessage(e) is { } reason)
+        catch (Exception e) when ((isLastTry || !IsPortInUse(e)) && DescribeOperatorFixableError(e) is { } reason)
         {
             log.LogExitAndFlush(reason);
             return e switch
@@ -125,7 +125,7 @@ internal static class NodeRunner
 
     // Returns a one-line message for an error that an operator can fix, or null for any other error, which is a bug and
     // keeps its stack trace.
-    private static string? GetOperatorMessage(Exception error) => error switch
+    private static string? DescribeOperatorFixableError(Exception error) => error switch
     {
         DataDirectoryException or UnsupportedFeatureLevelException or InvalidDataException => error.Message,
         SocketException socket => $"Cannot listen on a port: {socket.Message}.",
@@ -148,14 +148,14 @@ internal static class NodeRunner
         + (settings.IsDataTemporary ? " (removed on exit)." : ".");
 
     // A command that prints its standard input.
-    private static string EchoCommand => OperatingSystem.IsWindows() ? "sort" : "cat";
+    private static string PrintStdinCommand => OperatingSystem.IsWindows() ? "sort" : "cat";
 
     private static string FormatDevBanner(NodeSettings settings) =>
         $"""
         {FormatDevStartupLine(settings)}
 
           schedctl --endpoint http://{settings.AdvertisedAddress} job submit --type hello --payload world
-          schedctl --endpoint http://{settings.AdvertisedAddress} worker run --queue default -- {EchoCommand}
+          schedctl --endpoint http://{settings.AdvertisedAddress} worker run --queue default -- {PrintStdinCommand}
           schedctl --endpoint http://{settings.AdvertisedAddress} cluster status
           curl http://{settings.HttpEndPoint}/metrics
 

@@ -32,7 +32,7 @@ internal static class RestoreCommand
             await terminal.Error.WriteLineAsync(
                 "schedd: usage: schedd restore FILE --data-dir DIR, with a new or empty directory. To inspect the "
                 + "backup: schedd restore FILE --dev.");
-            return ExitCode.Usage;
+            return ExitCode.UsageError;
         }
 
         var code = await DirectoryOwner.RunPreservingOwnerAsync(
@@ -66,7 +66,7 @@ internal static class RestoreCommand
             string? secrets = null;
             var (summary, tokens) = BackupFile.Restore(
                 file, directory, now,
-                engine => secrets = RequiredSecrets.Describe(EncryptedSettings.ListEncrypted(engine)),
+                engine => secrets = RequiredSecrets.DescribeSecretsInUse(EncryptedSettings.ListEncrypted(engine)),
                 disableAuth);
             await terminal.Output.WriteLineAsync(summary);
             await terminal.Output.WriteAsync(secrets is null || disableAuth ? "" : $"{secrets}\n");

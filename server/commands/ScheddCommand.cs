@@ -21,7 +21,7 @@ internal static class ScheddCommand
         {
             var name = isSubcommand ? $"schedd {parsed.CommandResult.Command.Name}" : "schedd";
             await terminal.Error.WriteLineAsync($"schedd: {string.Join(' ', errors)} See {name} --help.");
-            return ExitCode.Usage;
+            return ExitCode.UsageError;
         }
 
         if (!HostSystem.Current.SupportsProduction && !IsSupportedOnAllPlatforms(parsed))
@@ -29,7 +29,7 @@ internal static class ScheddCommand
             await terminal.Error.WriteLineAsync(
                 $"schedd: {HostSystem.Current.Name} supports only development nodes. Run schedd --dev, or run this "
                 + "command on Linux.");
-            return ExitCode.Usage;
+            return ExitCode.UsageError;
         }
 
         // A node handles signals itself, and an unexpected exception must crash the process.
@@ -57,5 +57,5 @@ internal static class ScheddCommand
     /// <summary>Whether a command line is supported on macOS and Windows.</summary>
     public static bool IsSupportedOnAllPlatforms(ParseResult parsed) => parsed.Action is HelpAction
         || Arguments.GetLastValue(parsed, SettingKeys.Dev) is "true"
-        || Arguments.GetLastValue(parsed, NodeCommand.Version) is "true";
+        || Arguments.GetLastValue(parsed, NodeCommand.VersionOptionName) is "true";
 }

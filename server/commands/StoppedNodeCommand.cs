@@ -73,7 +73,7 @@ internal static class StoppedNodeCommand
         [
             .. DataDirVerifier.FindFaults(
                 CreateRaftOptions(directory, host, [store, new EngineCheckpointPart(directory, host)])),
-            .. AuxiliaryFile.FindUnreadable(directory.Path)
+            .. AuxiliaryFile.FindUnreadableFiles(directory.Path)
                 .Select(static path => new DataDirFault($"'{path}' cannot be read.", IsFatal: false)),
         ];
         foreach (var fault in faults)
@@ -106,7 +106,7 @@ internal static class StoppedNodeCommand
         DataDirectory = directory.Path,
         Self = new ClusterMember("alone", directory.NodeId, PlaceholderEndPoint, PlaceholderEndPoint),
         Applier = host,
-        Parts = parts,
-        Files = new PeerCheckpointSource(tls: null),
+        CheckpointParts = parts,
+        CheckpointSource = new PeerCheckpointSource(tls: null),
     };
 }

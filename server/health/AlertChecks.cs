@@ -47,7 +47,7 @@ internal sealed partial class AlertChecks(NodeAlerts alerts, ILogger logger)
     /// <summary>
     /// Ends a round of checks, clearing the reported error of each check that did not fail in this round.
     /// </summary>
-    public void EndRound()
+    public void EndRoundAndClearErrors()
     {
         foreach (var name in _failedLastRound.Except(_failedThisRound))
         {

@@ -19,7 +19,7 @@ internal sealed class InternalErrorAlert(NodeAlerts alerts, TimeProvider time)
     {
         lock (_lock)
         {
-            if (!alerts.IsRaised(NodeAlerts.InternalError))
+            if (!alerts.IsFiring(NodeAlerts.InternalError))
             {
                 _failedComponents.Clear();
             }
@@ -34,7 +34,7 @@ internal sealed class InternalErrorAlert(NodeAlerts alerts, TimeProvider time)
     }
 
     /// <summary>Reports the bugs of a loop that reads what callers have committed, and returns the loop.</summary>
-    public PeriodicTask Watch(string component, PeriodicTask loop)
+    public PeriodicTask ReportFailuresOf(string component, PeriodicTask loop)
     {
         loop.Failed += error =>
         {

@@ -298,7 +298,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
         LazyInitializer.EnsureInitialized(ref field, () => new(this, time));
 
     /// <summary>Why submissions are currently rejected; null if they are accepted.</summary>
-    public ApiError? SubmitRejection =>
+    public ApiError? SubmitRejectionError =>
         _firingByKind.Values.Select(static raised => raised.SubmitRejection)
             .FirstOrDefault(static rejection => rejection is not null);
 
@@ -339,7 +339,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
         }
     }
 
-    public bool IsRaised(string name) => _firingByKind.ContainsKey(name);
+    public bool IsFiring(string name) => _firingByKind.ContainsKey(name);
 
     /// <summary>
     /// Raises <see cref="RecordCorrupt"/>. The alert fires until the store is replaced or an operator clears the alert.

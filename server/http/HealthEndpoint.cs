@@ -19,7 +19,7 @@ internal sealed class HealthEndpoint(
 
     // Watching requires no token, so the streams' memory is limited. With ample memory, a client gets 1,024 streams.
     private readonly PerClientQuota _watchMemoryQuota =
-        new(budget.ScaleToLimit(4 * 1_024 * RequestMemoryGuard.SmallRequestBytes));
+        new(budget.ScaleToMemoryLimit(4 * 1_024 * RequestMemoryGuard.MaxSmallRequestBytes));
 
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
         IsKnownService(request.Service)
@@ -38,7 +38,7 @@ internal sealed class HealthEndpoint(
             + RequestMemoryEstimate.EstimateUnknownFieldBytes(request);
         using var reservation = new MemoryReservation();
         ApiErrors.ThrowIf(
-            reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.SmallRequestBytes + bytes)
+            reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.MaxSmallRequestBytes + bytes)
                 ? null
                 : ApiErrors.MemoryQuotaExceeded(client, _watchMemoryQuota.MaxPerClient));
 

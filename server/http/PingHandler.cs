@@ -31,7 +31,8 @@ internal sealed class PingHandler(
         var (secret, status) = parts is [var first, var second] ? (first, second) : (target.TrimEnd('/'), "0");
         ThrowIfInvalidStatus(status);
         ApiErrors.ThrowIf(ApiTokenSecret.ParseAndHash($"Bearer {secret}", out var hash));
-        var principal = tokens.IsAuthRequired ? await authenticator.AuthenticateAsync(context) : tokens.Find(hash);
+        var principal =
+            tokens.IsAuthRequired ? await authenticator.AuthenticateAsync(context) : tokens.FindPrincipal(hash);
         if (principal?.Token.Grants is not [{ Queues: [var queue] } grant] || PingQueue.ScheduleOf(queue) is null)
         {
             throw AuthErrors.NotPingUrl().ToException();
@@ -47,7 +48,7 @@ internal sealed class PingHandler(
             client,
             time);
         var runId = context.Request.Query["run"].ToString();
-        await recorder.RecordAsync(
+        await recorder.RecordPingAsync(
             PingRecorder.CreatePollRequest(grant.Namespace, queue, hash, runId, CallerHeaders.FormatAddress(address)),
             ack, context.RequestAborted);
 

@@ -39,7 +39,7 @@ internal sealed class PingRecorder(
     /// <param name="request">The result of <see cref="CreatePollRequest"/>.</param>
     /// <param name="outcome">The ack, without a lease; null for a start ping.</param>
     /// <exception cref="RpcException">The ping is rejected.</exception>
-    public async Task RecordAsync(PollJobsRequest request, AckLeaseRequest? outcome, CancellationToken token)
+    public async Task RecordPingAsync(PollJobsRequest request, AckLeaseRequest? outcome, CancellationToken token)
     {
         var run = await TryLeaseRunAsync(request, waitMs: 0) ?? await AwaitOrTriggerRunAsync(request, token)
             ?? throw new RpcException(new Status(

@@ -95,17 +95,17 @@ internal static class BlockRequestConverter
                 dueOffsets.AsSpan(i * JobBlock.BytesPerDueOffset), block.DueOffsetsMs[i]);
         }
 
-        return JobBlockBuilder.AcceptIfWithinLimits(new JobBlock
+        return JobBlockBuilder.NullIfOverLimits(new JobBlock
         {
-            IdHigh = high,
-            IdLow = low,
+            UuidHighBits = high,
+            FirstUuidLowBits = low,
             DueMs = common.DueMs,
             DueIsDelay = common.DueIsDelay,
-            Spec = common.Spec with { Body = head },
-            Hashes = hashes,
+            SharedSpec = common.Spec with { Body = head },
+            ContentHashes = hashes,
             DueOffsets = dueOffsets,
             Lengths = lengths,
-            Bodies = bodies,
+            BodySuffixes = bodies,
         });
     }
 

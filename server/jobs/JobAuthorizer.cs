@@ -22,7 +22,7 @@ internal sealed class JobAuthorizer(Replica node)
     /// <param name="ids">The job IDs, which need not exist.</param>
     /// <param name="canRunJobs">Whether the request can cause the jobs to run.</param>
     /// <param name="token">Cancels the wait for the read barrier.</param>
-    public async Task<(ApiError?[] Errors, Restrictions Restrictions)> AuthorizeChangesAsync(
+    public async Task<(ApiError?[] Errors, Restrictions Restrictions)> AuthorizeJobChangesAsync(
         Caller caller, string ns, IReadOnlyList<string> ids, bool canRunJobs, CancellationToken token)
     {
         await node.Runtime.ReadBarrierAsync(token);

@@ -15,7 +15,7 @@ internal static class JobBlockBuilder
     private const int MaxBytesPerPart = 200 * 1024;
 
     /// <summary>Returns the block if it meets the engine's size and alignment requirements, otherwise null.</summary>
-    public static JobBlock? AcceptIfWithinLimits(JobBlock jobs)
+    public static JobBlock? NullIfOverLimits(JobBlock jobs)
     {
         if (jobs.Count < MinJobsPerBlock || jobs.FirstIdSeriesPosition % JobBlock.JobsPerPart != 0
             || !jobs.IsWellFormed())
@@ -89,17 +89,17 @@ internal static class JobBlockBuilder
             bodies.Write(body);
         }
 
-        return AcceptIfWithinLimits(new JobBlock
+        return NullIfOverLimits(new JobBlock
         {
-            IdHigh = id.High,
-            IdLow = id.Low,
+            UuidHighBits = id.High,
+            FirstUuidLowBits = id.Low,
             DueMs = jobs[0].DueMs,
             DueIsDelay = jobs[0].DueIsDelay,
-            Spec = common,
-            Hashes = hashes,
+            SharedSpec = common,
+            ContentHashes = hashes,
             DueOffsets = hasDueOffsets ? dueOffsets : default,
             Lengths = lengths,
-            Bodies = bodies.WrittenMemory,
+            BodySuffixes = bodies.WrittenMemory,
         });
     }
 

@@ -14,7 +14,7 @@ internal sealed partial class JobEndpoint
     // the batch's job IDs.
     private const int MaxBatchNameChars = 100;
 
-    private readonly BatchRateTracker _batchRates = new();
+    private readonly BatchRateTracker _batchRateTracker = new();
 
     public override Task<Batch> OpenBatch(OpenBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
@@ -246,7 +246,7 @@ internal sealed partial class JobEndpoint
         var messages = Array.ConvertAll(batches, batch =>
         {
             var message = ToMessage(batch, ns, epochUnixMs);
-            message.Rate = _batchRates.MeasureRate(batch, node.Runtime.NowMs, epochUnixMs);
+            message.Rate = _batchRateTracker.MeasureRate(batch, node.Runtime.NowMs, epochUnixMs);
             return message;
         });
         var keysBySeq = await node.RecordReader.SelectJobsAsync(

@@ -10,7 +10,7 @@ namespace Sched.Server.Jobs;
 internal sealed partial class JobEndpoint
 {
     private const long MaxRequeueSpreadMs = 30 * 24 * 3_600_000L;
-    private const int MaxBulkListBytes = 1 << 20;
+    private const int MaxBulkListResponseBytes = 1 << 20;
 
     public override Task<BulkOperation> StartBulkOperation(
         StartBulkOperationRequest request, ServerCallContext context) =>
@@ -44,7 +44,7 @@ internal sealed partial class JobEndpoint
                 Caller.FromContext(context).DisplayName,
                 new StartBulkOperation(ns, request.Id, action, scope, filter.ToByteArray())
                 {
-                    Total = await _searchRunner.CountQuicklyAsync(condition, context),
+                    Total = await _searchRunner.CountWithTimeLimitAsync(condition, context),
                 });
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
             return await ReadBulkOperationAsync(ns, request.Id, context);
@@ -69,7 +69,7 @@ internal sealed partial class JobEndpoint
             var bytes = 0;
             response.Operations.Add(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(ns)).Reverse()
                 .Select(change => ToMessage(change, epoch))
-                .TakeWhile(change => (bytes += change.CalculateSize()) < MaxBulkListBytes));
+                .TakeWhile(change => (bytes += change.CalculateSize()) < MaxBulkListResponseBytes));
             return response;
         });
 

@@ -63,7 +63,7 @@ internal sealed partial class JobEndpoint
         var ns = RequestDefaults.NamespaceOrDefault(requestedNamespace);
         RequestDefaults.ValidateItemCount("ids", ids.Count);
         var (authErrors, restrictions) =
-            await _authorizer.AuthorizeChangesAsync(
+            await _authorizer.AuthorizeJobChangesAsync(
                 Caller.FromContext(context), ns, ids, canRunJobs, context.CancellationToken);
         var errors = ids.Select((id, i) => FieldValidator.ValidateId($"ids[{i}]", id) ?? authErrors[i]).ToArray();
         string[] validIds = [.. ids.Where((_, i) => errors[i] is null)];

@@ -10,7 +10,7 @@ namespace Sched.Server.Jobs;
 internal sealed partial class JobEndpoint
 {
     // Validating this many follow-ups takes a few milliseconds, during which the leader does nothing else.
-    private const int FollowUpsPerYield = 500;
+    private const int FollowUpsValidatedPerYield = 500;
 
     private static readonly Dictionary<long, KnownJob?> NoExistingJobs = [];
 
@@ -56,9 +56,10 @@ internal sealed partial class JobEndpoint
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var requests = new JobRequestConverter(epoch, Caller.FromContext(context), ns);
         var results = new SubmitResult[request.Jobs.Count];
-        var (specs, positions) = await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsPerYield
-            ? _expensiveCallLimiter.RunLimitedAsync(context, () => ValidateJobsAsync(request, requests, results))
-            : ValidateJobsAsync(request, requests, results));
+        var (specs, positions) =
+            await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield
+                ? _expensiveCallLimiter.RunLimitedAsync(context, () => ValidateJobsAsync(request, requests, results))
+                : ValidateJobsAsync(request, requests, results));
         var restrictions = await AuthorizeBatchesAsync(
             ns, request.Jobs.Select(static job => job.Batch), Caller.FromContext(context), context.CancellationToken);
         var rejections = await _jobLookup.GetSubmitRejectionsAsync(ns, specs, context.CancellationToken);
@@ -99,7 +100,7 @@ internal sealed partial class JobEndpoint
         var (specs, positions, followUps) = (new NewJob[results.Length], new List<int>(results.Length), 0);
         for (var i = 0; i < results.Length; i++)
         {
-            if ((followUps += JobRequestConverter.CountFollowUps(request.Jobs[i])) > FollowUpsPerYield)
+            if ((followUps += JobRequestConverter.CountFollowUps(request.Jobs[i])) > FollowUpsValidatedPerYield)
             {
                 followUps = 0;
                 await Task.Yield();

@@ -28,7 +28,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         node.Scheduler.RunAsync(async () =>
         {
             var job = await (request.Wait is null
-                ? GetJobNowAsync(request, context)
+                ? GetJobWithoutWaitAsync(request, context)
                 : WaitForJobAsync(request, context));
             if (request.WithChain)
             {
@@ -49,7 +49,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     public override Task<CancelJobsResponse> CancelJobs(CancelJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => CancelJobsByIdAsync(request, context));
 
-    private async Task<Job> GetJobNowAsync(GetJobRequest request, ServerCallContext context)
+    private async Task<Job> GetJobWithoutWaitAsync(GetJobRequest request, ServerCallContext context)
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         ThrowIf(FieldValidator.ValidateId("id", request.Id));
@@ -119,7 +119,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var positions = new List<int>();
         var jobs = new List<JobRef>();
         var caller = Caller.FromContext(context);
-        var (rejections, restrictions) = await _authorizer.AuthorizeChangesAsync(
+        var (rejections, restrictions) = await _authorizer.AuthorizeJobChangesAsync(
             caller, ns, request.Ids, canRunJobs: false, context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {

@@ -18,18 +18,18 @@ internal sealed class JobLookup(Replica node)
 
     private const int AttemptsPerPage = 100;
 
-    private readonly JobWaitReason _waitReason = new(node);
+    private readonly JobWaitReason _waitReasonExplainer = new(node);
     private readonly JobOriginReader _originReader = new(node);
 
     // The error to return for new submissions; null if they are accepted. A development node that is inspecting a
     // backup rejects submissions, because its data directory is temporary.
-    private ApiError? SubmitRejection =>
+    private ApiError? SubmitRejectionError =>
         node.Settings.IsDev && node.Host.Read(static engine => engine.IsPaused)
             ? ApiErrors.CannotResumeDevRestore()
             : node.NewWorkRejection;
 
     public async Task<Job?> FindJobAsync(string ns, string id, long epochUnixMs, ServerCallContext context) =>
-        await DescribeIfVisibleAsync(await FindRecordAsync(ns, id), new JobMapper(epochUnixMs, ns), context);
+        await BuildMessageIfVisibleAsync(await FindRecordAsync(ns, id), new JobMapper(epochUnixMs, ns), context);
 
     /// <summary>Finds the unfinished job that holds a unique key; null if there is none for this caller.</summary>
     public async Task<Job?> FindJobByUniqueKeyAsync(
@@ -39,7 +39,7 @@ internal sealed class JobLookup(Replica node)
         var key = JobIds.HashUniqueKey(hashKey, number, Encoding.UTF8.GetBytes(uniqueKey));
         var seq = (await node.RecordReader.ReadNameAsync(key)).JobSeq;
         return seq > 0 && node.Host.Read(engine => engine.Runs.IsLive(seq))
-            ? await DescribeIfVisibleAsync(
+            ? await BuildMessageIfVisibleAsync(
                 await node.RecordReader.ReadJobAsync(seq), new JobMapper(epochUnixMs, ns), context)
             : null;
     }
@@ -96,7 +96,7 @@ internal sealed class JobLookup(Replica node)
             return null;
         }
 
-        ResponseRedaction.DisableForOwner(context, in job);
+        ResponseRedaction.DisableForJobOwner(context, in job);
         if (outcome.IsDeleted)
         {
             return (FencingToken.None, false);
@@ -132,7 +132,7 @@ internal sealed class JobLookup(Replica node)
         if (job.Seq > 0)
         {
             await node.RecordReader.ReadOutcomeAsync(job.Seq);
-            await VerifyUniqueKeyAsync(number, hashKey, job.Spec.Unique);
+            await VerifyUniqueKeyRecordsAsync(number, hashKey, job.Spec.Unique);
         }
 
         return job;
@@ -161,7 +161,7 @@ internal sealed class JobLookup(Replica node)
             rejections[i] ??= await CheckForCorruptionAsync(ns, jobs[i]);
         }
 
-        if (SubmitRejection is not { } rejection)
+        if (SubmitRejectionError is not { } rejection)
         {
             return rejections;
         }
@@ -202,7 +202,7 @@ internal sealed class JobLookup(Replica node)
     /// </summary>
     public async Task<ApiError?> GetOpenBatchRejectionAsync(string ns, string name, CancellationToken token)
     {
-        if (SubmitRejection is not { } rejection)
+        if (SubmitRejectionError is not { } rejection)
         {
             return null;
         }
@@ -257,14 +257,14 @@ internal sealed class JobLookup(Replica node)
         return (ended.WorkerName ?? "", ended.WorkerVersion ?? "");
     }
 
-    private async Task<Job?> DescribeIfVisibleAsync(JobRecord job, JobMapper mapper, ServerCallContext context)
+    private async Task<Job?> BuildMessageIfVisibleAsync(JobRecord job, JobMapper mapper, ServerCallContext context)
     {
         if (job.Seq == 0 || !Caller.FromContext(context).CanSeeJob(in job))
         {
             return null;
         }
 
-        ResponseRedaction.DisableForOwner(context, in job);
+        ResponseRedaction.DisableForJobOwner(context, in job);
         return await BuildJobMessageAsync(job, mapper);
     }
 
@@ -277,7 +277,7 @@ internal sealed class JobLookup(Replica node)
         try
         {
             await VerifyIndexedRecordsAsync(JobIds.ComputeIdKey(hashKey, number, job.Id.Span));
-            await VerifyUniqueKeyAsync(number, hashKey, job.Spec.Unique);
+            await VerifyUniqueKeyRecordsAsync(number, hashKey, job.Spec.Unique);
             return null;
         }
         catch (CorruptRecordException error)
@@ -286,7 +286,7 @@ internal sealed class JobLookup(Replica node)
         }
     }
 
-    private Task VerifyUniqueKeyAsync(uint ns, HashKey hashKey, UniqueRule? unique) =>
+    private Task VerifyUniqueKeyRecordsAsync(uint ns, HashKey hashKey, UniqueRule? unique) =>
         unique is { } rule
             ? VerifyIndexedRecordsAsync(JobIds.HashUniqueKey(hashKey, ns, rule.Key.Span))
             : Task.CompletedTask;
@@ -391,7 +391,7 @@ internal sealed class JobLookup(Replica node)
                 engine => (engine.History.IsRetained(outcome), engine.Batches.GetBatchNameOfRun(outcome.Seq)));
         if (!exists)
         {
-            return batch.Length == 0 ? null : mapper.MapExpiredBatchJob(in job, in outcome, batch);
+            return batch.Length == 0 ? null : mapper.MapBatchJobPastRetention(in job, in outcome, batch);
         }
 
         var message = mapper.MapFinishedJob(HideDroppedPayload(node, in job), GetQueueName(outcome.QueueId), outcome);
@@ -422,7 +422,7 @@ internal sealed class JobLookup(Replica node)
         var (rules, finalAttemptMs) = node.Host.Read(engine =>
         {
             var policy = engine.Queues.GetEffectivePolicy(job, run.QueueNumber);
-            return (policy, EstimateFinalAttemptMs(engine, job.Seq, run, policy));
+            return (policy, EstimateFinalAttemptAtMs(engine, job.Seq, run, policy));
         });
         message.RunTimeout = PolicyMapper.ToRunTimeoutDuration(rules.RunTimeoutMs);
         message.LastAttemptAt = Times.ToTimestamp(mapper.EpochUnixMs, finalAttemptMs);
@@ -440,14 +440,14 @@ internal sealed class JobLookup(Replica node)
                     + "Requeue or cancel it."
             : blocker.Reason == BlockReason.KeyOrder
                 ? $"It is behind {FormatJobReference(message.Behind)}, which has the same key."
-            : _waitReason.Explain(message, job.Seq, in run, rules, mapper.EpochUnixMs);
+            : _waitReasonExplainer.Explain(message, job.Seq, in run, rules, mapper.EpochUnixMs);
         message.Progress = JobMapper.ToMessage(
             node.Runtime.GetLeaseProgress(run.SessionNumber, run.LeaseToken), mapper.EpochUnixMs);
         return message;
     }
 
     /// <summary>When the job's last attempt would start if every attempt failed immediately.</summary>
-    public static long EstimateFinalAttemptMs(JobEngine engine, long seq, in RunView run, RunPolicy policy)
+    public static long EstimateFinalAttemptAtMs(JobEngine engine, long seq, in RunView run, RunPolicy policy)
     {
         var untilMs = Math.Max(run.DueMs, engine.Clock.NowMs);
         var next = run.State == RunState.Leased ? run.Attempts : run.Attempts + 1;

@@ -93,7 +93,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
     /// Maps a job whose retention has expired but that is still listed in its batch. Includes only its ID, type and
     /// outcome.
     /// </summary>
-    public Job MapExpiredBatchJob(in JobRecord job, in OutcomeRecord outcome, string batch)
+    public Job MapBatchJobPastRetention(in JobRecord job, in OutcomeRecord outcome, string batch)
     {
         var message = MapFinishedJob(in job, queue: "", outcome with { ResultOrError = default });
         message.Spec = new WireSpec { Id = message.Spec.Id, Type = message.Spec.Type };

@@ -13,7 +13,7 @@ namespace Sched.Server.Jobs;
 internal sealed class JobWaitReason(Replica node)
 {
     private const int MaxWorkersExamined = 1_000;
-    private const int MaxWorkersForTypeList = 10;
+    private const int MaxWorkersScannedForTypes = 10;
     private const int MaxJobsAheadCounted = 1_000;
     private const int MaxTypesListed = 10;
 
@@ -66,7 +66,7 @@ internal sealed class JobWaitReason(Replica node)
     {
         var (type, name) = (job.Spec.Type, job.Spec.Queue);
         var workers = node.Runtime.ListQueueWorkers(queue, MaxWorkersExamined);
-        string[] known = [.. workers.Take(MaxWorkersForTypeList).SelectMany(static each => each.JobTypes).Distinct()
+        string[] known = [.. workers.Take(MaxWorkersScannedForTypes).SelectMany(static each => each.JobTypes).Distinct()
             .Order(StringComparer.Ordinal)];
         var others = workers.Any(each => each.JobTypes.Contains(type)) ? $"Another worker on queue '{name}' has one."
             : known.Length == 0 ? $"Start a worker with a handler for it."
@@ -80,8 +80,8 @@ internal sealed class JobWaitReason(Replica node)
         var (blocker, limits) =
             node.Host.Read(engine => (engine.Queues.GetRunBlocker(seq, queue), engine.Queues.GetView(queue).Limits));
         var reason = new QueueWaitReason(job.Namespace, job.Spec.Queue, times);
-        return reason.ExplainQueueBlock(in blocker, limits.WholeQueue)
-            ?? reason.ExplainKeyBlock(job.Spec.Key, in blocker, limits.PerKey)
+        return reason.ExplainBlockedQueue(in blocker, limits.WholeQueue)
+            ?? reason.ExplainBlockedKey(job.Spec.Key, in blocker, limits.PerKey)
             ?? ExplainWorkerWait(job, seq, queue, reason);
     }
 
@@ -90,7 +90,8 @@ internal sealed class JobWaitReason(Replica node)
         var counts = default(QueueWorkerCounts);
         foreach (var worker in node.Runtime.ListQueueWorkers(queue, MaxWorkersExamined))
         {
-            counts = counts.WithWorker(worker, node.Host.Read(engine => engine.Sessions.Find(worker.SessionNumber)));
+            counts = counts.WithWorkerAdded(
+                worker, node.Host.Read(engine => engine.Sessions.Find(worker.SessionNumber)));
         }
 
         var ahead = counts.AcceptingWorkerCount == 0 ? "" : DescribeJobsAhead(seq, queue);
@@ -116,7 +117,7 @@ internal sealed class JobWaitReason(Replica node)
     {
         var worker = node.Runtime.FindWorker(run.SessionNumber);
         var name = FormatWorkerName(job.Worker);
-        var hasStarted = worker?.StartedTokens.Contains(run.LeaseToken.Value) == true;
+        var hasStarted = worker?.StartedLeaseTokens.Contains(run.LeaseToken.Value) == true;
         if (worker?.UnresponsiveSinceMs is { } unresponsiveMs)
         {
             var consequence = run.IsCancelling ? "the job is cancelled"

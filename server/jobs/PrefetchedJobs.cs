@@ -23,7 +23,7 @@ internal static class PrefetchedJobs
         foreach (var session in node.Host.Read(static engine => engine.Sessions.List(0, Limits.MaxSessions)))
         {
             if (node.Runtime.FindWorker(session.Number) is not { } worker
-                || worker.CountRunning(session.LeasedCount) == session.LeasedCount)
+                || worker.CountRunningJobs(session.LeasedCount) == session.LeasedCount)
             {
                 continue;
             }
@@ -36,10 +36,10 @@ internal static class PrefetchedJobs
             });
 
             // If more handlers have started than the worker has slots, the oldest are taken to have finished.
-            var running = worker.CountRunning(leases.Count);
+            var running = worker.CountRunningJobs(leases.Count);
             for (var i = leases.Count - 1; i >= 0; i--)
             {
-                if (running > 0 && worker.StartedTokens.Contains(leases[i].Token.Value))
+                if (running > 0 && worker.StartedLeaseTokens.Contains(leases[i].Token.Value))
                 {
                     running--;
                     continue;

@@ -25,7 +25,7 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
         }
 
         var limit = queue.Limits.PerKey;
-        if (ExplainQueueBlock(in blocker, queue.Limits.WholeQueue) is { } reason)
+        if (ExplainBlockedQueue(in blocker, queue.Limits.WholeQueue) is { } reason)
         {
             return reason;
         }
@@ -46,7 +46,7 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
     }
 
     /// <summary>Explains that a key is at a limit or waits for an earlier job. Returns null otherwise.</summary>
-    public string? ExplainKeyBlock(string key, in BlockedRun blocker, RunLimit limit) => blocker.Reason switch
+    public string? ExplainBlockedKey(string key, in BlockedRun blocker, RunLimit limit) => blocker.Reason switch
     {
         BlockReason.MaxConcurrencyPerKey =>
             $"Key '{key}' is at its concurrency limit: {blocker.LeasedCount} of {limit.MaxConcurrency} "
@@ -68,7 +68,7 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
     /// <summary>
     /// Explains that the queue is paused or at its concurrency or rate limit. Returns null if none of these applies.
     /// </summary>
-    public string? ExplainQueueBlock(in BlockedRun blocker, RunLimit limit) => blocker.Reason switch
+    public string? ExplainBlockedQueue(in BlockedRun blocker, RunLimit limit) => blocker.Reason switch
     {
         BlockReason.Paused =>
             $"Queue '{QueueName}' is paused. To resume it: {ShellCommand.For(QueueName, Namespace, "queue resume")}",
@@ -111,9 +111,9 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
 
     private static string ExplainThrottledKeys(ThrottledKeys keys, RunLimit limit)
     {
-        var others = keys.KeyCount - keys.LargestKeyNames.Count;
-        var which = keys.LargestKeyNames.Count == 0 ? ""
-            : $": {string.Join(", ", keys.LargestKeyNames.Select(static key => $"'{key}'"))}"
+        var others = keys.KeyCount - keys.MostBackloggedKeyNames.Count;
+        var which = keys.MostBackloggedKeyNames.Count == 0 ? ""
+            : $": {string.Join(", ", keys.MostBackloggedKeyNames.Select(static key => $"'{key}'"))}"
                 + (others > 0 ? $" and {(keys.IsPartialScan ? "at least " : "")}{Count(others, "other key")}" : "");
         var limits = FormatLimits(limit, keys.IsAnyAtConcurrencyLimit, keys.IsAnyAtRateLimit);
         var cause =

@@ -22,12 +22,12 @@ internal readonly record struct QueueWorkerCounts(
 
     /// <param name="worker">The leader's in-memory state for the worker; null if the leader is not tracking it.</param>
     /// <param name="session">The worker's session; null if it has ended.</param>
-    public QueueWorkerCounts WithWorker(WorkerView? worker, SessionView? session)
+    public QueueWorkerCounts WithWorkerAdded(WorkerView? worker, SessionView? session)
     {
         var counts = this with
         {
             WorkerCount = WorkerCount + (worker is { IsAbandoned: true } ? 0 : 1),
-            RunningHandlerCount = RunningHandlerCount + (worker?.CountRunning(session?.LeasedCount ?? 0) ?? 0),
+            RunningHandlerCount = RunningHandlerCount + (worker?.CountRunningJobs(session?.LeasedCount ?? 0) ?? 0),
         };
         return worker is not { Slots: > 0, UnresponsiveSinceMs: null } ? counts : counts with
         {
@@ -47,7 +47,7 @@ internal readonly record struct QueueWorkerCounts(
             var worker = node.Runtime.FindWorker(session.Number);
             foreach (var queue in session.QueueNumbers.Distinct())
             {
-                countsByQueue[queue] = countsByQueue.GetValueOrDefault(queue).WithWorker(worker, session);
+                countsByQueue[queue] = countsByQueue.GetValueOrDefault(queue).WithWorkerAdded(worker, session);
             }
         }
 

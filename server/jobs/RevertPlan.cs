@@ -9,9 +9,9 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed record RevertPlan(string ScheduleName, ScheduleChange? StateChange)
 {
-    public PutSchedule? RestoringPut { get; private init; }
+    public PutSchedule? RestoreScheduleCommand { get; private init; }
 
-    /// <summary>The owner of the revision that <see cref="RestoringPut"/> restores; 0 for none.</summary>
+    /// <summary>The owner of the revision that <see cref="RestoreScheduleCommand"/> restores; 0 for none.</summary>
     public long RestoredOwnerId { get; private init; }
 
     public ApiError? Error { get; private init; }
@@ -20,7 +20,7 @@ internal sealed record RevertPlan(string ScheduleName, ScheduleChange? StateChan
     public bool IsAlreadyReverted { get; init; }
 
     public static RevertPlan ForPut(PutSchedule put, long owner) =>
-        new(put.Schedule.Name, StateChange: null) { RestoringPut = put, RestoredOwnerId = owner };
+        new(put.Schedule.Name, StateChange: null) { RestoreScheduleCommand = put, RestoredOwnerId = owner };
 
     public static RevertPlan ForError(string name, ApiError error) => new(name, StateChange: null) { Error = error };
 }

@@ -29,13 +29,13 @@ internal sealed class SubmitForwarder
     /// </param>
     public SubmitForwarder(CallInvoker leader, CancellationToken leadershipLost)
     {
-        LeadershipLostToken = leadershipLost;
+        LeaderChangedToken = leadershipLost;
         _streamCall = new PeerService.PeerServiceClient(leader).ForwardSubmits(cancellationToken: leadershipLost);
         _submitWriter = new BatchingWriter<ForwardedSubmit>(WriteSubmitsAsync);
         _ = ReadResponsesAsync();
     }
 
-    public CancellationToken LeadershipLostToken { get; }
+    public CancellationToken LeaderChangedToken { get; }
 
     /// <summary>True once the stream is broken. Create a new instance to reconnect.</summary>
     public bool IsStreamBroken { get; private set; }

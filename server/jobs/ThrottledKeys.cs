@@ -5,9 +5,9 @@ namespace Sched.Server.Jobs;
 /// <summary>Sums up the fairness keys of one queue whose ready jobs wait for a per-key limit or their turn.</summary>
 internal sealed class ThrottledKeys
 {
-    private const int MaxLargestKeys = 3;
+    private const int MaxListedKeys = 3;
 
-    private readonly List<KeyView> _largestKeys = [];
+    private readonly List<KeyView> _mostBackloggedKeys = [];
 
     /// <summary>The number of keys.</summary>
     public long KeyCount { get; private set; }
@@ -28,10 +28,10 @@ internal sealed class ThrottledKeys
     public bool IsPartialScan { get; set; }
 
     /// <summary>The few keys with the largest backlog, largest first.</summary>
-    public IReadOnlyList<KeyView> LargestKeys => _largestKeys;
+    public IReadOnlyList<KeyView> MostBackloggedKeys => _mostBackloggedKeys;
 
-    /// <summary>The names of the <see cref="LargestKeys"/> keys; empty if the caller may not see them.</summary>
-    public IReadOnlyList<string> LargestKeyNames { get; set; } = [];
+    /// <summary>The names of the <see cref="MostBackloggedKeys"/> keys; empty if the caller may not see them.</summary>
+    public IReadOnlyList<string> MostBackloggedKeyNames { get; set; } = [];
 
     public void AddKey(KeyView key)
     {
@@ -39,16 +39,16 @@ internal sealed class ThrottledKeys
         ReadyJobCount += key.ReadyCount;
         IsAnyAtConcurrencyLimit |= key.ReachedLimit == BlockReason.MaxConcurrencyPerKey;
         IsAnyAtRateLimit |= key.ReachedLimit == BlockReason.KeyRate;
-        var index = _largestKeys.Count;
-        while (index > 0 && _largestKeys[index - 1].ReadyCount < key.ReadyCount)
+        var index = _mostBackloggedKeys.Count;
+        while (index > 0 && _mostBackloggedKeys[index - 1].ReadyCount < key.ReadyCount)
         {
             index--;
         }
 
-        _largestKeys.Insert(index, key);
-        if (_largestKeys.Count > MaxLargestKeys)
+        _mostBackloggedKeys.Insert(index, key);
+        if (_mostBackloggedKeys.Count > MaxListedKeys)
         {
-            _largestKeys.RemoveAt(MaxLargestKeys);
+            _mostBackloggedKeys.RemoveAt(MaxListedKeys);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class ThrottledKeys
     public void ReconcileWithQueueCounters(in QueueView queue)
     {
         var limit = queue.Limits.PerKey;
-        ReadyJobCount = Math.Min(queue.ReadyCount, Math.Max(ReadyJobCount, queue.ThrottledCount));
+        ReadyJobCount = Math.Min(queue.ReadyCount, Math.Max(ReadyJobCount, queue.KeyThrottledRunCount));
         HasStrictKeyOrder = queue.Ordering != KeyOrdering.None;
         if (KeyCount == 0 && !HasStrictKeyOrder)
         {

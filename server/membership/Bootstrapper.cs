@@ -30,7 +30,7 @@ internal sealed partial class Bootstrapper(
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<Bootstrapper>();
     private readonly SemaphoreSlim _joinLock = new(1, 1);
-    private string _lastMissingMembers = "";
+    private string _lastLoggedMissingMembers = "";
 
     // True if a leader has asked this node to join while it was offering to form a cluster.
     private volatile bool _isInvitedToJoin;
@@ -191,9 +191,9 @@ internal sealed partial class Bootstrapper(
     {
         while (await OldClusterDetector.FindRunningNodeAsync(stopping) is { } old)
         {
-            if (status.RunningOldMemberName != old.Name)
+            if (status.BlockingOldMemberName != old.Name)
             {
-                status.RunningOldMemberName = old.Name;
+                status.BlockingOldMemberName = old.Name;
                 Log.OldClusterRunning(_logger, old.Name, $"{old.PeerEndPoint}");
 
                 // Otherwise 'systemctl start' would hang without a word. Requests now return the reason.
@@ -203,7 +203,7 @@ internal sealed partial class Bootstrapper(
             await Task.Delay(RetryDelay, node.Time, stopping);
         }
 
-        status.RunningOldMemberName = null;
+        status.BlockingOldMemberName = null;
     }
 
     private string? GetInitRejectionReason(string[] unconfirmed) =>
@@ -343,7 +343,7 @@ internal sealed partial class Bootstrapper(
                 static it => it.Report?.Name == it.Address.Name ? it : it with { Report = null });
             var formed = responses.Select(static it => it.Report)
                 .Where(static report => NodeAnnouncer.GetReportedMembers(report).Count > 0).ToArray();
-            if (Array.Find(formed, ListsThisNode) is { } existing)
+            if (Array.Find(formed, IsThisNodeInReportedMembers) is { } existing)
             {
                 CompleteBootstrap(existing);
                 return true;
@@ -370,7 +370,7 @@ internal sealed partial class Bootstrapper(
         }
     }
 
-    private bool ListsThisNode(NodeReport? report) =>
+    private bool IsThisNodeInReportedMembers(NodeReport? report) =>
         NodeAnnouncer.GetReportedMembers(report).Any(member => member.NodeId == directory.NodeId);
 
     // Completes a bootstrap that other members have finished first. They list this node's ID, so this is the directory
@@ -417,12 +417,12 @@ internal sealed partial class Bootstrapper(
 
         var others = responses.Where(static it => it.Report is not { Forming: true });
         var missing = string.Join(", ", others.Select(static it => it.Address.Name));
-        if (missing.Length > 0 && missing != _lastMissingMembers)
+        if (missing.Length > 0 && missing != _lastLoggedMissingMembers)
         {
             Log.Waiting(_logger, missing);
         }
 
-        _lastMissingMembers = missing;
+        _lastLoggedMissingMembers = missing;
         if (missing.Length > 0)
         {
             return false;

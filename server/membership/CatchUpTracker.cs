@@ -8,7 +8,7 @@ namespace Sched.Server.Membership;
 internal sealed class CatchUpTracker(TimeProvider time)
 {
     // Both limits are well above the two seconds between the leader's reports.
-    private static readonly TimeSpan MaxLagToCatchUp = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxLagToBecomeCaughtUp = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxLagToStayCaughtUp = TimeSpan.FromSeconds(15);
 
     // Guards all fields, because probes arrive concurrently.
@@ -46,7 +46,7 @@ internal sealed class CatchUpTracker(TimeProvider time)
         var lag = time.GetElapsedTime(seenAt, _lastSampleAt);
         if (applied >= index || lag > MaxLagToStayCaughtUp)
         {
-            _isCaughtUp = lag <= (_isCaughtUp ? MaxLagToStayCaughtUp : MaxLagToCatchUp);
+            _isCaughtUp = lag <= (_isCaughtUp ? MaxLagToStayCaughtUp : MaxLagToBecomeCaughtUp);
             _targetCommit = applied >= commit ? null : (commit, _lastSampleAt);
         }
     }

@@ -17,14 +17,14 @@ internal sealed class DuplicateNodeDetector(
     LocalNode node, NodeAlerts alerts, PeerTable peers, MemberDiscovery discovery)
 {
     // How long the alert keeps firing after the duplicate was last seen. A waiting duplicate retries every two seconds.
-    private static readonly TimeSpan AlertDuration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AlertResolveDelay = TimeSpan.FromSeconds(10);
 
     // One lock per node ID. Two processes may report concurrently, and only the first must be accepted.
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _nodeLocks = [];
     private long _duplicateSeenAt;
 
     /// <summary>This node's previous address if the startup duplicate check timed out there; otherwise null.</summary>
-    public MemberAddress? UnverifiedAddress { get; private set; }
+    public MemberAddress? UnverifiedPreviousAddress { get; private set; }
 
     /// <summary>
     /// Whether the known process has priority for the node ID, in which case the given process must wait. If both are
@@ -83,7 +83,7 @@ internal sealed class DuplicateNodeDetector(
         MemberAddress[] addresses =
             previous.PeerEndPoint.Equals(current.PeerEndPoint) ? [previous] : [previous, current];
         var probes = await Task.WhenAll(addresses.Select(address => discovery.ProbeAddressAsync(address, token)));
-        UnverifiedAddress = probes[0].IsTimedOut ? previous : null;
+        UnverifiedPreviousAddress = probes[0].IsTimedOut ? previous : null;
         foreach (var (address, probe) in addresses.Zip(probes))
         {
             if (HasKnownProcessPriority(probe.Node, node.NodeId, node.ProcessId))
@@ -108,7 +108,7 @@ internal sealed class DuplicateNodeDetector(
     /// <summary>Resolves the alert once the duplicate has not been seen for a while.</summary>
     public void ResolveAlertIfStale()
     {
-        if (node.Time.GetElapsedTime(Volatile.Read(ref _duplicateSeenAt)) > AlertDuration)
+        if (node.Time.GetElapsedTime(Volatile.Read(ref _duplicateSeenAt)) > AlertResolveDelay)
         {
             alerts.RaiseOrResolve(NodeAlerts.DuplicateNodeId, null);
         }

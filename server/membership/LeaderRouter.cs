@@ -21,7 +21,7 @@ internal sealed class LeaderRouter : IDisposable
     private readonly Lock _changeLock = new();
     private readonly ITimer _pollTimer;
     private MemberAddress? _leaderAddress;
-    private CancellationTokenSource _routeChanged = new();
+    private CancellationTokenSource _routeChangeSignal = new();
     private int _activeForwardCount;
     private bool _isPolling;
     private Task? _leaderSearchTask;
@@ -81,11 +81,11 @@ internal sealed class LeaderRouter : IDisposable
             if (leader?.Member != _leaderAddress)
             {
                 _leaderAddress = leader?.Member;
-                old = _routeChanged;
-                _routeChanged = new CancellationTokenSource();
+                old = _routeChangeSignal;
+                _routeChangeSignal = new CancellationTokenSource();
             }
 
-            route = leader is null ? null : (leader, _routeChanged.Token);
+            route = leader is null ? null : (leader, _routeChangeSignal.Token);
         }
 
         // Cancel outside the lock, because the cancelled requests continue synchronously.
@@ -119,7 +119,7 @@ internal sealed class LeaderRouter : IDisposable
     public async Task<(PeerLink Leader, CancellationToken Left)?> WaitForLeaderAsync(CancellationToken token)
     {
         var route = ResolveRemoteLeader();
-        if (CanStopWaiting(route))
+        if (CanStopWaitingForLeader(route))
         {
             return route;
         }
@@ -180,7 +180,7 @@ internal sealed class LeaderRouter : IDisposable
         return _status switch
         {
             { IsWaitingToJoin: true } => ApiErrors.WaitingToJoin(name),
-            { RunningOldMemberName: { } old } => ApiErrors.WaitsForOldCluster(name, old),
+            { BlockingOldMemberName: { } old } => ApiErrors.OldClusterStillRunning(name, old),
             { FailedEntryError: { } error } => error,
             { Disk.IsHung: true } => ApiErrors.DiskHung(name),
             _ when outOfSpace.Length > 0 && members - unreachable.Count - outOfSpace.Length <= members / 2 =>
@@ -196,7 +196,7 @@ internal sealed class LeaderRouter : IDisposable
     public void Dispose()
     {
         _pollTimer.Dispose();
-        _routeChanged.Dispose();
+        _routeChangeSignal.Dispose();
     }
 
     private bool IsLeaderServing(string leader)
@@ -213,7 +213,7 @@ internal sealed class LeaderRouter : IDisposable
             || (_node.Host.AppliedTerm == term && _node.Host.AppliedIndex > (report?.AppliedIndex ?? 0));
     }
 
-    private bool CanStopWaiting((PeerLink, CancellationToken)? route) =>
+    private bool CanStopWaitingForLeader((PeerLink, CancellationToken)? route) =>
         route is not null || IsLocalLeader || _status.IsStopping;
 
     // Returns a task, shared by all callers, that polls for a leader. It is shared because thousands of workers may be
@@ -233,7 +233,7 @@ internal sealed class LeaderRouter : IDisposable
         while (true)
         {
             await Task.Delay(LeaderPollInterval, _node.Time);
-            var isResolved = CanStopWaiting(ResolveRemoteLeader());
+            var isResolved = CanStopWaitingForLeader(ResolveRemoteLeader());
             lock (_changeLock)
             {
                 if (isResolved || _node.Time.GetElapsedTime(_searchRequestedAt) > LeaderWaitTimeout)

@@ -115,8 +115,8 @@ internal sealed partial class LeadershipTransfer(
     /// </summary>
     public bool CanLead(NodeReport? report) => report is { IsDiskLow: false, IsCertificateExpired: false }
         && report.DiskSilentMs <= MaxDiskUnresponsiveTime.TotalMilliseconds
-        && !(alerts.IsRaised(NodeAlerts.RecordCorrupt) && IsStoreCorrupt(report))
-        && (!report.IsMemoryFull || alerts.IsRaised(NodeAlerts.MemoryLow));
+        && !(alerts.IsFiring(NodeAlerts.RecordCorrupt) && IsStoreCorrupt(report))
+        && (!report.IsMemoryFull || alerts.IsFiring(NodeAlerts.MemoryLow));
 
     private static bool IsStoreCorrupt(NodeReport report) =>
         report.Alerts.Any(static alert => alert.Kind == NodeAlerts.RecordCorrupt);

@@ -66,7 +66,7 @@ internal sealed class LocalMember(
 
         if (raft.MembersVersion < 0 && report.ClusterId.Length > 0)
         {
-            peers.LastCallerReport = report;
+            peers.LastReportBeforeJoining = report;
         }
 
         if (duplicates is null)
@@ -89,7 +89,7 @@ internal sealed class LocalMember(
             // Auto-replace adds a node that reports having been admitted, so do not believe a removed node.
             peers.RecordWaitingNode(
                 MemberAddress.From(report),
-                isAdmitted: report.ClusterId.Length > 0 && !_peerAccess.NamesRemovedNode(certificate));
+                isAdmitted: report.ClusterId.Length > 0 && !_peerAccess.IsCertificateOfRemovedNode(certificate));
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class LocalMember(
         null when node.Settings.RequiresApiTokens => AuthErrors.TokenRequired(),
         { IsFromClusterSecret: false } when !certificate.SubjectNames.Contains(name) =>
             ApiErrors.CannotJoin(name, $"its certificate is for {certificate}. It must name the node"),
-        _ when _peerAccess.NamesRemovedNode(certificate) => ApiErrors.CannotJoin(
+        _ when _peerAccess.IsCertificateOfRemovedNode(certificate) => ApiErrors.CannotJoin(
             name, $"its certificate names a removed node. An administrator can add it: schedctl cluster add {name}"),
         _ => null,
     };
@@ -143,7 +143,7 @@ internal sealed class LocalMember(
     /// </summary>
     /// <returns>Whether this node was removed.</returns>
     public Task<bool> RetireIfRemovedAsync() =>
-        RetireIfConfirmedAsync(peers.PeerLinks.Select(IsSettledRemovalConfirmedAsync));
+        RetireIfConfirmedAsync(peers.PeerLinks.Select(IsOwnRemovalFinalAsync));
 
     /// <summary>
     /// Makes the same check at the configured addresses that are not in this node's member list. If all members that it
@@ -155,7 +155,7 @@ internal sealed class LocalMember(
         .Select(async address =>
         {
             using var link = peers.OpenLink(address);
-            return await IsSettledRemovalConfirmedAsync(link);
+            return await IsOwnRemovalFinalAsync(link);
         }));
 
     public async Task SuspendCandidacyAsync(long forMs, CancellationToken token)
@@ -211,7 +211,7 @@ internal sealed class LocalMember(
         return false;
     }
 
-    private Task<bool> IsSettledRemovalConfirmedAsync(PeerLink link)
+    private Task<bool> IsOwnRemovalFinalAsync(PeerLink link)
     {
         // A node that is still joining is not listed either. The list remembers only the most recent removals.
         var wasListed = IsInMemberList || raft.IsNodeRemoved(self.NodeId);

@@ -61,7 +61,7 @@ internal sealed partial class MembershipChanger(
         string name, string replaces, string caller, CancellationToken token)
     {
         var known = await FindMemberAsync(name, token);
-        TrackReplacement(name, replaces, isListed: known is not null);
+        ValidateAndRecordReplacement(name, replaces, isListed: known is not null);
         if (JoiningMemberName == name)
         {
             return _joinProgress!.ToMessage();
@@ -96,7 +96,7 @@ internal sealed partial class MembershipChanger(
         MemberAddress member, string replaces, string caller, CancellationToken token)
     {
         var known = await FindMemberAsync(member.Name, token);
-        TrackReplacement(member.Name, replaces, isListed: known is not null);
+        ValidateAndRecordReplacement(member.Name, replaces, isListed: known is not null);
         if (known is not null
             && (replaces != known.Name || (known with { NodeId = "" } == member && await IsMemberRunningAsync(known))))
         {
@@ -159,7 +159,7 @@ internal sealed partial class MembershipChanger(
 
     // Rejects the replacement of one member by another, which would only shrink the cluster. The exception is a repeat
     // of the request that added the second member.
-    private void TrackReplacement(string name, string replaces, bool isListed)
+    private void ValidateAndRecordReplacement(string name, string replaces, bool isListed)
     {
         if (replaces == name || raft.Members.FirstOrDefault(member => member.Name == replaces) is not { } replaced)
         {
@@ -207,7 +207,7 @@ internal sealed partial class MembershipChanger(
         while (true)
         {
             var staying = peers.Members.Where(member => member.Name != leaving).ToArray();
-            var unreachable = await FindUnreachableAsync(staying);
+            var unreachable = await FindUnreachableMembersAsync(staying);
             if (staying.Length - unreachable.Length > staying.Length / 2)
             {
                 return;
@@ -223,15 +223,16 @@ internal sealed partial class MembershipChanger(
         }
     }
 
-    private async Task<string[]> FindUnreachableAsync(MemberAddress[] members)
+    private async Task<string[]> FindUnreachableMembersAsync(MemberAddress[] members)
     {
         var links = members.Select(member => peers.FindLink(member.Name)).OfType<PeerLink>().ToArray();
         var responses = await Task.WhenAll(links.Select(ExchangeReportsAsync));
-        return [.. links.Zip(responses).Where(pair => !CanReplicate(pair.Second)).Select(it => it.First.Member.Name)];
+        return [.. links.Zip(responses).Where(pair => !CanMemberAcceptEntries(pair.Second))
+            .Select(it => it.First.Member.Name)];
     }
 
     // A degraded member still sends reports, and its log is not behind yet, but it acknowledges no new entries.
-    private bool CanReplicate(NodeReport? report) => report is { IsOutOfSpace: false, FailedEntry: null }
+    private bool CanMemberAcceptEntries(NodeReport? report) => report is { IsOutOfSpace: false, FailedEntry: null }
         && report.DiskSilentMs <= MaxDiskUnresponsiveTime.TotalMilliseconds
         && report.LastIndex >= raft.LastIndex - MaxMemberLagEntries;
 

@@ -25,7 +25,7 @@ internal sealed partial class NodeAnnouncer(
     // The open connections, by peer address. Only one round of announcements runs at a time.
     private readonly Dictionary<IPEndPoint, PeerLink> _linksByAddress = [];
     private PeriodicTask? _announceLoop;
-    private string? _lastRejection;
+    private string? _lastLoggedRejection;
     private bool _isMember;
     private volatile bool _hasFoundCluster;
 
@@ -77,9 +77,9 @@ internal sealed partial class NodeAnnouncer(
         _hasFoundCluster = members.Count > 0;
         peers.ReportedMembers = _hasFoundCluster ? [.. members.Select(MemberAddress.From)] : peers.ReportedMembers;
         var rejection = responses.Select(static it => it.Rejection).FirstOrDefault(static it => it is not null);
-        if (rejection is not null && rejection != _lastRejection)
+        if (rejection is not null && rejection != _lastLoggedRejection)
         {
-            _lastRejection = rejection;
+            _lastLoggedRejection = rejection;
             Log.Rejected(_logger, rejection);
         }
     }
@@ -88,7 +88,7 @@ internal sealed partial class NodeAnnouncer(
     private async Task<IEnumerable<MemberAddress>> FindTargetsAsync(CancellationToken token)
     {
         List<MemberAddress> targets = [.. await discovery.ResolveMembersAsync(), .. peers.ReportedMembers];
-        if (peers.LastCallerReport is { } caller)
+        if (peers.LastReportBeforeJoining is { } caller)
         {
             targets.Add(MemberAddress.From(caller));
         }

@@ -94,7 +94,10 @@ internal sealed class NodeReportBuilder(
             UntrustedClockJumpMs = (long)status.UntrustedClockJump.TotalMilliseconds,
             NeedsTokens = node.Settings.RequiresApiTokens,
             IsCertificateExpired = KeyMonitor is { IsCertificateExpired: true },
-            SecretFingerprints = { KeyMonitor?.PeerTls?.Keys.SettingsKeys.Select(static key => key.Fingerprint) ?? [] },
+            SecretFingerprints =
+            {
+                KeyMonitor?.PeerTls?.Keys.SettingsEncryptionKeys.Select(static key => key.Fingerprint) ?? [],
+            },
             Members = { Bootstrapper.GetConfiguredMemberNames(node.Settings) },
             RaftAddress = node.Settings.LocalAddress.RaftEndPoint.ToString(),
             PeerAddress = node.Settings.LocalAddress.PeerEndPoint.ToString(),

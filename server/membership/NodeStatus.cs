@@ -24,7 +24,7 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     public bool IsMemoryFull { get; set; }
 
     /// <summary>True while there are API tokens, but none can be read. Set by <c>TokenLookup</c>.</summary>
-    public bool CannotAuthenticate { get; set; }
+    public bool AreTokensUnreadable { get; set; }
 
     /// <summary>True when this node does not belong to a cluster. Set by <see cref="Bootstrapper"/>.</summary>
     public bool IsWaitingToJoin { get; set; }
@@ -39,7 +39,7 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     /// The old node that keeps this restored node from starting, because it runs in another cluster; otherwise null.
     /// Set by <see cref="Bootstrapper"/>.
     /// </summary>
-    public string? RunningOldMemberName { get; set; }
+    public string? BlockingOldMemberName { get; set; }
 
     /// <summary>
     /// The error returned for new work while this node is stalled on a log entry that it cannot apply; otherwise null.

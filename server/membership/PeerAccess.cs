@@ -27,11 +27,12 @@ internal sealed class PeerAccess(LocalNode self, PeerTable peers, IClusterLog ra
     public bool CanUpdateMemberList(PeerCertificate? certificate) =>
         certificate is not { IsFromClusterSecret: false } || FindMember(certificate) is not null
         || (raft.Members.Any(member => member.NodeId == self.NodeId) || raft.IsNodeRemoved(self.NodeId)
-            ? raft.LeaderName is null && peers.NamesConfiguredMember(certificate) && !NamesRemovedNode(certificate)
-            : peers.IsExpected(certificate));
+            ? raft.LeaderName is null && peers.IsCertificateOfConfiguredMember(certificate)
+                && !IsCertificateOfRemovedNode(certificate)
+            : peers.IsTrustedLeaderWhileJoining(certificate));
 
     /// <summary>Whether an external CA has issued the certificate to a node that was removed since.</summary>
-    public bool NamesRemovedNode(PeerCertificate? certificate) =>
+    public bool IsCertificateOfRemovedNode(PeerCertificate? certificate) =>
         certificate is { IsFromClusterSecret: false } && certificate.SubjectNames.Any(raft.IsRemovedName);
 
     /// <summary>

@@ -18,8 +18,9 @@ internal sealed class ReadinessCheck(
     {
         { IsStopping: true } => "this node is shutting down",
         { Disk.IsHung: true } => "this node's disk is not responding",
-        { CannotAuthenticate: true } => "this node cannot read any API token",
-        { RunningOldMemberName: { } name } => $"this node was restored, but {name} is still running in another cluster",
+        { AreTokensUnreadable: true } => "this node cannot read any API token",
+        { BlockingOldMemberName: { } name } =>
+            $"this node was restored, but {name} is still running in another cluster",
         _ when node.IsLeading => GetLaggingReason(raft.AppliedIndex),
         _ when route.ServingLeaderName is not null
             && route.ResolveRemoteLeader() is { Leader: { IsReachable: true, LastReport: { } report } } =>

@@ -18,18 +18,18 @@ internal sealed class ReleasedJobTracker(EngineHost host, TimeProvider time)
 
     // How long a released job is remembered. Must exceed one minute, the interval at which a job with an unsupported
     // type is offered again.
-    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ReleasedJobRetention = TimeSpan.FromMinutes(2);
 
-    private readonly Dictionary<long, long> _unsupportedAtBySeq = [];
+    private readonly Dictionary<long, long> _unsupportedTypeAtBySeq = [];
     private readonly Dictionary<long, long> _releasedAtBySeq = [];
     private readonly Dictionary<long, long> _snoozedAtBySeq = [];
 
     /// <summary>The sequence numbers of jobs with an unsupported type.</summary>
-    public long[] UnsupportedTypeJobSeqs => GetRecentJobSeqs(_unsupportedAtBySeq);
+    public long[] UnsupportedTypeJobSeqs => GetRecentJobSeqs(_unsupportedTypeAtBySeq);
 
     /// <summary>The sequence numbers of waiting jobs that workers released with a reason.</summary>
     public long[] ReleasedJobSeqs => host.Read(engine => GetRecentJobSeqs(_releasedAtBySeq)
-        .Where(run => engine.Runs.FindStarted(run) is { State: RunState.Scheduled or RunState.Ready }).ToArray());
+        .Where(run => engine.Runs.FindStartedRun(run) is { State: RunState.Scheduled or RunState.Ready }).ToArray());
 
     /// <summary>The sequence numbers of old, unfinished jobs that were snoozed.</summary>
     public long[] LongSnoozedJobSeqs => host.Read(engine => _snoozedAtBySeq.Keys.Where(engine.Runs.IsLive).ToArray());
@@ -41,10 +41,11 @@ internal sealed class ReleasedJobTracker(EngineHost host, TimeProvider time)
         {
             if (item.AckType == AckType.UnsupportedType)
             {
-                TrackJob(item.Detail.IsEmpty ? _unsupportedAtBySeq : _releasedAtBySeq, item.Seq);
+                TrackJob(item.Detail.IsEmpty ? _unsupportedTypeAtBySeq : _releasedAtBySeq, item.Seq);
             }
             else if (item.AckType == AckType.Snooze && host.Read(engine =>
-                engine.Runs.FindStarted(item.Seq) is { } run && engine.Clock.NowMs - run.FirstDueMs > SnoozeAlertAgeMs))
+                engine.Runs.FindStartedRun(item.Seq) is { } run
+                && engine.Clock.NowMs - run.FirstDueMs > SnoozeAlertAgeMs))
             {
                 TrackJob(_snoozedAtBySeq, item.Seq);
             }
@@ -52,7 +53,8 @@ internal sealed class ReleasedJobTracker(EngineHost host, TimeProvider time)
     }
 
     private long[] GetRecentJobSeqs(Dictionary<long, long> seenAtBySeq) =>
-        [.. seenAtBySeq.Where(run => time.GetElapsedTime(run.Value) < Retention).Select(static run => run.Key)];
+        [.. seenAtBySeq.Where(run => time.GetElapsedTime(run.Value) < ReleasedJobRetention)
+            .Select(static run => run.Key)];
 
     private void TrackJob(Dictionary<long, long> seenAtBySeq, long seq)
     {

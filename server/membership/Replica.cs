@@ -54,10 +54,10 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public bool IsLeading => Runtime.IsLeading && !status.Disk.IsHung;
 
     /// <summary>Why the cluster is currently rejecting new work; null if it is not.</summary>
-    public ApiError? NewWorkRejection => status.Alerts.SubmitRejection;
+    public ApiError? NewWorkRejection => status.Alerts.SubmitRejectionError;
 
     /// <summary>True when this node has found a corrupt record in its store.</summary>
-    public bool IsStoreCorrupt => status.Alerts.IsRaised(NodeAlerts.RecordCorrupt);
+    public bool IsStoreCorrupt => status.Alerts.IsFiring(NodeAlerts.RecordCorrupt);
 
     /// <summary>Jobs that workers keep releasing or snoozing.</summary>
     public ReleasedJobTracker ReleasedJobs => field ??= new ReleasedJobTracker(Host, Time);

@@ -21,7 +21,7 @@ internal sealed partial class AutoReplaceMonitor(
 
     // The last failure of each node, numbered in order. Used only on the node's scheduler.
     private readonly Dictionary<string, (long Number, string Error)> _lastFailureByNode = [];
-    private long _failureCount;
+    private long _lastFailureSequence;
 
     public PeriodicTask CreatePeriodicTask() => new(
         CheckInterval,
@@ -52,7 +52,7 @@ internal sealed partial class AutoReplaceMonitor(
                 Log.Postponed(_logger, name, e.Status.Detail);
             }
 
-            _lastFailureByNode[name] = (++_failureCount, e.Status.Detail);
+            _lastFailureByNode[name] = (++_lastFailureSequence, e.Status.Detail);
         }
         catch (Exception e) when (e is NotLeaderException or CommitUnknownException)
         {

@@ -10,7 +10,7 @@ namespace Sched.Server.Monitors;
 internal sealed class CheckpointObserver(EngineHost host, StoreCheckpointPart store, NodeAlerts alerts)
     : ICheckpointObserver
 {
-    public ReadOnlyMemory<byte> ReadDigest() =>
+    public ReadOnlyMemory<byte> ReadStateDigest() =>
         NodeReportBuilder.EncodeDigest(host.Read(static engine => engine.Digest));
 
     public void OnCheckpointEnded(Exception? failure) => store.UpdateAlerts(alerts, failure);

@@ -22,7 +22,7 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
 
     // How long all clocks must agree before cluster time is rewound. The wait is long because jobs that already ran at
     // the later time cannot be undone.
-    private static readonly TimeSpan RewindAgreementPeriod = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan AgreementPeriodBeforeRewind = TimeSpan.FromMinutes(10);
 
     // Delays the no-clock-quorum alert, because a new leader needs time to query the other members.
     private static readonly TimeSpan NoQuorumAlertDelay = TimeSpan.FromSeconds(10);
@@ -77,7 +77,7 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
             || Array.Exists(clocks, clock => ExceedsSkewTolerance(clock.OffsetTicks ?? agreedOffset, agreedOffset))
             ? null
             : isNew ? now : _allClocksAgreeSince;
-        return now - _allClocksAgreeSince >= RewindAgreementPeriod.Ticks;
+        return now - _allClocksAgreeSince >= AgreementPeriodBeforeRewind.Ticks;
     }
 
     private bool IsOffsetTrusted(long agreedOffset, long own, bool isAlone)

@@ -39,6 +39,6 @@ internal static class ClockVote
             ? new ClockReading(
                 agreed,
                 clocks.OfType<ClockReading>().Where(clock => clock.OffsetTicks >= agreed)
-                    .Min(static clock => clock.MaxOffsetTicks) - agreed)
+                    .Min(static clock => clock.OffsetUpperBoundTicks) - agreed)
             : null;
 }

@@ -10,7 +10,7 @@ internal sealed class ClusterDiskStatus(NodeStatus status, StoreCompactor trimme
 {
     public bool IsHung => status.Disk.IsHung;
 
-    public bool IsFull => status.Alerts.SubmitRejection is not null;
+    public bool IsFull => status.Alerts.SubmitRejectionError is not null;
 
     public bool NeedsCheckpoint => trimmer.NeedsCheckpoint
         || peers.PeerLinks.Any(static link => link is { IsReachable: true, LastReport.NeedsCheckpoint: true });

@@ -57,7 +57,7 @@ internal sealed partial class ClusterMonitor(
         _checkRunner.TryRunCheck("leader", CheckLeader);
         _checkRunner.TryRunCheck("members", CheckMembers);
         _checkRunner.TryRunCheck("redundancy", RedundancyMonitor.CheckMemberCount);
-        _checkRunner.EndRound();
+        _checkRunner.EndRoundAndClearErrors();
         status.Alerts.InternalErrorTracker.ResolveIfNoRecentFailure();
 
         // Check readiness in every round, so that the result does not depend on how often probes arrive.

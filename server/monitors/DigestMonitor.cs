@@ -22,7 +22,7 @@ internal sealed partial class DigestMonitor(
     {
         var reports = peers.PeerLinks.Select(static link => link.LastReport).OfType<NodeReport>().ToArray();
         var (digestNumber, comparison) = CompareLatestDigests(host.Digests.RetainedDigests, reports);
-        var index = digestNumber * DigestHistory.IndexInterval;
+        var index = digestNumber * DigestHistory.EntriesPerDigest;
         var where = $"its state after entry {index} differs; it matched up to entry {_lastMatchingIndex}";
         switch (comparison)
         {

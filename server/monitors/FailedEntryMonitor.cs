@@ -41,7 +41,7 @@ internal sealed partial class FailedEntryMonitor(
             [.. responses.OfType<NodeReport>().Select(FailedEntryMapper.ToMemberStatus)]);
         var decision = FailedEntryPolicy.DecideNextStep(info);
         ReportStall(info.OwnStatus.FailedEntry!, decision);
-        node.Runtime.IsHalted = decision.NextStep == FailedEntryStep.StayReadOnly && info.IsSafeToRead;
+        node.Runtime.IsHalted = decision.NextStep == FailedEntryStep.StayReadOnly && info.IsPriorStateSafeToRead;
         await ExecuteDecisionAsync(decision, info.OwnStatus.FailedEntry!.Index, token);
     }
 

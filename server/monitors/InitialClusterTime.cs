@@ -51,7 +51,7 @@ internal static class InitialClusterTime
             static engine =>
                 (engine.IsBootstrapped, engine.EpochUnixMs + engine.Clock.NowMs, engine.Clock.RewindCount));
         var offset = ChooseOffset(
-            [wall, .. others.Select(static link => link.ClockEstimator.MinOffsetTicks)],
+            [wall, .. others.Select(static link => link.ClockEstimator.OffsetLowerBoundTicks)],
             isBootstrapped ? ReportedClusterTime.ToBootOffsetTicks(lastMs, node.Time) : null);
         return offset is { } found ? new ClusterTime(0, found, rewinds) : null;
     }

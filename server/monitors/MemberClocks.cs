@@ -10,7 +10,7 @@ internal sealed class MemberClocks(Replica node, PeerTable peers, NodeReportBuil
     public ClockReading? AgreedTime => ClockMonitor.GetMajorityTime(node.Time, peers);
 
     public IEnumerable<long?> PeerOffsetTicks =>
-        peers.PeerLinks.Select(static link => link.ClockEstimator.MinOffsetTicks);
+        peers.PeerLinks.Select(static link => link.ClockEstimator.OffsetLowerBoundTicks);
 
     public Task<ClusterTime?> FindInitialTimeAsync() => InitialClusterTime.DetermineAsync(node, peers, reports);
 }

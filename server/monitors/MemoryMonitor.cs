@@ -39,7 +39,7 @@ internal sealed class MemoryMonitor(
         status.Alerts.RaiseOrResolve(NodeAlerts.MemoryLow, pressure.Level == MemoryLevel.Normal ? null
             : $"{usage.UsedBytes / BytesPerMb} MB of memory is in use, {usage.UsedPercent}% of the limit of "
                 + $"{usage.LimitBytes / BytesPerMb} MB. Submissions are rejected from "
-                + $"{MemoryPressure.FullMemoryUsagePercent}%. Add memory, or run waiting jobs and shorten the "
+                + $"{MemoryPressure.FullMemoryThresholdPercent}%. Add memory, or run waiting jobs and shorten the "
                 + "queues' retention.");
 
         string[] full =
@@ -51,7 +51,7 @@ internal sealed class MemoryMonitor(
         var hasQuorum =
             peers.PeerLinks.Count(PeerHasFreeMemory) + (status.IsMemoryFull ? 0 : 1) > peers.Members.Count / 2;
         var rejection = node.Runtime.IsLeading && full.Length > 0 && (status.IsMemoryFull || !hasQuorum)
-            ? ApiErrors.MemoryFull(string.Join(", ", full), MemoryPressure.FullMemoryUsagePercent)
+            ? ApiErrors.MemoryFull(string.Join(", ", full), MemoryPressure.FullMemoryThresholdPercent)
             : null;
         status.Alerts.RaiseOrResolve(NodeAlerts.MemoryFull, rejection?.Message, rejection);
 

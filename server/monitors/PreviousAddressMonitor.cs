@@ -27,7 +27,7 @@ internal sealed class PreviousAddressMonitor(
 
     public void Start()
     {
-        (_previousAddress, _startedAt) = (duplicates.UnverifiedAddress, node.Time.GetTimestamp());
+        (_previousAddress, _startedAt) = (duplicates.UnverifiedPreviousAddress, node.Time.GetTimestamp());
         if (_previousAddress is not null)
         {
             _loop = new PeriodicTask(

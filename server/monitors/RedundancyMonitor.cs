@@ -16,7 +16,7 @@ internal sealed class RedundancyMonitor(Replica node, NodeAlerts alerts, PeerTab
 
     // A cluster has two members for a while when it is formed by joining, and briefly when a member is replaced.
     // Followers track this time too, so that a leader change does not restart it.
-    private static readonly TimeSpan GrowthGracePeriod = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan FormationGracePeriod = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan ReplacementGracePeriod = TimeSpan.FromSeconds(20);
 
     private int _peakMemberCount = node.Settings.Members.Count;
@@ -28,7 +28,7 @@ internal sealed class RedundancyMonitor(Replica node, NodeAlerts alerts, PeerTab
     {
         var members = peers.Members.Count;
         _peakMemberCount = Math.Max(_peakMemberCount, members);
-        if (members >= MinRedundantMembers || (_wasAlertRaised && !alerts.IsRaised(NodeAlerts.RedundancyLow)))
+        if (members >= MinRedundantMembers || (_wasAlertRaised && !alerts.IsFiring(NodeAlerts.RedundancyLow)))
         {
             ClearOldClusterMembers();
         }
@@ -37,14 +37,14 @@ internal sealed class RedundancyMonitor(Replica node, NodeAlerts alerts, PeerTab
         _tooFewMembersSince = expected > 1 && members < MinRedundantMembers
             ? _tooFewMembersSince ?? node.Time.GetTimestamp()
             : null;
-        var grace = expected < MinRedundantMembers ? GrowthGracePeriod : ReplacementGracePeriod;
+        var grace = expected < MinRedundantMembers ? FormationGracePeriod : ReplacementGracePeriod;
         alerts.RaiseOrResolve(
             NodeAlerts.RedundancyLow,
             node.Runtime.IsLeading && _tooFewMembersSince is { } at && node.Time.GetElapsedTime(at) >= grace
                 ? $"The cluster has only {members} of the {MinRedundantMembers} members that it needs to tolerate a "
                     + "node failure. Add a member: schedctl cluster add"
                 : null);
-        _wasAlertRaised = alerts.IsRaised(NodeAlerts.RedundancyLow);
+        _wasAlertRaised = alerts.IsFiring(NodeAlerts.RedundancyLow);
     }
 
     // The cluster has its redundancy back, or an operator has cleared the alert to keep a single node. A paused cluster
@@ -54,7 +54,7 @@ internal sealed class RedundancyMonitor(Replica node, NodeAlerts alerts, PeerTab
         if (_oldClusterMemberCount > 0 && node.Status.Disk is { IsHung: false, IsLowOnSpace: false }
             && !node.Host.Read(static engine => engine.IsPaused))
         {
-            directory!.RecordOldMembers([]);
+            directory!.RecordPreviousClusterMembers([]);
             _oldClusterMemberCount = 0;
         }
     }

@@ -21,7 +21,7 @@ internal sealed partial class StalledLeaderMonitor(
     private int _stalledCheckCount;
 
     // A hung disk and an entry that cannot be applied have their own monitors, which may need this node as leader.
-    private bool ShouldServe => raft is { LeaderTerm: >= 0, FailedEntry: null }
+    private bool IsExpectedToServeAsLeader => raft is { LeaderTerm: >= 0, FailedEntry: null }
         && node.Status is { IsStopping: false, Disk: { IsHung: false, IsOutOfSpace: false } };
 
     public PeriodicTask CreatePeriodicTask() => new(CheckInterval, StepDownIfStalledAsync, _logger);
@@ -30,7 +30,7 @@ internal sealed partial class StalledLeaderMonitor(
     public async Task StepDownIfStalledAsync(CancellationToken token)
     {
         var position = (raft.LeaderTerm, raft.AppliedIndex);
-        _stalledCheckCount = ShouldServe && !node.IsLeading && position == _lastTermAndAppliedIndex
+        _stalledCheckCount = IsExpectedToServeAsLeader && !node.IsLeading && position == _lastTermAndAppliedIndex
             ? _stalledCheckCount + 1
             : 0;
         _lastTermAndAppliedIndex = position;

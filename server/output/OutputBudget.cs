@@ -15,14 +15,14 @@ namespace Sched.Server.Output;
 internal sealed class OutputBudget(
     OutputDirectories days, EngineHost host, long maxBytes, Func<bool> isDiskLow, ILogger logger)
 {
-    private const int DiskSizeDivisor = 20;
+    private const int DiskSizeToBudgetRatio = 20;
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(10);
 
     public static long ComputeMaxBytes(string directory)
     {
         try
         {
-            return new DriveInfo(Path.GetFullPath(directory)).TotalSize / DiskSizeDivisor;
+            return new DriveInfo(Path.GetFullPath(directory)).TotalSize / DiskSizeToBudgetRatio;
         }
         catch (Exception e) when (e is IOException or ArgumentException)
         {

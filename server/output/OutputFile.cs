@@ -12,14 +12,14 @@ namespace Sched.Server.Output;
 internal static class OutputFile
 {
     /// <summary>How many bytes are kept at each end of the output. Also the maximum size of one append.</summary>
-    public const int HeadOrTailBytes = 64 * 1_024;
+    public const int RetainedBytesPerEnd = 64 * 1_024;
 
     // The header size. The header holds the total output length and the offset just after the last gap in the output.
     private const int HeaderBytes = 2 * sizeof(long);
 
     // The size of the ring buffer: the retained tail plus one piece. Writing a piece therefore never overwrites
     // retained data, so the file stays valid if the process crashes before updating the header.
-    private const int RingBufferBytes = 2 * HeadOrTailBytes;
+    private const int RingBufferBytes = 2 * RetainedBytesPerEnd;
 
     /// <summary>Appends a piece. Does nothing if it is a duplicate or would leave a gap.</summary>
     /// <returns>The output length so far, including skipped bytes.</returns>
@@ -29,7 +29,7 @@ internal static class OutputFile
         var next = piece.Offset + piece.Data.Length;
         if (next <= length
             || piece.Offset - piece.Skipped > length
-            || (piece.Offset > length && length < HeadOrTailBytes))
+            || (piece.Offset > length && length < RetainedBytesPerEnd))
         {
             return length;
         }
@@ -60,12 +60,12 @@ internal static class OutputFile
     public static OutputPiece Read(SafeFileHandle file, long from)
     {
         var (length, tailStart) = ReadHeader(file);
-        var isFirstPart = from < Math.Min(length, HeadOrTailBytes);
+        var isFirstPart = from < Math.Min(length, RetainedBytesPerEnd);
         var offset = isFirstPart
             ? from
-            : Math.Max(from, Math.Max(length - HeadOrTailBytes, Math.Max(tailStart, HeadOrTailBytes)));
-        var data = new byte[
-            Math.Clamp((isFirstPart ? Math.Min(length, HeadOrTailBytes) : length) - offset, 0, HeadOrTailBytes)];
+            : Math.Max(from, Math.Max(length - RetainedBytesPerEnd, Math.Max(tailStart, RetainedBytesPerEnd)));
+        var data = new byte[Math.Clamp(
+            (isFirstPart ? Math.Min(length, RetainedBytesPerEnd) : length) - offset, 0, RetainedBytesPerEnd)];
         for (var done = 0; done < data.Length;)
         {
             var (filePosition, capacity) = MapToFilePosition(offset + done);
@@ -108,9 +108,9 @@ internal static class OutputFile
     /// <summary>Maps an output offset to a file position and the number of contiguous bytes from there.</summary>
     private static (long Place, int Capacity) MapToFilePosition(long position)
     {
-        var inRing = (int)((position - HeadOrTailBytes) % RingBufferBytes);
-        return position < HeadOrTailBytes
-            ? (HeaderBytes + position, HeadOrTailBytes - (int)position)
-            : (HeaderBytes + HeadOrTailBytes + inRing, RingBufferBytes - inRing);
+        var inRing = (int)((position - RetainedBytesPerEnd) % RingBufferBytes);
+        return position < RetainedBytesPerEnd
+            ? (HeaderBytes + position, RetainedBytesPerEnd - (int)position)
+            : (HeaderBytes + RetainedBytesPerEnd + inRing, RingBufferBytes - inRing);
     }
 }

@@ -25,9 +25,11 @@ internal sealed class MemberClockEstimator(TimeProvider time)
     /// member read its clock just as the response arrived. It may therefore be too low but never too high, so a slow
     /// request cannot make a job start early.
     /// </summary>
-    public long? MinOffsetTicks => OffsetWithUncertainty?.OffsetTicks;
+    public long? OffsetLowerBoundTicks => OffsetWithUncertainty?.OffsetTicks;
 
-    /// <summary><see cref="MinOffsetTicks"/> with its uncertainty, which is about the shortest round trip.</summary>
+    /// <summary>
+    /// <see cref="OffsetLowerBoundTicks"/> with its uncertainty, which is about the shortest round trip.
+    /// </summary>
     public ClockReading? OffsetWithUncertainty
     {
         get

@@ -14,7 +14,7 @@ internal sealed class PeerLink : IDisposable
     /// <summary>The request header with the sender's cluster ID. It is absent if the sender has none yet.</summary>
     public const string ClusterIdHeader = "sched-cluster-id";
 
-    private static readonly TimeSpan ReachableTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxSilenceWhileReachable = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time;
     private readonly GrpcChannel? _channel;
@@ -62,7 +62,7 @@ internal sealed class PeerLink : IDisposable
         {
             lock (_reportLock)
             {
-                return _lastReport is not null && _time.GetElapsedTime(_lastSeenAt) < ReachableTimeout;
+                return _lastReport is not null && _time.GetElapsedTime(_lastSeenAt) < MaxSilenceWhileReachable;
             }
         }
     }

@@ -55,7 +55,7 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
     /// <summary>
     /// The last report that a member of a cluster sent while this node had no member list; null if there was none.
     /// </summary>
-    public NodeReport? LastCallerReport { get; set; }
+    public NodeReport? LastReportBeforeJoining { get; set; }
 
     /// <summary>The last node of another cluster that took this node for a member; null if there was none.</summary>
     public MemberAddress? LastForeignClusterCaller { get; set; }
@@ -90,12 +90,12 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
     /// Whether a certificate names a member of the cluster that this node is about to join. If the settings name no
     /// other node, there is nothing to compare with, and the first cluster to admit this node gets it.
     /// </summary>
-    public bool IsExpected(PeerCertificate certificate) => ReportedMembers is { Count: > 0 } reported
+    public bool IsTrustedLeaderWhileJoining(PeerCertificate certificate) => ReportedMembers is { Count: > 0 } reported
         ? reported.Any(member => certificate.SubjectNames.Contains(member.Name))
-        : NamesConfiguredMember(certificate) || _settings is { Members.Count: 1, JoinAddress: null };
+        : IsCertificateOfConfiguredMember(certificate) || _settings is { Members.Count: 1, JoinAddress: null };
 
     /// <summary>Whether a certificate names a member in this node's settings.</summary>
-    public bool NamesConfiguredMember(PeerCertificate certificate) =>
+    public bool IsCertificateOfConfiguredMember(PeerCertificate certificate) =>
         _settings.Members.Any(member => certificate.SubjectNames.Contains(member.Name));
 
     /// <summary>Adopts the replicated member list, unless this node has none yet.</summary>
@@ -135,7 +135,7 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
     /// <summary>
     /// True if a majority of members, not counting this node, has checkpointed all log entries up to this index.
     /// </summary>
-    public bool IsSavedByOthers(long index) => _members.Count / 2 < PeerLinks.Count(
+    public bool IsPersistedByOtherMajority(long index) => _members.Count / 2 < PeerLinks.Count(
         link => link is { IsReachable: true, LastReport: { } report }
             && Math.Min(report.CommitIndex, report.LastIndex - report.RetainedEntries) >= index);
 

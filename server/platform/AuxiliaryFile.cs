@@ -31,7 +31,7 @@ internal sealed partial class AuxiliaryFile(string directory, string name, ILogg
     private sealed record Envelope(string Checksum, JsonElement Value);
 
     /// <summary>The paths of the auxiliary files in a directory that exist but cannot be read.</summary>
-    public static IEnumerable<string> FindUnreadable(string directory) =>
+    public static IEnumerable<string> FindUnreadableFiles(string directory) =>
         from file in (string[])[OutageFileName, RestartsFileName, KeyringFileName]
         let path = Path.Combine(directory, file)
         where Read<object>(path).Error is not null

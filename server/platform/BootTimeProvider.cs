@@ -11,13 +11,13 @@ internal sealed class BootTimeProvider : TimeProvider
     private const long NanosecondsPerSecond = 1_000_000_000;
 
     /// <summary>An offset added to the wall clock. Only tests/programs/hooks sets it.</summary>
-    public static Func<TimeSpan>? WallClockOffset { get; set; }
+    public static Func<TimeSpan>? TestWallClockOffset { get; set; }
 
     /// <summary>An offset added to the monotonic clock, in nanoseconds. Only tests/programs/hooks sets it.</summary>
     public static long UptimeOffsetNs { get; set; }
 
     public override DateTimeOffset GetUtcNow() =>
-        WallClockOffset is { } error ? base.GetUtcNow() + error() : base.GetUtcNow();
+        TestWallClockOffset is { } error ? base.GetUtcNow() + error() : base.GetUtcNow();
 
     public override long TimestampFrequency => NanosecondsPerSecond;
 

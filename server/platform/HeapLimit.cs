@@ -7,7 +7,7 @@ namespace Sched.Server.Platform;
 internal static class HeapLimit
 {
     // A heap limit above this share of the memory limit is ignored, because submissions are rejected well before it.
-    private const int IgnoreAbovePercent = 90;
+    private const int MaxRelevantHeapLimitPercent = 90;
 
     // A job's outcome needs an entry in the store's index, which is on the heap: 64 bytes per seven entries. The memory
     // that a finishing job frees is outside the heap, so the heap must have room for all accepted jobs to finish.
@@ -22,12 +22,13 @@ internal static class HeapLimit
         var info = GC.GetGCMemoryInfo();
         var bytes = Math.Max(info.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false))
             + (unfinishedJobs * ReservedBytesPerJob);
-        return PickCloserToLimit(process, new MemoryUsage(bytes, info.TotalAvailableMemoryBytes));
+        return PickUsageCloserToLimit(process, new MemoryUsage(bytes, info.TotalAvailableMemoryBytes));
     }
 
     /// <inheritdoc cref="GetEffectiveUsage"/>
-    public static MemoryUsage PickCloserToLimit(MemoryUsage process, MemoryUsage heap) =>
-        heap.LimitBytes < process.LimitBytes / 100 * IgnoreAbovePercent && heap.UsedPercent >= process.UsedPercent
+    public static MemoryUsage PickUsageCloserToLimit(MemoryUsage process, MemoryUsage heap) =>
+        heap.LimitBytes < process.LimitBytes / 100 * MaxRelevantHeapLimitPercent
+        && heap.UsedPercent >= process.UsedPercent
             ? heap
             : process;
 }

@@ -40,7 +40,7 @@ internal sealed partial class IdleGarbageCollector : IAsyncDisposable
     }
 
     /// <summary>Collects all garbage and returns its memory to the OS.</summary>
-    public static void ReleaseGarbage() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
+    public static void CollectAndReturnMemoryToOs() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
@@ -76,7 +76,7 @@ internal sealed partial class IdleGarbageCollector : IAsyncDisposable
 
     private void CollectAndRecordHeapSize()
     {
-        ReleaseGarbage();
+        CollectAndReturnMemoryToOs();
         _smallestHeapBytes = Math.Min(_smallestHeapBytes, GC.GetTotalMemory(forceFullCollection: false));
     }
 

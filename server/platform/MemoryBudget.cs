@@ -5,14 +5,15 @@ namespace Sched.Server.Platform;
 internal sealed class MemoryBudget(long limitBytes)
 {
     // The limit from which caches and buffers have their full sizes, which add up to about a quarter of it.
-    private const long FullSizeLimitBytes = 4L << 30;
+    private const long MemoryLimitForFullSizeBytes = 4L << 30;
 
     // Sizes stop shrinking at this limit, because a client's share of the buffers must hold the largest request.
-    private const long MinScaledLimitBytes = 512L << 20;
+    private const long MemoryLimitForMinSizeBytes = 512L << 20;
 
     /// <summary>Returns this node's size for a cache or buffer with the given full size.</summary>
-    public long ScaleToLimit(long bytes) =>
+    public long ScaleToMemoryLimit(long bytes) =>
         limitBytes == 0
             ? bytes
-            : bytes * Math.Clamp(limitBytes, MinScaledLimitBytes, FullSizeLimitBytes) / FullSizeLimitBytes;
+            : bytes * Math.Clamp(limitBytes, MemoryLimitForMinSizeBytes, MemoryLimitForFullSizeBytes)
+                / MemoryLimitForFullSizeBytes;
 }

@@ -16,27 +16,27 @@ internal enum MemoryLevel
 /// <param name="collect">Collects garbage and returns the freed memory to the OS.</param>
 internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, TimeProvider time)
 {
-    public const int LowMemoryUsagePercent = 80;
+    public const int LowMemoryThresholdPercent = 80;
 
     // The rest is for garbage, running jobs, the pages that a checkpoint copies, and the program's code.
-    public const int FullMemoryUsagePercent = 85;
+    public const int FullMemoryThresholdPercent = 85;
 
     // From this usage on, any growth causes an immediate collection, because a slow node is better than a killed node.
-    private const int UrgentGcPercent = 90;
+    private const int UrgentGcThresholdPercent = 90;
     private const int UrgentGcGrowthPercent = 2;
 
     // A level ends this far below its threshold, so that it does not flap.
     private const int HysteresisPercent = 3;
 
     // Other collections are this multiple of their duration apart, which bounds their share of the CPU.
-    private const int GcIntervalPauseMultiplier = 10;
+    private const int MinGcIntervalToDurationRatio = 10;
 
     // How often a raised level is checked again. An idle node would not collect its garbage otherwise.
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(10);
 
     private long _lastGcTimestamp = time.GetTimestamp();
     private TimeSpan _lastGcDuration;
-    private long _percentAfterLastGc;
+    private long _usedPercentAfterLastGc;
 
     public MemoryLevel Level { get; private set; }
 
@@ -53,10 +53,10 @@ internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, 
         collect();
         (_lastGcTimestamp, _lastGcDuration) = (time.GetTimestamp(), time.GetElapsedTime(start));
         usage = measure();
-        _percentAfterLastGc = usage.UsedPercent;
-        Level = usage.UsedPercent >= FullMemoryUsagePercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0)
+        _usedPercentAfterLastGc = usage.UsedPercent;
+        Level = usage.UsedPercent >= FullMemoryThresholdPercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0)
                 ? MemoryLevel.Full
-            : usage.UsedPercent >= LowMemoryUsagePercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent)
+            : usage.UsedPercent >= LowMemoryThresholdPercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent)
                 ? MemoryLevel.Low
             : MemoryLevel.Normal;
         return usage;
@@ -67,11 +67,11 @@ internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, 
         var elapsed = time.GetElapsedTime(_lastGcTimestamp);
         var mayChange = Level switch
         {
-            MemoryLevel.Normal => percent >= LowMemoryUsagePercent,
-            MemoryLevel.Low => percent >= FullMemoryUsagePercent || elapsed >= RecheckInterval,
+            MemoryLevel.Normal => percent >= LowMemoryThresholdPercent,
+            MemoryLevel.Low => percent >= FullMemoryThresholdPercent || elapsed >= RecheckInterval,
             _ => elapsed >= RecheckInterval,
         };
-        return percent >= Math.Max(UrgentGcPercent, _percentAfterLastGc + UrgentGcGrowthPercent)
-            || (mayChange && elapsed >= _lastGcDuration * GcIntervalPauseMultiplier);
+        return percent >= Math.Max(UrgentGcThresholdPercent, _usedPercentAfterLastGc + UrgentGcGrowthPercent)
+            || (mayChange && elapsed >= _lastGcDuration * MinGcIntervalToDurationRatio);
     }
 }

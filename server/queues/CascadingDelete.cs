@@ -29,7 +29,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
     /// <summary>Counts jobs, schedules and workers. Rejects the request if any of them block the deletion.</summary>
     public async Task<Deletion> CheckDeletableAsync(bool isForced)
     {
-        var (_, _, remaining) = CountRemaining();
+        var (_, _, remaining) = CountRemainingContents();
         remaining.ScheduleNames.Add(remaining.Schedules == 0
             ? []
             : (await FindScheduleNamesAsync(MaxScheduleNamesListed))
@@ -70,7 +70,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
         return new Deletion { IsDone = true, Revision = applied.LogIndex };
     }
 
-    private (uint Space, uint Queue, Deletion Left) CountRemaining()
+    private (uint Space, uint Queue, Deletion Left) CountRemainingContents()
     {
         var (code, found) = node.Host.Read(engine =>
         {
@@ -142,7 +142,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
 
     private async Task<ReadOnlyMemory<byte>[]> FindScheduleNamesAsync(int maxCount)
     {
-        var (number, queueId, remaining) = CountRemaining();
+        var (number, queueId, remaining) = CountRemainingContents();
         var found = new List<long>();
         for (var position = 0; found.Count < Math.Min(maxCount, remaining.Schedules);)
         {
@@ -167,7 +167,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
 
     private async Task CancelJobsAsync(JobFilter filter, long startedAt)
     {
-        var (number, queueId, remaining) = CountRemaining();
+        var (number, queueId, remaining) = CountRemainingContents();
         var started = FindRunningBulkCancel()?.Number;
         if ((filter.Blocking ? remaining.BlockingJobs : remaining.Jobs - remaining.BlockingJobs) > 0 && started is null)
         {

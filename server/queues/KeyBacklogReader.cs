@@ -187,8 +187,8 @@ internal sealed class KeyBacklogReader(Replica node)
             var reason = new QueueWaitReason(
                 context.Space, queue.Name, new RelativeTimes(context.EpochUnixMs, node.Runtime.NowMs));
             message.HeldBy = ToBacklogLimit(blocker.Reason);
-            message.WaitReason = reason.ExplainQueueBlock(in blocker, queue.Limits.WholeQueue)
-                ?? reason.ExplainKeyBlock(message.Key, in blocker, queue.Limits.PerKey)
+            message.WaitReason = reason.ExplainBlockedQueue(in blocker, queue.Limits.WholeQueue)
+                ?? reason.ExplainBlockedKey(message.Key, in blocker, queue.Limits.PerKey)
                 ?? reason.ExplainWorkerWait(workers, contentType: "", "")
                 ?? "";
         }

@@ -9,7 +9,7 @@ namespace Sched.Server.Queues;
 internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, bool isDryRun)
 {
     // Marks a command as a declaration. Ordering has no owner, so any ID except an operator's 0 will do.
-    private const long AnyApplication = 1;
+    private const long PlaceholderApplicationId = 1;
 
     public QueueView? FindQueue(string name) => node.Host.Read(engine =>
         engine.Namespaces.TryGetNumber(ns, out var number) && engine.Queues.TryGetNumber(number, name, out var queue)
@@ -41,11 +41,11 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
         if (existing is { } queue
             && (queue.Ordering != KeyOrdering.None || queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount > 0))
         {
-            return OrderingNotApplied(name, declared);
+            return OrderingNotAppliedError(name, declared);
         }
 
-        return existing is null || MayChangeQueue(name)
-            ? await ProposeAsync(put, AnyApplication)
+        return existing is null || CanCallerChangeQueue(name)
+            ? await ProposePutQueueAsync(put, PlaceholderApplicationId)
             : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
     }
 
@@ -60,7 +60,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
 
         var ownsSet = isFile || caller.HasOperateRole(ns)
             || caller.IsOwner(node.Host.Read(engine => engine.Schedules.GetSetOwnerId(ns, set)));
-        if (!ownsSet || !MayChangeQueue(queue.Name))
+        if (!ownsSet || !CanCallerChangeQueue(queue.Name))
         {
             return AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
         }
@@ -68,13 +68,13 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
         // Nobody claims a file's set, so an application could otherwise replace the limits of an operator's file by
         // using the same name.
         var declarer = isFile ? $"{set}\n{caller.GetUniqueKeyOwner(ns):x}" : set;
-        return await ProposeAsync(put, Principal.ComputeOwnerId(declarer));
+        return await ProposePutQueueAsync(put, Principal.ComputeOwnerId(declarer));
     }
 
-    private bool MayChangeQueue(string name) => caller.HasOperateRole(ns)
+    private bool CanCallerChangeQueue(string name) => caller.HasOperateRole(ns)
         || (caller.Principal.HasRole(Role.App, ns) && caller.Principal.CanLeaseFromQueue(ns, name));
 
-    private async Task<ApiError?> ProposeAsync(PutQueueRequest put, long application)
+    private async Task<ApiError?> ProposePutQueueAsync(PutQueueRequest put, long applicationId)
     {
         // A rejected command is also written to the log, and no quota limits such commands.
         var code = node.Host.Read(engine =>
@@ -83,14 +83,14 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
             : engine.Queues.CheckFindOrCreate(number, put.Name));
         if (code == ResultCode.Done && !isDryRun)
         {
-            var command = QueueRequests.ToCommand(ns, put) with { Application = application };
+            var command = QueueRequests.ToPutQueueCommand(ns, put) with { Application = applicationId };
             code = (await node.Runtime.ProposeAsync(caller.DisplayName, command)).Result.Code;
         }
 
         return node.CreateNamespaceErrors(ns).FromResultCode(code, put.Name, put.Name);
     }
 
-    private ApiError OrderingNotApplied(string name, KeyOrdering declared) => new(
+    private ApiError OrderingNotAppliedError(string name, KeyOrdering declared) => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         $"Queue '{name}' does not have its declared ordering, because it has unfinished jobs or another ordering. "
         + $"Use a new queue, or run this when it is empty: schedctl queue put {ShellCommand.Quote(name)} --ordering "

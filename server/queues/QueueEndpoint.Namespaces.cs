@@ -115,7 +115,7 @@ internal sealed partial class QueueEndpoint
         Bytes = view.UsedQuotaBytes,
         Failed = view.FailedCount,
         Dead = view.DeadCount,
-        Unknown = view.UnknownCount,
+        Unknown = view.UnknownOutcomeCount,
         Workers = view.SessionCount,
         Limits = PolicyMapper.ToMessage(view.Limits),
         Alerts = alerts,

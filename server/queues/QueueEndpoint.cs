@@ -82,7 +82,8 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(QueueRequests.Validate(request));
-            return await ProposeQueueChangeAsync(QueueRequests.ToCommand(ns, request), ns, request.Name, context);
+            return await ProposeQueueChangeAsync(
+                QueueRequests.ToPutQueueCommand(ns, request), ns, request.Name, context);
         });
 
     public override Task<PutQueueResponse> PauseQueue(PauseQueueRequest request, ServerCallContext context) =>
@@ -102,7 +103,7 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var nowMs = node.Runtime.NowMs;
             var due = new long[minutes];
-            node.Host.RunLocked(engine => engine.DueRuns.CountByMinute(nowMs, due));
+            node.Host.RunLocked(engine => engine.DueRunQueries.CountByMinute(nowMs, due));
             var principal = Caller.FromContext(context).Principal;
             var fromMs = nowMs - (nowMs % MsPerMinute);
             return new Forecast

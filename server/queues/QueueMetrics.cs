@@ -133,7 +133,7 @@ internal sealed class QueueMetrics
             writer.WriteSample([.. labels, new("le", BucketBoundLabels[i])], count, "_bucket");
         }
 
-        writer.WriteSample(labels, times.Sum / unitsPerSecond, "_sum");
+        writer.WriteSample(labels, times.DurationSum / unitsPerSecond, "_sum");
         writer.WriteSample(labels, count, "_count");
     }
 

@@ -74,8 +74,8 @@ internal sealed class QueuePageReader(Replica node)
                     throttled ??= await _keyBacklogReader.ReadThrottledKeysAsync(number);
                     keys = throttled.GetValueOrDefault(queue.Number, keys);
                     keys.ReconcileWithQueueCounters(in queue);
-                    keys.LargestKeyNames =
-                        includeKeyNames ? await _keyBacklogReader.ReadKeyNamesAsync(keys.LargestKeys) : [];
+                    keys.MostBackloggedKeyNames =
+                        includeKeyNames ? await _keyBacklogReader.ReadKeyNamesAsync(keys.MostBackloggedKeys) : [];
                     message.Throttled = keys.ReadyJobCount;
                 }
 
@@ -102,7 +102,7 @@ internal sealed class QueuePageReader(Replica node)
 
     private async Task<string> ReadLastErrorAsync(long run)
     {
-        var newest = node.Host.Read(engine => engine.Runs.FindStarted(run)?.LastAttemptToken);
+        var newest = node.Host.Read(engine => engine.Runs.FindStartedRun(run)?.LastAttemptToken);
         if (newest is null)
         {
             var outcome = await node.RecordReader.ReadOutcomeAsync(run);
@@ -137,8 +137,8 @@ internal sealed class QueuePageReader(Replica node)
             Dead = queue.DeadCount,
             Cancelled = queue.CancelledCount,
             Expired = queue.ExpiredCount,
-            Unknown = queue.UnknownCount,
-            Throttled = queue.ThrottledCount,
+            Unknown = queue.UnknownOutcomeCount,
+            Throttled = queue.KeyThrottledRunCount,
             Failed = queue.FailedCount,
             ConsecutiveFailures = queue.ConsecutiveFailures,
             Paused = queue.IsPaused,
@@ -154,7 +154,7 @@ internal sealed class QueuePageReader(Replica node)
             Aging = queue.PriorityAgingMs == 0 ? null : Times.ToDuration(queue.PriorityAgingMs),
             TypicalDuration = DrainTimeEstimator.ToTypicalDuration(stats.MeanRunUs),
             OldestReady = StatsMapper.ToOptionalTimestamp(epochUnixMs, state.OldestReadyDueMs),
-            RecoveredAt = StatsMapper.ToOptionalTimestamp(epochUnixMs, queue.RecoveredAtMs),
+            RecoveredAt = StatsMapper.ToOptionalTimestamp(epochUnixMs, queue.FailureStreakEndedAtMs),
             LastSuccess = StatsMapper.ToOptionalTimestamp(epochUnixMs, stats.LastSucceededMs),
             Total = StatsMapper.ToMessage(stats.AllTime),
             Recent = StatsMapper.ToMessage(stats.LastTwoHours),

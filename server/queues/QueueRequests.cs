@@ -7,7 +7,7 @@ namespace Sched.Server.Queues;
 /// <summary>Validates queue policies in requests, and converts them for the engine.</summary>
 internal static class QueueRequests
 {
-    public static PutQueue ToCommand(string ns, PutQueueRequest request)
+    public static PutQueue ToPutQueueCommand(string ns, PutQueueRequest request)
     {
         var defaults = (request.Retry is null ? RunPolicy.Unset : PolicyMapper.ToRunPolicy(request.Retry)) with
         {

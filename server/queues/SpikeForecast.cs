@@ -26,7 +26,7 @@ internal sealed class SpikeForecast(Replica node)
 
     // For each queue, the estimated cluster time at which its workers will have finished the backlog and all earlier
     // spikes in the forecast.
-    private readonly Dictionary<uint, long> _drainedAtMsByQueue = [];
+    private readonly Dictionary<uint, long> _estimatedDrainAtMsByQueue = [];
 
     /// <param name="fromMs">The start of the first minute.</param>
     /// <param name="due">How many jobs are due in each minute.</param>
@@ -61,7 +61,7 @@ internal sealed class SpikeForecast(Replica node)
     private Dictionary<uint, long> CountDueJobsByQueue(long dueMs, long count)
     {
         var queues = new Dictionary<uint, long>();
-        if (!node.Host.Read(engine => engine.DueRuns.TryVisitQueuesDueInMinute(
+        if (!node.Host.Read(engine => engine.DueRunQueries.TryVisitQueuesDueInMinute(
             dueMs, MaxSampledJobsPerMinute,
             queue => CollectionsMarshal.GetValueRefOrAddDefault(queues, queue, out _)++)))
         {
@@ -92,11 +92,11 @@ internal sealed class SpikeForecast(Replica node)
         };
         if (estimate.EstimateDrainTime(jobs) is { } all && estimate.EstimateTimeToLastStart(jobs) is { } untilLast)
         {
-            var drainedAtMs = _drainedAtMsByQueue.TryGetValue(queue, out var known)
+            var drainedAtMs = _estimatedDrainAtMsByQueue.TryGetValue(queue, out var known)
                 ? known
                 : node.Runtime.NowMs + (long)estimate.EstimateDrainTime(view.ReadyCount)!.Value.TotalMilliseconds;
             var startMs = Math.Max(dueMs, drainedAtMs);
-            _drainedAtMsByQueue[queue] = startMs + (long)all.TotalMilliseconds;
+            _estimatedDrainAtMsByQueue[queue] = startMs + (long)all.TotalMilliseconds;
             spike.LastStart = Times.ToTimestamp(epochUnixMs, startMs + (long)untilLast.TotalMilliseconds);
         }
 

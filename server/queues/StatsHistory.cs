@@ -65,7 +65,7 @@ internal sealed class StatsHistory(Replica node)
         PeriodOwner kind, uint owner, long recordMs, long fromMs)
     {
         var (sinceMs, open) = node.Host.Read(engine =>
-            (engine.Queues.GetStats(kind, owner).FirstSampleMs, engine.Queues.GetOpenStatsPeriods(kind, owner)));
+            (engine.Queues.GetStats(kind, owner).FirstSampleMs, engine.Queues.GetCurrentStatsPeriods(kind, owner)));
         var length = recordMs == DayMs ? PeriodLength.Day : PeriodLength.Hour;
         if (Array.Find(open, period => period.Key.PeriodLength == length) is not { ExpiresMs: > 0 } newest)
         {

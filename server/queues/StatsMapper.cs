@@ -35,7 +35,7 @@ internal static class StatsMapper
     private static DurationStats? ToDurationStats(in Histogram times, long unitsPerMs) =>
         times.SampleCount == 0 ? null : new DurationStats
         {
-            Mean = Times.ToDuration(times.Sum / times.SampleCount / unitsPerMs),
+            Mean = Times.ToDuration(times.DurationSum / times.SampleCount / unitsPerMs),
             Median = Times.ToDuration(times.GetPercentileMs(MedianPercentile)),
             P95 = Times.ToDuration(times.GetPercentileMs(TailPercentile)),
         };

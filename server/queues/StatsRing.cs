@@ -6,7 +6,7 @@ namespace Sched.Server.Queues;
 internal readonly record struct RingCounts(int Started, int Succeeded, int Failed, int Dead, int Expired)
 {
     /// <summary>Adds the growth between two readings.</summary>
-    public RingCounts AddGrowth(RingCounts from, RingCounts to) => unchecked(new RingCounts(
+    public RingCounts AddDeltaBetween(RingCounts from, RingCounts to) => unchecked(new RingCounts(
         Started + to.Started - from.Started, Succeeded + to.Succeeded - from.Succeeded,
         Failed + to.Failed - from.Failed, Dead + to.Dead - from.Dead, Expired + to.Expired - from.Expired));
 }
@@ -43,7 +43,7 @@ internal sealed class StatsRing(int maxSlots, int maxEntries)
 
         if (totals != last.Totals)
         {
-            _openSlotCounts[owner] = _openSlotCounts.GetValueOrDefault(owner).AddGrowth(last.Totals, totals);
+            _openSlotCounts[owner] = _openSlotCounts.GetValueOrDefault(owner).AddDeltaBetween(last.Totals, totals);
             _lastReadingByOwner[owner] =
                 new Reading(sinceMs, last == default ? OpenSlotNumber : last.FirstSlot, totals);
         }

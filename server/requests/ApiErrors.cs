@@ -26,14 +26,14 @@ internal static class ApiErrors
     public static string GetReasonName(ErrorReason reason) => ProtoNamesByReason[reason];
 
     public static ApiError InvalidField(string field, string why) =>
-        new(StatusCode.InvalidArgument, ErrorReason.InvalidField, CreateViolations(field, why));
+        new(StatusCode.InvalidArgument, ErrorReason.InvalidField, CreateFieldViolations(field, why));
 
     public static ApiError ScheduleNeverFires(string field, string why) =>
-        new(StatusCode.InvalidArgument, ErrorReason.NeverFires, CreateViolations(field, why));
+        new(StatusCode.InvalidArgument, ErrorReason.NeverFires, CreateFieldViolations(field, why));
 
     public static ApiError PayloadTooLarge(string field, int bytes) => new(
         StatusCode.InvalidArgument, ErrorReason.PayloadTooLarge,
-        CreateViolations(field, $"{bytes} bytes; the limit is {Limits.MaxPayloadBytes}."),
+        CreateFieldViolations(field, $"{bytes} bytes; the limit is {Limits.MaxPayloadBytes}."),
         ("limit", $"{Limits.MaxPayloadBytes}"));
 
     /// <param name="field">The list field that is too large.</param>
@@ -42,7 +42,7 @@ internal static class ApiErrors
     /// <param name="unit">The unit of the size and the limit: "items" or "bytes".</param>
     public static ApiError RequestTooLarge(string field, long size, int limit, string unit) => new(
         StatusCode.InvalidArgument, ErrorReason.RequestTooLarge,
-        CreateViolations(field, $"{size} {unit}; the limit is {limit}."), ("limit", $"{limit}"));
+        CreateFieldViolations(field, $"{size} {unit}; the limit is {limit}."), ("limit", $"{limit}"));
 
     public static ApiError NoSuchPath(string list) => new(
         StatusCode.Unimplemented, ErrorReason.UnknownMethod,
@@ -59,7 +59,7 @@ internal static class ApiErrors
 
     public static ApiError NotSupported(string field) => new(
         StatusCode.Unimplemented, ErrorReason.NotSupported,
-        CreateViolations(field, "this version does not support it. Omit it."));
+        CreateFieldViolations(field, "this version does not support it. Omit it."));
 
     public static ApiError NoLeader() => NoLeader(members: 1, []);
 
@@ -77,7 +77,7 @@ internal static class ApiErrors
             ("retry_after_ms", RetryAfterMs), ("unreachable", names));
     }
 
-    public static ApiError WaitsForOldCluster(string name, string old) => new(
+    public static ApiError OldClusterStillRunning(string name, string old) => new(
         StatusCode.Unavailable, ErrorReason.NoLeader,
         $"The restored node '{name}' does not start while '{old}' runs in another cluster, because jobs would run in "
         + "both. Stop all old nodes and empty their directories.");
@@ -425,7 +425,7 @@ internal static class ApiErrors
                 + "Use fewer.",
             ("limit", "policies")),
         ResultCode.DueOutOfRange => new(StatusCode.OutOfRange, ErrorReason.DueOutOfRange,
-            CreateViolations("due", "it is too far in the future. The limit is 33 years after cluster creation.")),
+            CreateFieldViolations("due", "it is too far in the future. The limit is 33 years after cluster creation.")),
         ResultCode.InvalidState => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
             $"Job '{what}' cannot be changed in its current state.", ("id", what)),
         ResultCode.ScheduleBusy => ScheduleBusy(what),
@@ -516,19 +516,20 @@ internal static class ApiErrors
             _ => "it is dead. Requeue it first. To move it before it runs, pause its queue until then",
         };
         return new ApiError(StatusCode.FailedPrecondition, ErrorReason.InvalidState, $"Job '{id}': {why}.",
-            ("id", id), ("state", FormatState(state)));
+            ("id", id), ("state", FormatJobState(state)));
     }
 
     /// <summary>A job in a final state cannot be modified.</summary>
     public static ApiError JobAlreadyFinished(string id, RunState state) => new(
         StatusCode.FailedPrecondition, ErrorReason.AlreadyFinished,
-        $"Job '{id}' has finished as {FormatState(state)}. Only DEAD and UNKNOWN jobs can run again. Submit a new job.",
-        ("id", id), ("state", FormatState(state)));
+        $"Job '{id}' has finished as {FormatJobState(state)}. Only DEAD and UNKNOWN jobs can run again. "
+            + "Submit a new job.",
+        ("id", id), ("state", FormatJobState(state)));
 
-    private static FieldViolation[] CreateViolations(string field, string why) =>
+    private static FieldViolation[] CreateFieldViolations(string field, string why) =>
         [new FieldViolation { Path = field, Description = why }];
 
-    private static string FormatState(RunState state) => state.ToString().ToUpperInvariant();
+    private static string FormatJobState(RunState state) => state.ToString().ToUpperInvariant();
 
     private static ApiError LimitReached(string limit, int max) => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached, $"The cluster has reached its limit of {max} {limit}.",

@@ -39,7 +39,7 @@ internal static class AuthErrors
         return new(
             StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
             $"The token '{principal.Name}' does not have the role '{role}'{where}. "
-                + $"{SuggestRemedy(principal, required, ns)}",
+                + $"{FormatMissingRoleHint(principal, required, ns)}",
             [("role", role), .. ns.Length == 0 ? ((string, string)[])[] : [("namespace", ns)]]);
     }
 
@@ -133,7 +133,7 @@ internal static class AuthErrors
 
     // Suggests a command that creates a token with the missing role. The suggested token keeps the caller's current
     // roles, so that it can replace the old token.
-    private static string SuggestRemedy(Principal principal, Role required, string ns)
+    private static string FormatMissingRoleHint(Principal principal, Role required, string ns)
     {
         if (required is Role.Admin or Role.Backup)
         {

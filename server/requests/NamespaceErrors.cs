@@ -33,7 +33,7 @@ internal sealed class NamespaceErrors(string ns, Func<NamespaceLimits> readLimit
             "jobs",
             $"versions of keys and schedules (each expires after a day; a job quota allows {Limits.VersionQuotaPerJob} "
                 + "per job)",
-            Quotas.MaxVersions),
+            Quotas.MaxRetainedKeyVersions),
         _ => ApiErrors.FromResultCode(code, what),
     };
 

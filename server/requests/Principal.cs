@@ -35,7 +35,7 @@ internal sealed class Principal(Token token)
     public string DefaultNamespace => Namespaces.ToArray() is [{ Length: > 0 } only] ? only : "default";
 
     /// <summary>The <see cref="Token.DerivedFrom"/> of the tokens and settings that this caller creates.</summary>
-    public IEnumerable<string> DerivedFromNames =>
+    public IEnumerable<string> TokenLineageNames =>
         token.IsLogin || token.DerivedFrom.Count > 0 ? token.DerivedFrom.Union([token.Name]) : [];
 
     /// <summary>Hashes a name to an owner ID; 0 for the empty name.</summary>
@@ -43,17 +43,17 @@ internal sealed class Principal(Token token)
         name.Length == 0 ? 0 : BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 
     public bool HasRole(Role role, string ns) =>
-        _grants.Any(grant => CoversNamespace(grant, ns) && RoleHierarchy.Contains(grant.Role, role));
+        _grants.Any(grant => GrantCoversNamespace(grant, ns) && RoleHierarchy.Contains(grant.Role, role));
 
     public bool HasRoleAnywhere(Role role) => _grants.Any(grant => RoleHierarchy.Contains(grant.Role, role));
 
     public bool CanLeaseFromQueue(string ns, string queue) => _grants.Any(grant =>
-        CoversNamespace(grant, ns) && RoleHierarchy.Contains(grant.Role, Role.Work)
+        GrantCoversNamespace(grant, ns) && RoleHierarchy.Contains(grant.Role, Role.Work)
         && (grant.Queues.Count == 0 || grant.Queues.Contains(queue)));
 
     /// <summary>Whether the namespace is visible to this caller.</summary>
-    public bool CanSeeNamespace(string ns) => _grants.Any(grant => CoversNamespace(grant, ns));
+    public bool CanSeeNamespace(string ns) => _grants.Any(grant => GrantCoversNamespace(grant, ns));
 
-    private static bool CoversNamespace(RoleBinding grant, string ns) =>
+    private static bool GrantCoversNamespace(RoleBinding grant, string ns) =>
         grant.Namespace.Length == 0 || grant.Namespace == ns;
 }

@@ -12,13 +12,13 @@ internal sealed class ResponseRedaction
     public bool IsEnabled { get; set; }
 
     /// <summary>Returns the request's redaction. It has no effect if the request names no namespace.</summary>
-    public static ResponseRedaction Of(ServerCallContext context) =>
+    public static ResponseRedaction FromContext(ServerCallContext context) =>
         context.GetHttpContext().Features.Get<ResponseRedaction>() ?? new ResponseRedaction();
 
     /// <summary>For a response about one job: a caller may read the contents of its own job.</summary>
-    public static void DisableForOwner(ServerCallContext context, in JobRecord job)
+    public static void DisableForJobOwner(ServerCallContext context, in JobRecord job)
     {
-        var redaction = Of(context);
+        var redaction = FromContext(context);
         redaction.IsEnabled = redaction.IsEnabled && !Caller.FromContext(context).IsOwner(in job);
     }
 }

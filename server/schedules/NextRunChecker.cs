@@ -48,13 +48,13 @@ internal sealed class NextRunChecker(
         return new ScheduleCheck
         {
             WillRun = error is null,
-            Summary = error is null ? SummarizeSuccess(parts, nextMs) : $"No:{ToLowercaseClause(error.Message)}",
+            Summary = error is null ? FormatSuccessSummary(parts, nextMs) : $"No:{ToLowercaseClause(error.Message)}",
             Parts = { parts.Where(static part => part.Message.Length > 0) },
             TypicalDuration = schedule.TypicalDuration,
         };
     }
 
-    private string SummarizeSuccess(CheckResult[] parts, long? nextMs)
+    private string FormatSuccessSummary(CheckResult[] parts, long? nextMs)
     {
         var durationText = view.TypicalRunMs == 0 ? ""
             : view.TypicalRunMs < 1_000 ? " It takes less than a second."
@@ -69,23 +69,23 @@ internal sealed class NextRunChecker(
     }
 
     private CheckResult CheckCluster() => node.Host.Read(static engine => engine.IsPaused)
-        ? FailResult("The cluster was restored from a backup and is paused.", "schedctl cluster resume")
-        : node.NewWorkRejection is { } rejection ? FailResult(rejection.Message, "schedctl status")
-        : PassResult("The cluster is healthy.");
+        ? CreateFailResult("The cluster was restored from a backup and is paused.", "schedctl cluster resume")
+        : node.NewWorkRejection is { } rejection ? CreateFailResult(rejection.Message, "schedctl status")
+        : CreatePassResult("The cluster is healthy.");
 
     private CheckResult CheckScheduleState(long? nextMs)
     {
         return schedule.State switch
         {
-            ScheduleState.Paused => PausedResult(
+            ScheduleState.Paused => CreatePausedResult(
                 "The schedule", schedule.PauseNote,
                 ShellCommand.For(schedule.Spec.Name, schedule.Namespace, "schedule resume")),
-            ScheduleState.Completed => FailResult("The schedule has no further runs."),
-            _ when IsFixedDelayAwaitingRun || schedule.Spec.Times.Manual => PassResult("The schedule is active."),
+            ScheduleState.Completed => CreateFailResult("The schedule has no further runs."),
+            _ when IsFixedDelayAwaitingRun || schedule.Spec.Times.Manual => CreatePassResult("The schedule is active."),
             _ when nextMs is null && view.LiveRunSeqs.Count + view.WaitingOccurrenceCount > 0 =>
-                FailResult("This is the schedule's last run."),
-            _ when nextMs is null => FailResult("The cluster is still computing the next fire time."),
-            _ => PassResult("The schedule is active."),
+                CreateFailResult("This is the schedule's last run."),
+            _ when nextMs is null => CreateFailResult("The cluster is still computing the next fire time."),
+            _ => CreatePassResult("The schedule is active."),
         };
     }
 
@@ -93,7 +93,7 @@ internal sealed class NextRunChecker(
     {
         if (_queue.IsPaused)
         {
-            return PausedResult(
+            return CreatePausedResult(
                 $"Queue {_queue.Name}", _queue.PauseNote,
                 ShellCommand.For(_queue.Name, schedule.Namespace, "queue resume"));
         }
@@ -101,23 +101,23 @@ internal sealed class NextRunChecker(
         var key = schedule.Spec.Job.Key;
         if (node.Host.Read(engine => engine.Queues.IsKeyBlocked(view.QueueNumber, Encoding.UTF8.GetBytes(key))))
         {
-            return FailResult(
+            return CreateFailResult(
                 $"A dead or unknown job blocks key '{key}' in ordered queue {_queue.Name}.",
                 ShellCommand.Of(schedule.Namespace, "job list --blocking", ("--queue", _queue.Name), ("--key", key)));
         }
 
-        if (_queue.ReadyCount == 0 || CreateDrainEstimate().EstimateDrainTime(_queue.ReadyCount) is not { } time
+        if (_queue.ReadyCount == 0 || CreateDrainEstimator().EstimateDrainTime(_queue.ReadyCount) is not { } time
             || node.Runtime.NowMs + time.TotalMilliseconds <= nextMs)
         {
-            return PassResult($"Queue {_queue.Name} is dispatching jobs.");
+            return CreatePassResult($"Queue {_queue.Name} is dispatching jobs.");
         }
 
-        return WarningResult(FormattableString.Invariant(
+        return CreateWarningResult(FormattableString.Invariant(
             $"{_queue.ReadyCount:N0} jobs in queue {_queue.Name} are ahead and need about {
                 DurationFormat.Short(time)}."));
     }
 
-    private DrainTimeEstimator CreateDrainEstimate() => new(
+    private DrainTimeEstimator CreateDrainEstimator() => new(
         _queue, _workers.Sum(static worker => (long)worker.Slots),
         node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, _queue.Number).MeanRunUs));
 
@@ -126,13 +126,13 @@ internal sealed class NextRunChecker(
         var (queue, type) = (_queue.Name, schedule.Spec.Job.Type);
         if (PingQueue.ScheduleOf(queue) is not null)
         {
-            return PassResult("The job runs externally and reports its completion.");
+            return CreatePassResult("The job runs externally and reports its completion.");
         }
 
         if (_workers.Count == 0)
         {
             var since = workerLeftMs == 0 ? "" : $" {_timeFormatter.FormatSince(localTimeOf(workerLeftMs))}";
-            return FailResult(WaitReasons.NoWorker(queue, since));
+            return CreateFailResult(WaitReasons.NoWorker(queue, since));
         }
 
         var list = ShellCommand.Of(schedule.Namespace, "worker list", ("--queue", queue));
@@ -140,9 +140,9 @@ internal sealed class NextRunChecker(
             [.. _workers.Where(static worker => worker is { Slots: > 0, UnresponsiveSinceMs: null })];
         var capableCount = accepting.Count(worker => worker.JobTypes.Count == 0 || worker.JobTypes.Contains(type));
         return accepting.Length == 0
-            ? FailResult($"All workers on queue {queue} are unresponsive or shutting down.", list)
-            : capableCount == 0 ? FailResult(WaitReasons.NoHandler(queue, type), list)
-            : PassResult($"{NumberText.Count(capableCount, "worker")} can run it.");
+            ? CreateFailResult($"All workers on queue {queue} are unresponsive or shutting down.", list)
+            : capableCount == 0 ? CreateFailResult(WaitReasons.NoHandler(queue, type), list)
+            : CreatePassResult($"{NumberText.Count(capableCount, "worker")} can run it.");
     }
 
     /// <summary>Checks whether the next run is likely to be skipped because an earlier run is still active.</summary>
@@ -151,34 +151,34 @@ internal sealed class NextRunChecker(
         var policy = schedule.Spec.Policy;
         if (view.LiveRunSeqs.Count < Math.Max(1, policy?.MaxConcurrency ?? 1) || policy?.Overlap == Overlap.AllowAll)
         {
-            return PassResult("No earlier run is blocking it.");
+            return CreatePassResult("No earlier run is blocking it.");
         }
 
         if (node.Host.Read(engine => engine.Runs.Find(view.LiveRunSeqs[0])) is not { } run)
         {
-            return PassResult("The earlier run has just finished.");
+            return CreatePassResult("The earlier run has just finished.");
         }
 
         var earlier = $"An earlier run {DescribeRunState(in run)}";
         if (schedule.Spec.Times.Manual)
         {
-            return WarningResult($"{earlier}, and triggers are rejected until it finishes.");
+            return CreateWarningResult($"{earlier}, and triggers are rejected until it finishes.");
         }
 
         if (view.HasFixedDelay)
         {
-            return PassResult($"{earlier}. The delay starts when it finishes.");
+            return CreatePassResult($"{earlier}. The delay starts when it finishes.");
         }
 
         if (policy?.Overlap is not (null or Overlap.Unspecified or Overlap.Skip))
         {
-            return PassResult($"{earlier}. It does not prevent the next one.");
+            return CreatePassResult($"{earlier}. It does not prevent the next one.");
         }
 
         var endsMs = EstimateFinishMs(in run);
         return endsMs <= nextMs
-            ? PassResult($"{earlier}. It should finish in time.")
-            : FailResult(
+            ? CreatePassResult($"{earlier}. It should finish in time.")
+            : CreateFailResult(
                 $"{earlier}, and the next one is skipped until it finishes.",
                 ShellCommand.For(
                     schedule.Running[0],
@@ -215,7 +215,7 @@ internal sealed class NextRunChecker(
             _ when run.QueueNumber != view.QueueNumber => null,
             _ => _queue.LeasedCount < _workers.Sum(static worker => (long)worker.Slots)
                 ? nowMs + typicalMs
-                : CreateDrainEstimate().EstimateDrainTime(_queue.ReadyCount) is { } time
+                : CreateDrainEstimator().EstimateDrainTime(_queue.ReadyCount) is { } time
                     ? nowMs + (long)time.TotalMilliseconds
                     : long.MaxValue,
         };
@@ -225,12 +225,13 @@ internal sealed class NextRunChecker(
     {
         if (!schedule.LastRunFailed)
         {
-            return PassResult(schedule.LastSuccess is null ? "No run has finished yet." : "The last run succeeded.");
+            return CreatePassResult(
+                schedule.LastSuccess is null ? "No run has finished yet." : "The last run succeeded.");
         }
 
         var error = schedule.RecentRuns.Select(static line => line.Error)
             .FirstOrDefault(static text => text.Length > 0);
-        return WarningResult(error is null
+        return CreateWarningResult(error is null
             ? "The last run failed."
             : $"The last run failed: {ErrorFingerprinter.QuoteHeadline(error)}");
     }
@@ -240,27 +241,29 @@ internal sealed class NextRunChecker(
         var due = new long[1];
         if (nextMs is not { } minuteMs || minuteMs - node.Runtime.NowMs > 24 * 60 * MinuteMs)
         {
-            return PassResult("");
+            return CreatePassResult("");
         }
 
-        node.Host.RunLocked(engine => engine.DueRuns.CountByMinute(minuteMs, due));
-        return due[0] <= 1 ? PassResult("Nothing else is due in the same minute.")
-            : due[0] == 2 ? PassResult("1 other job is due in the same minute.")
-            : PassResult(FormattableString.Invariant($"{due[0] - 1:N0} other jobs are due in the same minute."));
+        node.Host.RunLocked(engine => engine.DueRunQueries.CountByMinute(minuteMs, due));
+        return due[0] <= 1 ? CreatePassResult("Nothing else is due in the same minute.")
+            : due[0] == 2 ? CreatePassResult("1 other job is due in the same minute.")
+            : CreatePassResult(FormattableString.Invariant($"{due[0] - 1:N0} other jobs are due in the same minute."));
     }
 
     // Builds the result for a paused schedule or queue. If the pause has a note, shows it instead of the resume
     // command, because the reason for the pause should be dealt with first.
-    private static CheckResult PausedResult(string what, string note, string resume) =>
-        note.Length > 0 ? FailResult($"{what} is paused: {note}") : FailResult($"{what} is paused.", resume);
+    private static CheckResult CreatePausedResult(string what, string note, string resume) =>
+        note.Length > 0
+            ? CreateFailResult($"{what} is paused: {note}")
+            : CreateFailResult($"{what} is paused.", resume);
 
     private static string ToLowercaseClause(string text) => $" {char.ToLowerInvariant(text[0])}{text[1..]}";
 
-    private static CheckResult PassResult(string text) => new() { Ok = true, Message = text };
+    private static CheckResult CreatePassResult(string text) => new() { Ok = true, Message = text };
 
     // A warning that does not prevent the run.
-    private static CheckResult WarningResult(string text) => new() { Ok = true, Warning = true, Message = text };
+    private static CheckResult CreateWarningResult(string text) => new() { Ok = true, Warning = true, Message = text };
 
-    private static CheckResult FailResult(string text, string command = "") =>
+    private static CheckResult CreateFailResult(string text, string command = "") =>
         new() { Message = text, Command = command };
 }

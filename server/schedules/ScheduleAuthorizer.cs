@@ -109,7 +109,7 @@ internal sealed class ScheduleAuthorizer(Replica node)
             return caller.Principal.OwnerId;
         }
 
-        if (!IsEditWithEtag(put) || _scheduleLookup.FindView(ns, put.Schedule.Name) is not { } view)
+        if (!IsEditWithEtag(put) || _scheduleLookup.FindScheduleView(ns, put.Schedule.Name) is not { } view)
         {
             return 0;
         }

@@ -52,7 +52,7 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         var times = ExtractTimesField(definition);
         var schedule = _compiledSchedules.TryGetValue(("", times, holidays?.Revision ?? 0), out var known)
             ? known
-            : Read(definition, times, holidays);
+            : ParseAndCompileSchedule(definition, times, holidays);
         return IsExternalJob(definition)
             ? schedule with { LeadTimeMs = (long)PingQueue.Early.TotalMilliseconds }
             : schedule;
@@ -84,7 +84,7 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         return ByteString.Empty;
     }
 
-    private Schedule Read(ReadOnlyMemory<byte> definition, ByteString times, CalendarView? holidays)
+    private Schedule ParseAndCompileSchedule(ReadOnlyMemory<byte> definition, ByteString times, CalendarView? holidays)
     {
         var stored = ScheduleSpec.Parser.ParseFrom(definition.Span);
 

@@ -126,7 +126,9 @@ internal sealed partial class ScheduleEndpoint
         var name = $"{request.Name}/backfill-{request.OperationId}";
         var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller);
         var spec = requests.CreateBackfillSpec(in revision, name, request);
-        ThrowIf(_scheduleLookup.FindView(ns, name)?.ContentHash == spec.Job.ContentHash ? null : node.NewWorkRejection);
+        ThrowIf(_scheduleLookup.FindScheduleView(ns, name)?.ContentHash == spec.Job.ContentHash
+            ? null
+            : node.NewWorkRejection);
         var applied = await node.Runtime.ProposeAsync(caller.DisplayName, new PutSchedules(ns, [queue], [spec])
         {
             Call = caller.RequestNumber,

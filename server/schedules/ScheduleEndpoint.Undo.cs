@@ -166,7 +166,7 @@ internal sealed partial class ScheduleEndpoint
             return RevertPlan.ForError(change.ScheduleName, UnknownChangeError(change.ChangeId));
         }
 
-        var current = _scheduleLookup.FindView(ns, past.ScheduleName);
+        var current = _scheduleLookup.FindScheduleView(ns, past.ScheduleName);
         if (past.Change.Kind is ScheduleChangeKind.Pause or ScheduleChangeKind.Resume)
         {
             var wasPaused = past.Change.Kind == ScheduleChangeKind.Resume;
@@ -221,10 +221,10 @@ internal sealed partial class ScheduleEndpoint
         List<int> FindPending(Predicate<RevertPlan> predicate) =>
             [.. Enumerable.Range(0, plans.Count).Where(i => !plans[i].IsAlreadyReverted && predicate(plans[i]))];
 
-        if (FindPending(static plan => plan.RestoringPut is not null) is { Count: > 0 } puts)
+        if (FindPending(static plan => plan.RestoreScheduleCommand is not null) is { Count: > 0 } puts)
         {
             var request = new PutSchedulesRequest { Namespace = ns };
-            request.Schedules.Add(puts.Select(i => plans[i].RestoringPut));
+            request.Schedules.Add(puts.Select(i => plans[i].RestoreScheduleCommand));
             StoreResults(
                 puts, await SaveSchedulesAsync(request, context, [.. puts.Select(i => plans[i].RestoredOwnerId)]));
         }

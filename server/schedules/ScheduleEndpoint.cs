@@ -46,7 +46,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var (view, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, ns, request.Name);
 
             // An owner may put the schedule back, and would erase a payload that it had not received.
-            ResponseRedaction.Of(context).IsEnabled &=
+            ResponseRedaction.FromContext(context).IsEnabled &=
                 StaleRead.IsAllowed || !_authorizer.OwnsSchedule(caller, ns, in revision);
             var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
             var schedule = mapper.ToMessage(view, in revision, queue);
@@ -85,7 +85,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             };
 
             // A page can mix the caller's own schedules with others, so the query redacts them one by one.
-            ResponseRedaction.Of(context).IsEnabled = StaleRead.IsAllowed;
+            ResponseRedaction.FromContext(context).IsEnabled = StaleRead.IsAllowed;
 
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
@@ -153,7 +153,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         var calendarOf = CreateCalendarLookup(ns);
         var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller, minIntervalMs, calendarOf)
         {
-            Build = build,
+            AppBuildId = build,
         };
         var specs = await ValidatePutsAsync(requests, ns, puts, owners, errors, context);
         var results = errors.Select(static error => new ScheduleResult { Error = error?.ToItemError() }).ToArray();
@@ -186,7 +186,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 {
                     var (next, description) = await RunCalendarQueryAsync(
                         context,
-                        () => mapper.PreviewOccurrences(spec.Definition, calendarOf(spec.Rules.Calendar ?? "")));
+                        () => mapper.PreviewOccurrences(spec.Definition, calendarOf(spec.Rules.CalendarName ?? "")));
                     results[i].Changed.Next.Add(next);
                     results[i].Changed.Description = description;
                 }
@@ -219,7 +219,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         foreach (var (i, spec) in specs)
         {
             // Read the history only if the put could create the schedule, because store reads are expensive.
-            var canCreate = spec.Revision < 0 || _scheduleLookup.FindView(ns, nameOf(i)) is null;
+            var canCreate = spec.Revision < 0 || _scheduleLookup.FindScheduleView(ns, nameOf(i)) is null;
             long[] changes =
                 call != 0 && canCreate
                     ? [.. _changeHistory.GetChangeSeqs(ns, nameOf(i)).Take(MaxChangesSearchedOnRetry)]
@@ -329,7 +329,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     private ScheduleResult PredictPutResult(
         string ns, string name, string queue, Engine.ScheduleSpec spec, int created, ref long addedBytes)
     {
-        var (known, before) = (_scheduleLookup.FindView(ns, name), addedBytes);
+        var (known, before) = (_scheduleLookup.FindScheduleView(ns, name), addedBytes);
         var (code, growth) = node.Host.Read(engine => engine.Schedules.ValidatePut(ns, in spec, created, before));
         code = code == ResultCode.Done && !_scheduleLookup.CanSubmitToQueue(ns, queue)
             ? ResultCode.QueueNotFound
@@ -402,7 +402,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
     // While the cluster rejects new work, it also rejects a delete that would only add a version.
     private ApiError? GetDeleteRejection(string ns, string name, long version, long owner) =>
-        version == 0 || _scheduleLookup.FindView(ns, name) is not null
+        version == 0 || _scheduleLookup.FindScheduleView(ns, name) is not null
         || node.Host.Read(engine => engine.Namespaces.HasScheduleVersion(ns, Encoding.UTF8.GetBytes(name), owner))
             ? null
             : node.NewWorkRejection;
@@ -426,7 +426,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             foreach (var i in positions.ToArray())
             {
                 var denied = await _authorizer.AuthorizeAsync(caller, ns, nameOf(i), canRun)
-                    ?? (set is null ? null : await CheckMembershipAsync(caller, ns, nameOf(i), set));
+                    ?? (set is null ? null : await CheckScheduleInSetAsync(caller, ns, nameOf(i), set));
                 if (denied is not null)
                 {
                     results[i] = new ScheduleResult { Error = denied.ToItemError() };
@@ -473,14 +473,14 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             }
         }
 
-        await RestoreRetriedResultsAsync(results, ns, nameOf, caller.RequestNumber);
+        await RestoreEarlierAttemptResultsAsync(results, ns, nameOf, caller.RequestNumber);
     }
 
     /// <summary>
     /// Makes retries idempotent. If an earlier attempt of this request already changed or deleted a schedule, returns
     /// that attempt's result instead of "unchanged" or "not found".
     /// </summary>
-    private async Task RestoreRetriedResultsAsync(
+    private async Task RestoreEarlierAttemptResultsAsync(
         ScheduleResult[] results, string ns, Func<int, string> nameOf, long call)
     {
         var notFound = ApiErrors.GetReasonName(ErrorReason.ScheduleNotFound);
@@ -515,7 +515,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
         // The engine returns the revision only for a put. For other changes, look up the current revision, which is 0
         // if the schedule was deleted.
-        var revision = isPut ? result.RunSeq : _scheduleLookup.FindView(ns, name)?.Revision ?? 0;
+        var revision = isPut ? result.RunSeq : _scheduleLookup.FindScheduleView(ns, name)?.Revision ?? 0;
         return new ScheduleResult
         {
             Changed = new ChangedSchedule

@@ -27,7 +27,7 @@ internal sealed class ScheduleLookup(Replica node)
     public ScheduleGrouper Grouper { get; } = new(node);
 
     /// <summary>Returns null when there is no such schedule.</summary>
-    public ScheduleView? FindView(string ns, string name) => node.Host.Read(engine =>
+    public ScheduleView? FindScheduleView(string ns, string name) => node.Host.Read(engine =>
         engine.Schedules.Find(RequestDefaults.GetNamespaceId(engine, ns), Encoding.UTF8.GetBytes(name)));
 
     /// <summary>Whether a schedule may submit jobs to this queue. The namespace must exist.</summary>
@@ -84,7 +84,7 @@ internal sealed class ScheduleLookup(Replica node)
 
     /// <summary>Returns null when there is no such schedule.</summary>
     public Task<(ScheduleView View, JobRecord Revision, string Queue)?> FindScheduleAsync(string ns, string name) =>
-        ReadCurrentRevisionAsync(() => FindView(ns, name));
+        ReadCurrentRevisionAsync(() => FindScheduleView(ns, name));
 
     /// <summary>The IDs of a schedule's unfinished runs. Only manually triggered runs require a store read.</summary>
     public async Task<string[]> ListUnfinishedRunIdsAsync(ScheduleView view)
@@ -208,7 +208,7 @@ internal sealed class ScheduleLookup(Replica node)
             await AddRecentRunErrorsAsync(schedule, views[i], maxCount: 1);
             if (!query.CanSeePayload(revisions[i]))
             {
-                Redactor.Redact(schedule);
+                Redactor.RedactMessage(schedule);
             }
 
             schedules.Add(schedule);

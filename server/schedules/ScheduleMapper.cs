@@ -33,7 +33,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
             Etag = ScheduleRequestConverter.FormatEtag(view.Revision),
             State = GetScheduleState(view, definition.Times.Manual),
             PauseNote = view.PauseNote,
-            PausedBySet = view.IsPausedBySet,
+            PausedBySet = view.IsPausedAsUndeclared,
             Description = description,
             Waiting = view.WaitingOccurrenceCount,
             LastSuccess = view.LastSucceededAtMs == 0 ? null : Times.ToTimestamp(epochUnixMs, view.LastSucceededAtMs),

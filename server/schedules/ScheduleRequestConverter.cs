@@ -34,7 +34,7 @@ internal sealed class ScheduleRequestConverter(
         new(ns, zones, minIntervalMs, calendarOf ?? (static _ => null));
 
     /// <summary>The application build to store with the definitions; empty for none.</summary>
-    public string Build { get; init; } = "";
+    public string AppBuildId { get; init; } = "";
 
     /// <summary>The queue names, indexed by <see cref="NewJob.QueueIndex"/>.</summary>
     public string[] QueueNames => _jobConverter.QueueNames;
@@ -99,9 +99,9 @@ internal sealed class ScheduleRequestConverter(
                     FixedDelayMs = schedule.Times!.FixedDelay.Length > 0
                         ? new FixedDelaySpec(schedule.Times.FixedDelay).ParseMs()
                         : 0,
-                    Calendar = schedule.Times.Calendar.Length > 0 ? schedule.Times.Calendar : null,
-                    MovesOccurrences = ScheduleTimesCompiler.MovesOccurrences(schedule.Times),
-                    TimesHash = ComputeTimesHash(schedule.Times),
+                    CalendarName = schedule.Times.Calendar.Length > 0 ? schedule.Times.Calendar : null,
+                    MovesOccurrences = ScheduleTimesCompiler.ShiftsToBusinessDays(schedule.Times),
+                    FireTimesHash = ComputeTimesHash(schedule.Times),
                 },
                 Definition = SerializeDefinition(schedule, seedName),
                 IsPaused = schedule.Paused,
@@ -109,7 +109,9 @@ internal sealed class ScheduleRequestConverter(
             spec = WithContentHash(in spec, _jobConverter.QueueNames[spec.Job.QueueIndex]);
 
             // The hash omits the build, so that a deployment with the same declaration is not a change.
-            spec = Build.Length == 0 ? spec : spec with { Definition = SerializeDefinition(schedule, seedName, Build) };
+            spec = AppBuildId.Length == 0
+                ? spec
+                : spec with { Definition = SerializeDefinition(schedule, seedName, AppBuildId) };
         }
 
         return error;
@@ -125,7 +127,7 @@ internal sealed class ScheduleRequestConverter(
         var rules = new EngineRules
         {
             MaxConcurrent = Math.Max(1, request.MaxConcurrency),
-            Calendar = revision.ScheduleTemplate!.Policy.Calendar,
+            CalendarName = revision.ScheduleTemplate!.Policy.CalendarName,
             MovesOccurrences = revision.ScheduleTemplate.Policy.MovesOccurrences,
         };
         var original = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate.Definition.Span);
@@ -227,7 +229,7 @@ internal sealed class ScheduleRequestConverter(
         return bytes.ToArray();
     }
 
-    private static long ComputeTimesHash(ScheduleTimes times) => ScheduleTimesCompiler.MovesOccurrences(times)
+    private static long ComputeTimesHash(ScheduleTimes times) => ScheduleTimesCompiler.ShiftsToBusinessDays(times)
         ? (long)(ContentHash.HashBytes(WithIanaTimeZone(times).ToByteArray()) >> 1)
         : 0;
 
@@ -280,14 +282,14 @@ internal sealed class ScheduleRequestConverter(
                 ? ScheduleMisfire.Latest
                 : (ScheduleMisfire)(policy.Misfire - 1),
             MisfireThresholdMs = policy.MisfireThreshold is null ? 0 : Times.ToMsRoundedUp(policy.MisfireThreshold),
-            WindowMs = policy.CatchupWindow is null ? 0 : Times.ToMsRoundedUp(policy.CatchupWindow),
+            CatchUpWindowMs = policy.CatchupWindow is null ? 0 : Times.ToMsRoundedUp(policy.CatchupWindow),
             MaxMissed = policy.MaxMissed,
-            MissedIntervalMs = policy.MissedInterval is null ? 0 : Times.ToMsRoundedUp(policy.MissedInterval),
+            CatchUpIntervalMs = policy.MissedInterval is null ? 0 : Times.ToMsRoundedUp(policy.MissedInterval),
             LateAfterMs = policy.LateAfter is null ? 0 : Times.ToMsRoundedUp(policy.LateAfter),
             JitterMs = policy.Jitter is null ? 0 : Times.ToMsRoundedUp(policy.Jitter),
             MaxRuns = policy.MaxRuns,
             PauseAfterFailures = policy.PauseAfterFailures,
-            CatchesUp = policy.CatchUp,
+            CatchesUpOnResume = policy.CatchUp,
         };
 
     /// <summary>Maps the engine's policy back to the API message.</summary>
@@ -297,13 +299,13 @@ internal sealed class ScheduleRequestConverter(
         MaxConcurrency = rules.MaxConcurrent,
         Misfire = (Misfire)(rules.Misfire + 1),
         MisfireThreshold = rules.MisfireThresholdMs == 0 ? null : Times.ToDuration(rules.MisfireThresholdMs),
-        CatchupWindow = rules.WindowMs == 0 ? null : Times.ToDuration(rules.WindowMs),
+        CatchupWindow = rules.CatchUpWindowMs == 0 ? null : Times.ToDuration(rules.CatchUpWindowMs),
         MaxMissed = rules.MaxMissed,
-        MissedInterval = rules.MissedIntervalMs == 0 ? null : Times.ToDuration(rules.MissedIntervalMs),
+        MissedInterval = rules.CatchUpIntervalMs == 0 ? null : Times.ToDuration(rules.CatchUpIntervalMs),
         LateAfter = rules.LateAfterMs == 0 ? null : Times.ToDuration(rules.LateAfterMs),
         Jitter = rules.JitterMs == 0 ? null : Times.ToDuration(rules.JitterMs),
         MaxRuns = rules.MaxRuns,
         PauseAfterFailures = rules.PauseAfterFailures,
-        CatchUp = rules.CatchesUp,
+        CatchUp = rules.CatchesUpOnResume,
     };
 }

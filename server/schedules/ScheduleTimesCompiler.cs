@@ -12,7 +12,7 @@ internal static class ScheduleTimesCompiler
     public static string GetQualifiedName(string ns, string name) => $"{ns}/{name}";
 
     /// <summary>Whether the calendar moves occurrences, instead of skipping them.</summary>
-    public static bool MovesOccurrences(ScheduleTimes times) =>
+    public static bool ShiftsToBusinessDays(ScheduleTimes times) =>
         times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip || times.BusinessDay != 0;
 
     /// <summary>Reads a stored definition.</summary>

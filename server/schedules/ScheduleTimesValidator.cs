@@ -67,7 +67,7 @@ internal sealed class ScheduleTimesValidator(
         }
 
         // The engine knows only the due time of a moved run, so a put during its jitter delay could lose it.
-        if (ScheduleTimesCompiler.MovesOccurrences(times)
+        if (ScheduleTimesCompiler.ShiftsToBusinessDays(times)
             && schedule.Policy?.Jitter is not (null or { Seconds: 0, Nanos: 0 }))
         {
             return ApiErrors.InvalidField(

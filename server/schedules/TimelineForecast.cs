@@ -15,7 +15,7 @@ namespace Sched.Server.Schedules;
 internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups groups, long fromMs, long toMs)
 {
     /// <summary>The shortest run or wait that counts as significant on the timeline.</summary>
-    public const long MinSignificantMs = 60_000;
+    public const long MinSignificantDurationMs = 60_000;
 
     /// <summary>
     /// The maximum number of runs to forecast beyond the planned occurrences, shared equally by the schedules. Limited
@@ -136,7 +136,7 @@ internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups g
 
         // Compute more fire times only if the schedule's runs take long enough to delay other runs. A schedule with a
         // fixed delay has at most one planned occurrence, and none while a run is live, so it never overlaps itself.
-        var needsMoreFireTimes = schedule.TypicalRunMs >= MinSignificantMs
+        var needsMoreFireTimes = schedule.TypicalRunMs >= MinSignificantDurationMs
             && view.UpcomingOccurrences.Count > (view.MovesOccurrences ? 0 : 1)
             && view.UpcomingOccurrences[^1].DueMs < toMs;
         if (toMs > _nowMs && (view.IsPaused || needsMoreFireTimes))

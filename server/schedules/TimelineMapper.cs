@@ -23,7 +23,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         var shown = CollapseSimilarRuns(runs).OrderByDescending(GetSignificanceRank).Take(MaxRunsShown)
             .OrderBy(static run => run.DueMs).ToArray();
         foreach (var run in shown.Where(
-            static run => run is { WorkerSession: > 0, StartDelayMs: >= TimelineForecast.MinSignificantMs }))
+            static run => run is { WorkerSession: > 0, StartDelayMs: >= TimelineForecast.MinSignificantDurationMs }))
         {
             run.BlockingRun = FindBlockingRun(run, runs);
         }
@@ -67,7 +67,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         { Schedule.GroupJobType: { } type } when IsDelayed(run) =>
             (run.StartMs > nowMs ? "will wait" : "waited", type, 0),
         { Schedule.GroupJobType: { } type } => ("healthy", type, 0),
-        _ => GetSignificanceRank(run) < TimelineForecast.MinSignificantMs
+        _ => GetSignificanceRank(run) < TimelineForecast.MinSignificantDurationMs
             ? ("short", "", run.Schedule.Revision)
             : ("single", "", index),
     };
@@ -91,7 +91,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     private static bool IsFailedOrBlocked(TimelineRun run) =>
         run.StartMs is null || run.State.IsFinalFailureOrExpired();
 
-    private static bool IsDelayed(TimelineRun run) => run.StartDelayMs >= TimelineForecast.MinSignificantMs;
+    private static bool IsDelayed(TimelineRun run) => run.StartDelayMs >= TimelineForecast.MinSignificantDurationMs;
 
     private static long GetSignificanceRank(TimelineRun run) =>
         IsFailedOrBlocked(run) ? FailedOrBlockedRank
@@ -157,7 +157,8 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
                 : "";
         }
 
-        var minutes = (run.StartDelayMs + (TimelineForecast.MinSignificantMs / 2)) / TimelineForecast.MinSignificantMs;
+        var minutes = (run.StartDelayMs + (TimelineForecast.MinSignificantDurationMs / 2))
+            / TimelineForecast.MinSignificantDurationMs;
         var wait = minutes < 120
             ? NumberText.Count(minutes, "minute")
             : DurationFormat.Short(TimeSpan.FromMinutes(minutes));

@@ -16,7 +16,7 @@ internal static class DevSettings
     /// Where the API listens. Null: on the default port, or on any free port if that is in use.
     /// </param>
     /// <param name="data">The data directory. Null: a temporary directory, deleted on exit.</param>
-    public static NodeSettings Make(LogLevel level, IPEndPoint? preferred, string? data) => Create(
+    public static NodeSettings CreateWithDefaultPorts(LogLevel level, IPEndPoint? preferred, string? data) => Create(
         level, preferred, data ?? Directory.CreateTempSubdirectory("schedd-dev-").FullName, isTemporary: data is null,
         prefersDefaultPorts: true);
 

@@ -47,7 +47,7 @@ internal static class BackupFile
                     }));
 
             // A backup that is opened for inspection runs no jobs, so it may run beside its cluster.
-            directory.RecordOldMembers(
+            directory.RecordPreviousClusterMembers(
                 disableAuth ? [] : ClusterSeeder.GetCheckpointMembers(backup.Head.Manifest.Span));
             directory.MarkReadyToBootstrap(directory.ClusterId!.Value);
         }

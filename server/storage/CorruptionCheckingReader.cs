@@ -12,17 +12,17 @@ internal sealed class CorruptionCheckingReader(
     IRecordReader store, EngineHost host, Action<CorruptRecordException> corruptionFound) : IRecordReader
 {
     public Task<JobRecord> ReadJobAsync(long seq) => ReportIfCorruptAsync(ReadOrThrowIfLostAsync(
-        seq, store.ReadJobAsync, static job => job.Seq, EngineNeedsJob, CorruptRecordException.ForMissingJob));
+        seq, store.ReadJobAsync, static job => job.Seq, IsJobRecordRequired, CorruptRecordException.ForMissingJob));
 
     public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => ReportIfCorruptAsync(ReadOrThrowIfLostAsync(
-        seq, store.ReadOutcomeAsync, static end => end.Seq, EngineNeedsOutcome,
+        seq, store.ReadOutcomeAsync, static end => end.Seq, IsOutcomeRecordRequired,
         CorruptRecordException.ForMissingOutcome));
 
     public Task<JobRecord[]> ReadJobsAsync(long[] seqs) =>
-        ReadManyAsync(seqs, store.ReadJobsAsync, ReadJobAsync, static job => job.Seq, EngineNeedsJob);
+        ReadManyAsync(seqs, store.ReadJobsAsync, ReadJobAsync, static job => job.Seq, IsJobRecordRequired);
 
     public Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) =>
-        ReadManyAsync(seqs, store.ReadOutcomesAsync, ReadOutcomeAsync, static end => end.Seq, EngineNeedsOutcome);
+        ReadManyAsync(seqs, store.ReadOutcomesAsync, ReadOutcomeAsync, static end => end.Seq, IsOutcomeRecordRequired);
 
     // Returns null on corruption, so that the caller falls back to ReadJobsAsync.
     public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) =>
@@ -44,9 +44,10 @@ internal sealed class CorruptionCheckingReader(
     public Task<SessionRecord> ReadSessionAsync(uint number) =>
         DefaultIfCorruptAsync(ReportIfCorruptAsync(store.ReadSessionAsync(number)));
 
-    private static bool EngineNeedsJob(JobEngine engine, long seq) => seq > 0 && engine.History.MustKeepJobRecord(seq);
+    private static bool IsJobRecordRequired(JobEngine engine, long seq) =>
+        seq > 0 && engine.History.MustKeepJobRecord(seq);
 
-    private static bool EngineNeedsOutcome(JobEngine engine, long seq) => engine.History.MustKeepOutcome(seq);
+    private static bool IsOutcomeRecordRequired(JobEngine engine, long seq) => engine.History.MustKeepOutcome(seq);
 
     // Reads a record, and throws if the engine needs it but it is missing. A failed lookup is retried once, because the
     // record may have been written just after the first read. The record counts as lost only if the engine needs it

@@ -220,7 +220,7 @@ internal sealed class DataDirectory : IDisposable
         UpdateMarker(_marker with { Retired = why, IsRemoved = isRemoved });
 
     /// <summary>Sets <see cref="PreviousClusterMembers"/>.</summary>
-    public void RecordOldMembers(IEnumerable<ClusterMember> members) => UpdateMarker(_marker with
+    public void RecordPreviousClusterMembers(IEnumerable<ClusterMember> members) => UpdateMarker(_marker with
     {
         OldMembers =
             [.. members.Select(static member => $"{member.Name}={member.RaftEndPoint}:{member.PeerEndPoint.Port}")],

@@ -58,7 +58,7 @@ internal sealed class DiskProbe : IDisposable
 
                 if (isWriteDue)
                 {
-                    _diskState.LastCheckpointAt = GetLastWriteTime(_raft.CheckpointMarkerPath);
+                    _diskState.LastCheckpointAt = GetLastWriteTime(_raft.CurrentCheckpointFilePath);
                     _diskState.LastBackupAt =
                         GetLastWriteTime(Path.Combine(_dataDirectory, DataDirectory.BackupMarkerFileName));
                     WriteAndSyncBlock(Path.Combine(_dataDirectory, ProbeFileName));

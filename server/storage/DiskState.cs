@@ -6,14 +6,14 @@ internal sealed class DiskState(TimeProvider time)
     /// <summary>The disk counts as hung when this many consecutive checks find the same request pending.</summary>
     public const int PendingChecksUntilHung = 5;
 
-    private const long NeverWritten = long.MinValue;
+    private const long NeverWrittenTimestamp = long.MinValue;
 
     // Incremented before and after each disk request, so it is odd while a request is pending.
     private long _probeSequence;
     private long _hungProbeSequence = -1;
     private long _lastCheckedSequence;
     private int _pendingCheckCount;
-    private long _lastWriteTimestamp = NeverWritten;
+    private long _lastWriteTimestamp = NeverWrittenTimestamp;
     private long _freeBytes = -1;
     private long _logBytes;
     private volatile object? _lastCheckpointAt;
@@ -24,7 +24,9 @@ internal sealed class DiskState(TimeProvider time)
 
     /// <summary>The time since the last write reached the disk; zero when nothing is being written.</summary>
     public TimeSpan TimeSinceLastWrite =>
-        Volatile.Read(ref _lastWriteTimestamp) is not NeverWritten and var at ? time.GetElapsedTime(at) : TimeSpan.Zero;
+        Volatile.Read(ref _lastWriteTimestamp) is not NeverWrittenTimestamp and var at
+            ? time.GetElapsedTime(at)
+            : TimeSpan.Zero;
 
     /// <summary>The free space in bytes; null when it is unknown.</summary>
     public long? FreeBytes

@@ -17,8 +17,8 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     // copy-on-write pages exceed this size.
     private const long MaxCopyOnWriteBytes = 256L << 20;
     private const long WriteBytesPerSecond = 50L << 20;
-    private const long LargeWriteBytesPerSecond = 200L << 20;
-    private const long LargeSnapshotBytes = 1L << 30;
+    private const long LargeSnapshotBytesPerSecond = 200L << 20;
+    private const long LargeSnapshotThresholdBytes = 1L << 30;
 
     private HostSnapshot? _snapshot;
 
@@ -152,9 +152,13 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     {
         using var snapshot = _snapshot ?? throw new InvalidOperationException("No checkpoint has been started.");
         _snapshot = null;
-        var bytesPerSecond = snapshot.SizeBytes > LargeSnapshotBytes ? LargeWriteBytesPerSecond : WriteBytesPerSecond;
+        var bytesPerSecond =
+            snapshot.SizeBytes > LargeSnapshotThresholdBytes ? LargeSnapshotBytesPerSecond : WriteBytesPerSecond;
         using var file = ThrottledStream.Create(
-            path, bytesPerSecond, () => snapshot.CopiedBytes > MemoryBudget.ScaleToLimit(MaxCopyOnWriteBytes), token);
+            path,
+            bytesPerSecond,
+            () => snapshot.CopyOnWriteBytes > MemoryBudget.ScaleToMemoryLimit(MaxCopyOnWriteBytes),
+            token);
         snapshot.WriteTo(file);
         file.Flush();
         return bytesPerSecond;

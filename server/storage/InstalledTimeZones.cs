@@ -12,7 +12,7 @@ internal sealed class InstalledTimeZones
     private ZoneData _cachedZoneData = ZoneData.Embedded;
 
     /// <summary>The command that installs the time zone data embedded in this build.</summary>
-    public static InstallTimeZoneData InstallEmbeddedCommand { get; } =
+    public static InstallTimeZoneData EmbeddedDataInstallCommand { get; } =
         new(ZoneData.Embedded.Version, ZoneData.ReadEmbeddedBytes());
 
     public ZoneData GetZoneData(in ZoneFile file)
@@ -20,7 +20,7 @@ internal sealed class InstalledTimeZones
         if (file.InstallCount != _cachedFileNumber)
         {
             // If the installed data is identical to the embedded data, reuse the already parsed copy.
-            _cachedZoneData = file.Data.Span.SequenceEqual(InstallEmbeddedCommand.Data.Span)
+            _cachedZoneData = file.Data.Span.SequenceEqual(EmbeddedDataInstallCommand.Data.Span)
                 ? ZoneData.Embedded
                 : ZoneData.Load(file.Data.ToArray());
             _cachedFileNumber = file.InstallCount;

@@ -111,7 +111,7 @@ internal sealed class StoreCheckpointPart(
 
     public PartManifest UpdateManifestAfterLoad(PartManifest manifest, PartManifest opened) => manifest with
     {
-        Metadata = JobStore.RehashAfterOpening(
+        Metadata = JobStore.RehashCheckpointFiles(
             _directory, StoreCheckpoint.FromBytes(manifest.Metadata.Span),
             StoreCheckpoint.FromBytes(opened.Metadata.Span)).ToBytes(),
     };

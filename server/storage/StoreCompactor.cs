@@ -33,7 +33,7 @@ internal sealed partial class StoreCompactor(
     private volatile int _pendingCheckpointCount;
     private bool _wasDiskLow;
     private long _lastCheckpointIndex;
-    private long _nextCheckpointMs;
+    private long _nextCheckpointAllowedAtMs;
 
     /// <summary>True while checkpoints are pending that will free disk space.</summary>
     public bool NeedsCheckpoint => _pendingCheckpointCount > 0;
@@ -92,9 +92,9 @@ internal sealed partial class StoreCompactor(
             await Task.Delay(TimeSpan.FromSeconds((double)range.LiveBytes / CompactionBytesPerSecond), token);
         }
 
-        if (_pendingCheckpointCount > 0 && Environment.TickCount64 >= _nextCheckpointMs)
+        if (_pendingCheckpointCount > 0 && Environment.TickCount64 >= _nextCheckpointAllowedAtMs)
         {
-            _nextCheckpointMs = Environment.TickCount64 + (long)MinCheckpointInterval.TotalMilliseconds;
+            _nextCheckpointAllowedAtMs = Environment.TickCount64 + (long)MinCheckpointInterval.TotalMilliseconds;
             await TakeCheckpointAsync(log, token);
         }
     }
@@ -111,7 +111,7 @@ internal sealed partial class StoreCompactor(
         {
             // The log has too few new entries for a checkpoint. Retry soon: the leader appends entries when a node
             // needs a checkpoint.
-            _nextCheckpointMs = 0;
+            _nextCheckpointAllowedAtMs = 0;
         }
     }
 

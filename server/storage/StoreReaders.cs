@@ -64,7 +64,7 @@ internal sealed class StoreReaders(StoreCheckpointPart part) : IRecordReader, ID
     public Task<PeriodRecord[]> ReadPeriodStatsAsync(PeriodKey[] keys) => WithPooledReaderAsync(reader =>
     {
         var found = new PeriodRecord[keys.Length];
-        reader.ReadPeriods(keys, found);
+        reader.ReadPeriodStats(keys, found);
         return found;
     });
 

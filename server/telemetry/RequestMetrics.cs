@@ -23,22 +23,22 @@ internal static class RequestMetrics
     private static readonly Histogram<double> CallDurationHistogram = Meter.CreateHistogram<double>(
         "rpc.server.call.duration", "s", "Time from receiving a request until the response is complete.");
 
-    private static readonly Counter<long> WaitCounter = Meter.CreateCounter<long>(
+    private static readonly Counter<long> EndedWaitRequestCounter = Meter.CreateCounter<long>(
         "sched.waits", "{request}", "Long polls and watch streams that have ended, by method and status code.");
 
     private static readonly Counter<long> SubmittedJobsCounter = Meter.CreateCounter<long>(
         "sched.jobs.submitted", "{job}", "Jobs that clients have submitted, by outcome.");
 
-    private static readonly KeyValuePair<string, object?> CreatedTag = new("outcome", "created");
-    private static readonly KeyValuePair<string, object?> DuplicateTag = new("outcome", "duplicate");
-    private static readonly KeyValuePair<string, object?> RejectedTag = new("outcome", "rejected");
+    private static readonly KeyValuePair<string, object?> CreatedJobTag = new("outcome", "created");
+    private static readonly KeyValuePair<string, object?> DuplicateJobTag = new("outcome", "duplicate");
+    private static readonly KeyValuePair<string, object?> RejectedJobTag = new("outcome", "rejected");
 
     private static readonly string[] StatusCodeNames = Array.ConvertAll(
         Enum.GetNames<StatusCode>(), JsonNamingPolicy.SnakeCaseUpper.ConvertName);
 
     /// <summary>Creates the series of each outcome, because Prometheus sees no increase in a first sample.</summary>
     public static void InitializeSeriesToZero() =>
-        Array.ForEach([CreatedTag, DuplicateTag, RejectedTag], static tag => SubmittedJobsCounter.Add(0, tag));
+        Array.ForEach([CreatedJobTag, DuplicateJobTag, RejectedJobTag], static tag => SubmittedJobsCounter.Add(0, tag));
 
     public static void RecordCall(string method, StatusCode code, TimeSpan duration) => CallDurationHistogram.Record(
         duration.TotalSeconds,
@@ -46,14 +46,14 @@ internal static class RequestMetrics
         CreateStatusTag(code),
         new("rpc.system.name", "grpc"));
 
-    public static void CountWait(string method, StatusCode code) =>
-        WaitCounter.Add(1, new("rpc.method", method), CreateStatusTag(code));
+    public static void RecordEndedWaitRequest(string method, StatusCode code) =>
+        EndedWaitRequestCounter.Add(1, new("rpc.method", method), CreateStatusTag(code));
 
-    public static void CountSubmissions(int created, int duplicate, int rejected)
+    public static void RecordSubmittedJobs(int created, int duplicate, int rejected)
     {
-        Add(created, CreatedTag);
-        Add(duplicate, DuplicateTag);
-        Add(rejected, RejectedTag);
+        Add(created, CreatedJobTag);
+        Add(duplicate, DuplicateJobTag);
+        Add(rejected, RejectedJobTag);
 
         static void Add(int jobs, KeyValuePair<string, object?> outcome)
         {

@@ -39,7 +39,7 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
         PeerTls = files.IsConfigured ? new PeerTls(files.LoadPeerKeys(nodeId), time) : null;
         Keyring = new Keyring(new AuxiliaryFile(
             node.Settings.DataDirectory, AuxiliaryFile.KeyringFileName, node.Loggers.CreateLogger<AuxiliaryFile>()));
-        Keyring.SetCurrentKeys(PeerTls?.Keys.SettingsKeys ?? []);
+        Keyring.SetCurrentKeys(PeerTls?.Keys.SettingsEncryptionKeys ?? []);
         _loop = new PeriodicTask(CheckInterval, CheckKeysAsync, logger);
     }
 
@@ -94,7 +94,7 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
         try
         {
             PeerTls!.Keys = _keyFiles.LoadPeerKeys(_nodeId);
-            Keyring.SetCurrentKeys(PeerTls.Keys.SettingsKeys);
+            Keyring.SetCurrentKeys(PeerTls.Keys.SettingsEncryptionKeys);
             _alerts.Resolve(NodeAlerts.CredentialReloadFailed);
             Log.Changed(_logger);
         }

@@ -33,9 +33,10 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
             return false;
         }
 
-        using var columns = new LeaseColumnsWriter(block.Columnar?.FirstRun ?? block.Runs[0], block.RunCount);
-        var fits =
-            block.Columnar is { } columnar ? columns.TryAddLeases(columnar) : block.Runs.All(columns.TryAddLeases);
+        using var columns = new LeaseColumnsWriter(block.ColumnarLeases?.FirstRun ?? block.Runs[0], block.RunCount);
+        var fits = block.ColumnarLeases is { } columnar
+            ? columns.TryAddLeases(columnar)
+            : block.Runs.All(columns.TryAddLeases);
         if (fits)
         {
             columns.WriteColumns(output, epochUnixMs);
@@ -62,16 +63,17 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
         Span<byte> body = stackalloc byte[JobBody.MaxKeptPayload];
         foreach (ref readonly var slice in columnar.JobSlices.AsSpan())
         {
-            var (jobs, shared) = (slice.Jobs, slice.Jobs.Spec.Body.Length);
-            if (!CanShareColumns(jobs.Spec) || !jobs.Spec.Body.Span.TryCopyTo(body))
+            var (jobs, shared) = (slice.Jobs, slice.Jobs.SharedSpec.Body.Length);
+            if (!CanShareColumns(jobs.SharedSpec) || !jobs.SharedSpec.Body.Span.TryCopyTo(body))
             {
                 return false;
             }
 
             for (var i = 0; i < jobs.Count; i++)
             {
-                BinaryPrimitives.WriteUInt64BigEndian(NextJobIdBuffer, jobs.IdHigh);
-                BinaryPrimitives.WriteUInt64BigEndian(NextJobIdBuffer[sizeof(ulong)..], jobs.IdLow + (uint)i);
+                BinaryPrimitives.WriteUInt64BigEndian(NextJobIdBuffer, jobs.UuidHighBits);
+                BinaryPrimitives.WriteUInt64BigEndian(
+                    NextJobIdBuffer[sizeof(ulong)..], jobs.FirstUuidLowBits + (uint)i);
                 var suffix = jobs.GetBodySuffix(i);
                 if (!suffix.TryCopyTo(body[shared..])
                     || !TryAddLeases(

@@ -93,7 +93,7 @@ internal static class LeaseMessageWriter
         output.Write(Lease.PriorityFieldNumber, job.Spec.Priority);
         output.Write(Lease.KeyFieldNumber, job.Spec.Key.Span);
         output.Write(Lease.CancellingFieldNumber, run.IsCancelling ? 1 : 0);
-        output.Write(Lease.IsolateFieldNumber, run.IsAlone ? 1 : 0);
+        output.Write(Lease.IsolateFieldNumber, run.MustRunAlone ? 1 : 0);
         output.Write(Lease.BatchFieldNumber, delivered.BatchName);
         if (delivered.Lease.RunTimeoutMs != RunPolicy.NoTimeoutMs)
         {

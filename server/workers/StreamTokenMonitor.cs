@@ -43,7 +43,7 @@ internal sealed class StreamTokenMonitor(TokenLookup tokens, TimeProvider time) 
             open = [.. _streams];
         }
 
-        foreach (var stream in open.Where(stream => !tokens.IsValid(stream.Principal)))
+        foreach (var stream in open.Where(stream => !tokens.IsPrincipalValid(stream.Principal)))
         {
             stream.End();
         }

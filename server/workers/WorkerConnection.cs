@@ -48,7 +48,7 @@ internal sealed partial class WorkerConnection(
     // The messages waiting to be written, each with the size of its request. That size counts against the client's
     // quota until the message is written.
     private readonly Queue<(Action<ProtobufOutput> Write, long Request)> _outgoingMessages = new();
-    private readonly TaskCompletionSource _streamEnded = new();
+    private readonly TaskCompletionSource _streamEndSignal = new();
     private Task _writeLoopTask = Task.CompletedTask;
     private SessionConnection? _session;
     private long _epochUnixMs;
@@ -67,7 +67,7 @@ internal sealed partial class WorkerConnection(
         {
             SendWelcome(_session);
             _ = ReadMessagesAsync(_session);
-            await _streamEnded.Task;
+            await _streamEndSignal.Task;
         }
         finally
         {
@@ -80,7 +80,7 @@ internal sealed partial class WorkerConnection(
     }
 
     /// <summary>Closes the stream because the node is shutting down. The session continues on another node.</summary>
-    public void CloseForShutdown() => _streamEnded.TrySetException(ApiErrors.NodeStopping().ToException());
+    public void CloseForShutdown() => _streamEndSignal.TrySetException(ApiErrors.NodeStopping().ToException());
 
     public void SendLeases(DeliveredBlock block) =>
         EnqueueMessage(output => LeaseMessageWriter.Write(
@@ -100,13 +100,13 @@ internal sealed partial class WorkerConnection(
         {
             case DisconnectReason.SessionExpired:
                 EnqueueMessage(new ServerMessage { Ended = new SessionEnded { Reason = reason } });
-                _streamEnded.TrySetResult();
+                _streamEndSignal.TrySetResult();
                 break;
             case DisconnectReason.NotLeader:
-                _streamEnded.TrySetException(route.CreateNotLeaderError().ToException());
+                _streamEndSignal.TrySetException(route.CreateNotLeaderError().ToException());
                 break;
             default:
-                _streamEnded.TrySetResult();
+                _streamEndSignal.TrySetResult();
                 break;
         }
     }
@@ -246,7 +246,7 @@ internal sealed partial class WorkerConnection(
         {
             // The connection is gone. The session waits for a reconnect.
             _outgoingMessages.Clear();
-            _streamEnded.TrySetException(e);
+            _streamEndSignal.TrySetException(e);
         }
     }
 
@@ -267,7 +267,7 @@ internal sealed partial class WorkerConnection(
     // because the error status would be stuck behind the queued messages.
     private void AbortStream(string why)
     {
-        if (_streamEnded.TrySetException(ApiErrors.ClientNotReading(why).ToException()))
+        if (_streamEndSignal.TrySetException(ApiErrors.ClientNotReading(why).ToException()))
         {
             Log.Dropped(_logger, _session!.DisplayId, why);
             _outgoingMessages.Clear();
@@ -288,11 +288,11 @@ internal sealed partial class WorkerConnection(
                 }
             }
 
-            _streamEnded.TrySetResult();
+            _streamEndSignal.TrySetResult();
         }
         catch (Exception e)
         {
-            _streamEnded.TrySetException(e);
+            _streamEndSignal.TrySetException(e);
         }
     }
 
@@ -376,11 +376,11 @@ internal sealed partial class WorkerConnection(
         }
         catch (NotLeaderException)
         {
-            _streamEnded.TrySetException(route.CreateNotLeaderError().ToException());
+            _streamEndSignal.TrySetException(route.CreateNotLeaderError().ToException());
         }
         catch (Exception e)
         {
-            _streamEnded.TrySetException(e);
+            _streamEndSignal.TrySetException(e);
         }
         finally
         {

@@ -9,7 +9,7 @@ namespace Sched.Server.Workers;
 /// </content>
 internal sealed partial class WorkerEndpoint
 {
-    private const long NotLeasedOutputLength = -1;
+    private const long OutputLengthWhenNotLeased = -1;
 
     public override async Task<SendOutputResponse> SendOutput(SendOutputRequest request, ServerCallContext context)
     {
@@ -20,7 +20,7 @@ internal sealed partial class WorkerEndpoint
         var lengths = new Queue<long>(await outputs.AppendAsync(pieces));
         return new SendOutputResponse
         {
-            Lengths = { isLeased.Select(isMine => isMine ? lengths.Dequeue() : NotLeasedOutputLength) },
+            Lengths = { isLeased.Select(isMine => isMine ? lengths.Dequeue() : OutputLengthWhenNotLeased) },
         };
     }
 
@@ -29,7 +29,7 @@ internal sealed partial class WorkerEndpoint
     {
         var session = node.Runtime.FindSessionNumber(request.Session);
         return node.Host.Read(engine => request.Pieces.Select(piece =>
-            engine.Runs.FindStarted(piece.JobSeq) is { State: RunState.Leased } run
+            engine.Runs.FindStartedRun(piece.JobSeq) is { State: RunState.Leased } run
             && run.LeaseToken.Value == piece.FencingToken && run.SessionNumber == session
             && engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(run.QueueNumber)) == ns).ToArray());
     }

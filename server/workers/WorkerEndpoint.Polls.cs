@@ -33,7 +33,7 @@ internal sealed partial class WorkerEndpoint
         {
             NewSessionId = id,
             IsPolling = true,
-            DeclaredSlots = request.HasSlots ? request.Slots : null,
+            DeclaredSlotCount = request.HasSlots ? request.Slots : null,
             IsSinglePoll = id is null || request.Once,
         };
         var wait = TimeSpan.FromMilliseconds(

@@ -149,8 +149,8 @@ internal static class WorkerMapper
     public static ApiError? Validate(SendOutputRequest request) =>
         request.Pieces.Count > MaxItemsPerMessage
             ? ApiErrors.InvalidField("pieces", $"the limit is {MaxItemsPerMessage} items.")
-            : request.Pieces.Any(static piece => piece.Data.Length > OutputFile.HeadOrTailBytes)
-                ? ApiErrors.InvalidField("pieces.data", $"the limit is {OutputFile.HeadOrTailBytes} bytes.")
+            : request.Pieces.Any(static piece => piece.Data.Length > OutputFile.RetainedBytesPerEnd)
+                ? ApiErrors.InvalidField("pieces.data", $"the limit is {OutputFile.RetainedBytesPerEnd} bytes.")
             : request.Pieces.Any(static piece => piece.Offset is < 0 or > MaxOutputOffset
                 || piece.Skipped < 0 || piece.Skipped > piece.Offset)
                 ? ApiErrors.InvalidField("pieces.offset", "it must not be negative or less than 'skipped'.")

@@ -78,8 +78,8 @@ internal sealed class WorkerPageReader(Replica node)
             Slots = live?.Slots ?? 0,
             ConnectedAt = Times.ToTimestamp(epochUnixMs, session.OpenedAtMs),
             Leased = session.LeasedCount,
-            Prefetched = live?.CountPrefetched(session.LeasedCount) ?? 0,
-            Running = live?.CountRunning(session.LeasedCount) ?? 0,
+            Prefetched = live?.CountPrefetchedJobs(session.LeasedCount) ?? 0,
+            Running = live?.CountRunningJobs(session.LeasedCount) ?? 0,
         };
         if (session.QuarantinedUntilMs is { } quarantineMs)
         {
@@ -94,7 +94,7 @@ internal sealed class WorkerPageReader(Replica node)
 
         if (maxJobs > 0 && session.LeasedCount > 0)
         {
-            message.Jobs.Add(await ReadLeasedJobsAsync(session.Number, live?.StartedTokens, maxJobs, epochUnixMs));
+            message.Jobs.Add(await ReadLeasedJobsAsync(session.Number, live?.StartedLeaseTokens, maxJobs, epochUnixMs));
         }
 
         return message;

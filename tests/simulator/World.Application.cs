@@ -106,7 +106,7 @@ internal sealed partial class World
             process.Clock);
         try
         {
-            await recorder.RecordAsync(
+            await recorder.RecordPingAsync(
                 PingRecorder.CreatePollRequest("default", PingActor.Queue, secretHash: [], runId: "", process.Name),
                 isStart ? null : new V1.AckLeaseRequest { Success = ByteString.Empty }, CancellationToken.None);
             return new Reply(new V1.AckLeaseResponse());

@@ -17,8 +17,8 @@ internal static class JobBlockLayout
     private const int MaxFixedBytes = 16 + 1 + 10 + 5 + 5;
 
     public static int LengthMax(JobBlock block) =>
-        MaxFixedBytes + JobSpecLayout.LengthMax(block.Spec) + block.Hashes.Length + block.DueOffsets.Length
-        + block.Lengths.Length + block.Bodies.Length;
+        MaxFixedBytes + JobSpecLayout.LengthMax(block.SharedSpec) + block.ContentHashes.Length + block.DueOffsets.Length
+        + block.Lengths.Length + block.BodySuffixes.Length;
 
     /// <exception cref="ArgumentException">The columns are inconsistent, so no node could read them.</exception>
     public static void Write(IBufferWriter<byte> output, JobBlock block)
@@ -28,16 +28,16 @@ internal static class JobBlockLayout
             throw new ArgumentException("The block's columns are inconsistent.", nameof(block));
         }
 
-        output.WriteUInt64(block.IdHigh);
-        output.WriteUInt64(block.IdLow);
+        output.WriteUInt64(block.UuidHighBits);
+        output.WriteUInt64(block.FirstUuidLowBits);
         output.WriteByte((byte)((block.DueIsDelay ? DueIsDelay : 0) | (block.DueOffsets.IsEmpty ? 0 : HasLater)));
         output.WriteVarint64(block.DueMs);
-        JobSpecLayout.Write(output, block.Spec);
+        JobSpecLayout.Write(output, block.SharedSpec);
         output.WriteVarint32(block.Count);
-        output.Write(block.Hashes.Span);
+        output.Write(block.ContentHashes.Span);
         output.Write(block.DueOffsets.Span);
         output.Write(block.Lengths.Span);
-        output.WriteBytes(block.Bodies.Span);
+        output.WriteBytes(block.BodySuffixes.Span);
     }
 
     public static JobBlock Read(ref ByteReader input)
@@ -50,17 +50,17 @@ internal static class JobBlockLayout
         var count = input.ReadCount(JobBlock.BytesPerHash + JobBlock.BytesPerLength, "block job count");
         var block = new JobBlock
         {
-            IdHigh = idHigh,
-            IdLow = idLow,
+            UuidHighBits = idHigh,
+            FirstUuidLowBits = idLow,
             DueMs = dueMs,
             DueIsDelay = (flags & DueIsDelay) != 0,
-            Spec = spec,
-            Hashes = input.ReadBytes(count * JobBlock.BytesPerHash, "content hashes"),
+            SharedSpec = spec,
+            ContentHashes = input.ReadBytes(count * JobBlock.BytesPerHash, "content hashes"),
             DueOffsets = (flags & HasLater) != 0
                 ? input.ReadBytes(count * JobBlock.BytesPerDueOffset, "later due")
                 : default,
             Lengths = input.ReadBytes(count * JobBlock.BytesPerLength, "lengths"),
-            Bodies = input.ReadBytes("bodies"),
+            BodySuffixes = input.ReadBytes("bodies"),
         };
         return block.IsWellFormed() ? block : throw input.Corrupt("block of jobs", "its columns are inconsistent");
     }

@@ -62,7 +62,8 @@ internal sealed partial class HandlerScope(
                     + "throw a JobFailedException.");
             }
 
-            // Middleware that logs and swallows exceptions must not turn a failed or interrupted attempt into a success.
+            // Middleware that logs and swallows exceptions must not turn a failed or interrupted attempt into a
+            // success.
             await handling;
             unsaved.ThrowIfAny();
             if (cancellationToken.IsCancellationRequested)

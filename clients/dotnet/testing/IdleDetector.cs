@@ -9,7 +9,7 @@ internal static class IdleDetector
     /// <param name="nowMs">The time, on the engine's clock.</param>
     /// <param name="waiting">The number of handlers waiting for the clock to advance.</param>
     public static bool HoldsFor(JobEngine engine, long nowMs, int waiting) =>
-        engine.DueRuns.NextDueMs > nowMs
+        engine.DueRunQueries.NextDueMs > nowMs
         && engine.Sessions.LeasedCount == waiting
         && engine.History.ListPendingFollowUps(1).Count == 0
         && engine.SchedulePlanning.ListUnplanned(1, except: null, unarmedOnly: false, maxBytes: 1).Count == 0

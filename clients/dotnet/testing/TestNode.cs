@@ -73,8 +73,8 @@ internal sealed class TestNode : IAsyncDisposable
         _loggers = loggers;
         var store = new MemoryStore();
         _engine = new EngineHost(store);
-        _engine.Applied += NoteLeases;
-        _engine.Applied += _ => NoteChange();
+        _engine.EntryApplied += NoteLeases;
+        _engine.EntryApplied += _ => NoteChange();
         _clock.Waits += NoteChange;
 
         // The leader times out worker sessions with this separate clock. It never advances, so sessions never expire,
@@ -165,7 +165,7 @@ internal sealed class TestNode : IAsyncDisposable
         }
 
         var seqs = _engine.Read(engine => leased
-            .Where(seq => engine.Runs.FindStarted(seq) is { State: RunState.Scheduled or RunState.Ready })
+            .Where(seq => engine.Runs.FindStartedRun(seq) is { State: RunState.Scheduled or RunState.Ready })
             .ToArray());
         return seqs.Length == 0
             ? []
@@ -206,9 +206,9 @@ internal sealed class TestNode : IAsyncDisposable
         await WhenAsync(engine =>
         {
             var (waiting, until) = clockMoves ? _clock.Waiting : default;
-            DateTimeOffset? due = IsDown || engine.DueRuns.NextDueMs == long.MaxValue
+            DateTimeOffset? due = IsDown || engine.DueRunQueries.NextDueMs == long.MaxValue
                 ? null
-                : DateTimeOffset.FromUnixTimeMilliseconds(engine.EpochUnixMs + engine.DueRuns.NextDueMs);
+                : DateTimeOffset.FromUnixTimeMilliseconds(engine.EpochUnixMs + engine.DueRunQueries.NextDueMs);
             next = due is null || until < due ? until : due;
             var nowMs = _leaderClock.GetUtcNow().ToUnixTimeMilliseconds() - engine.EpochUnixMs;
             return IdleDetector.HoldsFor(engine, nowMs, waiting);
@@ -282,10 +282,10 @@ internal sealed class TestNode : IAsyncDisposable
             _log, _engine, replica.Scheduler, _leaderClock, store, () => (ulong)random.NextInt64(),
             new LeaderOptions
             {
-                NeedsTokens = self.Settings.RequiresApiTokens,
+                RequiresApiTokens = self.Settings.RequiresApiTokens,
                 Bootstrap = new ClusterBootstrap(self, _peers),
-                Calendar = new ScheduleCalendar(InstalledTimeZones.InstallEmbeddedCommand),
-                BulkSteps = new BulkSearch(replica),
+                FireTimeCalculator = new ScheduleCalendar(InstalledTimeZones.EmbeddedDataInstallCommand),
+                BulkStepSource = new BulkSearch(replica),
                 SessionClock = silence,
             },
             _loggers.CreateLogger<LeaderRuntime>());

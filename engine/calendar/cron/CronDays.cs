@@ -10,7 +10,7 @@ internal static class CronDays
     private const int Saturday = 6;
 
     // Multiplying a 7-bit weekday mask by this constant repeats it five times, enough to cover a month.
-    private const ulong FiveWeekMultiplier = 0x10204081;
+    private const ulong WeekMaskRepeatMultiplier = 0x10204081;
 
     public static uint GetMatchingDaysMask(in CronMasks masks, int year, int month)
     {
@@ -20,7 +20,7 @@ internal static class CronDays
         {
             case DayMatchRule.EveryDay:
                 return all;
-            case DayMatchRule.ByDayOfMonth when (masks.DaysBeforeMonthEnd | masks.NearestWeekdayTarget) == 0:
+            case DayMatchRule.ByDayOfMonth when (masks.DaysBeforeMonthEnd | masks.NearestWeekdayDayOfMonth) == 0:
                 return masks.DaysOfMonth & all;
         }
 
@@ -44,9 +44,9 @@ internal static class CronDays
             days |= day > 0 ? 1u << day : 0;
         }
 
-        return masks.NearestWeekdayTarget == 0
+        return masks.NearestWeekdayDayOfMonth == 0
             ? days
-            : days | MatchNearestWeekday(masks.NearestWeekdayTarget, length, firstWeekday);
+            : days | MatchNearestWeekday(masks.NearestWeekdayDayOfMonth, length, firstWeekday);
     }
 
     /// <summary>
@@ -77,13 +77,14 @@ internal static class CronDays
     private static uint MatchWeekdays(in CronMasks masks, int length, int firstWeekday)
     {
         // Rotate the week so that its lowest bit is the weekday of the month's first day.
-        var week = (((uint)masks.Weekdays >> firstWeekday) | ((uint)masks.Weekdays << (7 - firstWeekday))) & 0x7f;
-        var days = (uint)((week * FiveWeekMultiplier) << 1);
+        var week = (((uint)masks.WeekdaysMask >> firstWeekday) | ((uint)masks.WeekdaysMask << (7 - firstWeekday)))
+            & 0x7f;
+        var days = (uint)((week * WeekMaskRepeatMultiplier) << 1);
         for (var rest = masks.NthWeekdays; rest != 0; rest &= rest - 1)
         {
-            var (weekday, nth) = Math.DivRem(BitOperations.TrailingZeroCount(rest), CronMasks.LastNthMarker);
+            var (weekday, nth) = Math.DivRem(BitOperations.TrailingZeroCount(rest), CronMasks.LastWeekdayOrdinal);
             var day = 1 + ((weekday - firstWeekday + 7) % 7);
-            day += 7 * (nth + 1 == CronMasks.LastNthMarker ? (length - day) / 7 : nth);
+            day += 7 * (nth + 1 == CronMasks.LastWeekdayOrdinal ? (length - day) / 7 : nth);
             days |= day <= length ? 1u << day : 0;
         }
 

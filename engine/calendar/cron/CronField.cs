@@ -24,7 +24,7 @@ internal sealed record CronField(string Name, int Min, int Max, string[] ValueNa
     /// The range of values that <c>H</c> picks from. Days of the month are limited to those that exist in every month,
     /// and weekday 7 is excluded so that Sunday is not twice as likely.
     /// </summary>
-    public (int Min, int Max) HashRange =>
+    public (int Min, int Max) HashedValueRange =>
         this == DayOfMonth ? (1, 28) : this == DayOfWeek ? (0, 6) : (Min, Max);
 
     /// <summary>The allowed values, for messages.</summary>

@@ -181,7 +181,7 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         }
 
         var rest = text[1..];
-        var (from, to) = _field.HashRange;
+        var (from, to) = _field.HashedValueRange;
         if (rest.StartsWith("("))
         {
             var end = rest.IndexOf(')');
@@ -251,15 +251,15 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
     {
         if (_field == CronField.Second)
         {
-            masks.Seconds |= 1ul << value;
+            masks.SecondsMask |= 1ul << value;
         }
         else if (_field == CronField.Minute)
         {
-            masks.Minutes |= 1ul << value;
+            masks.MinutesMask |= 1ul << value;
         }
         else if (_field == CronField.Hour)
         {
-            masks.Hours |= 1u << value;
+            masks.HoursMask |= 1u << value;
         }
         else if (_field == CronField.DayOfMonth)
         {
@@ -267,11 +267,11 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         }
         else if (_field == CronField.Month)
         {
-            masks.Months |= (ushort)(1 << value);
+            masks.MonthsMask |= (ushort)(1 << value);
         }
         else if (_field == CronField.DayOfWeek)
         {
-            masks.Weekdays |= (byte)(1 << (value % 7));
+            masks.WeekdaysMask |= (byte)(1 << (value % 7));
         }
         else
         {

@@ -13,9 +13,9 @@ internal enum DayMatchRule : byte
 /// <summary>A parsed cron pattern: one bit per allowed value.</summary>
 internal struct CronMasks
 {
-    public ulong Seconds;
-    public ulong Minutes;
-    public uint Hours;
+    public ulong SecondsMask;
+    public ulong MinutesMask;
+    public uint HoursMask;
 
     /// <summary>Bit d stands for day d, 1 to 31.</summary>
     public uint DaysOfMonth;
@@ -26,13 +26,13 @@ internal struct CronMasks
     /// <summary>
     /// The n of <c>nW</c> (the working day nearest to day n); 32 for the last day of the month, 0 for none.
     /// </summary>
-    public byte NearestWeekdayTarget;
+    public byte NearestWeekdayDayOfMonth;
 
     /// <summary>Bit m stands for month m, 1 to 12.</summary>
-    public ushort Months;
+    public ushort MonthsMask;
 
     /// <summary>Bit 0 stands for Sunday, bit 6 for Saturday.</summary>
-    public byte Weekdays;
+    public byte WeekdaysMask;
 
     /// <summary>
     /// The "nth weekday of the month" selections, such as <c>FRI#2</c>. The bit index is 6 × weekday + (n - 1), where n
@@ -45,7 +45,7 @@ internal struct CronMasks
     public YearMask Years;
 
     public const int LastDayMarker = 32;
-    public const int LastNthMarker = 6;
+    public const int LastWeekdayOrdinal = 6;
 }
 
 /// <summary>One bit per year, from 1970 to 2199.</summary>

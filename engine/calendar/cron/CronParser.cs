@@ -43,7 +43,7 @@ internal static class CronParser
         }
 
         // Omitted fields have defaults: second 0, every year.
-        var masks = new CronMasks { Seconds = count == 5 ? 1ul : 0, Years = count == 7 ? default : YearMask.All };
+        var masks = new CronMasks { SecondsMask = count == 5 ? 1ul : 0, Years = count == 7 ? default : YearMask.All };
         var days = default(DayFields);
         for (var i = 0; i < count; i++)
         {

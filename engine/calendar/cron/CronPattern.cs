@@ -16,11 +16,13 @@ internal sealed class CronPattern : LocalTimes
     {
         _masks = masks;
         _firstSecondOfDay = ToSecondOfDay(
-            BitOperations.TrailingZeroCount(masks.Hours),
-            BitOperations.TrailingZeroCount(masks.Minutes),
-            BitOperations.TrailingZeroCount(masks.Seconds));
+            BitOperations.TrailingZeroCount(masks.HoursMask),
+            BitOperations.TrailingZeroCount(masks.MinutesMask),
+            BitOperations.TrailingZeroCount(masks.SecondsMask));
         _lastSecondOfDay = ToSecondOfDay(
-            BitOperations.Log2(masks.Hours), BitOperations.Log2(masks.Minutes), BitOperations.Log2(masks.Seconds));
+            BitOperations.Log2(masks.HoursMask),
+            BitOperations.Log2(masks.MinutesMask),
+            BitOperations.Log2(masks.SecondsMask));
     }
 
     public override bool IsIntervalLike => _masks.IsIntervalLike;
@@ -125,14 +127,15 @@ internal sealed class CronPattern : LocalTimes
     public override long? CountMatches(long first, long last)
     {
         var (firstDay, lastDay) = (EpochDays.FromSeconds(first), EpochDays.FromSeconds(last));
-        var timesOfDay = (long)BitOperations.PopCount(_masks.Hours) * MatchesPerHour;
+        var timesOfDay = (long)BitOperations.PopCount(_masks.HoursMask) * MatchesPerHour;
         return (CountMatchingDays(firstDay, lastDay) * timesOfDay)
             + CountTimesOfDayBefore((int)(last - ((long)lastDay * EpochDays.SecondsPerDay)))
             - CountTimesOfDayBefore((int)(first - ((long)firstDay * EpochDays.SecondsPerDay)))
             + 1;
     }
 
-    private int MatchesPerHour => BitOperations.PopCount(_masks.Minutes) * BitOperations.PopCount(_masks.Seconds);
+    private int MatchesPerHour =>
+        BitOperations.PopCount(_masks.MinutesMask) * BitOperations.PopCount(_masks.SecondsMask);
 
     /// <summary>Number of matching days from the first day (included) to the last (excluded).</summary>
     private long CountMatchingDays(int first, int last)
@@ -156,13 +159,13 @@ internal sealed class CronPattern : LocalTimes
     {
         var (hour, rest) = Math.DivRem(secondOfDay, 3_600);
         var (minute, second) = Math.DivRem(rest, 60);
-        var count = (long)BitOperations.PopCount(_masks.Hours & (uint)MaskUpToBit(hour - 1)) * MatchesPerHour;
-        if ((_masks.Hours >> hour & 1) != 0)
+        var count = (long)BitOperations.PopCount(_masks.HoursMask & (uint)MaskUpToBit(hour - 1)) * MatchesPerHour;
+        if ((_masks.HoursMask >> hour & 1) != 0)
         {
-            count += BitOperations.PopCount(_masks.Minutes & MaskUpToBit(minute - 1))
-                * BitOperations.PopCount(_masks.Seconds);
-            count += (_masks.Minutes >> minute & 1) != 0
-                ? BitOperations.PopCount(_masks.Seconds & MaskUpToBit(second - 1))
+            count += BitOperations.PopCount(_masks.MinutesMask & MaskUpToBit(minute - 1))
+                * BitOperations.PopCount(_masks.SecondsMask);
+            count += (_masks.MinutesMask >> minute & 1) != 0
+                ? BitOperations.PopCount(_masks.SecondsMask & MaskUpToBit(second - 1))
                 : 0;
         }
 
@@ -170,7 +173,7 @@ internal sealed class CronPattern : LocalTimes
     }
 
     private uint GetMatchingDaysMask(int year, int month) =>
-        (_masks.Months >> month & 1) != 0 && _masks.Years.Contains(year)
+        (_masks.MonthsMask >> month & 1) != 0 && _masks.Years.Contains(year)
             ? CronDays.GetMatchingDaysMask(in _masks, year, month)
             : 0;
 
@@ -179,7 +182,7 @@ internal sealed class CronPattern : LocalTimes
     /// </summary>
     private bool TryMoveToNextMonth(ref int year, ref int month)
     {
-        var months = _masks.Years.Contains(year) ? _masks.Months & (uint)(ulong.MaxValue << (month + 1)) : 0;
+        var months = _masks.Years.Contains(year) ? _masks.MonthsMask & (uint)(ulong.MaxValue << (month + 1)) : 0;
         while (months == 0)
         {
             if (++year > Limits.MaxYear)
@@ -187,7 +190,7 @@ internal sealed class CronPattern : LocalTimes
                 return false;
             }
 
-            months = _masks.Years.Contains(year) ? _masks.Months : 0u;
+            months = _masks.Years.Contains(year) ? _masks.MonthsMask : 0u;
         }
 
         month = BitOperations.TrailingZeroCount(months);
@@ -196,7 +199,7 @@ internal sealed class CronPattern : LocalTimes
 
     private bool TryMoveToPreviousMonth(ref int year, ref int month)
     {
-        var months = _masks.Years.Contains(year) ? _masks.Months & ((1u << month) - 1) : 0;
+        var months = _masks.Years.Contains(year) ? _masks.MonthsMask & ((1u << month) - 1) : 0;
         while (months == 0)
         {
             if (--year < Limits.MinYear)
@@ -204,7 +207,7 @@ internal sealed class CronPattern : LocalTimes
                 return false;
             }
 
-            months = _masks.Years.Contains(year) ? _masks.Months : 0u;
+            months = _masks.Years.Contains(year) ? _masks.MonthsMask : 0u;
         }
 
         month = BitOperations.Log2(months);
@@ -226,26 +229,26 @@ internal sealed class CronPattern : LocalTimes
 
         var (hour, rest) = Math.DivRem(secondOfDay, 3_600);
         var (minute, second) = Math.DivRem(rest, 60);
-        if ((_masks.Hours >> hour & 1) != 0)
+        if ((_masks.HoursMask >> hour & 1) != 0)
         {
-            if ((_masks.Minutes >> minute & 1) != 0 && _masks.Seconds >> second is > 0 and var seconds)
+            if ((_masks.MinutesMask >> minute & 1) != 0 && _masks.SecondsMask >> second is > 0 and var seconds)
             {
                 return ToSecondOfDay(hour, minute, second + BitOperations.TrailingZeroCount(seconds));
             }
 
             // The minute is at most 59, so the shift count stays below 64.
-            if (_masks.Minutes >> (minute + 1) is > 0 and var minutes)
+            if (_masks.MinutesMask >> (minute + 1) is > 0 and var minutes)
             {
                 var next = minute + 1 + BitOperations.TrailingZeroCount(minutes);
-                return ToSecondOfDay(hour, next, BitOperations.TrailingZeroCount(_masks.Seconds));
+                return ToSecondOfDay(hour, next, BitOperations.TrailingZeroCount(_masks.SecondsMask));
             }
         }
 
-        var later = _masks.Hours >> (hour + 1);
+        var later = _masks.HoursMask >> (hour + 1);
         return ToSecondOfDay(
             hour + 1 + BitOperations.TrailingZeroCount(later),
-            BitOperations.TrailingZeroCount(_masks.Minutes),
-            BitOperations.TrailingZeroCount(_masks.Seconds));
+            BitOperations.TrailingZeroCount(_masks.MinutesMask),
+            BitOperations.TrailingZeroCount(_masks.SecondsMask));
     }
 
     private int FindTimeOfDayAtOrBefore(int secondOfDay)
@@ -262,22 +265,25 @@ internal sealed class CronPattern : LocalTimes
 
         var (hour, rest) = Math.DivRem(secondOfDay, 3_600);
         var (minute, second) = Math.DivRem(rest, 60);
-        if ((_masks.Hours >> hour & 1) != 0)
+        if ((_masks.HoursMask >> hour & 1) != 0)
         {
-            if ((_masks.Minutes >> minute & 1) != 0 && (_masks.Seconds & MaskUpToBit(second)) is > 0 and var seconds)
+            if ((_masks.MinutesMask >> minute & 1) != 0
+                && (_masks.SecondsMask & MaskUpToBit(second)) is > 0 and var seconds)
             {
                 return ToSecondOfDay(hour, minute, BitOperations.Log2(seconds));
             }
 
-            if ((_masks.Minutes & MaskUpToBit(minute - 1)) is > 0 and var minutes)
+            if ((_masks.MinutesMask & MaskUpToBit(minute - 1)) is > 0 and var minutes)
             {
-                return ToSecondOfDay(hour, BitOperations.Log2(minutes), BitOperations.Log2(_masks.Seconds));
+                return ToSecondOfDay(hour, BitOperations.Log2(minutes), BitOperations.Log2(_masks.SecondsMask));
             }
         }
 
-        var earlier = _masks.Hours & (uint)MaskUpToBit(hour - 1);
+        var earlier = _masks.HoursMask & (uint)MaskUpToBit(hour - 1);
         return ToSecondOfDay(
-            BitOperations.Log2(earlier), BitOperations.Log2(_masks.Minutes), BitOperations.Log2(_masks.Seconds));
+            BitOperations.Log2(earlier),
+            BitOperations.Log2(_masks.MinutesMask),
+            BitOperations.Log2(_masks.SecondsMask));
     }
 
     private static ulong MaskUpToBit(int bit) => (1ul << (bit + 1)) - 1;

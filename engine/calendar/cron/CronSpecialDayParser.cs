@@ -88,7 +88,7 @@ internal static class CronSpecialDayParser
 
         if (day is "L" or "l")
         {
-            masks.NearestWeekdayTarget = CronMasks.LastDayMarker;
+            masks.NearestWeekdayDayOfMonth = CronMasks.LastDayMarker;
             return;
         }
 
@@ -97,7 +97,7 @@ internal static class CronSpecialDayParser
             throw element.CreateError("has no day", "nW, as in 15W, or LW");
         }
 
-        masks.NearestWeekdayTarget = (byte)element.ParseValue(day);
+        masks.NearestWeekdayDayOfMonth = (byte)element.ParseValue(day);
     }
 
     private static bool TryParseDayOfWeek(in CronElement element, ref CronMasks masks)
@@ -138,13 +138,13 @@ internal static class CronSpecialDayParser
             throw element.CreateError("applies '#' to a range", $"each weekday separately, as in 1#{nth},2#{nth}");
         }
 
-        var number = CronMasks.LastNthMarker;
+        var number = CronMasks.LastWeekdayOrdinal;
         if (nth is not ("L" or "l") && (!CronElement.TryParseNumber(nth, out number) || number is < 1 or > 5))
         {
             throw element.CreateError(
                 "is not a valid nth weekday", $"{weekday}#1 to {weekday}#5, or {weekday}#L for the last");
         }
 
-        masks.NthWeekdays |= 1ul << ((element.ParseValue(weekday) % 7 * CronMasks.LastNthMarker) + number - 1);
+        masks.NthWeekdays |= 1ul << ((element.ParseValue(weekday) % 7 * CronMasks.LastWeekdayOrdinal) + number - 1);
     }
 }

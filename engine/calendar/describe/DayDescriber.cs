@@ -24,7 +24,7 @@ internal static class DayDescriber
     public static string? Describe(in CronMasks masks)
     {
         var isAnyDate = BitOperations.PopCount(masks.DaysOfMonth) == 31;
-        var isAnyWeekday = masks.Weekdays == AllWeekdaysMask;
+        var isAnyWeekday = masks.WeekdaysMask == AllWeekdaysMask;
         var rule = masks.DayMatchRule switch
         {
             DayMatchRule.ByDayOfMonth when isAnyDate => DayMatchRule.EveryDay,
@@ -35,7 +35,7 @@ internal static class DayDescriber
             DayMatchRule.BothFields when isAnyWeekday => DayMatchRule.ByDayOfMonth,
             _ => masks.DayMatchRule,
         };
-        var months = FormatMonthList(masks.Months);
+        var months = FormatMonthList(masks.MonthsMask);
         return rule switch
         {
             DayMatchRule.EveryDay => $"{EveryDayText}{FormatMonthsSuffix(months)}",
@@ -45,7 +45,7 @@ internal static class DayDescriber
                 JoinUnlessNull(DescribeDates(in masks, months), " and ", DescribeWeekdays(in masks, months), ""),
             _ when masks.NthWeekdays != 0 => null,
             _ => JoinUnlessNull(
-                DescribeDates(in masks, months), ", if that is ", DescribeAnyOfWeekdays(masks.Weekdays), ","),
+                DescribeDates(in masks, months), ", if that is ", DescribeAnyOfWeekdays(masks.WeekdaysMask), ","),
         };
     }
 
@@ -89,11 +89,11 @@ internal static class DayDescriber
             }
         }
 
-        if (masks.NearestWeekdayTarget > 0)
+        if (masks.NearestWeekdayDayOfMonth > 0)
         {
-            parts.Add(masks.NearestWeekdayTarget == CronMasks.LastDayMarker
+            parts.Add(masks.NearestWeekdayDayOfMonth == CronMasks.LastDayMarker
                 ? "the last working day"
-                : $"the working day nearest to the {FormatOrdinal(masks.NearestWeekdayTarget)}");
+                : $"the working day nearest to the {FormatOrdinal(masks.NearestWeekdayDayOfMonth)}");
         }
 
         var isRare = !isStepped && IsMissingInSomeMonth(in masks);
@@ -103,21 +103,21 @@ internal static class DayDescriber
             : months.Length == 0 ? $"on {parts[0]} of each month that has one"
 
             // A single month needs no "that has one": "the 29th of February" is clear enough.
-            : BitOperations.PopCount(masks.Months) == 1 ? $"on {parts[0]} of {months}"
+            : BitOperations.PopCount(masks.MonthsMask) == 1 ? $"on {parts[0]} of {months}"
             : null;
     }
 
     /// <summary>Whether a listed day does not exist in one of the selected months, such as April 31.</summary>
     private static bool IsMissingInSomeMonth(in CronMasks masks)
     {
-        var last = masks.NearestWeekdayTarget < CronMasks.LastDayMarker ? masks.NearestWeekdayTarget : 0;
+        var last = masks.NearestWeekdayDayOfMonth < CronMasks.LastDayMarker ? masks.NearestWeekdayDayOfMonth : 0;
         foreach (var run in ValueRange.FromSetBits(masks.DaysOfMonth)
             .Where(static run => run.Length < ValueRange.MinLengthForRangeText))
         {
             last = Math.Max(last, (byte)run.Last);
         }
 
-        var months = masks.Months;
+        var months = masks.MonthsMask;
         return Enumerable.Range(1, 12).Any(
             month => (months >> month & 1) != 0 && EpochDays.DaysInMonth(NonLeapYear, month) < last);
     }
@@ -126,23 +126,24 @@ internal static class DayDescriber
     {
         if (masks.NthWeekdays == 0)
         {
-            return ValueRange.FromSetBits(ToMondayFirstMask(masks.Weekdays)).ToArray()
+            return ValueRange.FromSetBits(ToMondayFirstMask(masks.WeekdaysMask)).ToArray()
                 is [{ Length: >= ValueRange.MinLengthForRangeText }]
-                ? $"from {FormatValueRanges(ToMondayFirstMask(masks.Weekdays), DayName).Single()}"
+                ? $"from {FormatValueRanges(ToMondayFirstMask(masks.WeekdaysMask), DayName).Single()}"
                     + $"{FormatMonthsSuffix(months)}"
-                : $"every {WordList.JoinWithAnd(ListWeekdayNames(masks.Weekdays))}{FormatMonthsSuffix(months)}";
+                : $"every {WordList.JoinWithAnd(ListWeekdayNames(masks.WeekdaysMask))}{FormatMonthsSuffix(months)}";
         }
 
         var parts = new List<string>();
         var isRare = false;
         for (var rest = masks.NthWeekdays; rest != 0; rest &= rest - 1)
         {
-            var (weekday, nth) = Math.DivRem(BitOperations.TrailingZeroCount(rest), CronMasks.LastNthMarker);
+            var (weekday, nth) = Math.DivRem(BitOperations.TrailingZeroCount(rest), CronMasks.LastWeekdayOrdinal);
             parts.Add($"the {OrdinalWords[nth]} {DayName(weekday)}");
             isRare |= nth == 4;
         }
 
-        return masks.Weekdays != 0 || parts.Count > MaxListedParts || (isRare && (parts.Count > 1 || months.Length > 0))
+        return masks.WeekdaysMask != 0 || parts.Count > MaxListedParts
+            || (isRare && (parts.Count > 1 || months.Length > 0))
             ? null
             : $"on {WordList.JoinWithAnd(parts)} of {(months.Length > 0 ? months : "each month")}"
                 + (isRare ? " that has one" : "");

@@ -58,7 +58,7 @@ public static class ScheduleDescriber
     {
         var days = businessDay == 0
             ? DayDescriber.Describe(in masks)
-            : DayDescriber.DescribeBusinessDay(businessDay, masks.Months);
+            : DayDescriber.DescribeBusinessDay(businessDay, masks.MonthsMask);
         if (days is null || TimeOfDayDescription.Describe(in masks) is not { } time
             || DescribeYears(masks.Years) is not { } years)
         {

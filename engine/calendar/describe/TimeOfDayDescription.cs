@@ -62,9 +62,9 @@ internal readonly record struct TimeOfDayDescription(string Text, bool IsInterva
     /// <summary>Describes a pattern that fires at the same few offsets in every hour.</summary>
     private static TimeOfDayDescription? DescribeHourly(in CronMasks masks)
     {
-        var hours = masks.Hours;
+        var hours = masks.HoursMask;
         var (from, to) = (BitOperations.TrailingZeroCount(hours), BitOperations.Log2(hours));
-        var firstHour = masks with { Hours = 1 };
+        var firstHour = masks with { HoursMask = 1 };
         int[] times = [.. EnumerateSecondsOfDay(firstHour).Take(MaxListedTimes + 1)];
         if (times.Length > MaxListedTimes || BitOperations.PopCount(hours) != to - from + 1)
         {
@@ -84,11 +84,11 @@ internal readonly record struct TimeOfDayDescription(string Text, bool IsInterva
     {
         for (var hour = 0; hour < 24; hour++)
         {
-            for (var minute = 0; minute < 60 && (masks.Hours >> hour & 1) != 0; minute++)
+            for (var minute = 0; minute < 60 && (masks.HoursMask >> hour & 1) != 0; minute++)
             {
-                for (var second = 0; second < 60 && (masks.Minutes >> minute & 1) != 0; second++)
+                for (var second = 0; second < 60 && (masks.MinutesMask >> minute & 1) != 0; second++)
                 {
-                    if ((masks.Seconds >> second & 1) != 0)
+                    if ((masks.SecondsMask >> second & 1) != 0)
                     {
                         yield return (hour * SecondsPerHour) + (minute * 60) + second;
                     }

@@ -11,7 +11,7 @@ public sealed partial class CompiledSchedule
 
     private readonly BusinessCalendar? _businessCalendar;
     private readonly NonBusinessDayPolicy _nonBusinessDayPolicy;
-    private readonly int _businessDay;
+    private readonly int _businessDayOfMonth;
     private readonly long _timeOfDayMs;
 
     /// <summary>
@@ -27,7 +27,7 @@ public sealed partial class CompiledSchedule
 
         // Use the rule's time of day, because a clock change on the non-business day may have shifted the occurrence.
         var day = GetLocalDay(fireTimeMs);
-        var target = _businessDay != 0 ? FindBusinessDayOfMonth(_businessCalendar, day)
+        var target = _businessDayOfMonth != 0 ? FindBusinessDayOfMonth(_businessCalendar, day)
             : _nonBusinessDayPolicy == NonBusinessDayPolicy.Next ? _businessCalendar.BusinessDayOnOrAfter(day)
             : _businessCalendar.BusinessDayOnOrBefore(day);
         return target == day || target < 0 ? fireTimeMs : LocalToUnixMs((target * DayMs) + _timeOfDayMs);
@@ -60,14 +60,14 @@ public sealed partial class CompiledSchedule
     {
         // Use the day before, because a clock change may have shifted the occurrence into the next month.
         EpochDays.ToDate(occurrenceDay - 1, out var year, out var month, out _);
-        return calendar.GetNthBusinessDay(year, month, _businessDay);
+        return calendar.GetNthBusinessDay(year, month, _businessDayOfMonth);
     }
 
     // With a business day, start and end apply to the moved times, which can be weeks before the unmoved times.
     private long ToUnmovedBoundMs(long boundMs)
     {
         var unmovedMs = boundMs;
-        while (_businessDay != 0
+        while (_businessDayOfMonth != 0
             && NextRuleMatchAfter(unmovedMs - 1) is not OccurrenceTimes.NoNextOccurrence and var nextMs
             && GetMovedTimeMs(nextMs) < boundMs)
         {
@@ -116,7 +116,7 @@ public sealed partial class CompiledSchedule
         return times.Length <= 1 && !Array.Exists(_rules, static spec => spec is IntervalTimes)
             ? times.FirstOrDefault()
             : throw new CalendarException(
-                CalendarError.Invalid, _businessDay == 0 ? "non-business-day" : BusinessDayPattern.Field, 0,
+                CalendarError.Invalid, _businessDayOfMonth == 0 ? "non-business-day" : BusinessDayPattern.Field, 0,
                 "Only a schedule with one time of day can move its runs. Use a cron expression or every_days with one "
                 + "time, one schedule per time, or skip the day.");
     }

@@ -16,7 +16,7 @@ public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Comma
 
     internal override Result Apply(JobEngine engine) => engine.ClusterSettings.Put(this);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.ChangeSetting, "", [Name]);
 }
 

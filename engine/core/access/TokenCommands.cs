@@ -27,7 +27,7 @@ public sealed record CreateToken(string Name, ReadOnlyMemory<byte> Hash, ReadOnl
 
     internal override Result Apply(JobEngine engine) => engine.TokenTable.Create(this);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(OpenedBy is null ? AuditAction.CreateToken : AuditAction.LogIn, "", [Name]);
 }
 
@@ -39,6 +39,6 @@ public sealed record RevokeTokens(string Name, long Number) : Command
 {
     internal override Result Apply(JobEngine engine) => engine.TokenTable.Revoke(this);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.RevokeTokens, "", [Number == 0 ? Name : $"{Name} ({Number})"]);
 }

@@ -50,6 +50,6 @@ public sealed record SilenceAlert(AlertKey Key, bool IsSilenced) : Command
 {
     internal override Result Apply(JobEngine engine) => engine.AlertTable.SetSilenced(this);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.SilenceAlert, Key.Namespace, [Key.Kind, Key.SubjectName]);
 }

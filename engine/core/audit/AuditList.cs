@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class AuditList(int maxRows)
 {
-    private const int CallerShareDivisor = 4;
+    private const int MaxRowsPerCallerDivisor = 4;
 
     private readonly List<AuditRow> _rows = [];
     private readonly SortedDictionary<string, int> _rowCountsByCaller = new(StringComparer.Ordinal);
@@ -18,7 +18,7 @@ internal sealed class AuditList(int maxRows)
         var name = GetCallerName(row);
         if (_rows.Count == maxRows)
         {
-            var isOverShare = _rowCountsByCaller.GetValueOrDefault(name) >= maxRows / CallerShareDivisor;
+            var isOverShare = _rowCountsByCaller.GetValueOrDefault(name) >= maxRows / MaxRowsPerCallerDivisor;
             RemoveAt(isOverShare ? _rows.FindIndex(old => GetCallerName(old) == name) : 0);
         }
 

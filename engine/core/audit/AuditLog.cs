@@ -28,7 +28,7 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
         _changeEvents.RemoveOlderThan(entry.SteadyMs - Limits.AuditRetentionMs);
         _loginEvents.RemoveOlderThan(entry.SteadyMs - Limits.AuditRetentionMs);
         var isApplied = result.Code is ResultCode.Done or ResultCode.LimitOverridden;
-        if (!isApplied || IsLeaderCommand || command.Describe(result, before) is not { } row)
+        if (!isApplied || IsLeaderCommand || command.CreateAuditRow(result, before) is not { } row)
         {
             return;
         }

@@ -89,5 +89,5 @@ public sealed record RecordAuditEvent(AuditAction Action, string Name) : Command
     internal override Result Apply(JobEngine engine) =>
         Result.FromCode(CommandBounds.IsValid(this) ? ResultCode.Done : ResultCode.OutOfBounds);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) => new(Action, "", [Name]);
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) => new(Action, "", [Name]);
 }

@@ -35,7 +35,8 @@ public sealed record CloseBatch(string Namespace, string Name) : Command
 
     internal override void ExpandLeaseBlocks(LeaseTable leases) => Cancel?.ExpandLeaseBlocks(leases);
 
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) => Cancel?.Describe(result, before);
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
+        Cancel?.CreateAuditRow(result, before);
 }
 
 /// <summary>
@@ -48,6 +49,6 @@ public sealed record AcceptBatch(string Namespace, string Name) : Command
 {
     internal override Result Apply(JobEngine engine) => engine.BatchHandler.AcceptFailedBatch(this);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.AcceptBatch, Namespace, [Name]);
 }

@@ -36,7 +36,7 @@ internal sealed class BatchHandler(
         if ((batches.FindByScheduleRun(open.Run) ?? batches.Index.Find(ns.Number, open.Batch.Id.Span)) is { } existing)
         {
             var isSame = existing.ContentHash == open.Batch.ContentHash
-                && existing.Name == name && (existing.ScheduleRun.Exists ? existing.Number : 0) == open.Run;
+                && existing.Name == name && (existing.ScheduleRun.IsScheduleRunBatch ? existing.Number : 0) == open.Run;
             return Result.FromCode(isSame ? ResultCode.Duplicate : ResultCode.BatchReused, existing.Number);
         }
 
@@ -68,7 +68,7 @@ internal sealed class BatchHandler(
             return Result.FromCode(ResultCode.Done, batch.Number);
         }
 
-        if (batch is { IsComplete: true, HasFailed: false })
+        if (batch is { IsDoneWithNoLiveJobs: true, HasFailed: false })
         {
             return Result.FromCode(ResultCode.AlreadyFinished, batch.Number);
         }
@@ -79,7 +79,7 @@ internal sealed class BatchHandler(
             return started;
         }
 
-        batches.Cancel(batch);
+        batches.CancelAndDropFollowUps(batch);
         return Result.FromCode(ResultCode.Done, batch.Number);
     }
 
@@ -90,12 +90,13 @@ internal sealed class BatchHandler(
             return Result.FromCode(notFoundCode);
         }
 
-        if (batch.IsFailureAccepted || batch is { IsComplete: true, HasFailed: false })
+        if (batch.IsFailureAccepted || batch is { IsDoneWithNoLiveJobs: true, HasFailed: false })
         {
             return Result.FromCode(ResultCode.Duplicate, batch.Number);
         }
 
-        if (!batch.IsComplete || batch.ScheduleRun is { Exists: true, OwnJobState: not RunState.Succeeded })
+        if (!batch.IsDoneWithNoLiveJobs
+            || batch.ScheduleRun is { IsScheduleRunBatch: true, OwnJobState: not RunState.Succeeded })
         {
             return Result.FromCode(ResultCode.InvalidState, batch.Number);
         }
@@ -153,7 +154,7 @@ internal sealed class BatchHandler(
             JobCount = 1,
             OnFinishFollowUp = BatchFollowUp.Create(options.HasOnDead),
             OnSuccessFollowUp = BatchFollowUp.Create(options.HasOnSuccess),
-            ScheduleRun = new BatchScheduleRun { Exists = true },
+            ScheduleRun = new BatchScheduleRun { IsScheduleRunBatch = true },
         });
         return Result.FromCode(ResultCode.Done, open.Run);
     }
@@ -163,7 +164,7 @@ internal sealed class BatchHandler(
         var hasNamespace = queues.TryFindNamespace(spaceName, out var ns);
         notFoundCode = hasNamespace ? ResultCode.BatchNotFound : ResultCode.NamespaceNotFound;
         return hasNamespace && batches.Index.Find(ns!.Number, Encoding.UTF8.GetBytes(name)) is { } batch
-            && !entry.Restrictions.IsNewerThanAuthorized(batch.Number)
+            && !entry.CommandRestrictions.IsNewerThanAuthorized(batch.Number)
             ? batch
             : null;
     }

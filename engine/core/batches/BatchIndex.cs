@@ -13,18 +13,18 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     // One bit per existing batch number. It is a fast, thread-safe check before the dictionary lookup, because most
     // sequence numbers do not belong to batches.
-    private readonly SeqBits _batchNumberBits = new();
+    private readonly SeqBits _existingBatchNumbers = new();
 
     public int Count => _batchesByNumber.Count;
 
     /// <summary>All batches, oldest first.</summary>
     public IEnumerable<BatchState> AllBatches => _batchesByNumber.Values;
 
-    public bool ContainsFromAnyThread(long number) => _batchNumberBits.TestFromAnyThread(number);
+    public bool ContainsFromAnyThread(long number) => _existingBatchNumbers.TestFromAnyThread(number);
 
-    public bool Contains(long number) => _batchNumberBits[number];
+    public bool Contains(long number) => _existingBatchNumbers[number];
 
-    public BatchState? Find(long number) => _batchNumberBits[number] ? _batchesByNumber[number] : null;
+    public BatchState? Find(long number) => _existingBatchNumbers[number] ? _batchesByNumber[number] : null;
 
     public BatchState? Find(uint ns, ReadOnlySpan<byte> name) =>
         _batchesByNameHash.GetValueOrDefault(ComputeNameHash(ns, name));
@@ -59,7 +59,7 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
     {
         _batchesByNumber.Add(batch.Number, batch);
         _batchesByNameHash[ComputeNameHash(batch)] = batch;
-        _batchNumberBits.Set(batch.Number);
+        _existingBatchNumbers.Set(batch.Number);
         if (!_batchesByNamespace.TryGetValue(batch.NamespaceNumber, out var batches))
         {
             _batchesByNamespace.Add(batch.NamespaceNumber, batches = new NamespaceBatches());
@@ -71,18 +71,19 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     /// <summary>Updates the indexes. Must be called after every change to a batch.</summary>
     public void Update(BatchState batch) => Reindex(batch, new BatchListing(
-        IsUnfinished: !batch.IsFinished,
-        IsOpen: batch is { Stage: BatchStage.Open, ScheduleRun.Exists: false },
-        HasFailed: batch.HasFailed && batch.ScheduleRun is { Exists: false } or { OwnJobState: RunState.Succeeded },
+        IsUnfinished: !batch.IsDoneOrCancelled,
+        IsOpen: batch is { Stage: BatchStage.Open, ScheduleRun.IsScheduleRunBatch: false },
+        HasFailed: batch.HasFailed
+            && batch.ScheduleRun is { IsScheduleRunBatch: false } or { OwnJobState: RunState.Succeeded },
         batch.HasPendingFollowUp,
-        FinalSinceMs: batch.IsFinal ? batch.LastProgressSteadyMs : null,
+        FinalSinceMs: batch.CanNoLongerChange ? batch.LastProgressSteadyMs : null,
         batch.ExpiresAtMs));
 
     public void Remove(BatchState batch)
     {
         Reindex(batch, default);
         _batchesByNumber.Remove(batch.Number);
-        _batchNumberBits.Clear(batch.Number);
+        _existingBatchNumbers.Clear(batch.Number);
         if (_batchesByNameHash.GetValueOrDefault(ComputeNameHash(batch)) == batch)
         {
             _batchesByNameHash.Remove(ComputeNameHash(batch));
@@ -95,22 +96,22 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
         }
     }
 
-    public void Dispose() => _batchNumberBits.Dispose();
+    public void Dispose() => _existingBatchNumbers.Dispose();
 
     private void Reindex(BatchState batch, BatchListing listing)
     {
         entry.Effects.StateChanges?.Add(new StateChange(batch.Number, IsBatch: true, IsFinal: !listing.IsUnfinished));
-        if (listing != batch.IndexListing)
+        if (listing != batch.IndexMembership)
         {
             UpdateIndexes(batch, delta: -1);
-            batch.IndexListing = listing;
+            batch.IndexMembership = listing;
             UpdateIndexes(batch, delta: 1);
         }
     }
 
     private void UpdateIndexes(BatchState batch, int delta)
     {
-        var (batches, listing) = (_batchesByNamespace[batch.NamespaceNumber], batch.IndexListing);
+        var (batches, listing) = (_batchesByNamespace[batch.NamespaceNumber], batch.IndexMembership);
         batches.UnfinishedCount += listing.IsUnfinished ? delta : 0;
         batches.PendingFollowUpBatchCount += listing.HasPendingFollowUp ? delta : 0;
         Change(batches.OpenNumbers, listing.IsOpen, batch.Number);

@@ -76,7 +76,8 @@ internal sealed class BatchJobs(BatchIndex index) : IDisposable
     /// <returns>The job after which to continue; 0 at the end.</returns>
     public long ListJobSeqs(BatchState batch, long afterSeq, bool deadOnly, int maxCount, List<long> into)
     {
-        if (afterSeq < batch.Number && batch.ScheduleRun.Exists && (!deadOnly || _deadJobSeqs[batch.Number]))
+        if (afterSeq < batch.Number && batch.ScheduleRun.IsScheduleRunBatch
+            && (!deadOnly || _deadJobSeqs[batch.Number]))
         {
             into.Add(batch.Number);
             if (into.Count >= maxCount)

@@ -7,7 +7,7 @@ namespace Sched.Engine;
 internal struct BatchScheduleRun : IRow
 {
     /// <summary>Whether the batch belongs to a schedule run.</summary>
-    public bool Exists;
+    public bool IsScheduleRunBatch;
 
     /// <summary>Whether the schedule still counts the run as live, although the run's own job has finished.</summary>
     public bool IsCountedAsLive;
@@ -32,7 +32,7 @@ internal struct BatchScheduleRun : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref Exists);
+        fields.Serialize(ref IsScheduleRunBatch);
         fields.Serialize(ref IsCountedAsLive);
         fields.Serialize(ref OwnJobState);
         fields.Serialize(ref RecordedOutcome);

@@ -81,9 +81,9 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
     /// <summary>
     /// Which counters and sets of <see cref="BatchIndex"/> currently include the batch. Not saved in snapshots.
     /// </summary>
-    public BatchIndex.BatchListing IndexListing;
+    public BatchIndex.BatchListing IndexMembership;
 
-    public bool IsFinished => Stage is BatchStage.Done or BatchStage.Cancelled;
+    public bool IsDoneOrCancelled => Stage is BatchStage.Done or BatchStage.Cancelled;
 
     public long LiveJobCount => JobCount - RejectedFollowUpCount - FinishedCountsByState.Sum();
 
@@ -91,9 +91,9 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
     /// Whether jobs can be added. A completed batch accepts jobs again while one of its jobs is requeued and
     /// unfinished, so that the requeued job can add jobs as it did on its first run.
     /// </summary>
-    public bool AcceptsJobs => !IsFinished || (Stage == BatchStage.Done && LiveJobCount > 0);
+    public bool AcceptsJobs => !IsDoneOrCancelled || (Stage == BatchStage.Done && LiveJobCount > 0);
 
-    public bool IsComplete => Stage == BatchStage.Done && LiveJobCount == 0;
+    public bool IsDoneWithNoLiveJobs => Stage == BatchStage.Done && LiveJobCount == 0;
 
     public bool HasPendingFollowUp =>
         OnFinishFollowUp.Stage == FollowUpStage.Pending || OnSuccessFollowUp.Stage == FollowUpStage.Pending;
@@ -103,13 +103,13 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
     /// requeued or cancelled, or the batch is accepted.
     /// </summary>
     public bool HasFailed => Stage != BatchStage.Cancelled && !IsFailureAccepted
-        && (UnsuccessfulJobCount > 0 || (IsComplete && LastJobSeq != 0 && !HasSucceededJob));
+        && (UnsuccessfulJobCount > 0 || (IsDoneWithNoLiveJobs && LastJobSeq != 0 && !HasSucceededJob));
 
     /// <summary>Whether the batch can no longer change.</summary>
-    public bool IsFinal => IsFinishedAndDrained && !HasFailed && DeadJobCount == 0;
+    public bool CanNoLongerChange => IsFinishedAndDrained && !HasFailed && DeadJobCount == 0;
 
     /// <summary>Whether a change to one of the batch's jobs could start a command job.</summary>
-    public bool CanStartCommandJob => HasCommandFollowUp && Stage != BatchStage.Cancelled && !IsFinal;
+    public bool CanStartCommandJob => HasCommandFollowUp && Stage != BatchStage.Cancelled && !CanNoLongerChange;
 
     /// <summary>
     /// When the batch is removed, on the steady clock; 0 for never. A batch is kept at least as long as its jobs.
@@ -129,7 +129,7 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
         _ => Stage == BatchStage.Cancelled ? RunState.Cancelled : ScheduleRun.OwnJobState,
     };
 
-    private bool IsFinishedAndDrained => IsFinished && LiveJobCount == 0 && !HasPendingFollowUp;
+    private bool IsFinishedAndDrained => IsDoneOrCancelled && LiveJobCount == 0 && !HasPendingFollowUp;
 
     private long DeadJobCount =>
         FinishedCountsByState[(int)RunState.Dead] + FinishedCountsByState[(int)RunState.Unknown];
@@ -152,7 +152,7 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
     /// </summary>
     public BatchState CloneUnlessFinal()
     {
-        if (IsFinal)
+        if (CanNoLongerChange)
         {
             return this;
         }
@@ -164,9 +164,9 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
 
     public BatchView ToView() => new(number, ns, name)
     {
-        BelongsToScheduleRun = ScheduleRun.Exists,
+        BelongsToScheduleRun = ScheduleRun.IsScheduleRunBatch,
         HasScheduleRunFailed =
-            ScheduleRun.Exists && Stage != BatchStage.Open && ScheduleRun.OwnJobState != RunState.Succeeded,
+            ScheduleRun.IsScheduleRunBatch && Stage != BatchStage.Open && ScheduleRun.OwnJobState != RunState.Succeeded,
         Stage = Stage,
         OpenedBy = OpenedBy,
         OpenedAtMs = OpenedAtMs,

@@ -37,7 +37,7 @@ internal sealed partial class BatchTable : IDisposable
 
     /// <summary>The batch that a schedule run opened; null if there is none.</summary>
     public BatchState? FindByScheduleRun(long seq) =>
-        Index.Find(seq) is { ScheduleRun.Exists: true } batch ? batch : null;
+        Index.Find(seq) is { ScheduleRun.IsScheduleRunBatch: true } batch ? batch : null;
 
     public bool TryDequeueFinishedRunBatch([NotNullWhen(true)] out BatchState? batch) =>
         _finishedScheduleRunBatches.TryDequeue(out batch);
@@ -63,7 +63,7 @@ internal sealed partial class BatchTable : IDisposable
     /// Counts a job before it is created, so that the batch cannot finish in the meantime. Must be followed by
     /// <see cref="AddJob"/> or <see cref="WithdrawExpectedJob"/>.
     /// </summary>
-    public void CountExpectedJob(BatchState batch)
+    public void AddExpectedJob(BatchState batch)
     {
         batch.JobCount++;
         Index.Update(batch);
@@ -171,13 +171,13 @@ internal sealed partial class BatchTable : IDisposable
     /// <summary>Treats a failed batch as succeeded.</summary>
     public void AcceptFailedBatch(BatchState batch)
     {
-        Invariant.Holds(batch.IsComplete);
+        Invariant.Holds(batch.IsDoneWithNoLiveJobs);
         batch.IsFailureAccepted = true;
         RecordProgress(batch);
     }
 
     /// <summary>Drops the follow-ups of a batch. The caller cancels its jobs.</summary>
-    public void Cancel(BatchState batch)
+    public void CancelAndDropFollowUps(BatchState batch)
     {
         batch.CompletedAtMs = batch.Stage == BatchStage.Cancelled ? batch.CompletedAtMs : _applyContext.ClockMs;
         (batch.Stage, batch.LastProgressSteadyMs) = (BatchStage.Cancelled, _applyContext.SteadyMs);
@@ -236,7 +236,7 @@ internal sealed partial class BatchTable : IDisposable
             Complete(batch);
         }
 
-        if (batch is { LiveJobCount: 0, ScheduleRun.Exists: true })
+        if (batch is { LiveJobCount: 0, ScheduleRun.IsScheduleRunBatch: true })
         {
             _finishedScheduleRunBatches.Enqueue(batch);
         }
@@ -250,7 +250,7 @@ internal sealed partial class BatchTable : IDisposable
         batch.Stage = BatchStage.Done;
 
         // For a schedule run, the batch-end follow-up is the schedule's on_dead job, so it only runs on failure.
-        if (!batch.ScheduleRun.Exists || batch.ScheduleRunOutcome.IsFinalFailure())
+        if (!batch.ScheduleRun.IsScheduleRunBatch || batch.ScheduleRunOutcome.IsFinalFailure())
         {
             MarkFollowUpPending(batch, FollowUpKind.OnBatchEnd);
         }
@@ -268,7 +268,7 @@ internal sealed partial class BatchTable : IDisposable
         {
             followUp.Stage = FollowUpStage.Pending;
             _pendingFollowUps.Add((batch.Number, kind));
-            _applyContext.ToggleStateHash(HashFollowUp(batch.Number, kind));
+            _applyContext.XorIntoStateHash(HashFollowUp(batch.Number, kind));
             _applyContext.Effects.FollowUpsToSubmit.Add(new FollowUp(batch.Number, 0, kind));
         }
     }
@@ -283,7 +283,7 @@ internal sealed partial class BatchTable : IDisposable
     {
         if (_pendingFollowUps.Remove((batch.Number, kind)))
         {
-            _applyContext.ToggleStateHash(HashFollowUp(batch.Number, kind));
+            _applyContext.XorIntoStateHash(HashFollowUp(batch.Number, kind));
         }
 
         AdjustReservedQuota(batch, batch.GetFollowUp(kind), -1);
@@ -309,7 +309,7 @@ internal sealed partial class BatchTable : IDisposable
     private void Remove(BatchState batch)
     {
         // Do not modify a final batch, because a snapshot may still refer to it.
-        if (!batch.IsFinal)
+        if (!batch.CanNoLongerChange)
         {
             DropFollowUps(batch);
         }

@@ -36,7 +36,7 @@ public sealed record StartBulkOperation(
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) =>
         settings.CaptureBulkOperation(Namespace, Id);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.StartBulkOperation, Namespace, [Id]);
 }
 
@@ -64,7 +64,7 @@ public sealed record StopBulkOperation(string Namespace, string Id) : Command
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) =>
         settings.CaptureBulkOperation(Namespace, Id);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.StopBulkOperation, Namespace, [Id]);
 }
 

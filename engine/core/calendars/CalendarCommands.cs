@@ -14,7 +14,7 @@ public sealed record PutCalendar(string Namespace, string Name, ReadOnlyMemory<b
 
     internal override Result Apply(JobEngine engine) => engine.CalendarHandler.Put(this);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.PutCalendar, Namespace, [Name]);
 }
 
@@ -23,7 +23,7 @@ public sealed record DeleteCalendar(string Namespace, string Name) : Command
 {
     internal override Result Apply(JobEngine engine) => engine.CalendarHandler.Delete(this);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.DeleteCalendar, Namespace, [Name]);
 }
 

@@ -6,7 +6,7 @@ internal readonly record struct CalendarLink
     /// <summary>The calendar's key.</summary>
     public string CalendarKey { get; init; }
 
-    /// <inheritdoc cref="SchedulePolicy.TimesHash"/>
+    /// <inheritdoc cref="SchedulePolicy.FireTimesHash"/>
     public long TimesHash { get; init; }
 
     /// <inheritdoc cref="PlanningRequest.MovedOccurrenceCutoffMs"/>
@@ -22,7 +22,7 @@ internal readonly record struct CalendarLink
     public SkippedOccurrences MergedOccurrences { get; init; }
 
     /// <summary>Whether the armed occurrence and those merged into it lie on both sides of a time.</summary>
-    public bool MergedRangeSpans(long fireTimeMs, long ms) =>
+    public bool MergedRangeSpansTime(long fireTimeMs, long ms) =>
         MergedOccurrences.Count > 0 && Math.Min(fireTimeMs, MergedOccurrences.FirstMs) <= ms
         && ms < Math.Max(fireTimeMs, MergedOccurrences.LastMs);
 

@@ -52,7 +52,7 @@ public abstract record Command
     /// <summary>The audit event of a command that succeeded; null if it is not audited.</summary>
     /// <param name="result">The command's result.</param>
     /// <param name="before">The settings before the command.</param>
-    internal virtual AuditRow? Describe(Result result, AuditSetting[]? before) => null;
+    internal virtual AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) => null;
 
     /// <summary>
     /// Sorts the queue indexes that a slice uses, without duplicates. A slice carries only those queues' names, because

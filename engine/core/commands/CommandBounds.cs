@@ -34,8 +34,8 @@ internal static class CommandBounds
     public static bool IsValid(JobBlock jobs) =>
         jobs.IsWellFormed()
         && jobs.FirstIdSeriesPosition % JobBlock.JobsPerPart == 0
-        && jobs.Spec is { Unique: null, Body.Length: <= MaxBlobBytes - ushort.MaxValue }
-        && IsValid(new NewJob { Spec = jobs.Spec });
+        && jobs.SharedSpec is { Unique: null, Body.Length: <= MaxBlobBytes - ushort.MaxValue }
+        && IsValid(new NewJob { Spec = jobs.SharedSpec });
 
     public static bool IsValid(CancelByKey cancel) => cancel is { Key.Length: <= MaxNameBytes, Version: >= 0 };
 
@@ -102,7 +102,7 @@ internal static class CommandBounds
         {
             if (occurrence.FireTimeMs is < OccurrenceRow.MinFireTimeMs or > Limits.MaxDueMs
                 || occurrence.DueMs > Limits.MaxDueMs
-                || !IsValidDay(occurrence.Day))
+                || !IsValidDay(occurrence.LocalEpochDay))
             {
                 return false;
             }
@@ -158,13 +158,13 @@ internal static class CommandBounds
         && schedulePolicy.PauseAfterFailures is >= 0 and <= Limits.MaxLiveRunsPerSchedule
         && schedulePolicy.MaxMissed is >= 0 and <= Limits.MaxCatchUpOccurrences
         && schedulePolicy.MaxRuns >= 0
-        && schedulePolicy is { FixedDelayMs: >= 0, TimesHash: >= 0 }
+        && schedulePolicy is { FixedDelayMs: >= 0, FireTimesHash: >= 0 }
         && (!schedulePolicy.HasFixedDelay
-            || schedulePolicy is { Overlap: ScheduleOverlap.Skip, MaxConcurrent: <= 1, Calendar: null })
-        && (!schedulePolicy.MovesOccurrences || schedulePolicy.Calendar is not null)
+            || schedulePolicy is { Overlap: ScheduleOverlap.Skip, MaxConcurrent: <= 1, CalendarName: null })
+        && (!schedulePolicy.MovesOccurrences || schedulePolicy.CalendarName is not null)
         && schedulePolicy.MisfireThresholdMs is >= 0 and <= Limits.MaxMisfireThresholdMs
-        && IsValidDuration(schedulePolicy.WindowMs)
-        && IsValidDuration(schedulePolicy.MissedIntervalMs)
+        && IsValidDuration(schedulePolicy.CatchUpWindowMs)
+        && IsValidDuration(schedulePolicy.CatchUpIntervalMs)
         && IsValidDuration(schedulePolicy.LateAfterMs)
         && IsValidDuration(schedulePolicy.JitterMs);
 

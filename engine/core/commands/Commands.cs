@@ -50,7 +50,7 @@ public sealed record PutNamespace(string Name, bool? CreateQueues) : Command
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureNamespace(Name);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(before is null ? AuditAction.CreateNamespace : AuditAction.ChangeNamespace, Name, []);
 }
 
@@ -81,7 +81,7 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureQueue(Namespace, Name);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(before is null ? AuditAction.CreateQueue : AuditAction.ChangeQueue, Namespace, [Name]);
 }
 
@@ -92,7 +92,7 @@ public sealed record DeleteQueue(string Namespace, string Name) : Command
 
     internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.DeleteQueue, Namespace, [Name]);
 }
 
@@ -126,7 +126,7 @@ public sealed record DeleteNamespace(string Name) : Command
 
     internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.DeleteNamespace, Name, []);
 }
 
@@ -140,7 +140,7 @@ public sealed record PauseQueue(string Namespace, string Name, bool IsPaused) : 
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureQueue(Namespace, Name);
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(IsPaused ? AuditAction.PauseQueue : AuditAction.ResumeQueue, Namespace, [Name]);
 }
 
@@ -161,7 +161,8 @@ public sealed record StepTime(long ToMs) : Command
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeCorrection();
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) => new(AuditAction.CorrectTime, "", []);
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
+        new(AuditAction.CorrectTime, "", []);
 }
 
 /// <summary>
@@ -183,7 +184,8 @@ public sealed record RewindTime(long ByMs, int Number) : Command
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeCorrection();
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) => new(AuditAction.CorrectTime, "", []);
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
+        new(AuditAction.CorrectTime, "", []);
 }
 
 /// <summary>Resumes a cluster that was restored from a backup. Its time continues from <see cref="ToMs"/>.</summary>
@@ -195,7 +197,7 @@ public sealed record ResumeCluster(long ToMs) : Command
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureClusterPause();
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.ResumeCluster, "", []);
 }
 

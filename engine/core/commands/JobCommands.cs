@@ -26,7 +26,7 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
     internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 
     // Only the manual run of a schedule is audited.
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         Jobs is [{ TriggeredScheduleName.IsEmpty: false } run]
             && AuditLog.CreateJobActionRow(AuditAction.TriggerSchedule, Namespace, [new JobRef(run.Id)], result)
                 is { } row
@@ -77,7 +77,7 @@ public sealed record CancelJobs(string Namespace, JobRef[] Jobs, bool Force) : J
 
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Cancel(this);
 
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         IsByOwner ? null : AuditLog.CreateJobActionRow(AuditAction.CancelJobs, Namespace, Jobs, result);
 }
 
@@ -97,7 +97,7 @@ public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : C
 
     internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         Owner != 0 || result.Items.Length == 0
             ? null
             : new AuditRow(AuditAction.CancelJobs, Namespace, [$"unique-key={Encoding.UTF8.GetString(Key.Span)}"])
@@ -117,7 +117,7 @@ public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDupl
 
     internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.RequestUniqueKeys(Namespace, Jobs);
 
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         AuditLog.CreateJobActionRow(AuditAction.RequeueJobs, Namespace, Jobs, result);
 }
 
@@ -135,7 +135,7 @@ public sealed record RescheduleJobs(
 
     internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.RequestUniqueKeys(Namespace, Jobs);
 
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         IsByOwner ? null : AuditLog.CreateJobActionRow(AuditAction.RescheduleJobs, Namespace, Jobs, result);
 }
 
@@ -144,7 +144,7 @@ public sealed record MoveJobs(string Namespace, JobRef[] Jobs, string Queue) : J
 {
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.MoveToQueue(this);
 
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         AuditLog.CreateJobActionRow(AuditAction.MoveJobs, Namespace, Jobs, result) is { } row
             ? row with { NewSettings = [new AuditSetting("to", Queue)] }
             : null;
@@ -155,6 +155,6 @@ public sealed record DeleteJobs(string Namespace, JobRef[] Jobs) : JobListComman
 {
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Delete(this);
 
-    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         AuditLog.CreateJobActionRow(AuditAction.DeleteJobs, Namespace, Jobs, result);
 }

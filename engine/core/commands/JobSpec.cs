@@ -46,7 +46,7 @@ public readonly record struct JobSpec
     /// The base-2 logarithm of the job's size in bytes, rounded up. The size includes the follow-up templates, because
     /// they are stored and read with the job.
     /// </summary>
-    internal int SizeClass => Ticket.SizeClassOf(VariableFieldBytes + ExternalBodyBytes);
+    internal int SizeBytesLog2 => Ticket.SizeClassOf(VariableFieldBytes + ExternalBodyBytes);
 
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
     public JobSpec DeepCopy() => this with

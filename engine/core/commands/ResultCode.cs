@@ -148,7 +148,7 @@ public enum ResultCode : byte
     /// <summary>Another application has declared the queue's limits. Nothing changed.</summary>
     NotYourLimits = 52,
 
-    /// <summary>The namespace has reached <see cref="NamespaceLimits.MaxVersions"/>.</summary>
+    /// <summary>The namespace has reached <see cref="NamespaceLimits.MaxRetainedKeyVersions"/>.</summary>
     VersionQuota = 53,
 
     /// <summary>The job's schedule has a fixed delay, and another of its runs is live.</summary>

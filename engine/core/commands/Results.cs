@@ -91,7 +91,7 @@ public sealed class Effects
 public readonly record struct StateChange(long RunOrBatchSeq, bool IsBatch, bool IsFinal)
 {
     /// <summary>The number that stands for a list of runs that is too long to report one by one.</summary>
-    public const long AnyRunSeq = 0;
+    public const long ManyRunsMarker = 0;
 }
 
 /// <summary>
@@ -117,7 +117,7 @@ public readonly record struct LeasedRun(
     long Seq, int Attempt, long ReadyAtMs, long LeasedAtMs, int PayloadSizeLog2, bool IsCancelling)
 {
     /// <summary>See <see cref="RunRow.MustRunAlone"/>.</summary>
-    public bool IsAlone { get; init; }
+    public bool MustRunAlone { get; init; }
 }
 
 /// <summary>A message to a worker about one of its leases.</summary>

@@ -25,9 +25,9 @@ public readonly record struct OutcomePage(long PageNumber, long LastFinishedAtMs
 public readonly record struct OutcomeRef(ulong High, ulong Low)
 {
     private const int StateShift = 48;
-    private const int DistanceShift = 24;
+    private const int PreviousDistanceShift = 24;
     private const ulong ExtendedRetentionBit = 1UL << 63;
-    private const long MaxDistance = (1L << 40) - 1;
+    private const long MaxPreviousDistance = (1L << 40) - 1;
 
     /// <param name="seq">The run's sequence number.</param>
     /// <param name="state">The run's final state; None for a deleted run.</param>
@@ -39,7 +39,7 @@ public readonly record struct OutcomeRef(ulong High, ulong Low)
     public OutcomeRef(long seq, RunState state, uint queue, long distance, bool isKeptLonger = false)
         : this(
             (isKeptLonger ? ExtendedRetentionBit : 0) | ((ulong)state << StateShift) | (ulong)seq,
-            ((ulong)(distance > MaxDistance ? 0 : distance) << DistanceShift) | queue)
+            ((ulong)(distance > MaxPreviousDistance ? 0 : distance) << PreviousDistanceShift) | queue)
     {
     }
 
@@ -49,7 +49,7 @@ public readonly record struct OutcomeRef(ulong High, ulong Low)
 
     public RunState State => (RunState)((High & ~ExtendedRetentionBit) >> StateShift);
 
-    public uint QueueNumber => (uint)(Low & ((1UL << DistanceShift) - 1));
+    public uint QueueNumber => (uint)(Low & ((1UL << PreviousDistanceShift) - 1));
 
-    public long PreviousOutcomeDistance => (long)(Low >> DistanceShift);
+    public long PreviousOutcomeDistance => (long)(Low >> PreviousDistanceShift);
 }

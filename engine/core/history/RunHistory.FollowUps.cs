@@ -53,7 +53,7 @@ internal sealed partial class RunHistory
         }
 
         queues.AdjustFollowUpCount(pending.Queue, -1);
-        entry.ToggleStateHash(HashFollowUp(in followUp));
+        entry.XorIntoStateHash(HashFollowUp(in followUp));
         var others = _pendingFollowUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0));
         if (others.Count == 0)
         {
@@ -86,11 +86,11 @@ internal sealed partial class RunHistory
         PinRecord(followUp.ParentSeq);
         _pendingFollowUps.Add((followUp.ParentSeq, followUp.OutcomeNumber, followUp.Kind, queue));
         queues.AdjustFollowUpCount(queue, 1);
-        entry.ToggleStateHash(HashFollowUp(in followUp));
+        entry.XorIntoStateHash(HashFollowUp(in followUp));
         entry.Effects.FollowUpsToSubmit.Add(followUp);
         if (batches.FindByJob(followUp.ParentSeq) is { } batch)
         {
-            batches.CountExpectedJob(batch);
+            batches.AddExpectedJob(batch);
         }
     }
 

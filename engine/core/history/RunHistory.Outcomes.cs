@@ -8,7 +8,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class RunHistory
 {
-    private readonly TicketList _unpagedOutcomes = new(pool);
+    private readonly TicketList _openPageOutcomes = new(pool);
 
     // The sequence numbers of outcomes whose jobs were deleted. They are tracked here because history pages are not
     // rewritten when a job is deleted.
@@ -32,11 +32,11 @@ internal sealed partial class RunHistory
     }
 
     /// <summary>The outcomes not yet written to a history page, oldest first.</summary>
-    public OutcomeRef[] GetUnpagedOutcomes()
+    public OutcomeRef[] GetOpenPageOutcomes()
     {
-        var outcomes = new OutcomeRef[_unpagedOutcomes.Count];
+        var outcomes = new OutcomeRef[_openPageOutcomes.Count];
         var i = 0;
-        foreach (var (high, low) in _unpagedOutcomes)
+        foreach (var (high, low) in _openPageOutcomes)
         {
             outcomes[i++] = new OutcomeRef(high, low);
         }
@@ -81,12 +81,12 @@ internal sealed partial class RunHistory
         var isKeptLonger = outcome.RetentionHours > queues[outcome.QueueId].Retention.GetRetentionHours(outcome.State);
         var reference = new OutcomeRef(
             outcome.Seq, state, outcome.QueueId, previous == 0 ? 0 : LastOutcomeNumber - previous, isKeptLonger);
-        _unpagedOutcomes.Append(new Ticket(reference.High, reference.Low));
+        _openPageOutcomes.Append(new Ticket(reference.High, reference.Low));
         if (LastOutcomeNumber % OutcomePage.OutcomesPerPage == 0)
         {
             reads.Put(
-                new OutcomePage(OutcomePage.GetPageNumber(LastOutcomeNumber), entry.ClockMs, GetUnpagedOutcomes()));
-            _unpagedOutcomes.Clear();
+                new OutcomePage(OutcomePage.GetPageNumber(LastOutcomeNumber), entry.ClockMs, GetOpenPageOutcomes()));
+            _openPageOutcomes.Clear();
         }
     }
 }

@@ -170,7 +170,7 @@ internal sealed partial class RunHistory
 
         Invariant.Holds(!_deadRunsWithPayload[outcome.Seq]);
         _deadRunsWithPayload.Set(outcome.Seq);
-        entry.ToggleStateHash(HashMixer.Mix(~(ulong)outcome.Seq));
+        entry.XorIntoStateHash(HashMixer.Mix(~(ulong)outcome.Seq));
         queue.GetOrCreateDeadRuns(outcome.RetentionHours, pool).Add(
             new DeadRun(
                 outcome.Seq, outcome.ExpiresMs, outcome.QueueOutcomeSeq, outcome.ClusterOutcomeSeq,
@@ -181,7 +181,7 @@ internal sealed partial class RunHistory
     {
         if (_deadRunsWithPayload.Clear(seq))
         {
-            entry.ToggleStateHash(HashMixer.Mix(~(ulong)seq));
+            entry.XorIntoStateHash(HashMixer.Mix(~(ulong)seq));
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed partial class RunHistory : ISnapshotPart
             RestorePendingFollowUp);
         fields.Serialize(_replacedOutcomes);
         fields.Serialize(_deletedOutcomes);
-        fields.Serialize(_unpagedOutcomes);
+        fields.Serialize(_openPageOutcomes);
         fields.Serialize(RewindSegmentStartPages);
         fields.SerializeList(
             _rejectedFollowUps,

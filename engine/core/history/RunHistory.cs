@@ -43,7 +43,7 @@ internal sealed partial class RunHistory(
         Invariant.Holds(outcome.Seq > 0);
         Invariant.Holds(outcome.State > RunState.Leased);
         var queue = queues[outcome.QueueId];
-        CountOutcome(queue, outcome.State);
+        AdvanceOutcomeCounters(queue, outcome.State);
         if (runs.TryGetOptionSlot(outcome.Seq, out var optionSlot))
         {
             ref readonly var row = ref runs.OptionRows.GetReadOnly(optionSlot);
@@ -83,7 +83,7 @@ internal sealed partial class RunHistory(
         reads.Put(in successes);
         foreach (var run in successes.RunSeqs.Span)
         {
-            CountOutcome(queue, RunState.Succeeded);
+            AdvanceOutcomeCounters(queue, RunState.Succeeded);
             ReleasePayload(run);
             batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresAtMs);
             AppendToPage(
@@ -130,7 +130,7 @@ internal sealed partial class RunHistory(
             return;
         }
 
-        batches.Cancel(batch);
+        batches.CancelAndDropFollowUps(batch);
         var cancel = StartBulkOperation.ForBatchCancellation(
             queues.GetNamespace(batch.NamespaceNumber).Name, batch.ToView(), isForced);
         if (bulk.FindOrRemoveCancellation(cancel) is null)
@@ -172,7 +172,7 @@ internal sealed partial class RunHistory(
         _deletedOutcomes.Dispose();
     }
 
-    private void CountOutcome(QueueState queue, RunState state)
+    private void AdvanceOutcomeCounters(QueueState queue, RunState state)
     {
         LastOutcomeNumber++;
         queue.LastOutcomeNumber++;

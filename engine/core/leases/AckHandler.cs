@@ -99,7 +99,7 @@ internal sealed class AckHandler(
 
         leases.RemoveLeases(block, tickets, ackedPositions);
         queues.RecordRunTime(queue, _meanRunTimeUs, ackedPositions.Length);
-        transitions.FinishBlockSuccesses(successes, tickets);
+        transitions.MarkBlockRunsSucceeded(successes, tickets);
         return ackedPositions;
     }
 
@@ -198,7 +198,7 @@ internal sealed class AckHandler(
             transitions.FinishRun(slot, RunState.Dead, item.Detail, runMs: item.RunMs);
         }
         else if (isQuarantined && item.DelayMs == 0 && policy.EffectiveMaxAttempts > 1
-            && row.FreeReleaseCount < Limits.MaxUncountedReleases)
+            && row.UnchargedReleaseCount < Limits.MaxUncountedReleases)
         {
             transitions.ReleaseAndRefundAttempt(slot, AttemptOutcome.Failed, detail: item.Detail);
         }

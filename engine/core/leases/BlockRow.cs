@@ -4,11 +4,11 @@ using Sched.Wheel;
 namespace Sched.Engine;
 
 /// <summary>
-/// Runs that were leased together. The run at position i has the fencing token <see cref="FirstToken"/> + i.
+/// Runs that were leased together. The run at position i has the fencing token <see cref="FirstFencingToken"/> + i.
 /// </summary>
 internal struct BlockRow : ITicketListRow
 {
-    public long FirstToken;
+    public long FirstFencingToken;
 
     /// <summary>
     /// The lease deadline, on <see cref="ClockQueries.SteadyMs"/>. A new leader can extend it; FirstDeadlineMs keeps
@@ -150,7 +150,7 @@ internal struct BlockRow : ITicketListRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref FirstToken);
+        fields.Serialize(ref FirstFencingToken);
         fields.Serialize(ref DeadlineMs);
         fields.Serialize(ref OriginalDeadlineMs);
         fields.Serialize(ref SessionNumber);

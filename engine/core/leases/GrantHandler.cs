@@ -89,7 +89,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
             var policy = queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain);
             if ((_grantedRuns.Count > 0 && policy.RunTimeoutMs != runTimeoutMs)
                 || !HasSlotOrCanPrefetch(session, queue, policy, in credit)
-                || !credit.TryChargeRun(1L << ticket.SizeClass))
+                || !credit.TryChargeRun(1L << ticket.SizeBytesLog2))
             {
                 break;
             }
@@ -104,7 +104,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
         if (block >= 0)
         {
             leases.SealBlock(block, session, queue, firstToken, _grantedRuns, runTimeoutMs);
-            queues.RecordStarts(queue, _grantedRuns);
+            queues.RecordRunStartStats(queue, _grantedRuns);
         }
 
         return _grantedRuns.Count;
@@ -118,7 +118,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
     private static bool HasSlotOrCanPrefetch(
         SessionState session, QueueState queue, RunPolicy policy, in RemainingCredit credit)
     {
-        if (credit.SlotsLeft > 0 || !(policy.EffectiveMaxAttempts == 1 || queue.Limits.HasRateLimit))
+        if (credit.FreeWorkerSlots > 0 || !(policy.EffectiveMaxAttempts == 1 || queue.Limits.HasRateLimit))
         {
             return true;
         }

@@ -46,7 +46,7 @@ internal sealed class LeaseExpiryHandler(
         {
             var slot = session.FirstLeaseSlot;
             var mayHaveStarted = expire.IsStartUnknown
-                || Array.BinarySearch(expire.Started, new FencingToken(runs[slot].Token)) >= 0;
+                || Array.BinarySearch(expire.Started, new FencingToken(runs[slot].LeaseToken)) >= 0;
             ExpireLease(slot, mayHaveStarted ? AttemptOutcome.WorkerLost : AttemptOutcome.WorkerLostBeforeStart);
         }
 
@@ -106,7 +106,7 @@ internal sealed class LeaseExpiryHandler(
         ref readonly var row = ref runs[slot];
         var policy = queues.GetRunPolicy(in row);
         var hasOnlyWaited =
-            !hasStarted && (isPrefetched || entry.ClockMs - row.LeasedMs >= MinWaitForUncountedReleaseMs);
+            !hasStarted && (isPrefetched || entry.ClockMs - row.LeasedAtMs >= MinWaitForUncountedReleaseMs);
         if (row.IsCancelling)
         {
             transitions.FinishRun(slot, RunState.Cancelled, default, AttemptOutcome.Released);
@@ -115,7 +115,7 @@ internal sealed class LeaseExpiryHandler(
         {
             transitions.FinishRun(slot, RunState.Unknown, default, AttemptOutcome.Released);
         }
-        else if (hasOnlyWaited || row.FreeReleaseCount < Limits.MaxUncountedReleases)
+        else if (hasOnlyWaited || row.UnchargedReleaseCount < Limits.MaxUncountedReleases)
         {
             transitions.ReleaseAndRefundAttempt(slot, AttemptOutcome.Released, isCounted: !hasOnlyWaited);
         }
@@ -137,7 +137,8 @@ internal sealed class LeaseExpiryHandler(
         {
             transitions.FinishRun(slot, RunState.Unknown, default, outcome);
         }
-        else if (outcome == AttemptOutcome.WorkerLostBeforeStart && row.FreeReleaseCount < Limits.MaxUncountedReleases)
+        else if (outcome == AttemptOutcome.WorkerLostBeforeStart
+            && row.UnchargedReleaseCount < Limits.MaxUncountedReleases)
         {
             // The run keeps its fencing token, so a late success ack is accepted if the handler did run.
             transitions.ReleaseAndRefundAttempt(slot, outcome);
@@ -162,7 +163,7 @@ internal sealed class LeaseExpiryHandler(
             {
                 ref readonly var row = ref runs[slot];
                 entry.Effects.LeaseNotices.Add(
-                    new LeaseNotice(row.Session, seq, new FencingToken(row.Token), LeaseNoticeKind.Expired));
+                    new LeaseNotice(row.SessionNumber, seq, new FencingToken(row.LeaseToken), LeaseNoticeKind.Expired));
                 entry.SpendWorkUnits(1);
                 ExpireLease(slot, AttemptOutcome.TimedOut);
             }

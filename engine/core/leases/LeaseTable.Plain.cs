@@ -48,7 +48,7 @@ internal sealed partial class LeaseTable
         {
             Invariant.Holds(!block.IsRunFinished(position));
             block.MarkRunFinished(position);
-            session.LeasedBytes -= 1L << tickets[position].SizeClass;
+            session.LeasedBytes -= 1L << tickets[position].SizeBytesLog2;
         }
 
         session.LeasedCount -= positions.Length;
@@ -76,7 +76,7 @@ internal sealed partial class LeaseTable
         var candidateSlot = from > 0 ? _plainSlotsByFirstToken.GetValueAtIndex(from - 1) : -1;
         if (candidateSlot >= 0
             && token.Value
-                < _blocks.GetReadOnly(candidateSlot).FirstToken + _blocks.GetReadOnly(candidateSlot).RunCount)
+                < _blocks.GetReadOnly(candidateSlot).FirstFencingToken + _blocks.GetReadOnly(candidateSlot).RunCount)
         {
             CreateRunRows(candidateSlot);
         }
@@ -128,7 +128,7 @@ internal sealed partial class LeaseTable
             if (!block.IsRunFinished(i))
             {
                 AddLeasedRunRow(
-                    _sessionsByNumber[block.SessionNumber], in tickets[i], block.FirstToken + i, slot,
+                    _sessionsByNumber[block.SessionNumber], in tickets[i], block.FirstFencingToken + i, slot,
                     block.LeasedAtMs);
             }
         }
@@ -178,10 +178,10 @@ internal sealed partial class LeaseTable
         Seq = ticket.Seq,
         DueMs = ticket.Due,
         FirstDueMs = Math.Min(ticket.Due, block.LeasedAtMs),
-        LeasedMs = block.LeasedAtMs,
-        Token = block.FirstToken + position,
+        LeasedAtMs = block.LeasedAtMs,
+        LeaseToken = block.FirstFencingToken + position,
         QueueId = ticket.Queue,
-        Session = block.SessionNumber,
+        SessionNumber = block.SessionNumber,
         LeaseBlockSlot = slot,
         PreviousLeaseSlot = -1,
         NextLeaseSlot = -1,
@@ -189,7 +189,7 @@ internal sealed partial class LeaseTable
         OlderFailedSlot = -1,
         AttemptCount = 1,
         Priority = (byte)ticket.Priority,
-        SizeClass = (byte)ticket.SizeClass,
+        SizeBytesLog2 = (byte)ticket.SizeBytesLog2,
         State = RunState.Leased,
         HasDefaultOptions = true,
     };
@@ -216,9 +216,9 @@ internal sealed partial class LeaseTable
 
         _currentBlockTickets.Add(ticket);
         session.LeasedCount++;
-        session.LeasedBytes += 1L << ticket.SizeClass;
+        session.LeasedBytes += 1L << ticket.SizeBytesLog2;
         ready.ChargeLeaseToLimits(queue, ReadyRuns.NoKey);
-        ready.UncountReadyRun(queue, ReadyRuns.NoKey);
+        ready.DecrementReadyCounts(queue, ReadyRuns.NoKey);
         return true;
     }
 
@@ -229,9 +229,9 @@ internal sealed partial class LeaseTable
         writableRow.State = RunState.Leased;
         writableRow.DueMs = ticket.Due;
         writableRow.FirstDueMs = Math.Min(ticket.Due, leasedMs);
-        writableRow.LeasedMs = leasedMs;
-        writableRow.Token = token;
-        writableRow.Session = session.Number;
+        writableRow.LeasedAtMs = leasedMs;
+        writableRow.LeaseToken = token;
+        writableRow.SessionNumber = session.Number;
         writableRow.LeaseBlockSlot = block;
         writableRow.AttemptCount = 1;
         runs.LinkLeaseToSession(session, slot);
@@ -240,14 +240,14 @@ internal sealed partial class LeaseTable
     private void RegisterPlainBlock(int slot)
     {
         ref readonly var block = ref _blocks.GetReadOnly(slot);
-        _plainSlotsByFirstToken.Add(block.FirstToken, slot);
-        entry.ToggleStateHash(HashMixer.Combine((ulong)block.FirstToken, block.SessionNumber));
+        _plainSlotsByFirstToken.Add(block.FirstFencingToken, slot);
+        entry.XorIntoStateHash(HashMixer.Combine((ulong)block.FirstFencingToken, block.SessionNumber));
     }
 
     private void UnregisterPlainBlock(int slot)
     {
         ref readonly var block = ref _blocks.GetReadOnly(slot);
-        _plainSlotsByFirstToken.Remove(block.FirstToken);
-        entry.ToggleStateHash(HashMixer.Combine((ulong)block.FirstToken, block.SessionNumber));
+        _plainSlotsByFirstToken.Remove(block.FirstFencingToken);
+        entry.XorIntoStateHash(HashMixer.Combine((ulong)block.FirstFencingToken, block.SessionNumber));
     }
 }

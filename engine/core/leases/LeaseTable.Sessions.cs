@@ -123,7 +123,8 @@ internal sealed partial class LeaseTable
     /// Counts a failure for the session that holds this run. Returns whether the session is quarantined.
     /// </summary>
     public bool RecordSessionFailure(in RunRow row) =>
-        _sessionsByNumber[row.Session].WorkerQuarantine.RecordFailure(queues[row.QueueId], row.Seq, entry.SteadyMs);
+        _sessionsByNumber[row.SessionNumber].WorkerQuarantine
+            .RecordFailure(queues[row.QueueId], row.Seq, entry.SteadyMs);
 
     /// <summary>Closes a session that has no leases left.</summary>
     public void CloseSession(SessionState session)

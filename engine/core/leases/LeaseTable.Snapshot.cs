@@ -30,11 +30,11 @@ internal sealed partial class LeaseTable : ISnapshotPart
     private void RestoreBlock(int slot)
     {
         ref readonly var block = ref _blocks.GetReadOnly(slot);
-        _blockSlotsByFirstToken.Add(block.FirstToken, slot);
+        _blockSlotsByFirstToken.Add(block.FirstFencingToken, slot);
         _blockDeadlines.Add((block.DeadlineMs, slot));
         if (block.HasNoRunRows)
         {
-            _plainSlotsByFirstToken.Add(block.FirstToken, slot);
+            _plainSlotsByFirstToken.Add(block.FirstFencingToken, slot);
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed partial class LeaseTable(
         Invariant.Holds(session.LeasedCount < Limits.MaxLeasesPerSession);
         if (TryAddToPlainBlock(session, queue, in ticket, token, block))
         {
-            return new LeasedRun(ticket.Seq, 1, ticket.Due, entry.ClockMs, ticket.SizeClass, IsCancelling: false);
+            return new LeasedRun(ticket.Seq, 1, ticket.Due, entry.ClockMs, ticket.SizeBytesLog2, IsCancelling: false);
         }
 
         var slot = runs.FindOrAddRow(in ticket);
@@ -51,10 +51,10 @@ internal sealed partial class LeaseTable(
         ref var writableRow = ref runs.EditRow(slot);
         writableRow.State = RunState.Leased;
         writableRow.DueMs = ticket.Due;
-        writableRow.LeasedMs = entry.ClockMs;
-        writableRow.Token = token.Value;
+        writableRow.LeasedAtMs = entry.ClockMs;
+        writableRow.LeaseToken = token.Value;
         writableRow.AckType = AckType.None;
-        writableRow.Session = session.Number;
+        writableRow.SessionNumber = session.Number;
         writableRow.LeaseBlockSlot = block;
         writableRow.AttemptCount++;
         writableRow.MayHaveRunTwice |= writableRow.HasLostLease;
@@ -62,14 +62,15 @@ internal sealed partial class LeaseTable(
         ref readonly var row = ref runs[slot];
         runs.LinkLeaseToSession(session, slot);
         session.LeasedCount++;
-        session.LeasedBytes += 1L << row.SizeClass;
+        session.LeasedBytes += 1L << row.SizeBytesLog2;
         var key = ready.GetOrAddKeySlot(queue, in row);
         ready.MarkHeadStarted(row.Seq);
         ready.ChargeLeaseToLimits(queue, key);
-        ready.UncountReadyRun(queue, key);
-        return new LeasedRun(row.Seq, row.AttemptCount, ticket.Due, entry.ClockMs, row.SizeClass, IsCancelling: false)
+        ready.DecrementReadyCounts(queue, key);
+        return new LeasedRun(
+            row.Seq, row.AttemptCount, ticket.Due, entry.ClockMs, row.SizeBytesLog2, IsCancelling: false)
         {
-            IsAlone = row.MustRunAlone,
+            MustRunAlone = row.MustRunAlone,
         };
     }
 
@@ -89,7 +90,7 @@ internal sealed partial class LeaseTable(
         Invariant.Holds(firstToken == NextFencingToken);
         var deadlineMs = Math.Min(entry.ClockMs + (Limits.LeaseDeadlineFactor * runTimeoutMs), Ticket.MaxDue);
         ref var block = ref _blocks[slot];
-        block.FirstToken = firstToken.Value;
+        block.FirstFencingToken = firstToken.Value;
         block.SessionNumber = session.Number;
         block.DeadlineMs = block.OriginalDeadlineMs = deadlineMs - entry.ClockCorrectionMs;
         _blockSlotsByFirstToken.Add(firstToken.Value, slot);
@@ -117,10 +118,10 @@ internal sealed partial class LeaseTable(
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
-        var session = _sessionsByNumber[row.Session];
+        var session = _sessionsByNumber[row.SessionNumber];
         runs.UnlinkLeaseFromSession(session, slot);
         session.LeasedCount--;
-        session.LeasedBytes -= 1L << row.SizeClass;
+        session.LeasedBytes -= 1L << row.SizeBytesLog2;
         Invariant.Holds(session.LeasedCount >= 0);
         var queue = queues[row.QueueId];
         if (hasSucceeded)
@@ -194,13 +195,14 @@ internal sealed partial class LeaseTable(
 
     private LeaseView CreateLeaseView(in RunRow row)
     {
-        var run = new LeasedRun(row.Seq, row.AttemptCount, row.DueMs, row.LeasedMs, row.SizeClass, row.IsCancelling)
+        var run = new LeasedRun(
+            row.Seq, row.AttemptCount, row.DueMs, row.LeasedAtMs, row.SizeBytesLog2, row.IsCancelling)
         {
-            IsAlone = row.MustRunAlone,
+            MustRunAlone = row.MustRunAlone,
         };
         var runTimeoutMs = queues.GetRunPolicy(in row).RunTimeoutMs;
         var deadlineMs = _blocks.GetReadOnly(row.LeaseBlockSlot).DeadlineMs + entry.ClockCorrectionMs;
-        return new LeaseView(row.QueueId, run, new FencingToken(row.Token), runTimeoutMs, deadlineMs);
+        return new LeaseView(row.QueueId, run, new FencingToken(row.LeaseToken), runTimeoutMs, deadlineMs);
     }
 
     public void Dispose()
@@ -222,7 +224,7 @@ internal sealed partial class LeaseTable(
             }
 
             _blockDeadlines.Remove((block.DeadlineMs, slot));
-            _blockSlotsByFirstToken.Remove(block.FirstToken);
+            _blockSlotsByFirstToken.Remove(block.FirstFencingToken);
             block.Clear(pool);
             _blocks.Remove(slot);
         }

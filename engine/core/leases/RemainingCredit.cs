@@ -16,16 +16,16 @@ internal struct RemainingCredit
         var slots = Math.Max(0, grant.Slots);
         var window = Math.Max(0, session.IsPrefetchSuspended ? Math.Min(slots, grant.WindowJobs) : grant.WindowJobs);
         JobsLeft = Math.Min(window - session.LeasedCount, capacity);
-        SlotsLeft = Math.Min(slots - session.LeasedCount, capacity);
+        FreeWorkerSlots = Math.Min(slots - session.LeasedCount, capacity);
         _bytesLeft = Math.Min(Math.Max(0, grant.WindowBytes) - session.LeasedBytes, Limits.MaxBytesPerGrant);
-        _hasFreeSlot = SlotsLeft > 0;
+        _hasFreeSlot = FreeWorkerSlots > 0;
         _isFirstRun = true;
     }
 
     public int JobsLeft { get; private set; }
 
     /// <summary>Free worker slots: how many more runs could start immediately.</summary>
-    public int SlotsLeft { get; private set; }
+    public int FreeWorkerSlots { get; private set; }
 
     public bool TryChargeRun(long bytes)
     {
@@ -37,7 +37,7 @@ internal struct RemainingCredit
 
         _isFirstRun = false;
         JobsLeft--;
-        SlotsLeft--;
+        FreeWorkerSlots--;
         _bytesLeft -= bytes;
         return true;
     }

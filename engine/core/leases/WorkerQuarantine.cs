@@ -8,8 +8,8 @@ namespace Sched.Engine;
 internal sealed class WorkerQuarantine(uint session)
 {
     private const int FailureThreshold = 5;
-    private const long MinDelayMs = 1_000;
-    private const long MaxDelayMs = 300_000;
+    private const long MinBackoffMs = 1_000;
+    private const long MaxBackoffMs = 300_000;
 
     private readonly List<long> _failedRunSeqs = new(0);
     private long _lastFailureAtMs;
@@ -40,7 +40,7 @@ internal sealed class WorkerQuarantine(uint session)
         && _failedRunSeqs.Count + leasedCount >= FailureThreshold
         && (queue.RecentSuccessSessions.IsOtherSessionActive(session, nowMs)
             || queue.RecentlyOpenedSessions.IsOtherSessionActive(session, nowMs))
-        && (leasedCount > 0 || nowMs < _lastFailureAtMs + MaxDelayMs);
+        && (leasedCount > 0 || nowMs < _lastFailureAtMs + MaxBackoffMs);
 
     /// <summary>
     /// Counts a failure. Returns whether the session is quarantined, in which case the attempt does not count.
@@ -58,7 +58,7 @@ internal sealed class WorkerQuarantine(uint session)
         // began.
         if (isQuarantined && nowMs >= NextLeaseAtMs)
         {
-            _backoffDelayMs = Math.Clamp(2 * _backoffDelayMs, MinDelayMs, MaxDelayMs);
+            _backoffDelayMs = Math.Clamp(2 * _backoffDelayMs, MinBackoffMs, MaxBackoffMs);
         }
 
         _lastFailureAtMs = nowMs;

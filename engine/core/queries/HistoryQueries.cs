@@ -60,7 +60,7 @@ public sealed class HistoryQueries
     public bool MayPageBeRetained(long number, long endedMs) => _history.MayPageBeRetained(number, endedMs);
 
     /// <summary>The outcomes not yet on an <see cref="OutcomePage"/>, oldest first.</summary>
-    public OutcomeRef[] GetUnpagedOutcomes() => _history.GetUnpagedOutcomes();
+    public OutcomeRef[] GetOpenPageOutcomes() => _history.GetOpenPageOutcomes();
 
     /// <inheritdoc cref="RunHistory.ListDeadRuns"/>
     public long ListDeadRuns(

@@ -26,9 +26,9 @@ public sealed class NamespaceQueries
     public IReadOnlyList<(string Name, ResultCode Quota)> ListWithQuotaSkippedRuns(long withinMs) =>
     [
         .. _queues.Namespaces
-            .Where(ns => ns.LastQuotaSkip.Quota != ResultCode.Done
-                && _applyContext.SteadyMs - ns.LastQuotaSkip.AtMs < withinMs)
-            .Select(static ns => (ns.Name, ns.LastQuotaSkip.Quota)),
+            .Where(ns => ns.LastRunSkippedByQuota.Quota != ResultCode.Done
+                && _applyContext.SteadyMs - ns.LastRunSkippedByQuota.AtMs < withinMs)
+            .Select(static ns => (ns.Name, ns.LastRunSkippedByQuota.Quota)),
     ];
 
     public bool TryGetNumber(string name, out uint number)
@@ -41,12 +41,13 @@ public sealed class NamespaceQueries
     /// <summary>Whether an owner's version of a unique key is retained.</summary>
     public bool HasKeyVersion(string ns, ReadOnlySpan<byte> key, long owner) =>
         _queues.TryFindNamespace(ns, out var namespaceState)
-        && !_queues.Versions.NeedsNewRow(_queues.Versions.CreateKeyStamp(namespaceState, key, version: 1, owner));
+        && !_queues.KeyVersions.NeedsNewRow(_queues.KeyVersions.CreateKeyStamp(namespaceState, key, version: 1, owner));
 
     /// <summary>Whether an owner's version of a schedule name is retained.</summary>
     public bool HasScheduleVersion(string ns, ReadOnlySpan<byte> name, long owner) =>
         _queues.TryFindNamespace(ns, out var namespaceState)
-        && !_queues.Versions.NeedsNewRow(_queues.Versions.CreateScheduleStamp(namespaceState, name, version: 1, owner));
+        && !_queues.KeyVersions.NeedsNewRow(
+            _queues.KeyVersions.CreateScheduleStamp(namespaceState, name, version: 1, owner));
 
     public string GetName(uint number) => _queues.GetNamespace(number).Name;
 
@@ -66,7 +67,7 @@ public sealed class NamespaceQueries
             leased += queue.LeasedCount;
             failed += queue.FailedCount;
             dead += queue.DeadCount;
-            unknown += queue.UnknownCount;
+            unknown += queue.UnknownOutcomeCount;
         }
 
         return new NamespaceView(ns.Name, ns.Quotas)
@@ -83,7 +84,7 @@ public sealed class NamespaceQueries
             LeasedCount = leased,
             FailedCount = failed,
             DeadCount = dead,
-            UnknownCount = unknown,
+            UnknownOutcomeCount = unknown,
             Stats = _queues.GetStatsTable(PeriodOwner.Namespace).GetView(ns.Number),
         };
     }

@@ -91,7 +91,7 @@ public sealed class PlanningQueries
         IsFirstDefinition = row.CalendarMovesRuns && _schedules.Calendars[row.ScheduleId].IsFirstDefinition,
         MergeBoundaryMs = row.CalendarMovesRuns ? _schedules.Calendars[row.ScheduleId].MergeBoundaryMs : null,
         IsPaused = row.IsPaused,
-        MaxPayloadBytes = 1L << row.Terms.SizeClass,
+        MaxPayloadBytes = 1L << row.Terms.SizeBytesLog2,
         FiredRanges = _schedules.FiredRanges.ListRangesAfter(row.ScheduleId, afterMs),
     };
 }

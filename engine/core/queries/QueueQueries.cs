@@ -63,7 +63,7 @@ public sealed class QueueQueries
     /// Returns the stats so far for the most recent hour and day in which a queue or namespace was active. Stats for
     /// earlier periods are in the store.
     /// </summary>
-    public PeriodRecord[] GetOpenStatsPeriods(PeriodOwner kind, uint owner) =>
+    public PeriodRecord[] GetCurrentStatsPeriods(PeriodOwner kind, uint owner) =>
         _queues.GetStatsTable(kind).GetCurrentPeriodRecords(owner);
 
     /// <summary>
@@ -177,7 +177,8 @@ public sealed class QueueQueries
                 {
                     LiveJobCount = live,
                     ReceivedJobCount =
-                        live + counts.SucceededCount + counts.DeadCount + counts.ExpiredCount + counts.UnknownCount,
+                        live + counts.SucceededCount + counts.DeadCount + counts.ExpiredCount
+                        + counts.UnknownOutcomeCount,
                 });
             }
         }

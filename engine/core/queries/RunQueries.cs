@@ -44,7 +44,7 @@ public sealed class RunQueries
     /// <summary>
     /// Finds a live run that has been leased at least once; null for other runs. Does not read the store.
     /// </summary>
-    public RunView? FindStarted(long seq) => _runLookup.FindStartedRun(seq);
+    public RunView? FindStartedRun(long seq) => _runLookup.FindStartedRun(seq);
 
     /// <summary>Lists live runs that have failed several times, most recent failure first.</summary>
     /// <param name="minAttempts">Lists only runs with at least this many attempts.</param>

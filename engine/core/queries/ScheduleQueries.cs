@@ -221,7 +221,7 @@ public sealed class ScheduleQueries
             ? Limits.MaxLateScheduleGraceMs
             : history.NextAwaitedFireTimeMs - history.AwaitingSuccessSinceMs;
         return Math.Clamp(
-            row.LiveRunCount + row.WaitingCount == 0 ? 0 : nextMs, Limits.MinLateScheduleGraceMs,
+            row.LiveRunCount + row.WaitingOccurrenceCount == 0 ? 0 : nextMs, Limits.MinLateScheduleGraceMs,
             Limits.MaxLateScheduleGraceMs);
     }
 
@@ -235,7 +235,7 @@ public sealed class ScheduleQueries
             {
                 armed.Add(new PlannedOccurrence(occurrence.FireTimeMs, occurrence.DueMs, OccurrenceKind.OnTime)
                 {
-                    Day = occurrence.EpochDay,
+                    LocalEpochDay = occurrence.EpochDay,
                 });
             }
         }
@@ -246,7 +246,7 @@ public sealed class ScheduleQueries
         {
             ContentHash = row.ContentHash,
             IsPaused = row.IsPaused,
-            IsPausedBySet = row.IsPausedBySet,
+            IsPausedAsUndeclared = row.IsPausedBySet,
             PauseNote = _schedules.GetPauseNote(row.ScheduleId),
             IsBackfill = row.IsBackfill,
             IsExhausted = row.IsExhausted,
@@ -254,7 +254,7 @@ public sealed class ScheduleQueries
             UpcomingOccurrences = armed,
             LiveRunSeqs = live,
             ManualRunSeqs = Array.FindAll(live, _scheduleRuns.IsManualRun),
-            WaitingOccurrenceCount = row.WaitingCount,
+            WaitingOccurrenceCount = row.WaitingOccurrenceCount,
             RunsLeft = row.RemainingRunCount,
             LastSucceededAtMs = history.LastSucceededMs,
             LastFailedAtMs = history.LastFailedMs,

@@ -19,7 +19,7 @@ public readonly record struct NamespaceLimits(
         Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
 
     /// <summary>The maximum number of retained versions of unique keys and schedule names.</summary>
-    public long MaxVersions =>
+    public long MaxRetainedKeyVersions =>
         Jobs == Limits.MaxLiveJobs ? Limits.DefaultVersionQuota : Jobs * Limits.VersionQuotaPerJob;
 
     public Rate SubmitRate => SubmitsPerSecond == Limits.MaxJobsPerRatePeriod

@@ -38,7 +38,7 @@ internal sealed class NamespaceState(uint number, string name)
 
     public long ScheduleCount { get; set; }
 
-    /// <summary>The total <see cref="ScheduleSpec.Bytes"/> of the schedules' current definitions.</summary>
+    /// <summary>The total <see cref="ScheduleSpec.QuotaBytes"/> of the schedules' current definitions.</summary>
     public long ScheduleBytes { get; set; }
 
     /// <summary>The number of schedule sets. They count toward the schedule quota.</summary>
@@ -48,7 +48,7 @@ internal sealed class NamespaceState(uint number, string name)
     /// The quota for which a schedule's run was last skipped, and when, on <see cref="ApplyContext.SteadyMs"/>. The
     /// quota is <see cref="ResultCode.Done"/> if no run was skipped since the job or byte quota was last raised.
     /// </summary>
-    public (ResultCode Quota, long AtMs) LastQuotaSkip { get; set; } = (ResultCode.Done, 0);
+    public (ResultCode Quota, long AtMs) LastRunSkippedByQuota { get; set; } = (ResultCode.Done, 0);
 
     /// <summary>The number of follow-up jobs that are still pending for finished jobs.</summary>
     public long PendingFollowUpCount { get; set; }
@@ -69,7 +69,7 @@ internal sealed class NamespaceState(uint number, string name)
         PayloadBytes + _reservedBytes + ScheduleBytes + (RetainedVersionCount * Limits.QuotaBytesPerVersion);
 
     /// <summary>The quota that the namespace exceeds so far that its schedules start no runs; Done for none.</summary>
-    public ResultCode ScheduleRunQuotaResult =>
+    public ResultCode QuotaBlockingScheduleRuns =>
         LiveJobCount + _reservedJobCount > ScheduleRunQuotaFactor * _limits.Jobs ? ResultCode.JobQuota
         : UsedQuotaBytes > ScheduleRunQuotaFactor * _limits.PayloadBytes ? ResultCode.PayloadQuota
         : ResultCode.Done;
@@ -84,7 +84,7 @@ internal sealed class NamespaceState(uint number, string name)
     {
         if (limits.Jobs > _limits.Jobs || limits.PayloadBytes > _limits.PayloadBytes)
         {
-            LastQuotaSkip = (ResultCode.Done, 0);
+            LastRunSkippedByQuota = (ResultCode.Done, 0);
         }
 
         _limits = limits.WithDefaults(in _limits);
@@ -93,7 +93,7 @@ internal sealed class NamespaceState(uint number, string name)
     }
 
     /// <summary>
-    /// Checks whether the quota allows another job. For occurrences, see <see cref="ScheduleRunQuotaResult"/>.
+    /// Checks whether the quota allows another job. For occurrences, see <see cref="QuotaBlockingScheduleRuns"/>.
     /// </summary>
     public ResultCode CheckJobQuota(int sizeClass) => CheckJobAndByteQuotas(1, 1L << sizeClass);
 
@@ -149,7 +149,9 @@ internal sealed class NamespaceState(uint number, string name)
         ScheduleCount = fields.Serialize(ScheduleCount);
         ScheduleBytes = fields.Serialize(ScheduleBytes);
         ScheduleSetCount = fields.Serialize(ScheduleSetCount);
-        LastQuotaSkip = ((ResultCode)fields.Serialize((int)LastQuotaSkip.Quota), fields.Serialize(LastQuotaSkip.AtMs));
+        LastRunSkippedByQuota =
+            ((ResultCode)fields.Serialize((int)LastRunSkippedByQuota.Quota),
+                fields.Serialize(LastRunSkippedByQuota.AtMs));
         PendingFollowUpCount = fields.Serialize(PendingFollowUpCount);
         LiveJobCount = fields.Serialize(LiveJobCount);
         PayloadBytes = fields.Serialize(PayloadBytes);

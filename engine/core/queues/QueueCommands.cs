@@ -77,7 +77,7 @@ internal sealed class QueueCommands(
         // Every limit in an operator's command becomes the operator's, even if its value does not change.
         queue.DeclaredLimitKinds = put.ResetsDeclared
             ? LimitKinds.None
-            : queue.DeclaredLimitKinds & ~put.Limits.ConfiguredKinds;
+            : queue.DeclaredLimitKinds & ~put.Limits.ConfiguredLimitKinds;
         queue.DefaultPolicy = put.Defaults with { Delivery = Delivery.AtLeastOnce };
         (queue.PriorityAgingMs, queue.Ordering) = (put.AgingMs, put.Ordering);
         queues.SetRetention(queue, put.History);
@@ -108,10 +108,10 @@ internal sealed class QueueCommands(
             return ResultCode.NotYourLimits;
         }
 
-        var overridden = queue.Limits.ConfiguredKinds & ~queue.DeclaredLimitKinds;
-        (queue.DeclaredLimitKinds, queue.DeclaringAppId) = (limits.ConfiguredKinds & ~overridden, application);
+        var overridden = queue.Limits.ConfiguredLimitKinds & ~queue.DeclaredLimitKinds;
+        (queue.DeclaredLimitKinds, queue.DeclaringAppId) = (limits.ConfiguredLimitKinds & ~overridden, application);
         ready.SetQueueLimits(queue, limits.WithLimitsFrom(overridden, queue.Limits));
-        return queue.DeclaredLimitKinds == limits.ConfiguredKinds ? ResultCode.Done : ResultCode.LimitOverridden;
+        return queue.DeclaredLimitKinds == limits.ConfiguredLimitKinds ? ResultCode.Done : ResultCode.LimitOverridden;
     }
 
     public Result Delete(DeleteQueue delete)

@@ -8,7 +8,7 @@ public readonly record struct QueueLimits(RunLimit WholeQueue, RunLimit PerKey)
     public bool HasRateLimit => WholeQueue.Rate.IsSet || PerKey.Rate.IsSet;
 
     /// <summary>The limits that are set.</summary>
-    internal LimitKinds ConfiguredKinds =>
+    internal LimitKinds ConfiguredLimitKinds =>
         (WholeQueue.MaxConcurrency > 0 ? LimitKinds.Concurrency : LimitKinds.None)
         | (WholeQueue.Rate.IsSet ? LimitKinds.Rate : LimitKinds.None)
         | (PerKey.MaxConcurrency > 0 ? LimitKinds.KeyConcurrency : LimitKinds.None)

@@ -13,11 +13,11 @@ internal struct QueueRow : IRow
     public long DeadCount;
     public long CancelledCount;
     public long ExpiredCount;
-    public long UnknownCount;
-    public long ThrottledCount;
+    public long UnknownOutcomeCount;
+    public long KeyThrottledRunCount;
     public long ConsecutiveFailures;
     public long LastFailedRunSeq;
-    public long RecoveredAtMs;
+    public long FailureStreakEndedAtMs;
     public long LiveFailedCount;
     public long ThrottledUntilMs;
     public long LastOutcomeNumber;
@@ -36,11 +36,11 @@ internal struct QueueRow : IRow
     public int PendingFollowUpCount;
     public int BlockedKeyCount;
     public long RetainUntilMs;
-    public int FirstSkippedSubqueue;
+    public int FirstSkippedSubqueueSlot;
     public PriorityBands BandsByPriority;
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
-    public readonly long FailedCount => LiveFailedCount + DeadCount + UnknownCount;
+    public readonly long FailedCount => LiveFailedCount + DeadCount + UnknownOutcomeCount;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
@@ -52,17 +52,17 @@ internal struct QueueRow : IRow
         fields.Serialize(ref DeadCount);
         fields.Serialize(ref CancelledCount);
         fields.Serialize(ref ExpiredCount);
-        fields.Serialize(ref UnknownCount);
-        fields.Serialize(ref ThrottledCount);
+        fields.Serialize(ref UnknownOutcomeCount);
+        fields.Serialize(ref KeyThrottledRunCount);
         fields.Serialize(ref ConsecutiveFailures);
         fields.Serialize(ref LastFailedRunSeq);
-        fields.Serialize(ref RecoveredAtMs);
+        fields.Serialize(ref FailureStreakEndedAtMs);
         fields.Serialize(ref LiveFailedCount);
         fields.Serialize(ref ThrottledUntilMs);
         fields.Serialize(ref LastOutcomeNumber);
         fields.Serialize(ref LastEvictedOutcome);
         fields.Serialize(ref MeanRunUs);
-        fields.Serialize(ref LeaseRateLimiter.RefilledAtFixedPoint);
+        fields.Serialize(ref LeaseRateLimiter.BucketFullAtFixedPoint);
         RecentSuccessSessions.SerializeFields(ref fields);
         RecentlyOpenedSessions.SerializeFields(ref fields);
         fields.Serialize(ref NextIdleSessionRecordMs);
@@ -72,7 +72,7 @@ internal struct QueueRow : IRow
         fields.Serialize(ref PendingFollowUpCount);
         fields.Serialize(ref BlockedKeyCount);
         fields.Serialize(ref RetainUntilMs);
-        fields.Serialize(ref FirstSkippedSubqueue);
+        fields.Serialize(ref FirstSkippedSubqueueSlot);
         foreach (ref var band in BandsByPriority[..])
         {
             band.SerializeFields(ref fields);

@@ -82,7 +82,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <summary>
     /// The number of ready runs that cannot be leased because of their fairness key's limit or order.
     /// </summary>
-    public ref long ThrottledCount => ref WritableRow.ThrottledCount;
+    public ref long KeyThrottledRunCount => ref WritableRow.KeyThrottledRunCount;
 
     /// <summary>The number of attempts that have failed since the last success.</summary>
     public ref long ConsecutiveFailures => ref WritableRow.ConsecutiveFailures;
@@ -91,7 +91,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     public ref long LastFailedRunSeq => ref WritableRow.LastFailedRunSeq;
 
     /// <summary>When a run last succeeded after many consecutive failures; 0 for never.</summary>
-    public ref long RecoveredAtMs => ref WritableRow.RecoveredAtMs;
+    public ref long FailureStreakEndedAtMs => ref WritableRow.FailureStreakEndedAtMs;
 
     /// <summary>The number of live runs whose last attempt failed.</summary>
     public ref long LiveFailedCount => ref WritableRow.LiveFailedCount;
@@ -130,7 +130,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
         (WritableRow.LastRecordedSession, WritableRow.NextIdleSessionRecordMs) = (session, nextIdleRecordMs);
 
     /// <summary>The head of the linked list of skipped-run subqueues; 0 or less if the list is empty.</summary>
-    public ref int FirstSkippedSubqueue => ref WritableRow.FirstSkippedSubqueue;
+    public ref int FirstSkippedSubqueueSlot => ref WritableRow.FirstSkippedSubqueueSlot;
 
     /// <summary>The time when the queue's rate limit allows the next lease; 0 if the queue is not throttled.</summary>
     public ref long ThrottledUntilMs => ref WritableRow.ThrottledUntilMs;
@@ -148,7 +148,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
 
             var maxConcurrency = Limits.WholeQueue.MaxConcurrency;
             var capacity = maxConcurrency == 0 ? long.MaxValue : Math.Max(0, maxConcurrency - row.LeasedCount);
-            return Math.Min(row.ReadyCount - row.ThrottledCount, capacity);
+            return Math.Min(row.ReadyCount - row.KeyThrottledRunCount, capacity);
         }
     }
 
@@ -232,7 +232,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
                 row.ExpiredCount += delta;
                 break;
             case RunState.Unknown:
-                row.UnknownCount += delta;
+                row.UnknownOutcomeCount += delta;
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(state), state, "Queues do not count this state.");
@@ -262,7 +262,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     public void DropStaleTickets(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
     {
         Invariant.Holds(ReadyCount == 0);
-        Invariant.Holds(ThrottledCount == 0);
+        Invariant.Holds(KeyThrottledRunCount == 0);
         foreach (ref var band in WritableRow.BandsByPriority[..])
         {
             if (band.IsCreated)
@@ -282,11 +282,11 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
             DeadCount = row.DeadCount,
             CancelledCount = row.CancelledCount,
             ExpiredCount = row.ExpiredCount,
-            UnknownCount = row.UnknownCount,
-            ThrottledCount = row.ThrottledCount,
+            UnknownOutcomeCount = row.UnknownOutcomeCount,
+            KeyThrottledRunCount = row.KeyThrottledRunCount,
             ConsecutiveFailures = row.ConsecutiveFailures,
             LastFailedRunSeq = row.LastFailedRunSeq,
-            RecoveredAtMs = row.RecoveredAtMs,
+            FailureStreakEndedAtMs = row.FailureStreakEndedAtMs,
             FailedCount = row.FailedCount,
             Limits = Limits,
             DeclaredLimits = Limits.WithLimitsFrom(~DeclaredLimitKinds, default),

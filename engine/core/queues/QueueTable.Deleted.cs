@@ -17,7 +17,7 @@ internal sealed partial class QueueTable
         Invariant.Holds(queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount == 0);
         Invariant.Holds(queue.ScheduleCount + queue.PendingFollowUpCount == 0);
         Invariant.Holds(queue.SessionCount == 0);
-        (queue.ConsecutiveFailures, queue.LastFailedRunSeq, queue.RecoveredAtMs) = (0, 0, 0);
+        (queue.ConsecutiveFailures, queue.LastFailedRunSeq, queue.FailureStreakEndedAtMs) = (0, 0, 0);
         GetNamespaceOfQueue(queue.Number).QueueNumbersByName.Remove(queue.Name);
 
         // Keep the deleted queue long enough for the rate limiter state of the queue and its keys to expire.

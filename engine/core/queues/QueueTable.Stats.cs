@@ -11,7 +11,7 @@ internal sealed partial class QueueTable
     public StatsTable GetStatsTable(PeriodOwner kind) => kind == PeriodOwner.Queue ? _queueStats : _namespaceStats;
 
     /// <summary>Records stats for a group of newly leased runs.</summary>
-    public void RecordStarts(QueueState queue, List<LeasedRun> started)
+    public void RecordRunStartStats(QueueState queue, List<LeasedRun> started)
     {
         ref var stats = ref _queueStats[queue.Number].Totals;
         ref var namespaceStats = ref _namespaceStats[queue.NamespaceNumber].Totals;
@@ -53,7 +53,7 @@ internal sealed partial class QueueTable
     {
         if (queue.ConsecutiveFailures >= QueueView.FailureStreakThreshold)
         {
-            queue.RecoveredAtMs = entry.ClockMs;
+            queue.FailureStreakEndedAtMs = entry.ClockMs;
         }
 
         (queue.ConsecutiveFailures, queue.LastFailedRunSeq) = (0, 0);

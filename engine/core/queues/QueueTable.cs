@@ -17,7 +17,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
     private int _longestRetentionHours = Limits.DefaultFailureRetentionHours;
 
     /// <summary>The versions of the namespaces' unique keys and schedule names.</summary>
-    public VersionTable Versions => field ??= new VersionTable(entry, this);
+    public VersionTable KeyVersions => field ??= new VersionTable(entry, this);
 
     public int Count => _queues.Count;
 
@@ -153,7 +153,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
         _rows.Dispose();
         _queueStats.Dispose();
         _namespaceStats.Dispose();
-        Versions.Dispose();
+        KeyVersions.Dispose();
     }
 
     private void AddToIndexes(QueueState queue)

@@ -55,6 +55,6 @@ public readonly record struct BlockRecord
         DueIsDelay = Jobs.DueIsDelay && Jobs.DueMs + Jobs.GetDueOffsetMs(i) > 0,
         SubmittedMs = SubmittedMs,
         ContentHash = Jobs.GetContentHash(i),
-        Spec = Jobs.Spec with { ExternalBodyBytes = Jobs.GetBodyBytes(i) - Jobs.Spec.Body.Length },
+        Spec = Jobs.SharedSpec with { ExternalBodyBytes = Jobs.GetBodyBytes(i) - Jobs.SharedSpec.Body.Length },
     };
 }

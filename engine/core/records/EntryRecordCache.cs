@@ -18,7 +18,7 @@ internal sealed class EntryRecordCache(IJobStore store)
     private readonly RecordCacheTable<AttemptRecord> _cachedAttempts = new();
     private readonly List<NameKey> _requestedNameKeys = [];
     private readonly List<long> _requestedSeqs = [];
-    private readonly List<FencingToken> _requestedTokens = [];
+    private readonly List<FencingToken> _requestedAttemptTokens = [];
     private NameRecord[] _nameBuffer = [];
     private JobRecord[] _jobBuffer = [];
 
@@ -37,7 +37,7 @@ internal sealed class EntryRecordCache(IJobStore store)
         _cachedAttempts.Clear();
         _requestedNameKeys.Clear();
         _requestedSeqs.Clear();
-        _requestedTokens.Clear();
+        _requestedAttemptTokens.Clear();
         _writtenSuccesses.Clear();
         _writtenBlocks.Clear();
     }
@@ -46,7 +46,7 @@ internal sealed class EntryRecordCache(IJobStore store)
 
     public void RequestRun(long seq) => _requestedSeqs.Add(seq);
 
-    public void RequestAttempt(FencingToken token) => _requestedTokens.Add(token);
+    public void RequestAttempt(FencingToken token) => _requestedAttemptTokens.Add(token);
 
     /// <summary>
     /// Reads all records requested so far. Name records are read first, because they point to the jobs and outcomes to
@@ -66,10 +66,10 @@ internal sealed class EntryRecordCache(IJobStore store)
             _requestedSeqs.Clear();
         }
 
-        if (_requestedTokens.Count > 0)
+        if (_requestedAttemptTokens.Count > 0)
         {
             FetchAttempts();
-            _requestedTokens.Clear();
+            _requestedAttemptTokens.Clear();
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed class EntryRecordCache(IJobStore store)
 
     private void FetchAttempts()
     {
-        var tokens = CollectionsMarshal.AsSpan(_requestedTokens);
+        var tokens = CollectionsMarshal.AsSpan(_requestedAttemptTokens);
         var attempts = EnsureBuffer(ref _attemptBuffer, tokens.Length);
         store.ReadAttempts(tokens, attempts);
         for (var i = 0; i < tokens.Length; i++)

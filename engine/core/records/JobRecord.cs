@@ -52,7 +52,7 @@ public readonly record struct JobRecord
 
     /// <summary>The job's initial ticket.</summary>
     internal Ticket InitialTicket =>
-        Ticket.Create(Seq, QueueId, FirstDueMs, Spec.Priority, Spec.SizeClass, TicketKind.Job, HasDefaultOptions)
+        Ticket.Create(Seq, QueueId, FirstDueMs, Spec.Priority, Spec.SizeBytesLog2, TicketKind.Job, HasDefaultOptions)
             .With(DueMs <= SubmittedMs ? DueTimeBase.Now : DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date);
 
     /// <summary>Whether this is a job of the namespace whose ID is derived from its sequence number.</summary>

@@ -18,7 +18,7 @@ internal sealed partial class JobMutationHandler
             // Cancelling a run that has opened a batch cancels the batch, which drops its follow-ups.
             results[i] = !lookup.TryFindById(ns.Number, cancel.Jobs[i].Id.Span, out var seq)
                 ? new ItemResult(ResultCode.JobNotFound)
-                : RequiresCommandRole(seq) && history.Batches.FindByScheduleRun(seq) is null
+                : IsForbiddenToChangeJob(seq) && history.Batches.FindByScheduleRun(seq) is null
                     ? new ItemResult(ResultCode.CommandRoleRequired)
                 : Cancel(seq, cancel.Force);
         }
@@ -38,8 +38,8 @@ internal sealed partial class JobMutationHandler
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var version = queues.Versions.CreateKeyStamp(ns, cancel.Key.Span, cancel.Version, cancel.Owner);
-        if (queues.Versions.IsSuperseded(in version))
+        var version = queues.KeyVersions.CreateKeyStamp(ns, cancel.Key.Span, cancel.Version, cancel.Owner);
+        if (queues.KeyVersions.IsSuperseded(in version))
         {
             return Result.FromCode(ResultCode.Superseded);
         }
@@ -50,21 +50,21 @@ internal sealed partial class JobMutationHandler
             return Result.FromCode(ResultCode.NotYourKey);
         }
 
-        if (isHeld && RequiresCommandRole(holder))
+        if (isHeld && IsForbiddenToChangeJob(holder))
         {
             return Result.FromCode(ResultCode.CommandRoleRequired);
         }
 
         var capacity = isHeld
-            ? queues.Versions.CheckRowQuota(ns, in version, isRemoval: true)
-            : queues.Versions.CheckQuotas(ns, in version);
+            ? queues.KeyVersions.CheckRowQuota(ns, in version, isRemoval: true)
+            : queues.KeyVersions.CheckQuotas(ns, in version);
         if (capacity != ResultCode.Done)
         {
             return Result.FromCode(capacity);
         }
 
         // From here on the command cannot fail.
-        queues.Versions.RecordVersion(ns, in version, isSubmission: !isHeld);
+        queues.KeyVersions.RecordVersion(ns, in version, isSubmission: !isHeld);
         return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder, cancel.Owner) : [], []);
     }
 
@@ -116,7 +116,7 @@ internal sealed partial class JobMutationHandler
         List<long> seqs = [holder];
         for (var seq = holder; runs.KeyTakeovers.TryFindByNewerRun(seq, out var takeover); seq = takeover.OlderRunSeq)
         {
-            if (takeover.OlderRunTerms.CanBeChangedBy(owner) && !RequiresCommandRole(takeover.OlderRunSeq))
+            if (takeover.OlderRunTerms.CanBeChangedBy(owner) && !IsForbiddenToChangeJob(takeover.OlderRunSeq))
             {
                 seqs.Add(takeover.OlderRunSeq);
             }

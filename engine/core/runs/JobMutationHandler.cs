@@ -39,7 +39,7 @@ internal sealed partial class JobMutationHandler(
         {
             if (lookup.TryFindById(ns.Number, jobs[i].Id.Span, out var seq) && lookup.TryGetResult(seq, out _))
             {
-                var code = RequiresCommandRole(seq) ? ResultCode.CommandRoleRequired : mutate(ns, seq);
+                var code = IsForbiddenToChangeJob(seq) ? ResultCode.CommandRoleRequired : mutate(ns, seq);
                 results[i] = lookup.GetResult(seq) with { Code = code };
             }
             else
@@ -71,7 +71,7 @@ internal sealed partial class JobMutationHandler(
             transitions.DequeueRun(slot);
             transitions.ClearFailure(slot);
             ref var changed = ref runs.EditRow(slot);
-            changed.AttemptCount = changed.FreeReleaseCount = changed.UnsupportedAckCount = 0;
+            changed.AttemptCount = changed.UnchargedReleaseCount = changed.UnsupportedAckCount = 0;
 
             EnqueueAt(slot, dueMs, isDelay: true);
         }
@@ -103,14 +103,14 @@ internal sealed partial class JobMutationHandler(
         ref var changed = ref runs.EditRow(slot);
         changed.State = dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready;
         changed.DueMs = changed.FirstDueMs = Math.Max(dueMs, entry.ClockMs);
-        changed.DueClockEra = GetDelayEra(dueMs, isDelay);
+        changed.DueClockEra = GetDueClockEra(dueMs, isDelay);
 
         transitions.EnqueueRun(slot);
         runs.StartDeadlines.SetTimer(slot);
     }
 
-    private int GetDelayEra(long dueMs, bool isDelay) =>
-        dueMs <= entry.ClockMs ? RunRow.ImmediateDueEra : isDelay ? entry.ClockEra : RunRow.AbsoluteDueEra;
+    private int GetDueClockEra(long dueMs, bool isDelay) =>
+        dueMs <= entry.ClockMs ? RunRow.ImmediateDueEraMarker : isDelay ? entry.ClockEra : RunRow.AbsoluteDueEraMarker;
 
     public ResultCode MoveToQueue(long seq, NamespaceState ns, string queueName)
     {
@@ -163,8 +163,8 @@ internal sealed partial class JobMutationHandler(
         return ResultCode.Done;
     }
 
-    private bool RequiresCommandRole(long seq) =>
-        entry.Restrictions.ForbidsChangingBatch(history.Batches.FindByJob(seq));
+    private bool IsForbiddenToChangeJob(long seq) =>
+        entry.CommandRestrictions.ForbidsChangingBatch(history.Batches.FindByJob(seq));
 
     private bool IsLeased(long seq) => runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased;
 
@@ -218,7 +218,7 @@ internal sealed partial class JobMutationHandler(
 
         var job = lookup.GetJobRecord(seq);
         var ns = queues.GetNamespace(job.NamespaceId);
-        var capacity = ns.CheckJobQuota(job.Spec.SizeClass);
+        var capacity = ns.CheckJobQuota(job.Spec.SizeBytesLog2);
         // The jobs behind a blocking job may fill the quota, and only this requeue lets them finish.
         if (capacity != ResultCode.Done && outcome.RetentionHours != RetentionRules.NeverExpiresHours)
         {
@@ -252,7 +252,7 @@ internal sealed partial class JobMutationHandler(
 
         // From here on the requeue cannot fail.
         var slot = Requeue(in job, in outcome, queue, dueMs, policy);
-        runs.EditRow(slot).DueClockEra = GetDelayEra(dueMs, isDelay);
+        runs.EditRow(slot).DueClockEra = GetDueClockEra(dueMs, isDelay);
         return ResultCode.Done;
     }
 
@@ -262,7 +262,7 @@ internal sealed partial class JobMutationHandler(
         transitions.MarkLive(in job, queues[queue], policy);
         uniqueKeys.AcquireKey(in job);
         var ticket = Ticket.Create(
-            job.Seq, queue, Math.Max(dueMs, entry.ClockMs), job.Spec.Priority, job.Spec.SizeClass, TicketKind.Retry,
+            job.Seq, queue, Math.Max(dueMs, entry.ClockMs), job.Spec.Priority, job.Spec.SizeBytesLog2, TicketKind.Retry,
             job.HasDefaultOptions);
         var slot = runs.AddRow(in ticket, dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready);
         ref var changed = ref runs.EditRow(slot);

@@ -12,7 +12,7 @@ internal sealed class PolicyTable
                 ? left.Namespace.CompareTo(right.Namespace)
                 : RunPolicy.Compare(left.Policy, right.Policy)));
 
-    private readonly SortedDictionary<uint, int> _inUse = [];
+    private readonly SortedDictionary<uint, int> _policyCountByNamespace = [];
     private readonly List<Slot> _slots = [];
     private readonly List<int> _freeIndexes = [];
 
@@ -70,7 +70,7 @@ internal sealed class PolicyTable
         if (slot.References == 1)
         {
             _indexByPolicy.Remove((slot.Namespace, slot.Policy));
-            _inUse[slot.Namespace]--;
+            _policyCountByNamespace[slot.Namespace]--;
             _freeIndexes.Add(index);
         }
     }
@@ -88,7 +88,7 @@ internal sealed class PolicyTable
         fields.Serialize(_freeIndexes);
     }
 
-    private int CountInNamespace(uint ns) => _inUse.TryGetValue(ns, out var count) ? count : 0;
+    private int CountInNamespace(uint ns) => _policyCountByNamespace.TryGetValue(ns, out var count) ? count : 0;
 
     private void RestoreSlot(Slot slot)
     {
@@ -103,7 +103,7 @@ internal sealed class PolicyTable
     private void AddToIndex(in Slot slot, int index)
     {
         _indexByPolicy.Add((slot.Namespace, slot.Policy), index);
-        _inUse[slot.Namespace] = CountInNamespace(slot.Namespace) + 1;
+        _policyCountByNamespace[slot.Namespace] = CountInNamespace(slot.Namespace) + 1;
     }
 
     internal readonly record struct Slot(uint Namespace, RunPolicy Policy, long References);

@@ -74,7 +74,8 @@ internal sealed partial class RunLookup
     {
         if (queues.TryFindNamespace(submit.Namespace, out var ns) && CommandBounds.IsValid(submit.Jobs))
         {
-            var first = JobIds.ComputeIdKey(entry.HashKey, ns.Number, submit.Jobs.IdHigh, submit.Jobs.IdLow);
+            var first = JobIds.ComputeIdKey(
+                entry.HashKey, ns.Number, submit.Jobs.UuidHighBits, submit.Jobs.FirstUuidLowBits);
             for (var i = 0; i < submit.Jobs.ReservedIdCount; i++)
             {
                 reads.RequestName(first.WithPosition(first.PositionInSeries + i));
@@ -130,7 +131,7 @@ internal sealed partial class RunLookup
         }
 
         var isCurrentLease = runs.TryGetSlot(item.Seq, out var slot)
-            && runs[slot].State == RunState.Leased && runs[slot].Token == item.Token.Value;
+            && runs[slot].State == RunState.Leased && runs[slot].LeaseToken == item.Token.Value;
         if (!isCurrentLease)
         {
             reads.RequestAttempt(item.Token);

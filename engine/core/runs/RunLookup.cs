@@ -23,13 +23,13 @@ internal sealed partial class RunLookup(
     {
         if (JobIds.TryGetSeq(id, out seq))
         {
-            return !entry.Restrictions.IsNewerThanAuthorized(seq) && TryGetJob(seq, out var job)
+            return !entry.CommandRestrictions.IsNewerThanAuthorized(seq) && TryGetJob(seq, out var job)
                 && job.HasGeneratedIdIn(ns);
         }
 
         var isFound = TryFindNameRecord(JobIds.ComputeIdKey(entry.HashKey, ns, id), id, out var name);
         seq = name.JobSeq;
-        return isFound && !entry.Restrictions.IsNewerThanAuthorized(seq);
+        return isFound && !entry.CommandRestrictions.IsNewerThanAuthorized(seq);
     }
 
     /// <summary>
@@ -42,7 +42,7 @@ internal sealed partial class RunLookup(
     /// <summary>Whether any job ID in the block is already in use.</summary>
     public bool IsAnyIdInUse(uint ns, JobBlock jobs, out NameKey first)
     {
-        first = JobIds.ComputeIdKey(entry.HashKey, ns, jobs.IdHigh, jobs.IdLow);
+        first = JobIds.ComputeIdKey(entry.HashKey, ns, jobs.UuidHighBits, jobs.FirstUuidLowBits);
         for (var i = 0; i < jobs.ReservedIdCount; i++)
         {
             if (reads.TryGetName(first.WithPosition(first.PositionInSeries + i), out _))
@@ -71,12 +71,12 @@ internal sealed partial class RunLookup(
         uint holder;
         if (runs.LiveSeqs[seq])
         {
-            if (!runs.TryGetSlot(seq, out slot) || runs[slot].Token != token.Value)
+            if (!runs.TryGetSlot(seq, out slot) || runs[slot].LeaseToken != token.Value)
             {
                 return new ItemResult(ResultCode.LeaseLost, seq);
             }
 
-            holder = runs[slot].Session;
+            holder = runs[slot].SessionNumber;
         }
         else if (history.TryFindOutcome(seq, out var outcome) && outcome.FencingToken == token)
         {
@@ -235,14 +235,14 @@ internal sealed partial class RunLookup(
         return new RunView(
             row.State,
             row.AttemptCount,
-            new FencingToken(row.Token),
+            new FencingToken(row.LeaseToken),
             isParked ? row.FirstDueMs : row.DueMs,
-            row.LeasedMs,
+            row.LeasedAtMs,
             row.IsCancelling)
         {
             FirstDueMs = row.FirstDueMs,
             QueueNumber = row.QueueId,
-            SessionNumber = row.Session,
+            SessionNumber = row.SessionNumber,
             LastAttemptToken = new FencingToken(row.LastAttemptToken),
             FailedAtMs = RunTable.GetFailureTimeMs(row.FailureId),
             MayHaveRunTwice = row.MayHaveRunTwice,

@@ -24,8 +24,8 @@ internal struct RunOptions : IRow
     /// </summary>
     public int OccurrenceDay;
 
-    /// <summary>See <see cref="Wheel.Ticket.SizeClass"/>.</summary>
-    public byte SizeClass;
+    /// <summary>See <see cref="Wheel.Ticket.SizeBytesLog2"/>.</summary>
+    public byte SizeBytesLog2;
 
     /// <summary>
     /// Whether this is a manually triggered schedule run. Unlike scheduled runs, such a run has a client-supplied job
@@ -44,7 +44,7 @@ internal struct RunOptions : IRow
         StartDeadlineMs = job.StartDeadlineMs,
         PolicyIndex = policy,
         OriginalQueueId = queue,
-        SizeClass = (byte)job.SizeClass,
+        SizeBytesLog2 = (byte)job.SizeBytesLog2,
         HasOnSuccess = !job.OnSuccess.IsEmpty,
         HasOnDead = !job.OnDead.IsEmpty,
     };
@@ -57,7 +57,7 @@ internal struct RunOptions : IRow
         fields.Serialize(ref PolicyIndex);
         fields.Serialize(ref OriginalQueueId);
         fields.Serialize(ref OccurrenceDay);
-        fields.Serialize(ref SizeClass);
+        fields.Serialize(ref SizeBytesLog2);
         fields.Serialize(ref IsManualTrigger);
         fields.Serialize(ref HasOnSuccess);
         fields.Serialize(ref HasOnDead);

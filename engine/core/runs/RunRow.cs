@@ -9,12 +9,12 @@ namespace Sched.Engine;
 internal struct RunRow : IRow
 {
     /// <summary>Sentinel for <see cref="DueClockEra"/>: the run has an absolute due time.</summary>
-    public const int AbsoluteDueEra = 0;
+    public const int AbsoluteDueEraMarker = 0;
 
     /// <summary>Sentinel for <see cref="DueClockEra"/>: the run was ready immediately.</summary>
-    public const int ImmediateDueEra = -1;
+    public const int ImmediateDueEraMarker = -1;
 
-    private const int LostWorkersToIsolate = 2;
+    private const int LostWorkersBeforeRunAlone = 2;
 
     /// <summary>The run's sequence number; 0 marks a free slot.</summary>
     public long Seq;
@@ -28,16 +28,16 @@ internal struct RunRow : IRow
     public long FirstDueMs;
 
     /// <summary>When the run was last leased.</summary>
-    public long LeasedMs;
+    public long LeasedAtMs;
 
     /// <summary>The fencing token of the last lease; 0 if it was revoked.</summary>
-    public long Token;
+    public long LeaseToken;
 
     /// <summary>Fencing token of the newest lease that has an <see cref="AttemptRecord"/>.</summary>
     public long LastAttemptToken;
 
     /// <summary>
-    /// The failure ID of the last attempt (see <see cref="RunTable.GetFirstFailureIdAt"/>); 0 if it did not fail.
+    /// The failure ID of the last attempt (see <see cref="RunTable.GetMinFailureIdAtTime"/>); 0 if it did not fail.
     /// </summary>
     public long FailureId;
 
@@ -47,7 +47,7 @@ internal struct RunRow : IRow
     public uint QueueId;
 
     /// <summary>The session that holds the lease, or held it last.</summary>
-    public uint Session;
+    public uint SessionNumber;
 
     /// <summary>
     /// While the run is leased: the slot of its lease block, and the slots of the previous and next runs in its
@@ -63,17 +63,17 @@ internal struct RunRow : IRow
 
     public int OlderFailedSlot;
     public int AttemptCount;
-    public byte FreeReleaseCount;
+    public byte UnchargedReleaseCount;
     public byte UnsupportedAckCount;
 
     /// <summary>How many workers were lost while holding the run, up to 255.</summary>
     public byte LostWorkerCount;
 
     public byte Priority;
-    public byte SizeClass;
+    public byte SizeBytesLog2;
     public RunState State;
 
-    /// <summary>The first ack received for <see cref="Token"/>.</summary>
+    /// <summary>The first ack received for <see cref="LeaseToken"/>.</summary>
     public AckType AckType;
 
     public bool IsCancelling;
@@ -92,11 +92,11 @@ internal struct RunRow : IRow
     /// Whether the run is suspected of crashing workers and must run alone on its worker. This protects other runs and
     /// shows whether it is the cause.
     /// </summary>
-    public readonly bool MustRunAlone => LostWorkerCount >= LostWorkersToIsolate;
+    public readonly bool MustRunAlone => LostWorkerCount >= LostWorkersBeforeRunAlone;
 
     /// <summary>The run's ticket in the wheel or in a ready list.</summary>
     public readonly Ticket Ticket =>
-        Ticket.Create(Seq, QueueId, DueMs, Priority, SizeClass, TicketKind.Retry, HasDefaultOptions);
+        Ticket.Create(Seq, QueueId, DueMs, Priority, SizeBytesLog2, TicketKind.Retry, HasDefaultOptions);
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
@@ -104,24 +104,24 @@ internal struct RunRow : IRow
         fields.Serialize(ref Seq);
         fields.Serialize(ref DueMs);
         fields.Serialize(ref FirstDueMs);
-        fields.Serialize(ref LeasedMs);
-        fields.Serialize(ref Token);
+        fields.Serialize(ref LeasedAtMs);
+        fields.Serialize(ref LeaseToken);
         fields.Serialize(ref LastAttemptToken);
         fields.Serialize(ref FailureId);
         fields.Serialize(ref DueClockEra);
         fields.Serialize(ref QueueId);
-        fields.Serialize(ref Session);
+        fields.Serialize(ref SessionNumber);
         fields.Serialize(ref LeaseBlockSlot);
         fields.Serialize(ref PreviousLeaseSlot);
         fields.Serialize(ref NextLeaseSlot);
         fields.Serialize(ref NewerFailedSlot);
         fields.Serialize(ref OlderFailedSlot);
         fields.Serialize(ref AttemptCount);
-        fields.Serialize(ref FreeReleaseCount);
+        fields.Serialize(ref UnchargedReleaseCount);
         fields.Serialize(ref UnsupportedAckCount);
         fields.Serialize(ref LostWorkerCount);
         fields.Serialize(ref Priority);
-        fields.Serialize(ref SizeClass);
+        fields.Serialize(ref SizeBytesLog2);
         fields.Serialize(ref State);
         fields.Serialize(ref AckType);
         fields.Serialize(ref IsCancelling);
@@ -137,16 +137,16 @@ internal struct RunRow : IRow
     /// </summary>
     public readonly ulong ComputeStateHash()
     {
-        var hash = HashMixer.Combine((ulong)Seq, (ulong)Token);
+        var hash = HashMixer.Combine((ulong)Seq, (ulong)LeaseToken);
         hash = HashMixer.Combine(hash, (ulong)DueMs);
         hash = HashMixer.Combine(hash, (ulong)FirstDueMs);
         hash = HashMixer.Combine(hash, (ulong)LastAttemptToken);
         hash = HashMixer.Combine(hash, (ulong)FailureId);
-        hash = HashMixer.Combine(hash, ((ulong)(uint)AttemptCount << 32) | Session);
+        hash = HashMixer.Combine(hash, ((ulong)(uint)AttemptCount << 32) | SessionNumber);
         hash = HashMixer.Combine(
             hash,
             ((ulong)QueueId << 32) | ((ulong)LostWorkerCount << 16) | ((ulong)UnsupportedAckCount << 8)
-                | FreeReleaseCount);
+                | UnchargedReleaseCount);
         var flags = ((ulong)AckType << 8) | (HasLostLease ? 32UL : 0) | (MayHaveRunTwice ? 16UL : 0)
             | (MayHaveStarted ? 8UL : 0) | (IsCancelling ? 2UL : 0)
             | (State == RunState.Leased ? 1UL : 0);

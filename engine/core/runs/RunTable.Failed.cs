@@ -16,7 +16,8 @@ internal sealed partial class RunTable
     public int OldestFailedSlot { get; private set; } = -1;
 
     /// <summary>The lowest failure ID for a given time. Failure IDs are unique and increasing.</summary>
-    public static long GetFirstFailureIdAt(long timeMs) => Math.Clamp(timeMs, 1, Limits.MaxDueMs) << FailureCounterBits;
+    public static long GetMinFailureIdAtTime(long timeMs) =>
+        Math.Clamp(timeMs, 1, Limits.MaxDueMs) << FailureCounterBits;
 
     /// <summary>Extracts the timestamp from a failure ID.</summary>
     public static long GetFailureTimeMs(long failure) => failure >> FailureCounterBits;
@@ -25,7 +26,7 @@ internal sealed partial class RunTable
     public bool MarkFailed(int slot)
     {
         var isNew = !UnmarkFailed(slot);
-        var failure = GetFirstFailureIdAt(_applyContext.ClockMs);
+        var failure = GetMinFailureIdAtTime(_applyContext.ClockMs);
         ref var row = ref _rows[slot];
         row.OlderFailedSlot = NewestFailedSlot;
         if (NewestFailedSlot >= 0)
@@ -88,8 +89,8 @@ public readonly record struct FailedRunCursor(long RunSeq, long FailureId, long 
     public long FailedAtMs => RunTable.GetFailureTimeMs(FailureId);
 
     /// <summary>A cursor at the first failure since a time, for listing oldest first.</summary>
-    public static FailedRunCursor CreateSince(long timeMs) => new(0, 0, RunTable.GetFirstFailureIdAt(timeMs));
+    public static FailedRunCursor CreateSince(long timeMs) => new(0, 0, RunTable.GetMinFailureIdAtTime(timeMs));
 
     /// <summary>A cursor at the last failure before a time, for listing newest first.</summary>
-    public static FailedRunCursor CreateBefore(long timeMs) => new(0, 0, RunTable.GetFirstFailureIdAt(timeMs) - 1);
+    public static FailedRunCursor CreateBefore(long timeMs) => new(0, 0, RunTable.GetMinFailureIdAtTime(timeMs) - 1);
 }

@@ -15,7 +15,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
 
     // The slot of the most recently changed run; -1 for none. That run is hashed into the digest lazily, because most
     // runs change several times in a row or are removed right afterwards.
-    private int _unhashedSlot = -1;
+    private int _slotAwaitingHash = -1;
 
     public RunTable(ApplyContext entry, ChunkPool pool)
     {
@@ -55,11 +55,11 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     public ref RunRow EditRow(int slot)
     {
         Invariant.Holds(_rows.GetReadOnly(slot).Seq > 0);
-        if (slot != _unhashedSlot)
+        if (slot != _slotAwaitingHash)
         {
             FlushStateHash();
-            _applyContext.ToggleStateHash(_rows.GetReadOnly(slot).ComputeStateHash());
-            _unhashedSlot = slot;
+            _applyContext.XorIntoStateHash(_rows.GetReadOnly(slot).ComputeStateHash());
+            _slotAwaitingHash = slot;
         }
 
         NotifyWatchers(_rows.GetReadOnly(slot).Seq);
@@ -73,10 +73,10 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     /// <summary>Brings the digest up to date. Call this after each log entry.</summary>
     public void FlushStateHash()
     {
-        if (_unhashedSlot >= 0)
+        if (_slotAwaitingHash >= 0)
         {
-            _applyContext.ToggleStateHash(_rows.GetReadOnly(_unhashedSlot).ComputeStateHash());
-            _unhashedSlot = -1;
+            _applyContext.XorIntoStateHash(_rows.GetReadOnly(_slotAwaitingHash).ComputeStateHash());
+            _slotAwaitingHash = -1;
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     {
         Invariant.Holds(!LiveSeqs[seq]);
         LiveSeqs.Set(seq);
-        _applyContext.ToggleStateHash(HashMixer.Mix((ulong)seq));
+        _applyContext.XorIntoStateHash(HashMixer.Mix((ulong)seq));
         NotifyWatchers(seq);
     }
 
@@ -112,7 +112,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     {
         var wasLive = LiveSeqs.Clear(seq);
         Invariant.Holds(wasLive);
-        _applyContext.ToggleStateHash(HashMixer.Mix((ulong)seq));
+        _applyContext.XorIntoStateHash(HashMixer.Mix((ulong)seq));
         _applyContext.Effects.StateChanges?.Add(new StateChange(seq, IsBatch: false, IsFinal: true));
     }
 
@@ -146,19 +146,19 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         row.DueMs = row.FirstDueMs = state == RunState.Ready ? Math.Min(ticket.Due, _applyContext.ClockMs) : ticket.Due;
         row.DueClockEra = ticket.Basis switch
         {
-            DueTimeBase.Now => RunRow.ImmediateDueEra,
+            DueTimeBase.Now => RunRow.ImmediateDueEraMarker,
             DueTimeBase.Delay when ticket.Seq >= _applyContext.EraFirstRunSeq => _applyContext.ClockEra,
-            _ => RunRow.AbsoluteDueEra,
+            _ => RunRow.AbsoluteDueEraMarker,
         };
         row.QueueId = ticket.Queue;
         row.Priority = (byte)ticket.Priority;
-        row.SizeClass = (byte)ticket.SizeClass;
+        row.SizeBytesLog2 = (byte)ticket.SizeBytesLog2;
         row.HasDefaultOptions = ticket.IsPlain;
         row.State = state;
         row.LeaseBlockSlot = row.PreviousLeaseSlot = row.NextLeaseSlot = row.NewerFailedSlot = row.OlderFailedSlot = -1;
         _slotBySeq.Add(ticket.Seq, slot);
         FlushStateHash();
-        _unhashedSlot = slot;
+        _slotAwaitingHash = slot;
         return slot;
     }
 
@@ -173,7 +173,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         Invariant.Holds(row.FailureId == 0);
         _slotBySeq.Remove(row.Seq);
         _rows.Remove(slot);
-        _unhashedSlot = -1;
+        _slotAwaitingHash = -1;
     }
 
     /// <summary>
@@ -198,7 +198,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     public void LinkLeaseToSession(SessionState session, int slot)
     {
         ref var row = ref _rows[slot];
-        Invariant.Holds(row.Session == session.Number);
+        Invariant.Holds(row.SessionNumber == session.Number);
         row.PreviousLeaseSlot = session.LastLeaseSlot;
         row.NextLeaseSlot = -1;
         if (session.LastLeaseSlot >= 0)
@@ -216,7 +216,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     public void UnlinkLeaseFromSession(SessionState session, int slot)
     {
         ref var row = ref _rows[slot];
-        Invariant.Holds(row.Session == session.Number);
+        Invariant.Holds(row.SessionNumber == session.Number);
         if (row.PreviousLeaseSlot >= 0)
         {
             _rows[row.PreviousLeaseSlot].NextLeaseSlot = row.NextLeaseSlot;
@@ -277,7 +277,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     public bool IsPastStartDeadline(in RunRow row, long nowMs) =>
         row.State != RunState.Leased
         && row.AttemptCount == 0
-        && row.Token == 0
+        && row.LeaseToken == 0
         && !row.MayHaveStarted
         && !row.HasDefaultOptions
         && TryGetOptionSlot(row.Seq, out var optionSlot)

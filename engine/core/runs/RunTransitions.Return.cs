@@ -20,7 +20,7 @@ internal sealed partial class RunTransitions
             : RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
         if (row.AttemptCount >= policy.EffectiveMaxAttempts
             || ExceedsMaxAge(in row, policy, waitMs)
-            || IsNextOccurrenceSooner(row.Seq, policy, waitMs))
+            || IsNextOccurrenceBeforeRetry(row.Seq, policy, waitMs))
         {
             FinishRun(slot, RunState.Dead, detail, outcome, runMs: runMs);
             return;
@@ -59,7 +59,7 @@ internal sealed partial class RunTransitions
 
         RefundAttempt(slot);
         ref var changed = ref runs.EditRow(slot);
-        changed.FreeReleaseCount += isCounted ? (byte)1 : (byte)0;
+        changed.UnchargedReleaseCount += isCounted ? (byte)1 : (byte)0;
 
         EnqueueAfterDelay(slot, 0);
     }
@@ -69,15 +69,15 @@ internal sealed partial class RunTransitions
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
-        Invariant.Holds(row.Token != 0);
+        Invariant.Holds(row.LeaseToken != 0);
         reads.Put(new AttemptRecord
         {
-            Token = new FencingToken(row.Token),
+            Token = new FencingToken(row.LeaseToken),
             RunSeq = row.Seq,
-            LeasedMs = row.LeasedMs,
+            LeasedMs = row.LeasedAtMs,
             EndedMs = entry.ClockMs,
             Outcome = outcome,
-            Session = row.Session,
+            Session = row.SessionNumber,
             PreviousToken = new FencingToken(row.LastAttemptToken),
             ErrorMessage = detail,
         });
@@ -92,7 +92,7 @@ internal sealed partial class RunTransitions
         }
 
         ref var changed = ref runs.EditRow(slot);
-        changed.LastAttemptToken = changed.Token;
+        changed.LastAttemptToken = changed.LeaseToken;
         changed.MayHaveStarted |= outcome is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
         changed.HasLostLease |= outcome.IsInDoubt;
         changed.LostWorkerCount +=
@@ -105,7 +105,7 @@ internal sealed partial class RunTransitions
     private void RevokeFencingToken(int slot)
     {
         ref var changed = ref runs.EditRow(slot);
-        changed.Token = 0;
+        changed.LeaseToken = 0;
         changed.AckType = AckType.None;
     }
 
@@ -122,7 +122,7 @@ internal sealed partial class RunTransitions
         ref var changed = ref runs.EditRow(slot);
         changed.State = waitMs > 0 ? RunState.Scheduled : RunState.Ready;
         changed.DueMs = Math.Min(entry.ClockMs + waitMs, Ticket.MaxDue);
-        changed.DueClockEra = waitMs > 0 ? entry.ClockEra : RunRow.ImmediateDueEra;
+        changed.DueClockEra = waitMs > 0 ? entry.ClockEra : RunRow.ImmediateDueEraMarker;
 
         // If the clock was rewound while the run was leased, its first due time may now be in the future.
         if (changed.FirstDueMs > entry.ClockMs)
@@ -146,7 +146,7 @@ internal sealed partial class RunTransitions
     /// Whether the schedule's next occurrence is due before this run's next attempt. If so, the run is not retried: the
     /// default policy retries for about a day, and the schedule would skip its occurrences for all that time.
     /// </summary>
-    private bool IsNextOccurrenceSooner(long seq, RunPolicy policy, long waitMs) =>
+    private bool IsNextOccurrenceBeforeRetry(long seq, RunPolicy policy, long waitMs) =>
         policy.HasDefaultRetries && scheduleRuns.IsRetryAfterNextRun(seq, entry.ClockMs, waitMs);
 
     private bool ExceedsMaxAge(in RunRow row, RunPolicy policy, long waitMs) =>

@@ -21,7 +21,7 @@ internal sealed partial class RunTransitions(
     {
         if (job.HasDefaultOptions)
         {
-            MarkLive(job.Seq, queue.Number, job.Spec.SizeClass);
+            MarkLive(job.Seq, queue.Number, job.Spec.SizeBytesLog2);
             return;
         }
 
@@ -39,7 +39,7 @@ internal sealed partial class RunTransitions(
 
     public void MarkLive(in RunOptionsRow row)
     {
-        MarkLive(row.RunSeq, row.Options.OriginalQueueId, row.Options.SizeClass);
+        MarkLive(row.RunSeq, row.Options.OriginalQueueId, row.Options.SizeBytesLog2);
         var slot = runs.AddOptionRow(in row);
         ready.MarkHeadStarted(row.RunSeq);
         if (history.Batches.FindByScheduleRun(row.RunSeq) is { ScheduleRun.IsCountedAsLive: true } batch)
@@ -55,7 +55,7 @@ internal sealed partial class RunTransitions(
     /// <summary>
     /// Lets a new follow-up go first if its key is blocked by its dead parent, or by a job of the batch that finished.
     /// </summary>
-    public void BypassBlockingRun(QueueState queue, long seq, FollowUp followUp)
+    public void LetFollowUpBypassBlocker(QueueState queue, long seq, FollowUp followUp)
     {
         var blocking = ready.FindBlockingRun(queue, seq);
         var parent = followUp.IsForBatch ? history.Batches.FindByJob(blocking)?.Number : blocking;
@@ -126,7 +126,7 @@ internal sealed partial class RunTransitions(
         {
             runMs = runMs > 0 || runs.GetScheduleId(runs[slot].Seq) == 0
                 ? runMs
-                : (int)Math.Clamp(entry.ClockMs - runs[slot].LeasedMs, 1, int.MaxValue);
+                : (int)Math.Clamp(entry.ClockMs - runs[slot].LeasedAtMs, 1, int.MaxValue);
             leases.RemoveLeases(slot, state == RunState.Succeeded);
         }
         else
@@ -141,11 +141,11 @@ internal sealed partial class RunTransitions(
             Seq = row.Seq,
             State = state,
             QueueId = row.QueueId,
-            FencingToken = new FencingToken(row.Token),
+            FencingToken = new FencingToken(row.LeaseToken),
             AckType = row.AckType,
             AttemptCount = row.AttemptCount,
-            LeasedMs = row.LeasedMs,
-            Session = row.Session,
+            LeasedMs = row.LeasedAtMs,
+            Session = row.SessionNumber,
             AttemptOutcome = attemptOutcome,
             LastAttemptToken = new FencingToken(row.LastAttemptToken),
             IsDeleted = isDeleted,
@@ -167,13 +167,13 @@ internal sealed partial class RunTransitions(
     /// </summary>
     /// <param name="successes">The runs that have succeeded.</param>
     /// <param name="tickets">The tickets of the whole block.</param>
-    public void FinishBlockSuccesses(SuccessRecord successes, ReadOnlySpan<Ticket> tickets)
+    public void MarkBlockRunsSucceeded(SuccessRecord successes, ReadOnlySpan<Ticket> tickets)
     {
         var ns = queues.GetNamespaceOfQueue(successes.QueueNumber);
         foreach (var position in successes.BlockPositions.Span)
         {
             runs.MarkFinished(tickets[position].Seq);
-            ns.AdjustJobUsage(tickets[position].SizeClass, -1);
+            ns.AdjustJobUsage(tickets[position].SizeBytesLog2, -1);
         }
 
         history.WriteSuccessOutcomes(successes);
@@ -239,7 +239,7 @@ internal sealed partial class RunTransitions(
             ref var changed = ref runs.EditRow(slot);
             changed.IsCancelling = true;
             entry.Effects.LeaseNotices.Add(new LeaseNotice(
-                changed.Session, changed.Seq, new FencingToken(changed.Token), LeaseNoticeKind.Cancelling));
+                changed.SessionNumber, changed.Seq, new FencingToken(changed.LeaseToken), LeaseNoticeKind.Cancelling));
         }
     }
 
@@ -252,7 +252,7 @@ internal sealed partial class RunTransitions(
         if (row.State == RunState.Leased)
         {
             entry.Effects.LeaseNotices.Add(
-                new LeaseNotice(row.Session, row.Seq, new FencingToken(row.Token), LeaseNoticeKind.Revoked));
+                new LeaseNotice(row.SessionNumber, row.Seq, new FencingToken(row.LeaseToken), LeaseNoticeKind.Revoked));
             RevokeFencingToken(slot);
         }
 
@@ -293,13 +293,13 @@ internal sealed partial class RunTransitions(
 
     private void MarkFinished(in Ticket ticket, RunState state, long replacedBy)
     {
-        var (seq, sizeClass) = (ticket.Seq, ticket.SizeClass);
+        var (seq, sizeClass) = (ticket.Seq, ticket.SizeBytesLog2);
         runs.MarkFinished(seq);
         if (runs.TryGetOptionSlot(seq, out var optionSlot))
         {
             // Read the size class from the options row, because the given ticket may be a start deadline timer, which
             // does not carry the size class.
-            sizeClass = runs.OptionRows.GetReadOnly(optionSlot).Options.SizeClass;
+            sizeClass = runs.OptionRows.GetReadOnly(optionSlot).Options.SizeBytesLog2;
             var schedule = runs.OptionRows.GetReadOnly(optionSlot).ScheduleId;
             runs.RemoveOptionRow(optionSlot);
             if (history.Batches.FindByScheduleRun(seq) is { } batch)
@@ -357,7 +357,7 @@ internal sealed partial class RunTransitions(
             }
             else if (toNewer.NewerMustWait)
             {
-                ready.UnblockIfFirst(toNewer.NewerRunSeq);
+                ready.UnblockRunIfFirstInLine(toNewer.NewerRunSeq);
             }
         }
     }
@@ -368,7 +368,7 @@ internal sealed partial class RunTransitions(
         ref var changed = ref runs.EditRow(slot);
 
         // If the clock was rewound to before the run's absolute due time, the run must wait again.
-        changed.DueMs = changed.DueClockEra == RunRow.AbsoluteDueEra
+        changed.DueMs = changed.DueClockEra == RunRow.AbsoluteDueEraMarker
             ? Math.Max(changed.FirstDueMs, entry.ClockMs)
             : entry.ClockMs;
         changed.State = changed.DueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready;

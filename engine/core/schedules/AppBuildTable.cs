@@ -49,7 +49,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             return Result.FromCode(ResultCode.Done);
         }
 
-        if (set.Builds.Length == 0 && ReserveOrEvictSet(ns, claim.Owner) is not ResultCode.Done and var rejection)
+        if (set.Builds.Length == 0 && ReserveSetCapacity(ns, claim.Owner) is not ResultCode.Done and var rejection)
         {
             return Result.FromCode(rejection);
         }
@@ -116,7 +116,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
 
     // Counts a new set. In a full namespace, it replaces the first set of the same owner that no running build claims.
     // Another owner's set is never evicted, because the caller could then claim it.
-    private ResultCode ReserveOrEvictSet(NamespaceState ns, long owner)
+    private ResultCode ReserveSetCapacity(NamespaceState ns, long owner)
     {
         var code = !ns.HasCapacityForSchedules(1) ? ResultCode.ScheduleQuota
             : ns.ScheduleSetCount >= Limits.MaxScheduleSetsPerNamespace ? ResultCode.TooManySets

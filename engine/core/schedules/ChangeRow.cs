@@ -23,14 +23,14 @@ internal struct ChangeRow : IRow
 
     public uint NamespaceId;
 
-    /// <summary>The <see cref="ScheduleSpec.Bytes"/> of the revision <see cref="ReplacedRevision"/>.</summary>
+    /// <summary>The <see cref="ScheduleSpec.QuotaBytes"/> of the revision <see cref="ReplacedRevision"/>.</summary>
     public int ReplacedRevisionBytes;
 
     /// <summary>
     /// Whether the change created a new revision of the schedule. If so, the store record is kept alive by the
     /// schedule, not by the change log.
     /// </summary>
-    public bool IsRevision;
+    public bool HasCreatedRevision;
 
     // Links (as slots) in two lists: all changes, and changes with the same schedule name. -1 for none.
     public int PreviousSlot;
@@ -48,7 +48,7 @@ internal struct ChangeRow : IRow
         fields.Serialize(ref ChangedAtMs);
         fields.Serialize(ref NamespaceId);
         fields.Serialize(ref ReplacedRevisionBytes);
-        fields.Serialize(ref IsRevision);
+        fields.Serialize(ref HasCreatedRevision);
         fields.Serialize(ref PreviousSlot);
         fields.Serialize(ref NextSlot);
         fields.Serialize(ref PreviousSlotOfSchedule);

@@ -37,7 +37,7 @@ internal sealed class OccurrencePlanHandler(
         }
 
         ref var row = ref schedules[slot];
-        var precedesPause = row.IsAwaitingPauseSkip && step.Occurrences.Length > 0;
+        var precedesPause = row.IsPutAwaitingSkips && step.Occurrences.Length > 0;
         if (precedesPause || row.Revision != step.Revision || zoneDataVersion != zones.InstalledFile.InstallCount
             || (step.Calendar?.CalendarRevision ?? 0) != (schedules.Calendars.FindForSchedule(in row)?.Revision ?? 0)
             || !ContinuesPreviousStep(in row, in step) || !AreFireTimesInOrder(in row, in step))
@@ -53,7 +53,7 @@ internal sealed class OccurrencePlanHandler(
         }
 
         // From here on the step cannot fail.
-        if (step.ReplacesMs is not null)
+        if (step.ReplacedFireTimeMs is not null)
         {
             schedules.DisarmOccurrences(slot);
             row.PlannedUntilMs = step.AfterMs;
@@ -65,18 +65,18 @@ internal sealed class OccurrencePlanHandler(
         {
             SkipOccurrences(ref row, in skipped, in step);
         }
-        else if (row.IsAwaitingPauseSkip)
+        else if (row.IsPutAwaitingSkips)
         {
             row.PlannedUntilMs =
                 Math.Max(row.PlannedUntilMs, schedules.Calendars[row.ScheduleId].MergeBoundaryMs!.Value);
-            row.IsAwaitingPauseSkip = false;
+            row.IsPutAwaitingSkips = false;
         }
 
         // Accept occurrences until the log entry's byte budget is spent. The leader plans the remaining occurrences
         // again later.
         var accepted = 0;
         while (accepted < step.Occurrences.Length
-            && (accepted < ScheduleTable.MaxArmedOccurrences || entry.ScheduleBytesLeft > 0)
+            && (accepted < ScheduleTable.MaxArmedOccurrences || entry.ScheduleRunBytesLeft > 0)
             && TryAcceptOccurrence(slot, in step, accepted))
         {
             accepted++;
@@ -97,7 +97,7 @@ internal sealed class OccurrencePlanHandler(
     /// planned.
     /// </summary>
     private static bool ContinuesPreviousStep(in ScheduleRow row, in ScheduleStep step) =>
-        step.ReplacesMs is { } replacedMs
+        step.ReplacedFireTimeMs is { } replacedMs
             ? row.FirstArmed.RunSeq != 0 && row.FirstArmed.FireTimeMs == replacedMs && step.AfterMs < replacedMs
             : row.PlannedUntilMs == step.AfterMs && row.NeedsOccurrences;
 
@@ -203,7 +203,7 @@ internal sealed class OccurrencePlanHandler(
     }
 
     private static ArmedOccurrence CreateArmedOccurrence(in PlannedOccurrence occurrence, long dueMs, long seq) =>
-        new() { FireTimeMs = occurrence.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = occurrence.Day };
+        new() { FireTimeMs = occurrence.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = occurrence.LocalEpochDay };
 
     private void ArmOccurrence(int slot, in ArmedOccurrence armed)
     {

@@ -9,15 +9,15 @@ namespace Sched.Engine;
 internal readonly record struct OccurrenceRow(ulong HighBits, ulong LowBits)
 {
     /// <summary>The earliest representable time: 278 years before the cluster epoch.</summary>
-    public const long MinFireTimeMs = -TimeOffsetMs;
+    public const long MinFireTimeMs = -PackedTimeBiasMs;
 
-    private const long TimeOffsetMs = 1L << 43;
-    private const int MaxCount = ushort.MaxValue;
+    private const long PackedTimeBiasMs = 1L << 43;
+    private const int MaxOccurrenceCount = ushort.MaxValue;
 
     public ScheduleOutcome Outcome => (ScheduleOutcome)((HighBits >> 16) & 15);
-    public long FirstFireTimeMs => (long)(HighBits >> 20) - TimeOffsetMs;
-    public int OccurrenceCount => HasRun ? 1 : (int)(HighBits & MaxCount);
-    public long LastFireTimeMs => HasRun ? FirstFireTimeMs : (long)(LowBits >> 16) - TimeOffsetMs;
+    public long FirstFireTimeMs => (long)(HighBits >> 20) - PackedTimeBiasMs;
+    public int OccurrenceCount => HasRun ? 1 : (int)(HighBits & MaxOccurrenceCount);
+    public long LastFireTimeMs => HasRun ? FirstFireTimeMs : (long)(LowBits >> 16) - PackedTimeBiasMs;
     public bool IsCountLowerBound => !HasRun && (LowBits & 1) != 0;
 
     public long RunSeq => HasRun ? (long)(LowBits >> 16) : 0;
@@ -25,7 +25,7 @@ internal readonly record struct OccurrenceRow(ulong HighBits, ulong LowBits)
     /// <summary>The run's final state; None if it is unfinished or there is no run.</summary>
     public RunState FinalRunState => HasRun ? (RunState)(LowBits & 15) : RunState.None;
 
-    public int RunDurationMs => HasRun ? PackedDuration.ToMs((uint)(HighBits & MaxCount)) : 0;
+    public int RunDurationMs => HasRun ? PackedDuration.ToMs((uint)(HighBits & MaxOccurrenceCount)) : 0;
 
     private bool HasRun => Outcome is ScheduleOutcome.Fired or ScheduleOutcome.FiredLate;
 
@@ -34,10 +34,10 @@ internal readonly record struct OccurrenceRow(ulong HighBits, ulong LowBits)
 
     public static OccurrenceRow ForSkipped(ScheduleOutcome outcome, in SkippedOccurrences skipped)
     {
-        var isAtLeast = skipped.IsAtLeast || skipped.Count > MaxCount;
+        var isAtLeast = skipped.IsAtLeast || skipped.Count > MaxOccurrenceCount;
         return new OccurrenceRow(
-            PackHighBits(outcome, skipped.FirstMs, Math.Min(skipped.Count, MaxCount)),
-            ((ulong)(skipped.LastMs + TimeOffsetMs) << 16) | (isAtLeast ? 1UL : 0));
+            PackHighBits(outcome, skipped.FirstMs, Math.Min(skipped.Count, MaxOccurrenceCount)),
+            ((ulong)(skipped.LastMs + PackedTimeBiasMs) << 16) | (isAtLeast ? 1UL : 0));
     }
 
     /// <summary>
@@ -46,15 +46,17 @@ internal readonly record struct OccurrenceRow(ulong HighBits, ulong LowBits)
     public OccurrenceRow MergeSkipped(in SkippedOccurrences more) => ForSkipped(Outcome, new SkippedOccurrences(
         Math.Min(FirstFireTimeMs, more.FirstMs),
         Math.Max(LastFireTimeMs, more.LastMs),
-        OccurrenceCount + Math.Min(more.Count, MaxCount),
+        OccurrenceCount + Math.Min(more.Count, MaxOccurrenceCount),
         IsCountLowerBound || more.IsAtLeast));
 
     /// <summary>
     /// Returns a copy of this row with the run's final state and duration, replacing any recorded earlier.
     /// </summary>
     public OccurrenceRow WithOutcome(RunState state, int runMs) =>
-        new((HighBits & ~(ulong)MaxCount) | PackedDuration.FromMs(runMs), ((ulong)RunSeq << 16) | (ulong)state);
+        new(
+            (HighBits & ~(ulong)MaxOccurrenceCount) | PackedDuration.FromMs(runMs),
+            ((ulong)RunSeq << 16) | (ulong)state);
 
     private static ulong PackHighBits(ScheduleOutcome outcome, long firstMs, int count) =>
-        ((ulong)(firstMs + TimeOffsetMs) << 20) | ((ulong)outcome << 16) | (uint)count;
+        ((ulong)(firstMs + PackedTimeBiasMs) << 20) | ((ulong)outcome << 16) | (uint)count;
 }

@@ -34,7 +34,7 @@ internal sealed class ScheduleChangeLog(
         ReplacedRevisionBytes = replaced.DefinitionBytes,
         ScheduleNameHash = replaced.NameHash,
         NamespaceId = ns,
-        IsRevision = true,
+        HasCreatedRevision = true,
     });
 
     /// <summary>
@@ -107,7 +107,7 @@ internal sealed class ScheduleChangeLog(
         for (; slot >= 0 && _rows.GetReadOnly(slot).Seq > seq; slot = _rows.GetReadOnly(slot).PreviousSlotOfSchedule)
         {
             ref readonly var row = ref _rows.GetReadOnly(slot);
-            if (row is { IsRevision: false, ReplacedRevision: 0 } && !except.Contains(row.Seq))
+            if (row is { HasCreatedRevision: false, ReplacedRevision: 0 } && !except.Contains(row.Seq))
             {
                 return true;
             }
@@ -175,7 +175,7 @@ internal sealed class ScheduleChangeLog(
             TrackPinnedRevision(slot);
         }
 
-        if (!row.IsRevision)
+        if (!row.HasCreatedRevision)
         {
             history.PinRecord(row.Seq);
         }
@@ -307,7 +307,7 @@ internal sealed class ScheduleChangeLog(
             _pinnedBytesByNamespace[row.NamespaceId] -= row.ReplacedRevisionBytes;
         }
 
-        if (!row.IsRevision)
+        if (!row.HasCreatedRevision)
         {
             history.UnpinRecord(row.Seq);
         }

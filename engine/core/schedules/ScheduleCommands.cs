@@ -123,7 +123,7 @@ public sealed record InstallTimeZoneData(string Version, ReadOnlyMemory<byte> Da
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeZoneData();
 
-    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+    internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.InstallTimeZoneData, "", [Version]);
 }
 
@@ -213,7 +213,7 @@ public readonly record struct ScheduleSpec
     public long? BackfillAfterMs { get; init; }
 
     /// <summary>The bytes that the definition counts toward its namespace's byte quota.</summary>
-    internal int Bytes => Job.Spec.VariableFieldBytes + Definition.Length;
+    internal int QuotaBytes => Job.Spec.VariableFieldBytes + Definition.Length;
 }
 
 /// <summary>How a schedule handles overlapping and missed occurrences.</summary>
@@ -230,7 +230,7 @@ public readonly record struct SchedulePolicy
     public long MisfireThresholdMs { get; init; }
 
     /// <summary>The catch-up window: how late a missed occurrence may still run, in ms; 0 for no limit.</summary>
-    public long WindowMs { get; init; }
+    public long CatchUpWindowMs { get; init; }
 
     /// <summary>
     /// The maximum number of missed occurrences to run with <see cref="ScheduleMisfire.All"/>; 0 means 100.
@@ -238,7 +238,7 @@ public readonly record struct SchedulePolicy
     public int MaxMissed { get; init; }
 
     /// <summary>The interval between catch-up runs, in ms; 0 for none.</summary>
-    public long MissedIntervalMs { get; init; }
+    public long CatchUpIntervalMs { get; init; }
 
     /// <summary>
     /// The schedule is late if no run has succeeded this long after an occurrence, in ms; 0 for never.
@@ -261,7 +261,7 @@ public readonly record struct SchedulePolicy
     /// Whether, on resume, occurrences that fell within the pause are handled by the misfire policy instead of being
     /// skipped.
     /// </summary>
-    public bool CatchesUp { get; init; }
+    public bool CatchesUpOnResume { get; init; }
 
     /// <summary>
     /// The time from the end of a run to the next occurrence, in ms; 0 for none. Requires a concurrency limit of 1 and
@@ -273,7 +273,7 @@ public readonly record struct SchedulePolicy
     public bool HasFixedDelay => FixedDelayMs > 0;
 
     /// <summary>The name of the schedule's calendar in its namespace; null for none.</summary>
-    public string? Calendar { get; init; }
+    public string? CalendarName { get; init; }
 
     /// <summary>
     /// Whether the calendar moves occurrences instead of skipping them. An occurrence's fire time is then its unmoved
@@ -285,7 +285,7 @@ public readonly record struct SchedulePolicy
     /// With <see cref="MovesOccurrences"/>, a non-negative hash of the part of the definition that sets the fire times.
     /// A put with the same hash leaves the moved occurrences as they are.
     /// </summary>
-    public long TimesHash { get; init; }
+    public long FireTimesHash { get; init; }
 }
 
 /// <summary>What happens to an occurrence when the schedule is at its concurrency limit.</summary>
@@ -351,11 +351,11 @@ public readonly record struct ScheduleStep(
     /// When replanning after a time zone data change, the fire time of the first planned occurrence to replace.
     /// Otherwise null.
     /// </summary>
-    public long? ReplacesMs { get; init; }
+    public long? ReplacedFireTimeMs { get; init; }
 
     /// <summary>
-    /// The local dates of the skipped occurrences, in order, encoded as in <see cref="PlannedOccurrence.Day"/>. Only
-    /// dates within the past year are included.
+    /// The local dates of the skipped occurrences, in order, encoded as in <see
+    /// cref="PlannedOccurrence.LocalEpochDay"/>. Only dates within the past year are included.
     /// </summary>
     public int[]? SkippedDays { get; init; }
 
@@ -385,7 +385,7 @@ public readonly record struct PlannedOccurrence(long FireTimeMs, long DueMs, Occ
     /// <summary>
     /// The date of the scheduled fire time in the schedule's time zone, in days since 1970-01-01; 0 if unknown.
     /// </summary>
-    public int Day { get; init; }
+    public int LocalEpochDay { get; init; }
 }
 
 public enum OccurrenceKind : byte

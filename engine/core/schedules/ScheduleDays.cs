@@ -39,7 +39,9 @@ internal struct ScheduleDays : IRow
         var first = FirstUnflushedDay / DaysPerRecord;
         return (
             first,
-            _newestDay == 0 ? 0 : Math.Max(0, CountRecordsThrough(Math.Min(day - DaysInMemory, _newestDay)) - first));
+            _newestDay == 0
+                ? 0
+                : Math.Max(0, CountRecordsThroughDay(Math.Min(day - DaysInMemory, _newestDay)) - first));
     }
 
     /// <summary>Serializes the 30 days of a record.</summary>
@@ -92,14 +94,14 @@ internal struct ScheduleDays : IRow
         }
     }
 
-    private readonly int FirstUnflushedDay => CountRecordsThrough(_newestDay - DaysInMemory) * DaysPerRecord;
+    private readonly int FirstUnflushedDay => CountRecordsThroughDay(_newestDay - DaysInMemory) * DaysPerRecord;
 
     // Returns a day's packed stats. Returns 0 for a day after the newest day, because its ring buffer slot still holds
     // an older day's stats.
     private readonly uint GetPackedDay(int day) => day <= _newestDay ? _packedDays[day % DaysInMemory] : 0;
 
     /// <summary>The number of 30-day records that start on or before the given day.</summary>
-    private static int CountRecordsThrough(int day) => day < 0 ? 0 : (day / DaysPerRecord) + 1;
+    private static int CountRecordsThroughDay(int day) => day < 0 ? 0 : (day / DaysPerRecord) + 1;
 
     [InlineArray(DaysInMemory)]
     private struct Slots

@@ -118,13 +118,13 @@ internal sealed class ScheduleFiring(
                 ScheduleOverlap.BufferAll => Limits.MaxWaitingOccurrences,
                 _ => 0,
             };
-        if (row.WaitingCount < maxWaiting)
+        if (row.WaitingOccurrenceCount < maxWaiting)
         {
             schedules.WaitingOccurrences.Add(ref row, in occurrence);
         }
         else if (maxWaiting > 1)
         {
-            schedules.WaitingOccurrences.DropAndRecord(ref row, in occurrence, ScheduleOutcome.DroppedBuffer);
+            schedules.WaitingOccurrences.DropOccurrenceAndRecord(ref row, in occurrence, ScheduleOutcome.DroppedBuffer);
         }
         else if (row.OverlapPolicy is ScheduleOverlap.CancelOther or ScheduleOverlap.TerminateOther)
         {
@@ -132,7 +132,8 @@ internal sealed class ScheduleFiring(
         }
         else
         {
-            schedules.WaitingOccurrences.DropAndRecord(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
+            schedules.WaitingOccurrences.DropOccurrenceAndRecord(
+                ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
         }
     }
 
@@ -159,14 +160,14 @@ internal sealed class ScheduleFiring(
         reads.Put(in run);
         history.PinRecord(run.Seq);
         entry.SpendWorkUnits(Limits.WorkUnitsPerOutcome);
-        entry.ScheduleBytesLeft -= RecordOverheadBytes + job.Spec.VariableFieldBytes;
+        entry.ScheduleRunBytesLeft -= RecordOverheadBytes + job.Spec.VariableFieldBytes;
         return run.Seq;
     }
 
     /// <summary>Updates waiting occurrences to run the schedule's new job.</summary>
     public void RewriteWaitingRuns(int slot, in NewJob job)
     {
-        var waiting = new List<WaitingOccurrence>(schedules[slot].WaitingCount);
+        var waiting = new List<WaitingOccurrence>(schedules[slot].WaitingOccurrenceCount);
         while (schedules.WaitingOccurrences.TryDequeue(ref schedules[slot], out var next))
         {
             waiting.Add(next);
@@ -226,7 +227,7 @@ internal sealed class ScheduleFiring(
         if (schedules.Calendars[row.ScheduleId].MergedOccurrences is { Count: > 0 } merged)
         {
             row.PlannedUntilMs = Math.Max(fireTimeMs, merged.LastMs);
-            schedules.History.RecordMerged(ref row, in merged);
+            schedules.History.RecordMergedOccurrences(ref row, in merged);
         }
     }
 
@@ -244,7 +245,7 @@ internal sealed class ScheduleFiring(
 
         FireArmedOccurrences(slot, runs.TimingWheel.Time, long.MinValue);
         ref var row = ref schedules[slot];
-        if (row.IsBackfill && row.IsExhausted && row.LiveRunCount == 0 && row.WaitingCount == 0)
+        if (row.IsBackfill && row.IsExhausted && row.LiveRunCount == 0 && row.WaitingOccurrenceCount == 0)
         {
             if (timer == TicketKind.DoneBackfill)
             {
@@ -281,8 +282,8 @@ internal sealed class ScheduleFiring(
         }
 
         var ticket = Ticket.Create(
-            armed.RunSeq, row.Terms.OriginalQueueId, armed.DueMs, row.Priority, row.Terms.SizeClass, TicketKind.Retry,
-            isPlain: false).With(basis);
+            armed.RunSeq, row.Terms.OriginalQueueId, armed.DueMs, row.Priority, row.Terms.SizeBytesLog2,
+            TicketKind.Retry, isPlain: false).With(basis);
         var optionRow = new RunOptionsRow
         {
             RunSeq = armed.RunSeq,
@@ -318,12 +319,12 @@ internal sealed class ScheduleFiring(
     private bool TrySkipForQuota(ref ScheduleRow row, in WaitingOccurrence occurrence)
     {
         var ns = queues.GetNamespace(row.NamespaceId);
-        if (ns.ScheduleRunQuotaResult == ResultCode.Done)
+        if (ns.QuotaBlockingScheduleRuns == ResultCode.Done)
         {
             return false;
         }
 
-        ns.LastQuotaSkip = (ns.ScheduleRunQuotaResult, entry.SteadyMs);
+        ns.LastRunSkippedByQuota = (ns.QuotaBlockingScheduleRuns, entry.SteadyMs);
         SkipOccurrence(ref row, in occurrence, ScheduleOutcome.SkippedQuota);
         return true;
     }
@@ -336,7 +337,7 @@ internal sealed class ScheduleFiring(
             schedules.History.RecordFinish(ref row);
         }
 
-        schedules.WaitingOccurrences.DropAndRecord(ref row, in occurrence, outcome);
+        schedules.WaitingOccurrences.DropOccurrenceAndRecord(ref row, in occurrence, outcome);
     }
 
     /// <summary>Starts the run of an occurrence.</summary>

@@ -49,19 +49,20 @@ internal sealed partial class ScheduleHandler
         // A definition that does not grow needs no bytes, not even for its version, so a full namespace can shrink it.
         var growth = GetByteGrowth(ns, in spec);
         var needsBytes = !isKnown || growth > 0;
-        var bytes = addedBytes + growth + (queues.Versions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
-        var versionCapacity = queues.Versions.CheckQuotas(ns, in version, needsBytes);
+        var bytes = addedBytes + growth
+            + (queues.KeyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
+        var versionCapacity = queues.KeyVersions.CheckQuotas(ns, in version, needsBytes);
         var hasCapacity = spec.Job.Spec.Policy is not { } requested
             || runs.Policies.HasCapacityFor(ns.Number, requested);
         return new ItemResult(
-            queues.Versions.IsSuperseded(in version) ? ResultCode.Superseded
+            queues.KeyVersions.IsSuperseded(in version) ? ResultCode.Superseded
             : versionCapacity != ResultCode.Done ? versionCapacity
             : isKnown && schedules[slot].ContentHash == spec.Job.ContentHash ? ResultCode.Duplicate
             : spec.Revision != 0 && spec.Revision != (isKnown ? revision : -1) ? ResultCode.RevisionConflict
             : !isKnown && schedules.Count + createdCount >= Limits.MaxSchedules ? ResultCode.TooManySchedules
             : !isKnown && !ns.HasCapacityForSchedules(createdCount + 1) ? ResultCode.ScheduleQuota
             : needsBytes && ns.CheckByteQuota(bytes) != ResultCode.Done ? ResultCode.PayloadQuota
-            : spec.Rules.Calendar is { } calendar && schedules.Calendars.Find(ns.Name, calendar) is null
+            : spec.Rules.CalendarName is { } calendar && schedules.Calendars.Find(ns.Name, calendar) is null
                 ? ResultCode.CalendarNotFound
             : hasCapacity ? ResultCode.Done
             : ResultCode.TooManyPolicies,
@@ -70,20 +71,20 @@ internal sealed partial class ScheduleHandler
 
     /// <summary>The bytes that a put would add to the namespace's usage; negative if the definition shrinks.</summary>
     public int GetByteGrowth(NamespaceState ns, in ScheduleSpec spec) =>
-        !schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot) ? spec.Bytes
+        !schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot) ? spec.QuotaBytes
         : schedules.PeekRow(slot).ContentHash == spec.Job.ContentHash ? 0
-        : spec.Bytes - schedules.PeekRow(slot).DefinitionBytes;
+        : spec.QuotaBytes - schedules.PeekRow(slot).DefinitionBytes;
 
     private long ComputeNameHash(NamespaceState ns, in ScheduleSpec spec) =>
         JobIds.ComputeKeyHash(entry.HashKey, ns.Number, spec.Name.Span);
 
     private VersionStamp GetVersionStamp(NamespaceState ns, in ScheduleSpec spec) =>
-        queues.Versions.CreateScheduleStamp(ns, spec.Name.Span, spec.Version, spec.VersionOwner);
+        queues.KeyVersions.CreateScheduleStamp(ns, spec.Name.Span, spec.Version, spec.VersionOwner);
 
     private ItemResult Put(NamespaceState ns, in ScheduleSpec spec, string queueName, ChangeAuthor author)
     {
         if (schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var existingSlot)
-            && entry.Restrictions.IsNewerThanAuthorized(schedules[existingSlot].Revision))
+            && entry.CommandRestrictions.IsNewerThanAuthorized(schedules[existingSlot].Revision))
         {
             return new ItemResult(ResultCode.ChangedConcurrently);
         }
@@ -94,7 +95,7 @@ internal sealed partial class ScheduleHandler
             return result;
         }
 
-        queues.Versions.RecordVersion(ns, GetVersionStamp(ns, in spec), isSubmission: true);
+        queues.KeyVersions.RecordVersion(ns, GetVersionStamp(ns, in spec), isSubmission: true);
 
         // An unfinished delete has paused the schedule. If this put supersedes it, nothing else would end the pause.
         if (schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot) && schedules[slot].IsDeleting)
@@ -115,7 +116,7 @@ internal sealed partial class ScheduleHandler
 
         var (name, revision) = (ComputeNameHash(ns, in spec), validation.RunSeq);
         var isKnown = schedules.TryGetSlotByName(name, out var slot);
-        if (isKnown && schedules[slot].WaitingCount > 0 && entry.ScheduleBytesLeft <= 0)
+        if (isKnown && schedules[slot].WaitingOccurrenceCount > 0 && entry.ScheduleRunBytesLeft <= 0)
         {
             return new ItemResult(ResultCode.Partial);
         }
@@ -126,7 +127,7 @@ internal sealed partial class ScheduleHandler
             return new ItemResult(queueCode);
         }
 
-        if (isKnown && !(TryFireDueOccurrences(slot) && TryFirePostponed(slot, spec.Rules)))
+        if (isKnown && !(TryFireDueOccurrences(slot) && TryFirePostponedOccurrences(slot, spec.Rules)))
         {
             return new ItemResult(ResultCode.NotSettled, revision);
         }
@@ -191,8 +192,8 @@ internal sealed partial class ScheduleHandler
 
         var (job, hasMoved) = (spec.Job.Spec, row.CalendarMovesRuns);
         LinkCalendar(in row, spec.Rules, queues.GetNamespace(queue.NamespaceNumber).Name);
-        queues.GetNamespace(queue.NamespaceNumber).ScheduleBytes += spec.Bytes - row.DefinitionBytes;
-        row.DefinitionBytes = spec.Bytes;
+        queues.GetNamespace(queue.NamespaceNumber).ScheduleBytes += spec.QuotaBytes - row.DefinitionBytes;
+        row.DefinitionBytes = spec.QuotaBytes;
         row.Revision = revision;
         row.ContentHash = spec.Job.ContentHash;
         row.NamespaceId = queue.NamespaceNumber;
@@ -200,7 +201,7 @@ internal sealed partial class ScheduleHandler
         row.Terms = RunOptions.FromJobSpec(in job, queue.Number, policy, entry.HashKey);
         row.SetPolicy(spec.Rules);
         row.ConsecutiveFailures = 0;
-        row.IsExhausted = row.HasReachedRunLimit = row.IsAwaitingPauseSkip = false;
+        row.IsExhausted = row.HasReachedRunLimit = row.IsPutAwaitingSkips = false;
         if (!hasMoved)
         {
             schedules.ClearFiredRanges(ref row);
@@ -212,7 +213,7 @@ internal sealed partial class ScheduleHandler
             schedules.WaitingOccurrences.DropAllDueBy(ref row, ScheduleOutcome.DroppedBuffer);
         }
 
-        if (row.WaitingCount > 0)
+        if (row.WaitingOccurrenceCount > 0)
         {
             firing.RewriteWaitingRuns(slot, spec.Job with { Id = spec.Name });
 
@@ -227,7 +228,7 @@ internal sealed partial class ScheduleHandler
     /// Before a put changes the fire times, fires the occurrences whose fire time has passed but that the calendar has
     /// postponed. They wait for their moved time. Returns false if the put must wait for the leader to plan them.
     /// </summary>
-    private bool TryFirePostponed(int slot, in SchedulePolicy rules)
+    private bool TryFirePostponedOccurrences(int slot, in SchedulePolicy rules)
     {
         ref var row = ref schedules[slot];
         if (!row.CalendarMovesRuns || row.IsBackfill || KeepsMovedFireTimes(in row, in rules))
@@ -238,9 +239,9 @@ internal sealed partial class ScheduleHandler
         var link = schedules.Calendars[row.ScheduleId];
         if (row.IsPaused)
         {
-            row.IsAwaitingPauseSkip = !row.IsExhausted && row.PlannedUntilMs < link.MergeBoundaryMs;
+            row.IsPutAwaitingSkips = !row.IsExhausted && row.PlannedUntilMs < link.MergeBoundaryMs;
         }
-        else if (row.ArmedCount > 0 && link.MergedRangeSpans(row.FirstArmed.FireTimeMs, entry.ClockMs))
+        else if (row.ArmedCount > 0 && link.MergedRangeSpansTime(row.FirstArmed.FireTimeMs, entry.ClockMs))
         {
             // Only the leader knows how many of the merged occurrences have passed.
             schedules.Calendars[row.ScheduleId] = link with { MergeBoundaryMs = entry.ClockMs };
@@ -257,7 +258,7 @@ internal sealed partial class ScheduleHandler
 
     private bool KeepsMovedFireTimes(in ScheduleRow row, in SchedulePolicy rules) =>
         row.CalendarMovesRuns && rules.MovesOccurrences
-        && schedules.Calendars[row.ScheduleId].TimesHash == rules.TimesHash;
+        && schedules.Calendars[row.ScheduleId].TimesHash == rules.FireTimesHash;
 
     // New fire times apply from now on, or from the start of the pause, but after the occurrences that fired early.
     private long GetPlannedUntilAfterPut(in ScheduleRow row, in SchedulePolicy rules)
@@ -275,12 +276,12 @@ internal sealed partial class ScheduleHandler
         var isActive = row is not { IsPaused: true, Revision: not 0 };
         var link = KeepsMovedFireTimes(in row, in rules) ? schedules.Calendars[row.ScheduleId] : new CalendarLink
         {
-            TimesHash = rules.TimesHash,
+            TimesHash = rules.FireTimesHash,
             MovedOccurrenceCutoffMs = rules.MovesOccurrences && !row.IsBackfill && isActive ? entry.ClockMs : null,
             IsFirstDefinition = row.Revision == 0,
         };
         schedules.Calendars.UnlinkSchedule(in row);
-        if (rules.Calendar is { } calendar)
+        if (rules.CalendarName is { } calendar)
         {
             schedules.Calendars.LinkSchedule(row.ScheduleId, ns, calendar, link);
         }

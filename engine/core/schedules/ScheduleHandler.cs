@@ -38,21 +38,21 @@ internal sealed partial class ScheduleHandler(
     private ItemResult ApplyChange(
         NamespaceState ns, ReadOnlySpan<byte> name, long versionNumber, ChangeSchedules change)
     {
-        var version = queues.Versions.CreateScheduleStamp(ns, name, versionNumber, change.VersionOwner);
-        if (queues.Versions.IsSuperseded(in version))
+        var version = queues.KeyVersions.CreateScheduleStamp(ns, name, versionNumber, change.VersionOwner);
+        if (queues.KeyVersions.IsSuperseded(in version))
         {
             return new ItemResult(ResultCode.Superseded);
         }
 
         var isKnown = schedules.TryGetSlotByName(JobIds.ComputeKeyHash(entry.HashKey, ns.Number, name), out var slot);
-        if (isKnown && entry.Restrictions.IsNewerThanAuthorized(schedules[slot].Revision))
+        if (isKnown && entry.CommandRestrictions.IsNewerThanAuthorized(schedules[slot].Revision))
         {
             return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
         var capacity = isKnown
-            ? queues.Versions.CheckRowQuota(ns, in version, isRemoval: true)
-            : queues.Versions.CheckQuotas(ns, in version);
+            ? queues.KeyVersions.CheckRowQuota(ns, in version, isRemoval: true)
+            : queues.KeyVersions.CheckQuotas(ns, in version);
         if (capacity != ResultCode.Done)
         {
             return new ItemResult(capacity);
@@ -64,7 +64,7 @@ internal sealed partial class ScheduleHandler(
             : new ItemResult(version.IsNone ? ResultCode.ScheduleNotFound : ResultCode.Done);
         if (result.Code == ResultCode.Done)
         {
-            queues.Versions.RecordVersion(ns, in version, isSubmission: !isKnown);
+            queues.KeyVersions.RecordVersion(ns, in version, isSubmission: !isKnown);
         }
 
         return result;
@@ -121,7 +121,7 @@ internal sealed partial class ScheduleHandler(
             return 0;
         }
 
-        row.IsPaused = row.IsPausedBySet = row.IsDeleting = row.IsAwaitingPauseSkip = false;
+        row.IsPaused = row.IsPausedBySet = row.IsDeleting = row.IsPutAwaitingSkips = false;
         row.ConsecutiveFailures = 0;
         schedules.SetPauseNote(slot, "");
         schedules.History.InvalidateOlderPlans(ref row);
@@ -136,7 +136,7 @@ internal sealed partial class ScheduleHandler(
             schedules.WaitingOccurrences.DropAllDueBy(ref row, ScheduleOutcome.SkippedPaused, entry.ClockMs);
         }
 
-        if (row.WaitingCount > 0)
+        if (row.WaitingOccurrenceCount > 0)
         {
             schedules.Timers.RequestRecheck(in row);
         }
@@ -154,7 +154,9 @@ internal sealed partial class ScheduleHandler(
     {
         schedules[slot].IsDeleting |= !schedules[slot].IsPaused;
         schedules.Pause(slot);
-        for (var isFirst = true; schedules[slot] is { WaitingCount: > 0 } or { LiveRunCount: > 0 }; isFirst = false)
+        for (var isFirst = true;
+            schedules[slot] is { WaitingOccurrenceCount: > 0 } or { LiveRunCount: > 0 };
+            isFirst = false)
         {
             if (entry.WorkUnitsLeft == 0 && !isFirst)
             {

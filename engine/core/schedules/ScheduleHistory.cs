@@ -25,7 +25,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
         ref readonly var history = ref GetHistory(in row);
         var entries = new List<OccurrenceEntry>();
         for (var i = history.WrittenRowCount - 1;
-            i >= 0 && i >= history.WrittenRowCount - OccurrenceHistory.MaxRecent; i--)
+            i >= 0 && i >= history.WrittenRowCount - OccurrenceHistory.MaxRecentOccurrences; i--)
         {
             var occurrence = history.RecentOccurrences[GetRingIndex(i)];
             entries.Add(new OccurrenceEntry(
@@ -53,22 +53,23 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
         ref var history = ref EditHistory(ref row);
         if (history.LastFiredClockEra != entry.ClockEra)
         {
-            (history.PreviousFiredFromMs, history.PreviousFiredToMs) = (history.FiredFromMs, history.FiredToMs);
-            (history.LastFiredClockEra, history.FiredFromMs) = (entry.ClockEra, armed.FireTimeMs);
+            (history.PreviousFiredRangeStartMs, history.PreviousFiredRangeEndMs) =
+                (history.FiredRangeStartMs, history.FiredRangeEndMs);
+            (history.LastFiredClockEra, history.FiredRangeStartMs) = (entry.ClockEra, armed.FireTimeMs);
         }
 
-        history.FiredToMs = armed.FireTimeMs;
+        history.FiredRangeEndMs = armed.FireTimeMs;
         history.LastProcessedFireMs = Math.Max(history.LastProcessedFireMs, armed.FireTimeMs);
         BeginDailyStats(ref row, armed.EpochDay);
         StartLatenessTimer(ref row, row.CalendarMovesRuns ? armed.DueMs : armed.FireTimeMs);
     }
 
     /// <summary>Records the occurrences that were moved to the time of the occurrence that has just fired.</summary>
-    public void RecordMerged(ref ScheduleRow row, in SkippedOccurrences merged)
+    public void RecordMergedOccurrences(ref ScheduleRow row, in SkippedOccurrences merged)
     {
         ref var history = ref EditHistory(ref row);
-        history.FiredFromMs = Math.Min(history.FiredFromMs, merged.FirstMs);
-        history.FiredToMs = Math.Max(history.FiredToMs, merged.LastMs);
+        history.FiredRangeStartMs = Math.Min(history.FiredRangeStartMs, merged.FirstMs);
+        history.FiredRangeEndMs = Math.Max(history.FiredRangeEndMs, merged.LastMs);
         history.LastProcessedFireMs = Math.Max(history.LastProcessedFireMs, merged.LastMs);
         RecordSkipped(ref row, ScheduleOutcome.Merged, in merged);
     }
@@ -145,7 +146,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     }
 
     /// <summary>Keeps a later change during the cluster's pause from planning times before the creation.</summary>
-    public void RecordCreatedDuringPause(ref ScheduleRow row) =>
+    public void RecordCreatedInClusterPause(ref ScheduleRow row) =>
         EditHistory(ref row).LastProcessedFireMs = entry.RequestTimeMs;
 
     public void RecordFailure(ref ScheduleRow row) => EditHistory(ref row).LastFailedMs = entry.ClockMs;
@@ -196,10 +197,12 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
 
         ref var history = ref _histories[row.HistorySlot];
         fired.AddRange(
-            row.ScheduleId, history.FiredFromMs, history.LastFiredClockEra == era ? firedToMs : history.FiredToMs);
-        fired.AddRange(row.ScheduleId, history.PreviousFiredFromMs, history.PreviousFiredToMs);
-        history.FiredToMs = Math.Min(history.FiredToMs, entry.ClockMs);
-        history.PreviousFiredToMs = Math.Min(history.PreviousFiredToMs, entry.ClockMs);
+            row.ScheduleId,
+            history.FiredRangeStartMs,
+            history.LastFiredClockEra == era ? firedToMs : history.FiredRangeEndMs);
+        fired.AddRange(row.ScheduleId, history.PreviousFiredRangeStartMs, history.PreviousFiredRangeEndMs);
+        history.FiredRangeEndMs = Math.Min(history.FiredRangeEndMs, entry.ClockMs);
+        history.PreviousFiredRangeEndMs = Math.Min(history.PreviousFiredRangeEndMs, entry.ClockMs);
         history.AwaitingSuccessSinceMs = history.AwaitingSuccessSinceMs > entry.ClockMs
             ? 0
             : history.AwaitingSuccessSinceMs;
@@ -214,7 +217,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
         if (row.HistorySlot >= 0)
         {
             ref var history = ref _histories[row.HistorySlot];
-            (history.LastFiredClockEra, history.FiredToMs, history.PreviousFiredToMs) =
+            (history.LastFiredClockEra, history.FiredRangeEndMs, history.PreviousFiredRangeEndMs) =
                 (0, long.MinValue, long.MinValue);
         }
     }
@@ -293,13 +296,13 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     {
         ref var history = ref EditHistory(ref row);
         history.RecentOccurrences[GetRingIndex(history.WrittenRowCount++)] = occurrence;
-        history.WrittenRowCount -= history.WrittenRowCount == 2 * OccurrenceHistory.MaxRecent
-            ? OccurrenceHistory.MaxRecent
+        history.WrittenRowCount -= history.WrittenRowCount == 2 * OccurrenceHistory.MaxRecentOccurrences
+            ? OccurrenceHistory.MaxRecentOccurrences
             : 0;
         history.CountsByOutcome[(int)outcome - 1] += count;
     }
 
-    private static int GetRingIndex(long occurrence) => (int)(occurrence % OccurrenceHistory.MaxRecent);
+    private static int GetRingIndex(long occurrence) => (int)(occurrence % OccurrenceHistory.MaxRecentOccurrences);
 
     private static DayOutcome ToDayOutcome(ScheduleOutcome outcome) => outcome switch
     {

@@ -65,7 +65,7 @@ internal struct ScheduleRow : IRow
     /// </summary>
     public int TimeZoneVersion;
 
-    /// <summary>The current definition's <see cref="ScheduleSpec.Bytes"/>.</summary>
+    /// <summary>The current definition's <see cref="ScheduleSpec.QuotaBytes"/>.</summary>
     public int DefinitionBytes;
 
     public int MisfireThresholdMs;
@@ -80,7 +80,7 @@ internal struct ScheduleRow : IRow
     public int LiveRunCount;
 
     public short MaxConcurrency;
-    public short WaitingCount;
+    public short WaitingOccurrenceCount;
     public short PauseAfterFailures;
     public short ConsecutiveFailures;
     public ScheduleOverlap OverlapPolicy;
@@ -97,7 +97,7 @@ internal struct ScheduleRow : IRow
     /// The schedule is paused, and a put waits for the leader to skip the occurrences up to
     /// <see cref="CalendarLink.MergeBoundaryMs"/>.
     /// </summary>
-    public bool IsAwaitingPauseSkip;
+    public bool IsPutAwaitingSkips;
 
     /// <summary>The definition has no further occurrences, or the schedule has reached its run limit.</summary>
     public bool IsExhausted;
@@ -122,7 +122,7 @@ internal struct ScheduleRow : IRow
     /// <summary>Whether the schedule can take another occurrence.</summary>
     public readonly bool CanArmOccurrence =>
         HasFixedDelay
-            ? ArmedCount + LiveRunCount + WaitingCount == 0
+            ? ArmedCount + LiveRunCount + WaitingOccurrenceCount == 0
             : (CalendarMovesRuns ? FirstArmed : SecondArmed).RunSeq == 0;
 
     /// <summary>The time after which the armed occurrences would be planned again.</summary>
@@ -131,7 +131,8 @@ internal struct ScheduleRow : IRow
         FirstArmed.RunSeq == 0 || CalendarMovesRuns ? PlannedUntilMs : Math.Min(FirstArmed.FireTimeMs - 1, nowMs);
 
     public readonly bool NeedsOccurrences =>
-        (!IsPaused || IsAwaitingPauseSkip) && !IsExhausted && CanArmOccurrence && (!IsBackfill || WaitingCount == 0);
+        (!IsPaused || IsPutAwaitingSkips) && !IsExhausted && CanArmOccurrence
+        && (!IsBackfill || WaitingOccurrenceCount == 0);
 
     public void SetPolicy(in SchedulePolicy policy)
     {
@@ -143,9 +144,9 @@ internal struct ScheduleRow : IRow
         LateAfterSeconds = (int)((policy.LateAfterMs + 999) / 1_000);
         RemainingRunCount = policy.MaxRuns;
         PauseAfterFailures = (short)policy.PauseAfterFailures;
-        CatchesUpOnResume = policy.CatchesUp;
+        CatchesUpOnResume = policy.CatchesUpOnResume;
         FixedDelayMs = policy.FixedDelayMs;
-        HasCalendar = policy.Calendar is not null;
+        HasCalendar = policy.CalendarName is not null;
         CalendarMovesRuns = policy.MovesOccurrences;
     }
 
@@ -172,7 +173,7 @@ internal struct ScheduleRow : IRow
         fields.Serialize(ref MisfireThresholdMs);
         fields.Serialize(ref LateAfterSeconds);
         fields.Serialize(ref MaxConcurrency);
-        fields.Serialize(ref WaitingCount);
+        fields.Serialize(ref WaitingOccurrenceCount);
         fields.Serialize(ref PauseAfterFailures);
         fields.Serialize(ref ConsecutiveFailures);
         fields.Serialize(ref OverlapPolicy);
@@ -184,7 +185,7 @@ internal struct ScheduleRow : IRow
         fields.Serialize(ref HasCalendar);
         fields.Serialize(ref CalendarMovesRuns);
         fields.Serialize(ref IsDeleting);
-        fields.Serialize(ref IsAwaitingPauseSkip);
+        fields.Serialize(ref IsPutAwaitingSkips);
         fields.Serialize(ref IsExhausted);
         fields.Serialize(ref HasReachedRunLimit);
         fields.Serialize(ref UnplannedListIndex);
@@ -201,7 +202,7 @@ internal struct ArmedOccurrence : IRow
     public long DueMs;
     public long RunSeq;
 
-    /// <summary>See <see cref="PlannedOccurrence.Day"/>.</summary>
+    /// <summary>See <see cref="PlannedOccurrence.LocalEpochDay"/>.</summary>
     public int EpochDay;
 
     public void SerializeFields<TFields>(ref TFields fields)
@@ -220,7 +221,7 @@ internal struct ArmedOccurrence : IRow
 internal struct OccurrenceHistory : IRow
 {
     /// <summary>The number of recent occurrences whose outcomes a schedule retains.</summary>
-    public const int MaxRecent = 20;
+    public const int MaxRecentOccurrences = 20;
 
     /// <summary>When a run last succeeded, and when a run last failed permanently; 0 for never.</summary>
     public long LastSucceededMs;
@@ -248,8 +249,8 @@ internal struct OccurrenceHistory : IRow
     public long LastProcessedFireMs;
 
     /// <summary>
-    /// The number of history rows written, less a multiple of <see cref="MaxRecent"/> once the rows are all in use. The
-    /// rows form a ring buffer, in which a new row overwrites the oldest.
+    /// The number of history rows written, less a multiple of <see cref="MaxRecentOccurrences"/> once the rows are all
+    /// in use. The rows form a ring buffer, in which a new row overwrites the oldest.
     /// </summary>
     public int WrittenRowCount;
 
@@ -260,10 +261,10 @@ internal struct OccurrenceHistory : IRow
     /// </summary>
     public int LastFiredClockEra;
 
-    public long FiredFromMs;
-    public long FiredToMs;
-    public long PreviousFiredFromMs;
-    public long PreviousFiredToMs;
+    public long FiredRangeStartMs;
+    public long FiredRangeEndMs;
+    public long PreviousFiredRangeStartMs;
+    public long PreviousFiredRangeEndMs;
 
     public OccurrenceRows RecentOccurrences;
     public ScheduleDays DailyStats;
@@ -277,7 +278,7 @@ internal struct OccurrenceHistory : IRow
         get
         {
             var count = 0;
-            Span<int> times = stackalloc int[MaxRecent];
+            Span<int> times = stackalloc int[MaxRecentOccurrences];
             foreach (ref readonly var occurrence in (ReadOnlySpan<OccurrenceRow>)RecentOccurrences)
             {
                 if (occurrence.FinalRunState == RunState.Succeeded && occurrence.RunDurationMs > 0)
@@ -302,10 +303,10 @@ internal struct OccurrenceHistory : IRow
         fields.Serialize(ref LastCatchUpDueMs);
         fields.Serialize(ref LastProcessedFireMs);
         fields.Serialize(ref LastFiredClockEra);
-        fields.Serialize(ref FiredFromMs);
-        fields.Serialize(ref FiredToMs);
-        fields.Serialize(ref PreviousFiredFromMs);
-        fields.Serialize(ref PreviousFiredToMs);
+        fields.Serialize(ref FiredRangeStartMs);
+        fields.Serialize(ref FiredRangeEndMs);
+        fields.Serialize(ref PreviousFiredRangeStartMs);
+        fields.Serialize(ref PreviousFiredRangeEndMs);
         fields.Serialize(ref WrittenRowCount);
         DailyStats.SerializeFields(ref fields);
         foreach (ref var occurrence in (Span<OccurrenceRow>)RecentOccurrences)
@@ -319,7 +320,7 @@ internal struct OccurrenceHistory : IRow
         }
     }
 
-    [InlineArray(MaxRecent)]
+    [InlineArray(MaxRecentOccurrences)]
     internal struct OccurrenceRows
     {
         private OccurrenceRow _element0;

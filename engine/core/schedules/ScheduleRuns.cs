@@ -36,7 +36,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         }
 
         ref readonly var row = ref schedules.PeekRow(slot);
-        if (entry.Restrictions.IsNewerThanAuthorized(row.Revision))
+        if (entry.CommandRestrictions.IsNewerThanAuthorized(row.Revision))
         {
             return new ItemResult(ResultCode.ChangedConcurrently);
         }
@@ -100,7 +100,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         RemoveRun(ref row, seq);
         schedules.History.RecordFinish(ref row);
         schedules.UnplannedSchedules.UpdateMembership(ref row);
-        if (row.WaitingCount > 0 || row.IsBackfill)
+        if (row.WaitingOccurrenceCount > 0 || row.IsBackfill)
         {
             schedules.Timers.RequestRecheck(in row);
         }
@@ -249,7 +249,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         0 => 0,
         var run when batches.FindByScheduleRun(run) is { ScheduleRun.IsCountedAsLive: true } batch =>
             batch.ScheduleRun.LastAttemptStartedAtMs,
-        var run when runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased => runs[slot].LeasedMs,
+        var run when runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased => runs[slot].LeasedAtMs,
         _ => 0,
     };
 

@@ -90,7 +90,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         _slotByNameHash.Add(nameHash, slot);
         if (_applyContext.RequestTimeMs > _applyContext.ClockMs && !row.IsBackfill)
         {
-            History.RecordCreatedDuringPause(ref row);
+            History.RecordCreatedInClusterPause(ref row);
         }
 
         return slot;
@@ -100,7 +100,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public void Remove(int slot)
     {
         ref var row = ref _rows[slot];
-        Invariant.Holds(row.WaitingCount == 0);
+        Invariant.Holds(row.WaitingOccurrenceCount == 0);
         Invariant.Holds(row.LiveRunCount == 0);
         DisarmOccurrences(slot);
         _queues.GetNamespace(row.NamespaceId).ScheduleCount--;
@@ -187,10 +187,10 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
 
         // The schedule's last occurrence may be among the armed ones.
         row.IsExhausted = false;
-        ReleaseOccurrence(in row.FirstArmed);
+        ReleaseArmedResources(in row.FirstArmed);
         if (row.SecondArmed.RunSeq != 0)
         {
-            ReleaseOccurrence(in row.SecondArmed);
+            ReleaseArmedResources(in row.SecondArmed);
         }
 
         row.FirstArmed = row.SecondArmed = default;
@@ -302,7 +302,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
     }
 
-    private void ReleaseOccurrence(in ArmedOccurrence armed)
+    private void ReleaseArmedResources(in ArmedOccurrence armed)
     {
         _queues.AdjustDueCount(armed.DueMs, -1);
         _runHistory.UnpinRecord(armed.RunSeq);

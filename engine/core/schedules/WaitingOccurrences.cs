@@ -15,19 +15,19 @@ internal sealed class WaitingOccurrences(
     {
         Invariant.Holds(row.ScheduleId == occurrence.ScheduleId);
         _occurrences.Add(occurrence);
-        row.WaitingCount++;
+        row.WaitingOccurrenceCount++;
         timers.SetWaitingTimer(in row, in occurrence);
     }
 
     /// <summary>Whether a waiting occurrence was due by the given time.</summary>
     public bool HasDueBy(in ScheduleRow row, long dueMs) =>
-        row.WaitingCount > 0 && GetForSchedule(in row).Min.Ticket.Due <= dueMs;
+        row.WaitingOccurrenceCount > 0 && GetForSchedule(in row).Min.Ticket.Due <= dueMs;
 
     /// <summary>Whether a waiting occurrence is due at exactly the given time.</summary>
     public bool HasDueAt(in ScheduleRow row, long dueMs)
     {
         var first = WaitingOccurrence.CreateLowerBound(row.ScheduleId) with { Ticket = default(Ticket).At(dueMs) };
-        return row.WaitingCount > 0
+        return row.WaitingOccurrenceCount > 0
             && _occurrences.GetViewBetween(first, first with { FireTimeMs = long.MaxValue }).Min.ScheduleId
                 == row.ScheduleId;
     }
@@ -44,7 +44,7 @@ internal sealed class WaitingOccurrences(
         first = GetForSchedule(in row).Min;
         Invariant.Holds(first.ScheduleId == row.ScheduleId);
         _occurrences.Remove(first);
-        row.WaitingCount--;
+        row.WaitingOccurrenceCount--;
         entry.SpendWorkUnits(Limits.WorkUnitsPerOccurrence);
         return true;
     }
@@ -57,7 +57,7 @@ internal sealed class WaitingOccurrences(
     }
 
     /// <summary>Releases an occurrence that will not run, and records why.</summary>
-    public void DropAndRecord(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
+    public void DropOccurrenceAndRecord(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
     {
         ReleaseResources(in occurrence);
         scheduleHistory.RecordDropped(ref row, outcome, in occurrence);
@@ -68,14 +68,14 @@ internal sealed class WaitingOccurrences(
     {
         while (TryDequeue(ref row, out var waiting, dueMs))
         {
-            DropAndRecord(ref row, in waiting, outcome);
+            DropOccurrenceAndRecord(ref row, in waiting, outcome);
         }
     }
 
     /// <summary>Sets the timers again after a clock rewind, because the due times may now be in the future.</summary>
     public void SetTimers(in ScheduleRow row)
     {
-        if (row.WaitingCount > 0)
+        if (row.WaitingOccurrenceCount > 0)
         {
             foreach (var waiting in GetForSchedule(in row))
             {
@@ -89,7 +89,7 @@ internal sealed class WaitingOccurrences(
     /// </summary>
     public void RemoveFutureOccurrences(ref ScheduleRow row, FiredRanges fired)
     {
-        if (row.WaitingCount == 0 || row.IsBackfill)
+        if (row.WaitingOccurrenceCount == 0 || row.IsBackfill)
         {
             return;
         }
@@ -101,7 +101,7 @@ internal sealed class WaitingOccurrences(
             if (!Array.Exists(ranges, range => range.Contains(waiting.FireTimeMs)))
             {
                 _occurrences.Remove(waiting);
-                row.WaitingCount--;
+                row.WaitingOccurrenceCount--;
                 ReleaseResources(in waiting);
             }
         }

@@ -13,7 +13,7 @@ public record struct Histogram
     private HistogramCounts _bucketCounts;
 
     /// <summary>The sum of all durations, in the caller's unit.</summary>
-    public long Sum { get; private set; }
+    public long DurationSum { get; private set; }
 
     /// <summary>The count in each bucket, including a final overflow bucket.</summary>
     [UnscopedRef]
@@ -52,12 +52,13 @@ public record struct Histogram
         return BucketBoundsMs[^1];
     }
 
-    public readonly bool Equals(Histogram other) => Sum == other.Sum && BucketCounts.SequenceEqual(other.BucketCounts);
+    public readonly bool Equals(Histogram other) =>
+        DurationSum == other.DurationSum && BucketCounts.SequenceEqual(other.BucketCounts);
 
-    public override readonly int GetHashCode() => Sum.GetHashCode();
+    public override readonly int GetHashCode() => DurationSum.GetHashCode();
 
     /// <param name="ms">The duration in ms, which selects the bucket.</param>
-    /// <param name="duration">The same duration, in the unit that <see cref="Sum"/> uses.</param>
+    /// <param name="duration">The same duration, in the unit that <see cref="DurationSum"/> uses.</param>
     /// <param name="samples">The number of samples with this duration.</param>
     internal void Add(long ms, long duration, int samples = 1)
     {
@@ -68,7 +69,7 @@ public record struct Histogram
         }
 
         _bucketCounts[bucket] += samples;
-        Sum = Math.Min(Sum, long.MaxValue - (duration * samples)) + (duration * samples);
+        DurationSum = Math.Min(DurationSum, long.MaxValue - (duration * samples)) + (duration * samples);
     }
 }
 

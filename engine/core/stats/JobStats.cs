@@ -24,14 +24,14 @@ public record struct JobStats
 
     /// <summary>All fields, as 64-bit integers.</summary>
     [UnscopedRef]
-    internal Span<long> RawFields => MemoryMarshal.Cast<JobStats, long>(new Span<JobStats>(ref this));
+    internal Span<long> FieldsAsInt64Span => MemoryMarshal.Cast<JobStats, long>(new Span<JobStats>(ref this));
 
     internal readonly JobStats Subtract(in JobStats earlier)
     {
         var (difference, before) = (this, earlier);
-        for (var i = 0; i < difference.RawFields.Length; i++)
+        for (var i = 0; i < difference.FieldsAsInt64Span.Length; i++)
         {
-            difference.RawFields[i] -= before.RawFields[i];
+            difference.FieldsAsInt64Span[i] -= before.FieldsAsInt64Span[i];
         }
 
         return difference;

@@ -17,7 +17,7 @@ public sealed record PeriodStats(JobStats Totals, WorkCounts[] Quarters)
     public static PeriodStats Decode(ReadOnlySpan<byte> data)
     {
         JobStats sum = default;
-        foreach (ref var number in sum.RawFields)
+        foreach (ref var number in sum.FieldsAsInt64Span)
         {
             number = ReadVarint(ref data);
         }
@@ -38,8 +38,8 @@ public sealed record PeriodStats(JobStats Totals, WorkCounts[] Quarters)
     internal byte[] Encode()
     {
         var sum = Totals;
-        var numbers = new List<long>(sum.RawFields.Length + (QuartersPerHour * CountersPerQuarter));
-        numbers.AddRange(sum.RawFields);
+        var numbers = new List<long>(sum.FieldsAsInt64Span.Length + (QuartersPerHour * CountersPerQuarter));
+        numbers.AddRange(sum.FieldsAsInt64Span);
         foreach (var quarter in Quarters)
         {
             numbers.AddRange(

@@ -23,7 +23,7 @@ internal struct StatsRow : IRow
 
     public JobStats Totals;
     public JobStats TotalsAtHourStart;
-    public JobStats TotalsAtLastHourStart;
+    public JobStats TotalsAtPreviousHourStart;
     public JobStats TotalsAtDayStart;
     public QuarterHourCounts CountsAtQuarterStarts;
 
@@ -39,15 +39,17 @@ internal struct StatsRow : IRow
     /// <param name="hour">
     /// The current hour. It may be later than the row's own hour if the row has had no recent samples.
     /// </param>
-    public readonly JobStats GetLastTwoHours(long hour) =>
-        hour == HourIndex ? Totals.Subtract(in TotalsAtLastHourStart)
+    public readonly JobStats GetLastTwoHoursStats(long hour) =>
+        hour == HourIndex ? Totals.Subtract(in TotalsAtPreviousHourStart)
         : hour == HourIndex + 1 ? Totals.Subtract(in TotalsAtHourStart)
         : default;
 
     /// <summary>The number of attempts started in the current and previous hour.</summary>
     public readonly long CountRecentStarts(long hour) =>
-        hour == HourIndex ? Totals.MutableCounts.StartedAttempts - TotalsAtLastHourStart.MutableCounts.StartedAttempts
-        : hour == HourIndex + 1 ? Totals.MutableCounts.StartedAttempts - TotalsAtHourStart.MutableCounts.StartedAttempts
+        hour == HourIndex
+            ? Totals.MutableCounts.StartedAttempts - TotalsAtPreviousHourStart.MutableCounts.StartedAttempts
+        : hour == HourIndex + 1
+            ? Totals.MutableCounts.StartedAttempts - TotalsAtHourStart.MutableCounts.StartedAttempts
         : 0;
 
     public readonly PeriodStats GetCurrentDayStats() => new(Totals.Subtract(in TotalsAtDayStart), []);
@@ -71,7 +73,7 @@ internal struct StatsRow : IRow
         QuarterIndexPlusOne = quarter + 1;
         if (HourIndex != hour)
         {
-            TotalsAtLastHourStart = HourIndex == hour + 1 ? TotalsAtHourStart : Totals;
+            TotalsAtPreviousHourStart = HourIndex == hour + 1 ? TotalsAtHourStart : Totals;
             TotalsAtHourStart = Totals;
             next = 0;
         }
@@ -91,7 +93,7 @@ internal struct StatsRow : IRow
         fields.Serialize(ref LastSucceededMs);
         fields.Serialize(ref Totals);
         fields.Serialize(ref TotalsAtHourStart);
-        fields.Serialize(ref TotalsAtLastHourStart);
+        fields.Serialize(ref TotalsAtPreviousHourStart);
         fields.Serialize(ref TotalsAtDayStart);
         fields.Serialize(ref CountsAtQuarterStarts);
     }

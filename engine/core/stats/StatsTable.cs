@@ -47,7 +47,8 @@ internal sealed class StatsTable(ApplyContext entry, EntryRecordCache reads, Per
 
         ref readonly var row = ref _rows.GetReadOnly(slot);
         return new StatsView(
-            row.FirstSampleMs, row.LastSucceededMs, row.Totals, row.GetLastTwoHours(entry.ClockMs / StatsRow.HourMs));
+            row.FirstSampleMs, row.LastSucceededMs, row.Totals,
+            row.GetLastTwoHoursStats(entry.ClockMs / StatsRow.HourMs));
     }
 
     /// <summary>The number of jobs started in the current and previous hour.</summary>

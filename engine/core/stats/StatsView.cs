@@ -18,5 +18,5 @@ public readonly record struct StatsView(
             : ComputeMean(AllTime.RunTimeHistogram);
 
     private static long ComputeMean(in Histogram times) =>
-        times.SampleCount == 0 ? 0 : Math.Max(1, times.Sum / times.SampleCount);
+        times.SampleCount == 0 ? 0 : Math.Max(1, times.DurationSum / times.SampleCount);
 }

@@ -25,10 +25,10 @@ public sealed class JobBlock
     private int[]? _bodyOffsets;
 
     /// <summary>The first eight bytes of the first job's UUID. They are the same for all jobs in the block.</summary>
-    public required ulong IdHigh { get; init; }
+    public required ulong UuidHighBits { get; init; }
 
     /// <summary>The last eight bytes of the first job's UUID. Incremented for each further job.</summary>
-    public required ulong IdLow { get; init; }
+    public required ulong FirstUuidLowBits { get; init; }
 
     /// <summary>See <see cref="NewJob.DueMs"/>.</summary>
     public required long DueMs { get; init; }
@@ -36,14 +36,14 @@ public sealed class JobBlock
     public bool DueIsDelay { get; init; }
 
     /// <summary>The fields shared by all jobs. Its body is the common prefix of their bodies.</summary>
-    public required JobSpec Spec
+    public required JobSpec SharedSpec
     {
         get;
         init => (field, _bodyPrefix, _sharedSpecBytes) = (value, value.Body, value.VariableFieldBytes);
     }
 
     /// <summary>See <see cref="NewJob.ContentHash"/>; 8 bytes for each job.</summary>
-    public required ReadOnlyMemory<byte> Hashes { get; init; }
+    public required ReadOnlyMemory<byte> ContentHashes { get; init; }
 
     /// <summary>Each job's offset from <see cref="DueMs"/> in ms, 4 bytes per job; empty if all are zero.</summary>
     public ReadOnlyMemory<byte> DueOffsets { get; init; }
@@ -52,7 +52,7 @@ public sealed class JobBlock
     public required ReadOnlyMemory<byte> Lengths { get; init; }
 
     /// <summary>The body suffixes (the parts after the common prefix) of all jobs, concatenated.</summary>
-    public required ReadOnlyMemory<byte> Bodies { get; init; }
+    public required ReadOnlyMemory<byte> BodySuffixes { get; init; }
 
     public int Count => Lengths.Length / BytesPerLength;
 
@@ -66,22 +66,23 @@ public sealed class JobBlock
     /// The total size of the jobs in bytes. The shared fields are counted once per job, because the store may keep a
     /// copy for each job.
     /// </summary>
-    public long Bytes => ((long)Count * _sharedSpecBytes) + Bodies.Length;
+    public long TotalBytes => ((long)Count * _sharedSpecBytes) + BodySuffixes.Length;
 
     public int PartCount => (Count + JobsPerPart - 1) / JobsPerPart;
 
     /// <summary>The position of the first job's ID in its series of consecutive IDs.</summary>
-    public int FirstIdSeriesPosition => (int)(IdLow & ((1 << JobIds.SeriesPositionBits) - 1));
+    public int FirstIdSeriesPosition => (int)(FirstUuidLowBits & ((1 << JobIds.SeriesPositionBits) - 1));
 
     // The start offset of each body, plus the end offset of the last.
     private int[] BodyOffsets => _bodyOffsets ??= ComputeBodyOffsets();
 
-    public ulong GetContentHash(int i) => BinaryPrimitives.ReadUInt64LittleEndian(Hashes.Span[(i * BytesPerHash)..]);
+    public ulong GetContentHash(int i) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(ContentHashes.Span[(i * BytesPerHash)..]);
 
     public uint GetDueOffsetMs(int i) =>
         DueOffsets.IsEmpty ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(DueOffsets.Span[(i * BytesPerDueOffset)..]);
 
-    public byte[] GetJobId(int i) => JobIds.FormatUuid(IdHigh, IdLow + (uint)i);
+    public byte[] GetJobId(int i) => JobIds.FormatUuid(UuidHighBits, FirstUuidLowBits + (uint)i);
 
     /// <summary>The length of a job's whole body.</summary>
     public int GetBodyBytes(int i) => _bodyPrefix.Length + BodyOffsets[i + 1] - BodyOffsets[i];
@@ -93,13 +94,13 @@ public sealed class JobBlock
     public JobSpec GetJobSpec(int i)
     {
         var body = new byte[GetBodyBytes(i)];
-        Spec.Body.Span.CopyTo(body);
-        Bodies.Span[BodyOffsets[i]..BodyOffsets[i + 1]].CopyTo(body.AsSpan(Spec.Body.Length));
-        return Spec with { Body = body };
+        SharedSpec.Body.Span.CopyTo(body);
+        BodySuffixes.Span[BodyOffsets[i]..BodyOffsets[i + 1]].CopyTo(body.AsSpan(SharedSpec.Body.Length));
+        return SharedSpec with { Body = body };
     }
 
-    /// <summary>A job's body suffix: the bytes after the common prefix in <see cref="Spec"/>.</summary>
-    public ReadOnlySpan<byte> GetBodySuffix(int i) => Bodies.Span[BodyOffsets[i]..BodyOffsets[i + 1]];
+    /// <summary>A job's body suffix: the bytes after the common prefix in <see cref="SharedSpec"/>.</summary>
+    public ReadOnlySpan<byte> GetBodySuffix(int i) => BodySuffixes.Span[BodyOffsets[i]..BodyOffsets[i + 1]];
 
     public NewJob GetJob(int i) => new()
     {
@@ -112,27 +113,27 @@ public sealed class JobBlock
 
     public JobBlock Slice(int start, int count) => new()
     {
-        IdHigh = IdHigh,
-        IdLow = IdLow + (uint)start,
+        UuidHighBits = UuidHighBits,
+        FirstUuidLowBits = FirstUuidLowBits + (uint)start,
         DueMs = DueMs,
         DueIsDelay = DueIsDelay,
-        Spec = Spec,
-        Hashes = Hashes.Slice(start * BytesPerHash, count * BytesPerHash),
+        SharedSpec = SharedSpec,
+        ContentHashes = ContentHashes.Slice(start * BytesPerHash, count * BytesPerHash),
         DueOffsets = DueOffsets.IsEmpty
             ? default
             : DueOffsets.Slice(start * BytesPerDueOffset, count * BytesPerDueOffset),
         Lengths = Lengths.Slice(start * BytesPerLength, count * BytesPerLength),
-        Bodies = Bodies[BodyOffsets[start]..BodyOffsets[start + count]],
+        BodySuffixes = BodySuffixes[BodyOffsets[start]..BodyOffsets[start + count]],
     };
 
     /// <summary>Whether the column lengths agree with the job count, and all job IDs fit in one ID series.</summary>
     public bool IsWellFormed() =>
         Count > 0
         && FirstIdSeriesPosition + Count <= 1 << JobIds.SeriesPositionBits
-        && Hashes.Length == Count * BytesPerHash
+        && ContentHashes.Length == Count * BytesPerHash
         && Lengths.Length == Count * BytesPerLength
         && (DueOffsets.IsEmpty || DueOffsets.Length == Count * BytesPerDueOffset)
-        && BodyOffsets[^1] == Bodies.Length;
+        && BodyOffsets[^1] == BodySuffixes.Length;
 
     private int[] ComputeBodyOffsets()
     {

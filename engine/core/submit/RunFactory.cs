@@ -68,7 +68,7 @@ internal sealed class RunFactory(
         };
         reads.Put(in block);
         var results = new ItemResult[jobs.Count];
-        if (jobs.Spec.HasOnlyBasicOptions && block.DueMs > entry.RequestTimeMs)
+        if (jobs.SharedSpec.HasOnlyBasicOptions && block.DueMs > entry.RequestTimeMs)
         {
             SchedulePlainRuns(queue, jobs, block.DueMs, results);
             return results;
@@ -94,7 +94,7 @@ internal sealed class RunFactory(
     // for each job.
     private void SchedulePlainRuns(QueueState queue, JobBlock jobs, long firstDueMs, ItemResult[] results)
     {
-        var (ns, priority) = (queues.GetNamespaceOfQueue(queue.Number), jobs.Spec.Priority);
+        var (ns, priority) = (queues.GetNamespaceOfQueue(queue.Number), jobs.SharedSpec.Priority);
         var basis = jobs.DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date;
         for (var i = 0; i < results.Length; i++)
         {
@@ -119,7 +119,7 @@ internal sealed class RunFactory(
         runs.StartDeadlines.SetTimer(ticket, job.Spec.StartDeadlineMs);
         if (follows is not null && queue.BlockedKeyCount > 0)
         {
-            transitions.BypassBlockingRun(queue, job.Seq, follows);
+            transitions.LetFollowUpBypassBlocker(queue, job.Seq, follows);
         }
 
         if (job.DueMs > entry.RequestTimeMs)

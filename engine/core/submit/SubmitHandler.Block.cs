@@ -18,7 +18,8 @@ internal sealed partial class SubmitHandler
             || !HasCapacityFor(ns, jobs)
             || lookup.IsAnyIdInUse(ns.Number, jobs, out var firstName)
             || queues.FindOrCreateQueue(ns, submit.Queue, out var queue) != ResultCode.Done
-            || (jobs.Spec.Policy is { } requested && !runs.Policies.TryInternPolicy(ns.Number, requested, out policy)))
+            || (jobs.SharedSpec.Policy is { } requested
+                && !runs.Policies.TryInternPolicy(ns.Number, requested, out policy)))
         {
             return null;
         }

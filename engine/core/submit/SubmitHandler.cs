@@ -89,7 +89,7 @@ internal sealed partial class SubmitHandler(
         var batch = request.BatchName.IsEmpty ? null : history.Batches.Index.Find(ns.Number, request.BatchName.Span);
         var key = default(NameKey);
         var isSuperseded = request.Spec.Unique is not null
-            && queues.Versions.IsSuperseded(GetVersionStamp(ns, in request));
+            && queues.KeyVersions.IsSuperseded(GetVersionStamp(ns, in request));
         if (!request.Id.IsEmpty)
         {
             key = JobIds.ComputeIdKey(entry.HashKey, ns.Number, request.Id.Span);
@@ -169,7 +169,7 @@ internal sealed partial class SubmitHandler(
         }
 
         // From here on the item cannot fail.
-        queues.Versions.RecordVersion(ns, in version, isSubmission: false);
+        queues.KeyVersions.RecordVersion(ns, in version, isSubmission: false);
         if (request.SourceFollowUp is null)
         {
             ns.ChargeSubmitRate(entry.SteadyMs);
@@ -182,7 +182,7 @@ internal sealed partial class SubmitHandler(
 
         // Count the new job in the batch before creating it. It may replace the batch's last unfinished job (same
         // unique key), and the batch must not complete at that moment.
-        history.Batches.CountExpectedJob(batch);
+        history.Batches.AddExpectedJob(batch);
         var result = runFactory.CreateRuns(queues[queue], in request, occurrence, dueMs, key, policy, in claim);
         history.Batches.AddJob(batch, result.RunSeq, queues[queue].Name, isFollowUp: false);
         return result;
@@ -190,13 +190,13 @@ internal sealed partial class SubmitHandler(
 
     // A follow-up has no caller, and so no role. It may replace only the jobs of its parent's batch.
     private bool IsBatchProtected(BatchState? batch, FollowUp? follows) => follows is null
-        ? entry.Restrictions.ForbidsChangingBatch(batch)
+        ? entry.CommandRestrictions.ForbidsChangingBatch(batch)
         : batch is { CanStartCommandJob: true } && batch != history.Batches.FindByJob(follows.ParentSeq);
 
     private ResultCode CheckBatchCapacity(BatchState? batch) => batch switch
     {
         null => ResultCode.BatchNotFound,
-        _ when entry.Restrictions.IsNewerThanAuthorized(batch.Number) => ResultCode.BatchNotFound,
+        _ when entry.CommandRestrictions.IsNewerThanAuthorized(batch.Number) => ResultCode.BatchNotFound,
         { AcceptsJobs: false } => ResultCode.BatchDone,
         { JobCount: >= Limits.MaxJobsPerBatch } => ResultCode.BatchFull,
         _ => ResultCode.Done,
@@ -205,18 +205,18 @@ internal sealed partial class SubmitHandler(
     // A job takes over the quota of the job that it replaces. That job has a unique key, and therefore an options row.
     private ResultCode CheckQuotas(NamespaceState ns, in NewJob request, in VersionStamp version, long replaced)
     {
-        var bytes = (1L << request.Spec.SizeClass)
-            + (queues.Versions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
+        var bytes = (1L << request.Spec.SizeBytesLog2)
+            + (queues.KeyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
         var code = runs.IsFull ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)
                 ? ns.CheckChangeQuotas(
-                    bytes - (1L << runs.OptionRows.GetReadOnly(optionSlot).Options.SizeClass), entry.SteadyMs)
+                    bytes - (1L << runs.OptionRows.GetReadOnly(optionSlot).Options.SizeBytesLog2), entry.SteadyMs)
             : ns.CheckSubmitQuotas(1, bytes, entry.SteadyMs);
-        return code == ResultCode.Done ? queues.Versions.CheckRowQuota(ns, in version) : code;
+        return code == ResultCode.Done ? queues.KeyVersions.CheckRowQuota(ns, in version) : code;
     }
 
     private VersionStamp GetVersionStamp(NamespaceState ns, in NewJob request) =>
         request.Spec.Unique is { } rule
-            ? queues.Versions.CreateKeyStamp(ns, rule.Key.Span, rule.Version, rule.Owner)
+            ? queues.KeyVersions.CreateKeyStamp(ns, rule.Key.Span, rule.Version, rule.Owner)
             : default;
 }

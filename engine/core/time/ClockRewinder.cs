@@ -28,10 +28,10 @@ internal sealed class ClockRewinder(
     private long _eraFirstSeq;
     private long _eraLastSeq;
 
-    // Tickets of runs that were ready before the rewind are scanned first. _readyTicketsToScan counts those still to
-    // scan, and _wheelTimeBeforeMs is the timing wheel's time before the rewind.
-    private long _readyTicketsToScan;
-    private long _wheelTimeBeforeMs;
+    // Tickets of runs that were ready before the rewind are scanned first. _unscannedReadyTicketCount counts those
+    // still to scan, and _wheelTimeBeforeRewindMs is the timing wheel's time before the rewind.
+    private long _unscannedReadyTicketCount;
+    private long _wheelTimeBeforeRewindMs;
     private int _nextScheduleSlot = ReplanDoneSentinel;
 
     /// <summary>Whether any tickets or schedules remain to be scanned.</summary>
@@ -42,7 +42,7 @@ internal sealed class ClockRewinder(
     /// became ready before the rewind and the scan has not reached it yet.
     /// </summary>
     public bool IsStillReady(in Ticket run) =>
-        _readyTicketsToScan > 0 && run.Seq <= _eraLastSeq && run.Due <= _wheelTimeBeforeMs
+        _unscannedReadyTicketCount > 0 && run.Seq <= _eraLastSeq && run.Due <= _wheelTimeBeforeRewindMs
         && !_rescheduledSeqs[run.Seq];
 
     /// <summary>Starts the scan after a rewind. Call <see cref="ContinueScan"/> until it finishes.</summary>
@@ -54,7 +54,7 @@ internal sealed class ClockRewinder(
         (_rewindMs, (_endedClockEra, _eraFirstSeq), _eraLastSeq) = (byMs, endedEra, runs.LastSeq);
         var readyTickets = new TicketList(pool);
         ready.DrainTickets(readyTickets);
-        (_readyTicketsToScan, _wheelTimeBeforeMs) = (readyTickets.Count, runs.TimingWheel.Time);
+        (_unscannedReadyTicketCount, _wheelTimeBeforeRewindMs) = (readyTickets.Count, runs.TimingWheel.Time);
         runs.TimingWheel.Rewind(Math.Min(runs.TimingWheel.Time, entry.ClockMs), readyTickets);
         _nextScheduleSlot = 0;
 
@@ -89,7 +89,7 @@ internal sealed class ClockRewinder(
             }
 
             runs.TimingWheel.TryTakeDisplaced(out var ticket);
-            if (_readyTicketsToScan == 0)
+            if (_unscannedReadyTicketCount == 0)
             {
                 ReinsertWheelTicket(in ticket);
                 continue;
@@ -100,8 +100,8 @@ internal sealed class ClockRewinder(
                 ready.ReleaseKeyHead(ticket.Seq, isForced: false);
             }
 
-            _readyTicketsToScan--;
-            if (_readyTicketsToScan == 0)
+            _unscannedReadyTicketCount--;
+            if (_unscannedReadyTicketCount == 0)
             {
                 _rescheduledSeqs.Dispose();
                 _rescheduledSeqs = new SeqBits();
@@ -117,8 +117,8 @@ internal sealed class ClockRewinder(
         _endedClockEra = fields.Serialize(_endedClockEra);
         _eraFirstSeq = fields.Serialize(_eraFirstSeq);
         _eraLastSeq = fields.Serialize(_eraLastSeq);
-        _readyTicketsToScan = fields.Serialize(_readyTicketsToScan);
-        _wheelTimeBeforeMs = fields.Serialize(_wheelTimeBeforeMs);
+        _unscannedReadyTicketCount = fields.Serialize(_unscannedReadyTicketCount);
+        _wheelTimeBeforeRewindMs = fields.Serialize(_wheelTimeBeforeRewindMs);
         _nextScheduleSlot = fields.Serialize(_nextScheduleSlot);
         fields.Serialize(_rescheduledSeqs);
     }
@@ -157,7 +157,7 @@ internal sealed class ClockRewinder(
 
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
         if (hasRow
-            ? runs[slot].DueClockEra == RunRow.ImmediateDueEra || runs[slot].DueClockEra == _endedClockEra
+            ? runs[slot].DueClockEra == RunRow.ImmediateDueEraMarker || runs[slot].DueClockEra == _endedClockEra
             : StaysReadyAfterRewind(in ticket))
         {
             // The run's due time moves back with the clock, so add a row to override the stale time in its stored
@@ -181,7 +181,8 @@ internal sealed class ClockRewinder(
         var waiting = hasRow ? runs[slot].Ticket : ticket;
         if (!ready.TryRemoveWaitingRun(queue, in ticket))
         {
-            ready.UncountReadyRun(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
+            ready.DecrementReadyCounts(
+                queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
         }
 
         queues.AdjustScheduledCount(queue, ticket.Due, 1);
@@ -269,7 +270,8 @@ internal sealed class ClockRewinder(
         row.FirstDueMs = Math.Min(row.FirstDueMs, row.DueMs);
 
         // Tag the delay with the new era, in case the clock is still wrong and is rewound again.
-        row.DueClockEra = row.DueClockEra == RunRow.ImmediateDueEra ? RunRow.ImmediateDueEra : entry.ClockEra;
+        row.DueClockEra =
+            row.DueClockEra == RunRow.ImmediateDueEraMarker ? RunRow.ImmediateDueEraMarker : entry.ClockEra;
         runs.StartDeadlines.SetTimer(slot);
     }
 }

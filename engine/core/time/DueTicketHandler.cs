@@ -9,7 +9,7 @@ namespace Sched.Engine;
 internal sealed class DueTicketHandler(RunTable runs, QueueTable queues, ReadyRuns ready, ScheduleTable schedules)
     : IDueSink
 {
-    public void Due(in Ticket ticket)
+    public void OnTicketDue(in Ticket ticket)
     {
         if (ticket.Kind == TicketKind.StartDeadline)
         {
@@ -33,10 +33,10 @@ internal sealed class DueTicketHandler(RunTable runs, QueueTable queues, ReadyRu
         }
     }
 
-    public void DueTogether(uint queue, int priority, TicketList tickets, long live)
+    public void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live)
     {
         queues.AdjustScheduledCount(queues[queue], runs.TimingWheel.Time + 1, -live);
         ready.AddPlainRuns(queues[queue], priority, tickets, live);
-        runs.NotifyWatchers(StateChange.AnyRunSeq);
+        runs.NotifyWatchers(StateChange.ManyRunsMarker);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class WheelSweeper(RunTable runs, ScheduleTable schedules)
     private DuplicateTickets? _duplicateDetector;
 
     /// <summary>Sweeps some buckets if the wheel has far more tickets than its jobs and schedules need.</summary>
-    public void SweepIfWasteful()
+    public void SweepIfTooManyStaleTickets()
     {
         if (runs.TimingWheel.SweepableCount > (2 * (runs.LiveSeqs.Count + schedules.MaxTimerCount)) + MaxSurplusTickets)
         {

@@ -50,7 +50,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     public ResultCode CheckRowQuota(NamespaceState ns, in VersionStamp stamp, bool isRemoval = false) =>
         !NeedsNewRow(in stamp) ? ResultCode.Done
         : _rows.Count >= Limits.MaxLiveJobs ? ResultCode.TooManyJobs
-        : ns.RetainedVersionCount >= ns.Quotas.MaxVersions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
+        : ns.RetainedVersionCount >= ns.Quotas.MaxRetainedKeyVersions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
         : ResultCode.Done;
 
     /// <summary>Records the version of an operation that was applied. Does nothing if it has no version.</summary>
@@ -89,7 +89,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         LinkRows(_newestSlot, slot);
         _newestSlot = slot;
         IndexRow(slot);
-        entry.ToggleStateHash(ComputeRowHash(slot));
+        entry.XorIntoStateHash(ComputeRowHash(slot));
     }
 
     public void RemoveExpired(int maxCount = MaxExpiredPerEntry)
@@ -130,7 +130,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     private void RemoveRow(int slot)
     {
         var row = _rows.GetReadOnly(slot);
-        entry.ToggleStateHash(ComputeRowHash(slot));
+        entry.XorIntoStateHash(ComputeRowHash(slot));
         LinkRows(row.PreviousSlot, row.NextSlot);
         _slotByNameHash.Remove(row.NameHash);
         _rows.Remove(slot);

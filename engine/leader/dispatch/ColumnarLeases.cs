@@ -15,7 +15,7 @@ public sealed record ColumnarLeases(LeaseView[] Leases, BlockRecord[] JobSlices,
     public DeliveredRun FirstRun => DeliveredRun.Create(ReadAtMs, Leases[0], JobSlices[0].GetJobRecord(0));
 
     /// <summary>Creates a record for each job.</summary>
-    public DeliveredRun[] ToRuns() =>
+    public DeliveredRun[] ToDeliveredRuns() =>
     [
         .. JobSlices.SelectMany(static slice => Enumerable.Range(0, slice.JobCount).Select(i => slice.GetJobRecord(i)))
             .Zip(Leases, (job, lease) => DeliveredRun.Create(ReadAtMs, lease, job)),

@@ -11,18 +11,18 @@ public sealed record DeliveredBlock(
     uint QueueId, string QueueName, string NamespaceName, FencingToken FirstToken, DeliveredRun[] Runs)
 {
     /// <summary>If set, <see cref="Runs"/> is built lazily from these leases.</summary>
-    public ColumnarLeases? Columnar { get; init; }
+    public ColumnarLeases? ColumnarLeases { get; init; }
 
     public DeliveredRun[] Runs
     {
-        get => field.Length == 0 && Columnar is not null ? field = Columnar.ToRuns() : field;
+        get => field.Length == 0 && ColumnarLeases is not null ? field = ColumnarLeases.ToDeliveredRuns() : field;
         init;
     } = Runs;
 
     /// <summary>Leases omitted because their job records are corrupt.</summary>
     internal LeaseView[] UnreadableLeases { get; init; } = [];
 
-    public int RunCount => Columnar?.Leases.Length ?? Runs.Length;
+    public int RunCount => ColumnarLeases?.Leases.Length ?? Runs.Length;
 
     /// <summary>
     /// Splits a redelivered block into parts no larger than a normal grant, because workers reject oversized messages.

@@ -12,8 +12,8 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
     : ILeaderComponent, ICommandSource
 {
     // When a log entry advances time, the dispatcher assumes that EstimatedJobsPerDueQueue jobs become ready in each of
-    // the next queues due, up to MaxUpcomingQueues queues. Any further jobs are granted in the following entry.
-    private const int MaxUpcomingQueues = 64;
+    // the next queues due, up to MaxDueQueuesPerAdvance queues. Any further jobs are granted in the following entry.
+    private const int MaxDueQueuesPerAdvance = 64;
     private const int EstimatedJobsPerDueQueue = Limits.MaxRunsPerGrant;
 
     private readonly Dictionary<uint, LiveSession> _sessionsByNumber = [];
@@ -140,7 +140,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
     {
         if (_demandsByQueueId.Count > 0)
         {
-            CountSubmittedJobs(entry);
+            AddDueSubmitsToExpectedJobs(entry);
             host.RunLocked(engine => AddLeaseGrants(engine, entry));
             SignalIfIdle();
         }
@@ -156,7 +156,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
 
     // If this log entry submits jobs that are due immediately, counts them as available. They will be ready by the time
     // the entry's grants are applied.
-    private void CountSubmittedJobs(PendingEntry entry)
+    private void AddDueSubmitsToExpectedJobs(PendingEntry entry)
     {
         foreach (var submit in entry.SubmitJobsCommands)
         {
@@ -181,9 +181,9 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
 
     private void AddLeaseGrants(JobEngine engine, PendingEntry entry)
     {
-        Span<uint> upcomingQueues = stackalloc uint[MaxUpcomingQueues];
+        Span<uint> upcomingQueues = stackalloc uint[MaxDueQueuesPerAdvance];
         foreach (var queue
-            in upcomingQueues[..(entry.HasTimeAdvance ? engine.DueRuns.GetNextDueQueues(upcomingQueues) : 0)])
+            in upcomingQueues[..(entry.HasTimeAdvance ? engine.DueRunQueries.GetNextDueQueues(upcomingQueues) : 0)])
         {
             if (_demandsByQueueId.TryGetValue(queue, out var demand))
             {
@@ -192,12 +192,12 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
         }
 
         for (var queuesLeft = _candidateQueues.Count;
-            queuesLeft > 0 && entry.GrantedSessions.Count < options.GrantsPerEntry;
+            queuesLeft > 0 && entry.GrantedSessions.Count < options.MaxLeaseGrantsPerEntry;
             queuesLeft--)
         {
             // Each namespace gets a fair share of the entry's grants, so one with many workers cannot starve the rest.
-            var share =
-                Math.Max(1, (options.GrantsPerEntry - entry.GrantedSessions.Count) / _candidateQueues.OwnerCount);
+            var share = Math.Max(
+                1, (options.MaxLeaseGrantsPerEntry - entry.GrantedSessions.Count) / _candidateQueues.OwnerCount);
             var demand = _candidateQueues.Dequeue();
             var jobs = demand.SessionCount > 0
                 ? engine.Queues.CountLeasableRuns(demand.QueueId) + demand.ExpectedJobCount

@@ -37,7 +37,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
     private readonly long[] _scannedSeqs = new long[MaxDueJobsPerScan + (MaxQueuesPerScan * MaxReadyJobsPerQueue)];
     private long _nextDueMs = long.MaxValue;
     private bool _isLeading;
-    private bool _isReading;
+    private bool _isPrefetchRunning;
     private bool _isScanScheduled;
 
     public PayloadPrefetcher(
@@ -78,7 +78,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
 
     private void ScanUpcomingJobs()
     {
-        if (!_isLeading || _isReading)
+        if (!_isLeading || _isPrefetchRunning)
         {
             return;
         }
@@ -90,7 +90,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
             return;
         }
 
-        _isReading = true;
+        _isPrefetchRunning = true;
         _backgroundTasks.ObserveFailure(PrefetchAsync(missing));
     }
 
@@ -115,7 +115,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
     private int ScanUpcomingJobs(JobEngine engine)
     {
         var maxBytes = _engineHost.JobCache.MaxBytes / CacheShareDivisor;
-        var count = engine.DueRuns.GetNextDueRuns(
+        var count = engine.DueRunQueries.GetNextDueRuns(
             _clock.NowMs() + LookaheadMs, _scannedSeqs.AsSpan(0, MaxDueJobsPerScan), maxBytes);
         foreach (var queue in _dispatcher.CandidateQueueIds.Take(MaxQueuesPerScan))
         {
@@ -141,7 +141,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
             Log.CannotRead(_logger, seqs.Length, error);
         }
 
-        _isReading = false;
+        _isPrefetchRunning = false;
         ScheduleNextScan();
     }
 
@@ -158,7 +158,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
 
     private void ScheduleNextScan()
     {
-        if (!_isLeading || _isReading || _isScanScheduled)
+        if (!_isLeading || _isPrefetchRunning || _isScanScheduled)
         {
             return;
         }

@@ -25,7 +25,7 @@ internal sealed partial class PayloadSource(
         var (queueName, namespaceName) = GetQueueAndNamespaceNames(queue);
         if (!firstToken.IsNone && await TryReadColumnarAsync(leases) is { } columnar)
         {
-            return new DeliveredBlock(queue, queueName, namespaceName, firstToken, []) { Columnar = columnar };
+            return new DeliveredBlock(queue, queueName, namespaceName, firstToken, []) { ColumnarLeases = columnar };
         }
 
         var jobs = new JobRecord[leases.Length];

@@ -7,10 +7,10 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
 {
     // The maximum number of grants to one session per log entry (1,024 jobs in total). The session gets no more until
     // the entry is committed.
-    private const int MaxGrantsPerOffer = 4;
+    private const int MaxSessionGrantsPerEntry = 4;
 
     private readonly List<LiveSession> _sessions = [];
-    private readonly List<(LiveSession Session, int Leased)> _prefetchCandidates = [];
+    private readonly List<(LiveSession Session, int Leased)> _prefetchCandidateSessions = [];
     private uint _roundRobinOffset;
 
     public uint QueueId => queue;
@@ -42,10 +42,10 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
         // Rotate the starting session for each log entry. The job count may be an overestimate, so with a fixed order
         // the later sessions could starve.
         _roundRobinOffset++;
-        _prefetchCandidates.Clear();
+        _prefetchCandidateSessions.Clear();
         OfferSlots(toRejecters: false);
         OfferSlots(toRejecters: true);
-        foreach (var (session, leased) in _prefetchCandidates)
+        foreach (var (session, leased) in _prefetchCandidateSessions)
         {
             Offer(session, session.GetMaxLeaseCount(entry.NowMs), leased);
         }
@@ -61,17 +61,17 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
                 {
                     var leased = (engine.Sessions.Find(session.Number)?.LeasedCount ?? 0)
                         - entry.CountLeasesFreedBy(session.Number);
-                    _prefetchCandidates.Add((session, Math.Max(leased, session.Slots)));
-                    Offer(session, session.Slots, leased);
+                    _prefetchCandidateSessions.Add((session, Math.Max(leased, session.SlotCount)));
+                    Offer(session, session.SlotCount, leased);
                 }
             }
         }
 
         void Offer(LiveSession session, int window, int leased)
         {
-            for (var i = 0; i < MaxGrantsPerOffer && window > leased && jobsLeft > 0 && grantsLeft > 0; i++)
+            for (var i = 0; i < MaxSessionGrantsPerEntry && window > leased && jobsLeft > 0 && grantsLeft > 0; i++)
             {
-                addGrant(session, new GrantLeases(session.Number, session.Slots, window, session.MaxLeasedBytes));
+                addGrant(session, new GrantLeases(session.Number, session.SlotCount, window, session.MaxLeasedBytes));
                 var granted = Math.Min(window - leased, Limits.MaxRunsPerGrant);
                 (jobsLeft, leased) = (jobsLeft - granted, leased + granted);
                 grantsLeft--;

@@ -13,7 +13,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 {
     // The bytes reserved in each entry for the leader's own commands: enough for one time advance and 64 grants of 34
     // bytes each.
-    private const int ReservedLeaderBytes = 4 * 1024;
+    private const int BytesReservedForLeaderCommands = 4 * 1024;
 
     private readonly List<Proposal> _proposals = [];
     private readonly Dictionary<uint, int> _freedLeasesBySession = [];
@@ -35,7 +35,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     public List<SubmitBlock> SubmitBlockCommands { get; } = [];
 
     /// <summary>True once the command sources have been notified that this entry is no longer in flight.</summary>
-    public bool AreSourcesNotified { get; set; }
+    public bool AreSourcesNotifiedOfFinish { get; set; }
 
     /// <summary>
     /// Adds one of the leader's own commands. It always fits, because space is reserved for such commands.
@@ -87,7 +87,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
     private bool TryAddOrSplit(Proposal proposal)
     {
-        while (!TryEncodeProposal(proposal, ReservedLeaderBytes))
+        while (!TryEncodeProposal(proposal, BytesReservedForLeaderCommands))
         {
             if (_hasClientCommand)
             {

@@ -41,7 +41,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     public long EstimatedBytes { get; } = command switch
     {
         SubmitJobs submit => EstimateBytes(submit),
-        SubmitBlock submit => submit.Jobs.Bytes + (submit.Jobs.Count * OverheadBytesPerJob),
+        SubmitBlock submit => submit.Jobs.TotalBytes + (submit.Jobs.Count * OverheadBytesPerJob),
         OpenBatch open => open.Batch.Spec.VariableFieldBytes,
         PutSchedules put => put.Schedules.Sum(
             static schedule =>

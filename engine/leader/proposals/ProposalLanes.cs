@@ -110,7 +110,7 @@ internal sealed partial class ProposalLanes : IDisposable
         if (!_clock.HasAgreedTime)
         {
             // The members' clocks are otherwise compared only every two seconds.
-            _clock.RecordAgreedTime(_options.Clocks?.AgreedTime?.OffsetTicks);
+            _clock.RecordAgreedTime(_options.MemberClocks?.AgreedTime?.OffsetTicks);
         }
 
         if (command is SubmitBlock block && NeedsAdjustedDueTimes(block.Jobs))
@@ -231,8 +231,8 @@ internal sealed partial class ProposalLanes : IDisposable
 
     private void EnqueueControl(Proposal proposal)
     {
-        if (_controlQueue.Count >= _options.MaxControlWaiting
-            || (proposal.EstimatedBytes > 0 && _controlQueueBytes >= _options.MaxControlBytesWaiting))
+        if (_controlQueue.Count >= _options.MaxQueuedControlCommands
+            || (proposal.EstimatedBytes > 0 && _controlQueueBytes >= _options.MaxQueuedControlBytes))
         {
             throw new OverloadedException();
         }
@@ -244,7 +244,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private void FlushQueuedCommands()
     {
         _isFlushScheduled = false;
-        if (_isServing && !_isPaused && _options.Disk.IsHung)
+        if (_isServing && !_isPaused && _options.DiskStatus.IsHung)
         {
             // The disk is hung, so pause and keep the commands queued. Either the disk recovers, or the callers retry
             // with the next leader.
@@ -390,12 +390,12 @@ internal sealed partial class ProposalLanes : IDisposable
 
     private void NotifyEntryFinished(PendingEntry entry)
     {
-        if (entry.AreSourcesNotified)
+        if (entry.AreSourcesNotifiedOfFinish)
         {
             return;
         }
 
-        entry.AreSourcesNotified = true;
+        entry.AreSourcesNotifiedOfFinish = true;
         foreach (var source in _commandSources)
         {
             source.OnEntryFinished(entry);

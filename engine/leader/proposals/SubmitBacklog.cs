@@ -10,7 +10,7 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposal>
 {
-    private const int NamespaceTurnsPerEntry = 4;
+    private const int NamespaceTurnsPerFullEntry = 4;
 
     private readonly RoundRobinQueue<string, Proposal> _queuedProposals = new();
     private readonly Dictionary<string, BacklogSize> _sizesByNamespace = [];
@@ -23,8 +23,8 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     {
         var namespaceName = GetNamespace(proposal);
         var isNew = !_sizesByNamespace.TryGetValue(namespaceName, out var size);
-        if (IsShareFull(_totalSize, shareCount: 1)
-            && IsShareFull(size, shareCount: _sizesByNamespace.Count + (isNew ? 1 : 0)))
+        if (IsBacklogShareFull(_totalSize, shareCount: 1)
+            && IsBacklogShareFull(size, shareCount: _sizesByNamespace.Count + (isNew ? 1 : 0)))
         {
             throw new OverloadedException();
         }
@@ -53,8 +53,8 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
 
             (entrySize, turnSize) = (newEntrySize, turnSize.Plus(next));
             DequeueProposal(out var isLast);
-            if (isLast || turnSize.JobCount * NamespaceTurnsPerEntry >= options.JobsPerEntry
-                || turnSize.Bytes * NamespaceTurnsPerEntry >= EntryWriter.MaxBytes)
+            if (isLast || turnSize.JobCount * NamespaceTurnsPerFullEntry >= options.JobsPerEntry
+                || turnSize.Bytes * NamespaceTurnsPerFullEntry >= EntryWriter.MaxBytes)
             {
                 turnSize = default;
                 if (!isLast)
@@ -105,9 +105,9 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
         }
     }
 
-    private bool IsShareFull(BacklogSize backlogSize, int shareCount) =>
-        backlogSize.JobCount >= options.MaxJobsWaiting / shareCount
-        || backlogSize.Bytes >= options.MaxBytesWaiting / shareCount;
+    private bool IsBacklogShareFull(BacklogSize backlogSize, int shareCount) =>
+        backlogSize.JobCount >= options.MaxQueuedSubmitJobs / shareCount
+        || backlogSize.Bytes >= options.MaxQueuedSubmitBytes / shareCount;
 
     private readonly record struct BacklogSize(int JobCount, long Bytes)
     {

@@ -48,7 +48,7 @@ internal sealed partial class BlockPlanner(
                 var job = new NewJob { Id = records[i].Id, Spec = records[i].Spec };
                 steps[count++] = step.Occurrences.Length > 0 ? step with { Job = job } : step;
             }
-            else if (calendar.IsOverBudget && !block.IsExpensiveRetry)
+            else if (calendar.IsOverBudget && !block.IsRetryWithLargerBudget)
             {
                 expensive.Add(request);
             }
@@ -64,7 +64,7 @@ internal sealed partial class BlockPlanner(
         try
         {
             var schedule =
-                calendar.ParseSchedule(template.Definition, isQuick: !block.IsExpensiveRetry, request.Calendar);
+                calendar.ParseSchedule(template.Definition, isQuick: !block.IsRetryWithLargerBudget, request.Calendar);
             schedule = request.FiredRanges.Count == 0 || template.Policy.HasFixedDelay
                 ? schedule
                 : new RewoundSchedule(schedule, request.FiredRanges, block.EpochUnixMs);
@@ -72,7 +72,7 @@ internal sealed partial class BlockPlanner(
                 ? new MovedOccurrencePlanner(schedule, template.Policy, block.EpochUnixMs, nowMs, request).Plan()
                 : new OccurrencePlanner(schedule, template.Policy, block.EpochUnixMs, nowMs).Plan(in request);
         }
-        catch (Exception) when (calendar.IsOverBudget && !block.IsExpensiveRetry)
+        catch (Exception) when (calendar.IsOverBudget && !block.IsRetryWithLargerBudget)
         {
             return null;
         }
@@ -102,5 +102,5 @@ internal sealed record PlanningBlock(IReadOnlyList<PlanningRequest> Requests, lo
     /// True if the block holds a single schedule that was too expensive to compute in a normal block and is being
     /// retried with a larger budget.
     /// </summary>
-    public bool IsExpensiveRetry { get; init; }
+    public bool IsRetryWithLargerBudget { get; init; }
 }

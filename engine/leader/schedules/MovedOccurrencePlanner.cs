@@ -30,7 +30,7 @@ internal sealed class MovedOccurrencePlanner(
         _nextUnmovedMs = FindUnmovedTimeAfter(request.PlanAfterMs);
         var step = new ScheduleStep(request.ScheduleSeq, request.Revision, request.PlanAfterMs, null, [], IsLast: false)
         {
-            ReplacesMs = request.ReplacedFireTimeMs,
+            ReplacedFireTimeMs = request.ReplacedFireTimeMs,
             Calendar = new CalendarPlan(request.Calendar!.Revision),
         };
         var isSplit = _nextUnmovedMs <= request.MergeBoundaryMs;
@@ -57,7 +57,7 @@ internal sealed class MovedOccurrencePlanner(
             _unmovedTimeGroups.RemoveRange(0, before);
         }
 
-        if (!TryLoadUpToIndex(0))
+        if (!TryLoadMovedTimesUpTo(0))
         {
             return step with { IsLast = !isSplit };
         }
@@ -124,7 +124,7 @@ internal sealed class MovedOccurrencePlanner(
 
     private bool TryGetMovedTime(int index, out long unixMs)
     {
-        var isFound = index >= 0 && TryLoadUpToIndex(index);
+        var isFound = index >= 0 && TryLoadMovedTimesUpTo(index);
         unixMs = isFound ? _movedTimes[index] + epochUnixMs : 0;
         return isFound;
     }
@@ -134,7 +134,7 @@ internal sealed class MovedOccurrencePlanner(
     {
         for (var hasMore = true; hasMore && (_movedTimes.Count == 0 || _movedTimes[^1] < ms);)
         {
-            hasMore = TryLoadUpToIndex(_movedTimes.Count);
+            hasMore = TryLoadMovedTimesUpTo(_movedTimes.Count);
         }
 
         var index = _movedTimes.BinarySearch(ms);
@@ -142,7 +142,7 @@ internal sealed class MovedOccurrencePlanner(
     }
 
     // Reads moved times up to the given index. Returns false if there are fewer.
-    private bool TryLoadUpToIndex(int index)
+    private bool TryLoadMovedTimesUpTo(int index)
     {
         // A backfill ends before the occurrences that were moved into the future: the schedule itself runs those.
         while (_movedTimes.Count <= index && _nextUnmovedMs is { } firstMs && ToMovedTime(firstMs) is var atMs

@@ -39,7 +39,7 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
         _scheduleId = request.ScheduleSeq;
         var step = new ScheduleStep(request.ScheduleSeq, request.Revision, request.PlanAfterMs, null, [], IsLast: false)
         {
-            ReplacesMs = request.ReplacedFireTimeMs,
+            ReplacedFireTimeMs = request.ReplacedFireTimeMs,
         };
         if (policy.HasFixedDelay)
         {
@@ -62,9 +62,10 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
             return PlanOccurrencesUntil(in step, firstMs, OccurrenceKind.CatchUp, nowMs);
         }
 
-        return nowMs - GetDueMs(firstMs) <= MisfireThresholdMs ? PlanOnTime(in step, firstMs, request.MaxOccurrences)
+        return nowMs - GetDueMs(firstMs) <= MisfireThresholdMs
+            ? PlanOnTimeOccurrences(in step, firstMs, request.MaxOccurrences)
             : request.MaxOccurrences < MaxArmedOccurrences ? null
-            : PlanMissed(in step, firstMs, request.LastCatchUpDueMs);
+            : PlanMissedOccurrences(in step, firstMs, request.LastCatchUpDueMs);
     }
 
     // A run that is overdue, or is the first, is due now. It is never a misfire.
@@ -74,12 +75,13 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
         return TryGetNext(finishedMs == 0 ? fromMs : Math.Max(fromMs, finishedMs), out var ms) && ms <= Limits.MaxDueMs
             ? step with
             {
-                Occurrences = [new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime) { Day = GetLocalDay(ms) }],
+                Occurrences =
+                    [new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime) { LocalEpochDay = GetLocalDay(ms) }],
             }
             : step with { IsLast = true };
     }
 
-    private ScheduleStep PlanOnTime(in ScheduleStep step, long firstMs, int slots)
+    private ScheduleStep PlanOnTimeOccurrences(in ScheduleStep step, long firstMs, int slots)
     {
         var occurrences = new List<PlannedOccurrence>(slots);
         var (fireTimeMs, hasMore) = (firstMs, true);
@@ -96,7 +98,10 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
             }
 
             occurrences.Add(
-                new PlannedOccurrence(fireTimeMs, dueMs, OccurrenceKind.OnTime) { Day = GetLocalDay(fireTimeMs) });
+                new PlannedOccurrence(fireTimeMs, dueMs, OccurrenceKind.OnTime)
+                {
+                    LocalEpochDay = GetLocalDay(fireTimeMs),
+                });
             usedSlots += dueMs <= nowMs && slots == MaxArmedOccurrences ? 0 : 1;
             hasMore = TryGetNext(fireTimeMs, out fireTimeMs);
         }
@@ -106,7 +111,7 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
 
     // Handles occurrences that are overdue by more than the misfire threshold. The misfire policy decides which of them
     // still run.
-    private ScheduleStep PlanMissed(in ScheduleStep step, long firstMs, long missedDueMs)
+    private ScheduleStep PlanMissedOccurrences(in ScheduleStep step, long firstMs, long missedDueMs)
     {
         var lastMs = FindLastDueBy(nowMs);
         var runsFromMs = FindFirstCatchUpMs(firstMs, lastMs);
@@ -131,7 +136,7 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
     private ScheduleStep SpreadCatchUpRuns(ScheduleStep step, long lastMs, long missedDueMs)
     {
         var runsAll = policy.Misfire == ScheduleMisfire.All;
-        var intervalMs = runsAll ? policy.MissedIntervalMs : 0;
+        var intervalMs = runsAll ? policy.CatchUpIntervalMs : 0;
         if (policy.JitterMs == 0 && intervalMs == 0)
         {
             return step;
@@ -162,12 +167,13 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
         var lateMs = nowMs - GetDueMs(lastMs);
         if (policy.Misfire != ScheduleMisfire.All)
         {
-            var isInWindow = policy.WindowMs == 0 || lateMs <= policy.WindowMs;
+            var isInWindow = policy.CatchUpWindowMs == 0 || lateMs <= policy.CatchUpWindowMs;
             var mayBeLate = policy.Misfire == ScheduleMisfire.Latest && isInWindow;
             return mayBeLate || lateMs <= MisfireThresholdMs ? lastMs : lastMs + 1;
         }
 
-        var windowMs = Math.Max(MisfireThresholdMs, policy.WindowMs == 0 ? DefaultCatchUpWindowMs : policy.WindowMs);
+        var windowMs = Math.Max(
+            MisfireThresholdMs, policy.CatchUpWindowMs == 0 ? DefaultCatchUpWindowMs : policy.CatchUpWindowMs);
         var runsFromMs = lastMs + 1;
         var maxCatchUps = policy.MaxMissed == 0 ? Limits.DefaultCatchUpOccurrences : policy.MaxMissed;
         for (var count = 0; count < maxCatchUps; count++)
@@ -195,7 +201,8 @@ internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy polic
         var (fireTimeMs, hasMore) = (firstMs, true);
         while (hasMore && fireTimeMs <= untilMs && occurrences.Count < MaxOccurrencesPerPlan)
         {
-            occurrences.Add(new PlannedOccurrence(fireTimeMs, fireTimeMs, kind) { Day = GetLocalDay(fireTimeMs) });
+            occurrences.Add(
+                new PlannedOccurrence(fireTimeMs, fireTimeMs, kind) { LocalEpochDay = GetLocalDay(fireTimeMs) });
             hasMore = TryGetNext(fireTimeMs, out fireTimeMs);
         }
 

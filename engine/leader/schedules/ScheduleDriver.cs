@@ -33,24 +33,24 @@ internal sealed partial class ScheduleDriver(
 
     private readonly HashSet<long> _scheduleIdsInProgress = [];
     private readonly Queue<PlanningBlock> _expensiveBlocks = new();
-    private bool _isPlanningExpensive;
+    private bool _isPlanningExpensiveBlocks;
     private bool _isLeading;
     private bool _isScanScheduled;
     private bool _awaitsDispatcherIdle;
     private bool _isWaitingForDiskSpace;
     private int _runningBlockCount;
-    private int _zoneDataNumber;
+    private int _timeZoneDataInstallCount;
 
     // The cursor of the scan for occurrences planned with older time zone data; -1 when the scan is done.
-    private int _outdatedScanCursor = -1;
+    private int _outdatedTimeZoneScanCursor = -1;
     private TaskCompletionSource _blockCompletion = new();
 
     public void OnTermStarted(in TermStart start)
     {
         _isLeading = true;
-        _zoneDataNumber = host.Read(static engine => engine.SchedulePlanning.TimeZoneData.InstallCount);
-        _outdatedScanCursor = 0;
-        if (_zoneDataNumber == 0 && options.Calendar?.DefaultTimeZoneData is { } zones)
+        _timeZoneDataInstallCount = host.Read(static engine => engine.SchedulePlanning.TimeZoneData.InstallCount);
+        _outdatedTimeZoneScanCursor = 0;
+        if (_timeZoneDataInstallCount == 0 && options.FireTimeCalculator?.DefaultTimeZoneData is { } zones)
         {
             tasks.ObserveFailure(InstallTimeZoneDataAsync(zones));
         }
@@ -99,17 +99,17 @@ internal sealed partial class ScheduleDriver(
     private void StartPlanningBlocks()
     {
         _isScanScheduled = false;
-        if (_isLeading && options.Disk.IsFull)
+        if (_isLeading && options.DiskStatus.IsFull)
         {
             tasks.ObserveFailure(RescanAfterDelayAsync());
         }
         else
         {
             while (_isLeading && _runningBlockCount < MaxConcurrentBlocks
-                && options.Calendar is not null && SelectNextBlock() is { Requests.Count: > 0 } block)
+                && options.FireTimeCalculator is not null && SelectNextBlock() is { Requests.Count: > 0 } block)
             {
                 _runningBlockCount++;
-                tasks.ObserveFailure(ProcessBlockAsync(options.Calendar, block));
+                tasks.ObserveFailure(ProcessBlockAsync(options.FireTimeCalculator, block));
             }
         }
 
@@ -137,8 +137,9 @@ internal sealed partial class ScheduleDriver(
             engine.SchedulePlanning.ListUnplanned(
                 MaxSchedulesPerBlock, _scheduleIdsInProgress, unarmedOnly: isBusy, EntryWriter.MaxBytes),
             engine.EpochUnixMs, engine.SchedulePlanning.TimeZoneData));
-        _outdatedScanCursor = block.TimeZoneData.InstallCount == _zoneDataNumber ? _outdatedScanCursor : 0;
-        _zoneDataNumber = block.TimeZoneData.InstallCount;
+        _outdatedTimeZoneScanCursor =
+            block.TimeZoneData.InstallCount == _timeZoneDataInstallCount ? _outdatedTimeZoneScanCursor : 0;
+        _timeZoneDataInstallCount = block.TimeZoneData.InstallCount;
         if (block.Requests.Count == 0 && _runningBlockCount == 0)
         {
             block = block with { Requests = SelectOutdatedSchedules() };
@@ -180,10 +181,11 @@ internal sealed partial class ScheduleDriver(
     private IReadOnlyList<PlanningRequest> SelectOutdatedSchedules()
     {
         IReadOnlyList<PlanningRequest> outdated = [];
-        while (_outdatedScanCursor >= 0 && outdated.Count == 0)
+        while (_outdatedTimeZoneScanCursor >= 0 && outdated.Count == 0)
         {
-            (outdated, _outdatedScanCursor) = host.Read(
-                engine => engine.SchedulePlanning.ListWithStaleTimeZoneData(_outdatedScanCursor, MaxSchedulesPerBlock));
+            (outdated, _outdatedTimeZoneScanCursor) = host.Read(
+                engine => engine.SchedulePlanning.ListWithStaleTimeZoneData(
+                    _outdatedTimeZoneScanCursor, MaxSchedulesPerBlock));
         }
 
         return outdated;
@@ -219,7 +221,7 @@ internal sealed partial class ScheduleDriver(
                 Log.CannotPlan(logger, requests.Count, error);
             }
 
-            _outdatedScanCursor = requests[0].ReplacedFireTimeMs is null ? _outdatedScanCursor : 0;
+            _outdatedTimeZoneScanCursor = requests[0].ReplacedFireTimeMs is null ? _outdatedTimeZoneScanCursor : 0;
             await Task.Delay(options.RetryDelay, time);
         }
 
@@ -239,10 +241,10 @@ internal sealed partial class ScheduleDriver(
         foreach (var schedule in expensive.Where(_ => _isLeading))
         {
             _scheduleIdsInProgress.Add(schedule.ScheduleSeq);
-            _expensiveBlocks.Enqueue(block with { Requests = [schedule], IsExpensiveRetry = true });
+            _expensiveBlocks.Enqueue(block with { Requests = [schedule], IsRetryWithLargerBudget = true });
         }
 
-        if (!_isPlanningExpensive)
+        if (!_isPlanningExpensiveBlocks)
         {
             tasks.ObserveFailure(PlanExpensiveBlocksAsync(calendar));
         }
@@ -250,14 +252,14 @@ internal sealed partial class ScheduleDriver(
 
     private async Task PlanExpensiveBlocksAsync(ICalendar calendar)
     {
-        _isPlanningExpensive = true;
+        _isPlanningExpensiveBlocks = true;
         while (_expensiveBlocks.TryDequeue(out var block))
         {
             _runningBlockCount++;
             await ProcessBlockAsync(calendar, block);
         }
 
-        _isPlanningExpensive = false;
+        _isPlanningExpensiveBlocks = false;
     }
 
     /// <returns>The schedules skipped as too expensive to compute.</returns>
@@ -274,7 +276,7 @@ internal sealed partial class ScheduleDriver(
             {
                 // A schedule changed while it was being replanned, so restart the scan for occurrences planned with
                 // older time zone data.
-                _outdatedScanCursor = 0;
+                _outdatedTimeZoneScanCursor = 0;
             }
 
             await StopRejectedSchedulesAsync(steps, applied.Result.Items, zones.InstallCount);
@@ -298,7 +300,7 @@ internal sealed partial class ScheduleDriver(
         List<ScheduleStep> finalSteps = [];
         foreach (var (step, result) in steps.Zip(results))
         {
-            if (result.Code == ResultCode.OutOfBounds && step.ReplacesMs is null)
+            if (result.Code == ResultCode.OutOfBounds && step.ReplacedFireTimeMs is null)
             {
                 Log.Rejected(logger, step.Schedule);
                 finalSteps.Add(new ScheduleStep(step.Schedule, step.Revision, step.AfterMs, null, [], IsLast: true)

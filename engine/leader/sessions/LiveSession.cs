@@ -30,8 +30,8 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>See <see cref="WorkerHello.IsPolling"/>.</summary>
     public bool IsPolling { get; set; }
 
-    /// <summary>See <see cref="WorkerHello.DeclaredSlots"/>.</summary>
-    public int? DeclaredSlots { get; set; }
+    /// <summary>See <see cref="WorkerHello.DeclaredSlotCount"/>.</summary>
+    public int? DeclaredSlotCount { get; set; }
 
     /// <summary>When the worker was last seen, as a <see cref="TimeProvider"/> timestamp.</summary>
     public long LastSeenTimestamp { get; set; } = lastSeenAt;
@@ -43,7 +43,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public IReadOnlyList<string> JobTypes { get; set; } = [];
 
     /// <summary>The fencing tokens of runs whose handlers have started.</summary>
-    public HashSet<long> StartedTokens { get; } = [];
+    public HashSet<long> StartedLeaseTokens { get; } = [];
 
     public SessionConnection? Connection
     {
@@ -60,9 +60,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public bool HasConnected { get; private set; }
 
     /// <summary>
-    /// Whether a lease that is missing from <see cref="StartedTokens"/> has not started. That is unknown for a session
-    /// from an earlier term until the worker has sent credit: its hello may be older than its last report to another
-    /// leader.
+    /// Whether a lease that is missing from <see cref="StartedLeaseTokens"/> has not started. That is unknown for a
+    /// session from an earlier term until the worker has sent credit: its hello may be older than its last report to
+    /// another leader.
     /// </summary>
     public bool AreStartedTokensComplete { get; set; }
 
@@ -81,9 +81,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>
     /// The fencing tokens of leases that the worker is releasing. These leases are not resent if the worker reconnects.
     /// </summary>
-    public HashSet<long> ReleasingTokens { get; } = [];
+    public HashSet<long> ReleasingLeaseTokens { get; } = [];
 
-    public int Slots { get; set; }
+    public int SlotCount { get; set; }
     public int PrefetchCount { get; set; }
     public long MaxLeasedBytes { get; set; }
 
@@ -107,7 +107,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// about one second of the worker's recent throughput. Extra jobs would wait behind slow handlers while other
     /// workers are idle, and would be delayed if this worker crashed.
     /// </summary>
-    public int GetMaxLeaseCount(long nowMs) => Slots + Math.Min(PrefetchCount, _ackRate.GetRatePerSecond(nowMs));
+    public int GetMaxLeaseCount(long nowMs) => SlotCount + Math.Min(PrefetchCount, _ackRate.GetRatePerSecond(nowMs));
 
     /// <summary>True if the worker recently rejected a job as an unsupported type.</summary>
     public bool HasRecentlyRejectedType(long nowMs) => _typeRejectionExpiresMs - nowMs is > 0 and <= TypeRejectionTtlMs;
@@ -143,20 +143,20 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// </summary>
     public void PruneStartedTokens(List<LeaseView> leases)
     {
-        StartedTokens.IntersectWith(leases.Select(static lease => lease.Token.Value));
-        StartedTokens.TrimExcess();
-        foreach (var token in ProgressByToken.Keys.Where(token => !StartedTokens.Contains(token)).ToArray())
+        StartedLeaseTokens.IntersectWith(leases.Select(static lease => lease.Token.Value));
+        StartedLeaseTokens.TrimExcess();
+        foreach (var token in ProgressByToken.Keys.Where(token => !StartedLeaseTokens.Contains(token)).ToArray())
         {
             ProgressByToken.Remove(token);
         }
 
-        TokenPruneThreshold = MinPruneThreshold + (2 * StartedTokens.Count);
+        TokenPruneThreshold = MinPruneThreshold + (2 * StartedLeaseTokens.Count);
     }
 
     /// <summary>Forgets a lease that has ended.</summary>
     public void RemoveLease(FencingToken token)
     {
-        StartedTokens.Remove(token.Value);
+        StartedLeaseTokens.Remove(token.Value);
         ProgressByToken.Remove(token.Value);
     }
 }

@@ -68,7 +68,7 @@ public sealed class SessionConnection
     }
 
     /// <summary>Whether a lease was reported as started, over this connection or an earlier one.</summary>
-    public bool HasLeaseStarted(FencingToken token) => _session.StartedTokens.Contains(token.Value);
+    public bool HasLeaseStarted(FencingToken token) => _session.StartedLeaseTokens.Contains(token.Value);
 
     /// <summary>
     /// Submits acks. The bitmap acks runs that succeeded without a result: bit i stands for the fencing token
@@ -91,7 +91,7 @@ public sealed class SessionConnection
     /// </summary>
     public void ReportProgress(FencingToken token, int percent, string note)
     {
-        if (IsCurrentConnection && _session.StartedTokens.Contains(token.Value))
+        if (IsCurrentConnection && _session.StartedLeaseTokens.Contains(token.Value))
         {
             _session.ProgressByToken[token.Value] = new RunProgress(percent, note, _tracker.NowMs);
             _tracker.ProgressReported?.Invoke(token);
@@ -109,10 +109,10 @@ public sealed class SessionConnection
         // commit.
         _tracker.MarkLeasesStarted(_session, started);
         long[] tokens = [.. runs.Select(static run => run.Token.Value)];
-        _session.ReleasingTokens.UnionWith(tokens);
+        _session.ReleasingLeaseTokens.UnionWith(tokens);
         try
         {
-            var allStarted = started.Union(tokens.Where(_session.StartedTokens.Contains)).Order();
+            var allStarted = started.Union(tokens.Where(_session.StartedLeaseTokens.Contains)).Order();
             await ProposeReleaseAsync(new ReleaseRuns(_session.Number, runs)
             {
                 Started = [.. allStarted.Select(static token => new FencingToken(token))],
@@ -121,7 +121,7 @@ public sealed class SessionConnection
         }
         finally
         {
-            _session.ReleasingTokens.ExceptWith(tokens);
+            _session.ReleasingLeaseTokens.ExceptWith(tokens);
         }
     }
 

@@ -52,7 +52,7 @@ internal sealed partial class SessionTracker
     {
         var now = _timeProvider.GetTimestamp();
         var stalled = _timeProvider.GetElapsedTime(_lastTickTimestamp, now)
-            - (_options.Disk.IsHung ? TimeSpan.Zero : TickInterval);
+            - (_options.DiskStatus.IsHung ? TimeSpan.Zero : TickInterval);
         if (stalled < MinTimerDelay)
         {
             return;
@@ -120,7 +120,7 @@ internal sealed partial class SessionTracker
         var tokens = new List<FencingToken>();
         foreach (var lease in ReadLeases(session).Leases)
         {
-            if (session.StartedTokens.Contains(lease.Token.Value))
+            if (session.StartedLeaseTokens.Contains(lease.Token.Value))
             {
                 tokens.Add(lease.Token);
             }

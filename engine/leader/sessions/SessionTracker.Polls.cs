@@ -89,7 +89,7 @@ internal sealed partial class SessionTracker
             (session.Address, session.IsPolling, session.IsAbandoned) = (address, true, false);
         }
 
-        session.DeclaredSlots = slots ?? session.DeclaredSlots;
+        session.DeclaredSlotCount = slots ?? session.DeclaredSlotCount;
         await KeepAliveAsync(session);
         return true;
     }

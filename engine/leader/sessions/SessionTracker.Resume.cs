@@ -14,15 +14,15 @@ internal sealed partial class SessionTracker
         // Read the leases and the applied log index atomically. Leases granted later have a greater index and are sent
         // through the normal path, so none is missed or sent twice.
         var (index, all) = ReadLeases(session);
-        var leases = all.FindAll(lease => !session.ReleasingTokens.Contains(lease.Token.Value));
+        var leases = all.FindAll(lease => !session.ReleasingLeaseTokens.Contains(lease.Token.Value));
         var held = leases.Select(static lease => lease.Token.Value).ToHashSet();
         session.LastSeenTimestamp = _timeProvider.GetTimestamp();
-        (session.Address, session.DeclaredSlots) = (hello.Address ?? caller, hello.DeclaredSlots);
+        (session.Address, session.DeclaredSlotCount) = (hello.Address ?? caller, hello.DeclaredSlotCount);
         (session.JobTypes, session.IsPolling) = (hello.JobTypes, hello.IsPolling);
         session.IsSinglePoll = hello.IsSinglePoll;
 
         // A polling worker starts every job that it receives, and any earlier poll may have delivered these.
-        session.StartedTokens.UnionWith(hello.IsPolling ? held : hello.StartedTokens.Where(held.Contains));
+        session.StartedLeaseTokens.UnionWith(hello.IsPolling ? held : hello.StartedTokens.Where(held.Contains));
         session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), index)
         {
             IsResumed = true,
@@ -46,7 +46,7 @@ internal sealed partial class SessionTracker
     private async Task ReleaseCorruptLeasesAsync(LiveSession session, LeaseView[] leases)
     {
         ReadOnlyMemory<byte> error = "RECORD_CORRUPT: the leader could not read this job from its store."u8.ToArray();
-        AckItem[] items = [.. leases.Where(lease => !session.StartedTokens.Contains(lease.Token.Value))
+        AckItem[] items = [.. leases.Where(lease => !session.StartedLeaseTokens.Contains(lease.Token.Value))
             .Select(lease => new AckItem(lease.Run.Seq, lease.Token, AckType.UnsupportedType, error))];
         await ProposeAsync(new AckRuns(session.Number, FencingToken.None, 0, default, items));
     }

@@ -6,7 +6,7 @@ namespace Sched.Leader;
 internal sealed partial class SessionTracker
 {
     // The sessions that earlier leaders opened, by worker name.
-    private ILookup<string, LiveSession>? _inheritedByWorkerName;
+    private ILookup<string, LiveSession>? _inheritedSessionsByWorker;
 
     /// <summary>
     /// Returns the leader's view of a session's worker, or null if the session is not open or this node is not the
@@ -31,7 +31,7 @@ internal sealed partial class SessionTracker
     // full TTL. Names are not unique, so a match changes only what is shown, and is undone if the session resumes.
     private void MarkPredecessorAbandoned(LiveSession successor)
     {
-        var earlier = _inheritedByWorkerName?[successor.WorkerName].FirstOrDefault(session =>
+        var earlier = _inheritedSessionsByWorker?[successor.WorkerName].FirstOrDefault(session =>
             session is { HasConnected: false, IsAbandoned: false, IsExpiring: false }
             && session.QueueIds.SequenceEqual(successor.QueueIds));
         earlier?.IsAbandoned = true;
@@ -47,13 +47,13 @@ internal sealed partial class SessionTracker
         var isUnresponsive = silence.TotalMilliseconds > session.TtlMs / 2
             || (session.Connection is null && !session.IsPolling);
         var slots = session is { IsPolling: true, IsDrained: false }
-            ? Math.Min(session.DeclaredSlots ?? Math.Max(1, session.Slots), Limits.MaxLeasesPerSession)
-            : session.Slots;
+            ? Math.Min(session.DeclaredSlotCount ?? Math.Max(1, session.SlotCount), Limits.MaxLeasesPerSession)
+            : session.SlotCount;
         return new WorkerView(session.Number, session.Address, session.JobTypes, slots)
         {
             UnresponsiveSinceMs = isUnresponsive ? lastSeenMs : null,
             ExpiresMs = lastSeenMs + (long)session.ExpiryTimeout.TotalMilliseconds,
-            StartedTokens = session.StartedTokens,
+            StartedLeaseTokens = session.StartedLeaseTokens,
             HasReportedToLeader = session.HasConnected,
             IsAbandoned = session.IsAbandoned,
         };

@@ -51,7 +51,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     {
         (_engineHost, _proposalLanes, _dispatcher, _payloadSource, _clock) = (host, lanes, dispatcher, payloads, clock);
         (_backgroundTasks, _timeProvider, _options, _logger) =
-            (tasks, options.SessionClock ?? tasks.Time, options, logger);
+            (tasks, options.SessionClock ?? tasks.TimeProvider, options, logger);
         _expiryTimer = tasks.CreateTimer(ExpireUnresponsiveSessions, _timeProvider);
         _keepAliveRetryTimer = tasks.CreateTimer(AcknowledgeKeepAlives, _timeProvider);
         _tickTimer = tasks.CreateTimer(OnTick, _timeProvider);
@@ -76,12 +76,12 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     {
         if (!start.IsClusterPaused)
         {
-            Begin();
+            LoadInheritedSessions();
         }
     }
 
     /// <summary>Loads the sessions from the engine. Each gets a full TTL to reach the new leader.</summary>
-    public void Begin()
+    public void LoadInheritedSessions()
     {
         var now = _timeProvider.GetTimestamp();
         foreach (var view in _engineHost.Read(static engine => ListOpenSessions(engine)))
@@ -89,7 +89,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             _sessions.Add(view.Number, new LiveSession(view, now) { IsExpiring = view.IsExpiring });
         }
 
-        _inheritedByWorkerName =
+        _inheritedSessionsByWorker =
             _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
         _lastTickTimestamp = now;
         _tickTimer.Change(TickInterval, TickInterval);
@@ -113,7 +113,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
         _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _sessions.Clear();
-        _inheritedByWorkerName = null;
+        _inheritedSessionsByWorker = null;
         foreach (var pending in _pendingKeepAlives)
         {
             pending.Response.TrySetException(new NotLeaderException());
@@ -209,7 +209,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         MarkPredecessorAbandoned(session);
         (session.Address, session.JobTypes) = (hello.Address ?? caller, hello.JobTypes);
         (session.IsPolling, session.IsSinglePoll) = (hello.IsPolling, hello.IsSinglePoll);
-        session.DeclaredSlots = hello.DeclaredSlots;
+        session.DeclaredSlotCount = hello.DeclaredSlotCount;
         session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), applied.LogIndex)
         {
             LostLeaseTokens = hello.HeldTokens,
@@ -220,10 +220,10 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     public void SetCredit(LiveSession session, int slots, int prefetch, long bytes)
     {
         session.AreStartedTokensComplete = true;
-        session.Slots = Math.Clamp(slots, 0, Limits.MaxLeasesPerSession);
-        session.PrefetchCount = Math.Clamp(prefetch, 0, Limits.MaxLeasesPerSession - session.Slots);
+        session.SlotCount = Math.Clamp(slots, 0, Limits.MaxLeasesPerSession);
+        session.PrefetchCount = Math.Clamp(prefetch, 0, Limits.MaxLeasesPerSession - session.SlotCount);
         session.MaxLeasedBytes = Math.Max(bytes, 0);
-        if (session.Slots + session.PrefetchCount > 0 && session is { IsExpiring: false, IsDrained: false })
+        if (session.SlotCount + session.PrefetchCount > 0 && session is { IsExpiring: false, IsDrained: false })
         {
             _dispatcher.AddSession(session);
         }
@@ -246,8 +246,8 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
     public void MarkLeasesStarted(LiveSession session, IReadOnlyList<long> tokens)
     {
-        session.StartedTokens.UnionWith(tokens);
-        if (session.StartedTokens.Count > session.TokenPruneThreshold)
+        session.StartedLeaseTokens.UnionWith(tokens);
+        if (session.StartedLeaseTokens.Count > session.TokenPruneThreshold)
         {
             session.PruneStartedTokens(ReadLeases(session).Leases);
         }
@@ -286,7 +286,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     public void DetachConnection(LiveSession session)
     {
         session.Connection = null;
-        session.Slots = 0;
+        session.SlotCount = 0;
         session.PrefetchCount = 0;
         _dispatcher.RemoveSession(session);
     }
@@ -363,7 +363,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
     private bool HasRecentQuorumContact() =>
         _proposalLanes.LastQuorumTimestamp != long.MinValue
-        && _timeProvider.GetElapsedTime(_proposalLanes.LastQuorumTimestamp) <= _options.MaxQuorumAge;
+        && _timeProvider.GetElapsedTime(_proposalLanes.LastQuorumTimestamp) <= _options.MaxQuorumContactAge;
 
     private void AcknowledgeKeepAlives()
     {

@@ -38,7 +38,7 @@ public sealed record WorkerHello(
     /// <summary>
     /// The slots that a polling worker reports, or null. They are only shown: each poll's credit limits the grants.
     /// </summary>
-    public int? DeclaredSlots { get; init; }
+    public int? DeclaredSlotCount { get; init; }
 
     /// <summary>
     /// True if the session serves a single poll and closes when the jobs from that poll have finished.

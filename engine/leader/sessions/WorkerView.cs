@@ -18,7 +18,7 @@ public sealed record WorkerView(uint SessionNumber, string Address, IReadOnlyLis
     public long ExpiresMs { get; init; }
 
     /// <summary>The tokens of runs whose handlers have started.</summary>
-    public required IReadOnlySet<long> StartedTokens { get; init; }
+    public required IReadOnlySet<long> StartedLeaseTokens { get; init; }
 
     /// <summary>False until the worker has reached this leader and listed its started handlers.</summary>
     public bool HasReportedToLeader { get; init; }
@@ -33,12 +33,13 @@ public sealed record WorkerView(uint SessionNumber, string Address, IReadOnlyLis
     /// How many of the session's leases have a running handler. The result is at most the slot count, although finished
     /// handlers keep their leases until their results are committed.
     /// </summary>
-    public int CountRunning(int leased) =>
-        Math.Min(Math.Min(leased, StartedTokens.Count), Slots > 0 ? Slots : int.MaxValue);
+    public int CountRunningJobs(int leased) =>
+        Math.Min(Math.Min(leased, StartedLeaseTokens.Count), Slots > 0 ? Slots : int.MaxValue);
 
     /// <summary>Whether a leased job is still waiting for a free slot on the worker.</summary>
-    public bool IsPrefetched(FencingToken token) => HasReportedToLeader && !StartedTokens.Contains(token.Value);
+    public bool IsPrefetched(FencingToken token) => HasReportedToLeader && !StartedLeaseTokens.Contains(token.Value);
 
     /// <summary>How many of the session's leases are waiting for a free slot on the worker.</summary>
-    public int CountPrefetched(int leased) => HasReportedToLeader ? Math.Max(0, leased - StartedTokens.Count) : 0;
+    public int CountPrefetchedJobs(int leased) =>
+        HasReportedToLeader ? Math.Max(0, leased - StartedLeaseTokens.Count) : 0;
 }

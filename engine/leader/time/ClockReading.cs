@@ -8,7 +8,7 @@ public readonly record struct ClockReading(long OffsetTicks, long UncertaintyTic
     /// <summary>
     /// The upper bound of the measured offset. A clock with a larger offset is definitely ahead of the measured clock.
     /// </summary>
-    public long MaxOffsetTicks => OffsetTicks + UncertaintyTicks;
+    public long OffsetUpperBoundTicks => OffsetTicks + UncertaintyTicks;
 
     /// <summary>
     /// Reads this node's wall clock. The uncertainty is the time the reading took, because the thread may be preempted

@@ -13,7 +13,7 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     private const long MaxSlewPpm = 500;
 
     // A smaller lag can shorten a delay by that amount. It is within the accuracy of clocks that NTP synchronizes.
-    private const long IgnoredLagTicks = 100 * TimeSpan.TicksPerMillisecond;
+    private const long MaxIgnoredLagTicks = 100 * TimeSpan.TicksPerMillisecond;
 
     // Each leader change can lose a network delay. A larger lag is more likely the error of a wall clock.
     private const long MaxPlausibleLagTicks = 10 * TimeSpan.TicksPerSecond;
@@ -26,7 +26,7 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     private long _lastEntryTimeMs;
 
     /// <summary>Cluster time (as Unix time) minus the boot clock, in ticks.</summary>
-    public long OffsetTicks { get; private set; }
+    public long OffsetFromBootClockTicks { get; private set; }
 
     /// <summary>The number of cluster time rewinds so far.</summary>
     public int RewindCount { get; private set; }
@@ -45,10 +45,12 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// time or this clock is paused.
     /// </summary>
     public TimeSpan LagBehindAgreedTime =>
-        IsSynchronized && !IsPaused ? new TimeSpan(_steeringTarget.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
+        IsSynchronized && !IsPaused
+            ? new TimeSpan(_steeringTarget.OffsetTicks - OffsetFromBootClockTicks)
+            : TimeSpan.Zero;
 
     private long? PlausibleWallOffsetTicks => (clocks?.PeerOffsetTicks ?? []).Append(time.WallOffsetTicks())
-        .Where(wall => wall - OffsetTicks <= MaxPlausibleLagTicks).Max();
+        .Where(wall => wall - OffsetFromBootClockTicks <= MaxPlausibleLagTicks).Max();
 
     // How far this clock is ahead of the members' agreed time, minus the measurement uncertainty. Otherwise network
     // delay could slow the clock, and slewing takes 2,000 ms to regain each lost millisecond.
@@ -60,7 +62,8 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// latest known clock that is at most a few seconds ahead applies.
     /// </summary>
     public long? AgreedMsIfBehind =>
-        (_agreedOffsetTicks ?? PlausibleWallOffsetTicks) is { } agreed && agreed - OffsetTicks > IgnoredLagTicks
+        (_agreedOffsetTicks ?? PlausibleWallOffsetTicks) is { } agreed
+        && agreed - OffsetFromBootClockTicks > MaxIgnoredLagTicks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
 
@@ -69,7 +72,7 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// the agreed time and cluster time would fire too early, so they are converted to delays from the agreed time.
     /// </summary>
     public long? AgreedMsIfFarAhead =>
-        _agreedOffsetTicks is { } agreed && OffsetTicks - agreed > ClusterTime.MaxLeadForHalfSpeed.Ticks
+        _agreedOffsetTicks is { } agreed && OffsetFromBootClockTicks - agreed > ClusterTime.MaxLeadForHalfSpeed.Ticks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
 
@@ -80,7 +83,7 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// </summary>
     public void StartTerm(ClusterTime lastKnown, ClockReading? agreed)
     {
-        OffsetTicks = Math.Min(lastKnown.OffsetTicks, agreed?.MaxOffsetTicks ?? long.MaxValue);
+        OffsetFromBootClockTicks = Math.Min(lastKnown.OffsetTicks, agreed?.OffsetUpperBoundTicks ?? long.MaxValue);
         (RewindCount, _agreedOffsetTicks) = (lastKnown.RewindCount, agreed?.OffsetTicks);
         (_lastReadBootTicks, _monotonicFloorMs) = (time.BootTicks(), 0);
         IsSynchronized = IsPaused = false;
@@ -90,7 +93,7 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     public void Pause(long clockMs)
     {
         (IsPaused, _monotonicFloorMs, _lastReadBootTicks) = (true, clockMs, time.BootTicks());
-        OffsetTicks = ToUnixTicks(clockMs) - _lastReadBootTicks;
+        OffsetFromBootClockTicks = ToUnixTicks(clockMs) - _lastReadBootTicks;
     }
 
     /// <summary>Undoes <see cref="Pause"/>. The log determines the time at which this clock resumes.</summary>
@@ -139,14 +142,14 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     {
         if (rewinds > RewindCount)
         {
-            (RewindCount, OffsetTicks, _monotonicFloorMs) = (rewinds, long.MinValue, 0);
+            (RewindCount, OffsetFromBootClockTicks, _monotonicFloorMs) = (rewinds, long.MinValue, 0);
             _lastReadBootTicks = time.BootTicks();
         }
 
         if (rewinds == RewindCount)
         {
             _monotonicFloorMs = Math.Max(_monotonicFloorMs, clockMs);
-            OffsetTicks = Math.Max(OffsetTicks, ToUnixTicks(clockMs) - time.BootTicks());
+            OffsetFromBootClockTicks = Math.Max(OffsetFromBootClockTicks, ToUnixTicks(clockMs) - time.BootTicks());
         }
     }
 
@@ -210,10 +213,11 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
         // Store the correction only after at least a millisecond: over shorter intervals the slew would round to zero.
         if (elapsed >= TimeSpan.TicksPerMillisecond)
         {
-            (_lastReadBootTicks, OffsetTicks, correction) = (now, OffsetTicks + correction, 0);
+            (_lastReadBootTicks, OffsetFromBootClockTicks, correction) =
+                (now, OffsetFromBootClockTicks + correction, 0);
         }
 
-        return now + OffsetTicks + correction;
+        return now + OffsetFromBootClockTicks + correction;
     }
 
     private long ComputeCorrectionTicks(long elapsed)

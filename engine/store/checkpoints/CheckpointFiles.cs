@@ -87,7 +87,7 @@ internal static class CheckpointFiles
 
         var names = checkpoint.Files.Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
         faults.AddRange(
-            from segment in StoreDirectory.ListSegments(checkpoint.BeginAddress, checkpoint.FinalAddress)
+            from segment in StoreDirectory.ListSegments(checkpoint.LogBeginAddress, checkpoint.LogEndAddress)
             where !names.Contains(segment.Name)
             select $"The checkpoint does not list the required segment '{segment.Name}'.");
         return faults;

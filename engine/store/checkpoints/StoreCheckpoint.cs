@@ -29,12 +29,12 @@ public sealed record StoreCheckpoint
     /// The log's begin address when the checkpoint started. Earlier data may be deleted once no older checkpoint is
     /// retained.
     /// </summary>
-    public required long BeginAddress { get; init; }
+    public required long LogBeginAddress { get; init; }
 
-    public required long FinalAddress { get; init; }
+    public required long LogEndAddress { get; init; }
 
     /// <summary>The address of the last page of the checkpoint.</summary>
-    internal long LastPageAddress => (FinalAddress - 1) >> StoreFormat.PageSizeBits << StoreFormat.PageSizeBits;
+    internal long LastPageAddress => (LogEndAddress - 1) >> StoreFormat.PageSizeBits << StoreFormat.PageSizeBits;
 
     /// <summary>The number of buckets in the index. FASTER requires the same number when loading it.</summary>
     public required long IndexBucketCount { get; init; }
@@ -66,8 +66,8 @@ public sealed record StoreCheckpoint
         writer.Write(AppliedIndex);
         writer.Write(LogToken.ToByteArray());
         writer.Write(IndexToken.ToByteArray());
-        writer.Write(BeginAddress);
-        writer.Write(FinalAddress);
+        writer.Write(LogBeginAddress);
+        writer.Write(LogEndAddress);
         writer.Write(IndexBucketCount);
         writer.Write(IndexEntryCount);
         writer.Write(Files.Count);
@@ -100,8 +100,8 @@ public sealed record StoreCheckpoint
             AppliedIndex = reader.ReadInt64(),
             LogToken = new Guid(reader.ReadBytes(16)),
             IndexToken = new Guid(reader.ReadBytes(16)),
-            BeginAddress = reader.ReadInt64(),
-            FinalAddress = reader.ReadInt64(),
+            LogBeginAddress = reader.ReadInt64(),
+            LogEndAddress = reader.ReadInt64(),
             IndexBucketCount = reader.ReadInt64(),
             IndexEntryCount = reader.ReadInt64(),
             Files = ReadFiles(reader),

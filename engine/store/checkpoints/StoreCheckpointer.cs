@@ -59,7 +59,7 @@ internal sealed class StoreCheckpointer(
         var running = _runningCheckpoint
             ?? throw new InvalidOperationException("No store checkpoint has been started.");
         await WaitForFasterAsync(cancellationToken).ConfigureAwait(false);
-        var checkpoint = CreateDescription(running);
+        var checkpoint = CreateCheckpointMetadata(running);
         FsyncFiles(GetFilesToSync(checkpoint));
         faultLatch.ThrowIfTripped();
         _lastCheckpoint = checkpoint;
@@ -89,7 +89,7 @@ internal sealed class StoreCheckpointer(
         // Keep the newest hash index for the next checkpoint.
         tokensKept.Add(_latestIndexFiles.Token);
         StoreDirectory.DeleteTokenDirsExcept(directory, tokensKept);
-        log.DeleteSegmentsBefore(kept.Min(each => each.BeginAddress));
+        log.DeleteSegmentsBefore(kept.Min(each => each.LogBeginAddress));
     }
 
     /// <summary>Encodes a log index as the checkpoint's commit cookie.</summary>
@@ -164,7 +164,7 @@ internal sealed class StoreCheckpointer(
         await done.ConfigureAwait(false);
     }
 
-    private StoreCheckpoint CreateDescription(RunningCheckpoint running)
+    private StoreCheckpoint CreateCheckpointMetadata(RunningCheckpoint running)
     {
         var final = ReadFinalAddress(running.LogToken);
         Invariant.Holds(final >= running.BeginAddress);
@@ -177,8 +177,8 @@ internal sealed class StoreCheckpointer(
             AppliedIndex = running.AppliedIndex,
             LogToken = running.LogToken,
             IndexToken = running.IndexFiles.Token,
-            BeginAddress = running.BeginAddress,
-            FinalAddress = final,
+            LogBeginAddress = running.BeginAddress,
+            LogEndAddress = final,
             IndexBucketCount = faster.IndexSize,
             IndexEntryCount = running.IndexFiles.EntryCount,
             Files = [.. segments, .. logToken, .. running.IndexFiles.Files],

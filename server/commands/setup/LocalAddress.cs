@@ -9,21 +9,21 @@ internal static class LocalAddress
 {
     private const string AddressOptionHint = "Specify the address that other machines should use: --address ADDRESS.";
 
-    /// <param name="given">The address from the command line, if any.</param>
+    /// <param name="explicitAddress">The address from the command line, if any.</param>
     /// <param name="member">A node of the cluster that this one joins; null for a new cluster.</param>
     /// <param name="terminal">Prompts the user if there are several addresses.</param>
     /// <exception cref="InvalidDataException">No suitable address exists. The message includes the fix.</exception>
-    public static IPAddress Detect(string? given, IPAddress? member, Terminal terminal)
+    public static IPAddress Detect(string? explicitAddress, IPAddress? member, Terminal terminal)
     {
         IReadOnlyList<IPAddress> all = [.. SelfIssuedCertificate.GetMachineAddresses()];
-        if (given is null)
+        if (explicitAddress is null)
         {
             return member is null
                 ? ChooseOrPrompt([.. all.Where(IsNonLoopbackIPv4)], terminal)
                 : GetSourceAddressFor(member);
         }
 
-        var address = IPAddress.Parse(given);
+        var address = IPAddress.Parse(explicitAddress);
         return IPAddress.IsLoopback(address) || all.Contains(address)
             ? address
             : throw new InvalidDataException(
@@ -31,22 +31,22 @@ internal static class LocalAddress
     }
 
     /// <summary>Returns the only address, or prompts the user to choose.</summary>
-    public static IPAddress ChooseOrPrompt(IReadOnlyList<IPAddress> found, Terminal terminal)
+    public static IPAddress ChooseOrPrompt(IReadOnlyList<IPAddress> candidates, Terminal terminal)
     {
-        if (found.Count <= 1)
+        if (candidates.Count <= 1)
         {
-            return found.SingleOrDefault() ?? throw new InvalidDataException(
+            return candidates.SingleOrDefault() ?? throw new InvalidDataException(
                 "This machine has no IPv4 address that other machines can reach. Specify one: --address ADDRESS.");
         }
 
-        var prompt = $"This machine has several addresses: {string.Join(", ", found)}.";
+        var prompt = $"This machine has several addresses: {string.Join(", ", candidates)}.";
         if (!terminal.IsInteractive)
         {
             throw new InvalidDataException($"{prompt} {AddressOptionHint}");
         }
 
         terminal.Error.Write($"{prompt}\nWhich one should other machines use? ");
-        return IPAddress.TryParse(terminal.Input.ReadLine()?.Trim(), out var chosen) && found.Contains(chosen)
+        return IPAddress.TryParse(terminal.Input.ReadLine()?.Trim(), out var chosen) && candidates.Contains(chosen)
             ? chosen
             : throw new InvalidDataException(
                 $"That is not one of its addresses. Run the command again. {AddressOptionHint}");

@@ -66,7 +66,7 @@ internal static class SetupCommand
             or UnauthorizedAccessException)
         {
             await terminal.Error.WriteLineAsync($"schedd: {e.Message}");
-            return options is null ? ExitCode.Usage : ExitCode.Failed;
+            return options is null ? ExitCode.UsageError : ExitCode.Failed;
         }
     }
 
@@ -110,7 +110,7 @@ internal static class SetupCommand
         SetPermissions(options.ConfigPath, WorldReadableFileMode);
         if (isService)
         {
-            await ServiceUnit.StartAsync(options.SecretFile, options.DataDirectory);
+            await ServiceUnit.StartAsync(options.SecretFilePath, options.DataDirectory);
         }
 
         await terminal.Output.WriteLineAsync(SetupText.FormatNextSteps(options, address, isService));
@@ -124,8 +124,8 @@ internal static class SetupCommand
     // Stores the cluster secret. Reuses an existing file, from an interrupted setup or copied by the user.
     private static async Task StoreClusterSecretAsync(SetupOptions options, IPEndPoint? member, Terminal terminal)
     {
-        var fileExists = File.Exists(options.SecretFile);
-        var secrets = fileExists ? new NodeKeyFiles { SecretPath = options.SecretFile }.ReadSecrets()
+        var fileExists = File.Exists(options.SecretFilePath);
+        var secrets = fileExists ? new NodeKeyFiles { SecretPath = options.SecretFilePath }.ReadSecrets()
             : member is null ? [RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes)]
             : PromptForSecrets(options, terminal);
         if (member is not null)
@@ -136,7 +136,7 @@ internal static class SetupCommand
         if (!fileExists)
         {
             var lines = secrets.Select(static secret => $"{Convert.ToHexStringLower(secret)}\n");
-            CheckedFile.WriteAtomically(options.SecretFile, Encoding.ASCII.GetBytes(string.Concat(lines)));
+            CheckedFile.WriteAtomically(options.SecretFilePath, Encoding.ASCII.GetBytes(string.Concat(lines)));
         }
     }
 

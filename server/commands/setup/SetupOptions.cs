@@ -33,7 +33,7 @@ internal sealed record SetupOptions
     public required string DataDirectory { get; init; }
 
     /// <summary>The cluster secret is stored next to the configuration file.</summary>
-    public string SecretFile => Path.Combine(Path.GetDirectoryName(ConfigPath)!, "secret");
+    public string SecretFilePath => Path.Combine(Path.GetDirectoryName(ConfigPath)!, "secret");
 
     /// <summary>Whether the node is this machine's system service.</summary>
     public bool IsSystemService => ConfigPath == DefaultConfigPath;

@@ -22,7 +22,7 @@ internal static class SetupSettingsWriter
             [SettingKeys.DataDir] = options.DataDirectory,
             [SettingKeys.ApiListener] = FormatEndPoint($"{address}", ports.Api),
             [SettingKeys.Member] = $"{options.NodeName}={FormatEndPoint($"{address}", ports.Raft)}:{ports.Peer}",
-            [SettingKeys.SecretFile] = options.SecretFile,
+            [SettingKeys.SecretFile] = options.SecretFilePath,
         };
 
         // A node starts without this listener if the default port is in use, but not if a configured port is.

@@ -13,7 +13,7 @@ internal static class SetupText
                 apt install ./sched_*.deb
                 schedd setup --join {address}{FormatPortOptions(options.Ports)}
 
-            They prompt for the cluster secret, which is in {options.SecretFile}.
+            They prompt for the cluster secret, which is in {options.SecretFilePath}.
             On this machine root needs no token:  {FormatStatusCommand(options)}{FormatStartHint(options, isRunning)}
             """
         : FormatJoinMessage(options, isRunning);

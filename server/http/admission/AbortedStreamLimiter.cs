@@ -11,7 +11,7 @@ internal sealed class AbortedStreamLimiter(TimeProvider time)
 {
     private const int MaxAbortsPerSecond = 500;
 
-    private static readonly TimeSpan MinExemptWaitDuration = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinWaitAgeToExemptAbort = TimeSpan.FromSeconds(1);
 
     private readonly Lock _countLock = new();
     private long _windowStartTimestamp = time.GetTimestamp();
@@ -48,7 +48,7 @@ internal sealed class AbortedStreamLimiter(TimeProvider time)
     // An application may cancel thousands of waits together. The limit on waiters also limits how fast a client can
     // cancel old waits, but not new waits.
     private bool IsExemptLongWait(HttpContext context, long startedAt) =>
-        WaitScope.FromContext(context) is not null && time.GetElapsedTime(startedAt) >= MinExemptWaitDuration;
+        WaitScope.FromContext(context) is not null && time.GetElapsedTime(startedAt) >= MinWaitAgeToExemptAbort;
 
     private bool CountAbortAndCheckLimit()
     {

@@ -30,7 +30,7 @@ internal sealed class AccessInterceptor(Authenticator authenticator, StreamToken
         var response = await continuation(request, context);
         if (redaction.IsEnabled)
         {
-            Redactor.Redact((IMessage)response);
+            Redactor.RedactMessage((IMessage)response);
         }
 
         return response;
@@ -104,7 +104,7 @@ internal sealed class AccessInterceptor(Authenticator authenticator, StreamToken
         {
             if (redaction.IsEnabled)
             {
-                Redactor.Redact(update);
+                Redactor.RedactMessage(update);
             }
 
             return responses.WriteAsync((T)update);

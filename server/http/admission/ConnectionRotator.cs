@@ -10,7 +10,7 @@ namespace Sched.Server.Http;
 internal sealed class ConnectionRotator(TimeProvider time)
 {
     // Longer than an election, so that a leader change does not make all clients reconnect.
-    private static readonly TimeSpan MaxFailingDuration = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailingTimeBeforeReconnect = TimeSpan.FromSeconds(5);
 
     // A failure after a longer pause belongs to another outage. A failing request takes up to 5 s.
     private static readonly TimeSpan MaxGapBetweenFailures = TimeSpan.FromSeconds(15);
@@ -36,7 +36,7 @@ internal sealed class ConnectionRotator(TimeProvider time)
             items[this] = new Outage(since, now);
         }
 
-        if (time.GetElapsedTime(since, now) >= MaxFailingDuration)
+        if (time.GetElapsedTime(since, now) >= FailingTimeBeforeReconnect)
         {
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         }

@@ -26,7 +26,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
     private const string AllowStaleHeader = "sched-allow-stale";
     private const string StateAgeHeader = "sched-state-age-ms";
 
-    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LeaderlessTimeBeforeStale = TimeSpan.FromSeconds(5);
 
     // The stream that forwards submissions to the leader. Accessed only on the serial scheduler.
     private SubmitForwarder? _submitForwarder;
@@ -48,8 +48,8 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
 
         // Wait for a leader only during a normal election. If the outage has lasted longer, serve stale reads
         // immediately.
-        if (!route.IsLocalLeader && route.ResolveRemoteLeader() is null && route.TimeWithoutLeader >= ElectionTimeout
-            && IsStaleReadAllowed(context))
+        if (!route.IsLocalLeader && route.ResolveRemoteLeader() is null
+            && route.TimeWithoutLeader >= LeaderlessTimeBeforeStale && IsStaleReadAllowed(context))
         {
             return await ServeStaleAsync(request, context, continuation);
         }
@@ -74,7 +74,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
         if (WaitInterceptor.IsWatchRequest(request) && !route.IsLocalLeader
-            && !route.IsServedWhileStalled(OptionsOf(context)))
+            && !route.IsServedWhileStalled(GetRpcOptions(context)))
         {
             var leader =
                 CallerHeaders.IsForwarded(context) ? null : await route.WaitForLeaderAsync(context.CancellationToken);
@@ -86,7 +86,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
             }
         }
 
-        if (WaitInterceptor.IsWatchRequest(request) && !route.IsServedWhileStalled(OptionsOf(context)))
+        if (WaitInterceptor.IsWatchRequest(request) && !route.IsServedWhileStalled(GetRpcOptions(context)))
         {
             await ThrowIfCallerRevokedAsync(context);
         }
@@ -94,7 +94,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         await continuation(request, responseStream, context);
     }
 
-    private static RpcOptions OptionsOf(ServerCallContext context) => RpcOptions.Find(context.Method)!;
+    private static RpcOptions GetRpcOptions(ServerCallContext context) => RpcOptions.Find(context.Method)!;
 
     private ValueTask ThrowIfCallerRevokedAsync(ServerCallContext context) =>
         context.GetHttpContext().Features.Get<Caller>() is { } caller
@@ -121,7 +121,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
                 request);
 
             // The leader checks job ownership and redacts the updates.
-            ResponseRedaction.Of(context).IsEnabled = false;
+            ResponseRedaction.FromContext(context).IsEnabled = false;
             while (await call.ResponseStream.MoveNext(CancellationToken.None))
             {
                 await responses.WriteAsync(call.ResponseStream.Current, CancellationToken.None);
@@ -142,13 +142,13 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
     // minute, callers with a token may only list alerts.
     private bool CanCallerReadStale(ServerCallContext context) =>
         route.TimeWithoutLeader < ClusterHealth.TokensTrustedFor || Caller.FromContext(context).Principal.Token.Id == 0
-        || OptionsOf(context).Forwarding.StaleReads == StaleReads.Unlimited;
+        || GetRpcOptions(context).Forwarding.StaleReads == StaleReads.Unlimited;
 
     // Whether a stale read is allowed. Never for a wait.
     private bool IsStaleReadAllowed(ServerCallContext context) =>
         context.RequestHeaders.GetValue(AllowStaleHeader) is not null && route.HasLoadedState
         && CanCallerReadStale(context) && WaitScope.FromContext(context.GetHttpContext()) is null
-        && OptionsOf(context) is { IsReadOnly: true, Forwarding.StaleReads: not StaleReads.Never };
+        && GetRpcOptions(context) is { IsReadOnly: true, Forwarding.StaleReads: not StaleReads.Never };
 
     /// <summary>
     /// Serves a stale read from local state, without payloads or results. The response includes the state's age.
@@ -159,7 +159,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         where TResponse : class
     {
         StaleRead.IsAllowed = true;
-        ResponseRedaction.Of(context).IsEnabled = true;
+        ResponseRedaction.FromContext(context).IsEnabled = true;
         context.GetHttpContext().Response.Headers[StateAgeHeader] =
             ((long)route.TimeWithoutLeader.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         return await continuation(request, context);
@@ -183,7 +183,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
             SetLeaderHeader(context, leader);
 
             // The leader has already checked job ownership and redacted the response.
-            ResponseRedaction.Of(context).IsEnabled = false;
+            ResponseRedaction.FromContext(context).IsEnabled = false;
             return await response;
         }
         catch (RpcException e)
@@ -208,7 +208,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
     }
 
     private SubmitForwarder GetSubmitForwarder(PeerLink leader, CancellationToken leaderChanged) =>
-        _submitForwarder is { IsStreamBroken: false } open && open.LeadershipLostToken == leaderChanged
+        _submitForwarder is { IsStreamBroken: false } open && open.LeaderChangedToken == leaderChanged
             ? open
             : _submitForwarder = new SubmitForwarder(leader.Invoker, leaderChanged);
 
@@ -219,7 +219,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(
             WaitScope.GetCancellationToken(context),
-            OptionsOf(context).Forwarding.ChangesLeader ? CancellationToken.None : leaderChanged);
+            GetRpcOptions(context).Forwarding.ChangesLeader ? CancellationToken.None : leaderChanged);
         var headers = CallerHeaders.CreateForwardingHeaders(context);
         if (NodeTracing.CurrentTraceParent is { } traceParent)
         {

@@ -15,7 +15,7 @@ internal static class GrpcErrors
 
     private const string EncodingHeader = "grpc-encoding";
     private const string StatusHeader = "grpc-status";
-    private const string MessageHeader = "grpc-message";
+    private const string ErrorMessageHeader = "grpc-message";
 
     public static async Task AddErrorDetailsAsync(HttpContext context, RequestDelegate next)
     {
@@ -23,7 +23,7 @@ internal static class GrpcErrors
         var trailers = GetTrailers(context);
         if (GetStatusCode(context) is { } code
             && !trailers.ContainsKey(ErrorTrailer.Name)
-            && MapLibraryError(code, trailers[MessageHeader].ToString(), context.Request.Path) is { } error)
+            && MapLibraryError(code, trailers[ErrorMessageHeader].ToString(), context.Request.Path) is { } error)
         {
             SetErrorTrailers(trailers, error.ToException());
         }
@@ -57,7 +57,7 @@ internal static class GrpcErrors
     private static void SetErrorTrailers(IHeaderDictionary trailers, RpcException error)
     {
         trailers[StatusHeader] = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);
-        trailers[MessageHeader] = Uri.EscapeDataString(error.Status.Detail);
+        trailers[ErrorMessageHeader] = Uri.EscapeDataString(error.Status.Detail);
         if (error.Trailers.GetValueBytes(ErrorTrailer.Name) is { } details)
         {
             trailers[ErrorTrailer.Name] = Convert.ToBase64String(details);

@@ -17,7 +17,7 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
     /// </summary>
     public static Task CheckGrpcMethodAsync(HttpContext context, RequestDelegate next) =>
         RequestClass.FromContext(context) is { Kind: RequestKind.Grpc, Listener: not ListenerKind.Peer }
-        && !MethodPermissions.IsPublic(context.Request.Path.Value ?? "")
+        && !MethodPermissions.IsClientCallable(context.Request.Path.Value ?? "")
             ? GrpcErrors.RejectAsync(context, ApiErrors.NotSupported(context.Request.Path).ToException())
             : next(context);
 

@@ -46,7 +46,7 @@ internal sealed class MessageReader(
         reservation.Dispose();
         var part = await reader.ReadAsync(cancellationToken);
         if (part.IsCanceled || part.Buffer.IsEmpty
-            || GetMessageLength(part.Buffer) <= Math.Min(RequestMemoryGuard.SmallRequestBytes, part.Buffer.Length))
+            || GetMessageLength(part.Buffer) <= Math.Min(RequestMemoryGuard.MaxSmallRequestBytes, part.Buffer.Length))
         {
             return part;
         }

@@ -24,15 +24,16 @@ internal sealed class PeerAuthenticator
     // Not aborted when its sender is removed, because the request may be that very removal.
     private const string RemoveMemberMethod = "/sched.v1.ClusterService/RemoveMember";
 
-    private static readonly V1.PeerCallers MembersOnly = new();
+    private static readonly V1.PeerCallers MembersOnlyPolicy = new();
 
-    private static readonly FrozenDictionary<string, V1.PeerCallers> CallersByPath = V1.PeerService.Descriptor.Methods
-        .ToFrozenDictionary(
-            V1.RpcOptions.PathOf,
-            static method => method.GetOptions()?.GetExtension(V1.PeerExtensions.PeerCallers) ?? MembersOnly);
+    private static readonly FrozenDictionary<string, V1.PeerCallers> AllowedCallersByPath =
+        V1.PeerService.Descriptor.Methods
+            .ToFrozenDictionary(
+                V1.RpcOptions.PathOf,
+                static method => method.GetOptions()?.GetExtension(V1.PeerExtensions.PeerCallers) ?? MembersOnlyPolicy);
 
     private readonly LocalNode _localNode;
-    private readonly PeerTable _peers;
+    private readonly PeerTable _peerTable;
     private readonly IClusterLog _raft;
     private readonly PeerAccess _peerAccess;
 
@@ -41,7 +42,7 @@ internal sealed class PeerAuthenticator
 
     public PeerAuthenticator(LocalNode self, PeerTable peers, IClusterLog raft)
     {
-        (_localNode, _peers, _raft, _peerAccess) = (self, peers, raft, new PeerAccess(self, peers, raft));
+        (_localNode, _peerTable, _raft, _peerAccess) = (self, peers, raft, new PeerAccess(self, peers, raft));
         peers.Changed += AbortRemovedMemberRequests;
     }
 
@@ -86,7 +87,7 @@ internal sealed class PeerAuthenticator
         }
 
         var clusterId = context.Request.Headers[PeerLink.ClusterIdHeader].ToString();
-        if (_peers.IsOtherCluster(clusterId) && !CallersOf(context.Request.Path.Value).OtherClusters)
+        if (_peerTable.IsOtherCluster(clusterId) && !GetAllowedCallers(context.Request.Path.Value).OtherClusters)
         {
             GrpcErrors.WriteErrorResponse(context, new RpcException(new Status(
                 StatusCode.PermissionDenied, $"Node '{_localNode.Settings.Name}' belongs to another cluster.")));
@@ -144,16 +145,17 @@ internal sealed class PeerAuthenticator
     {
         { IsTrusted: false } =>
             CreatePreconditionError($"Node '{_localNode.Settings.Name}' no longer trusts this node's certificate."),
-        { IsFromClusterSecret: true } when !CallersOf(method).RemovedMembers
+        { IsFromClusterSecret: true } when !GetAllowedCallers(method).RemovedMembers
             && certificate.SubjectNames.Any(_raft.IsNodeRemoved) =>
             CreatePreconditionError("This node was removed from its cluster. To use it again, empty its directory, "
                 + "start it, and add it: schedctl cluster add."),
-        _ when CallersOf(method).NonMembers => null,
-        _ when CallersOf(method).UnlistedLeaders && _peerAccess.CanUpdateMemberList(certificate) => null,
+        _ when GetAllowedCallers(method).NonMembers => null,
+        _ when GetAllowedCallers(method).UnlistedLeaders && _peerAccess.CanUpdateMemberList(certificate) => null,
         _ => _peerAccess.CreateNotMemberError(certificate),
     };
 
-    private static V1.PeerCallers CallersOf(string? path) => CallersByPath.GetValueOrDefault(path ?? "", MembersOnly);
+    private static V1.PeerCallers GetAllowedCallers(string? path) =>
+        AllowedCallersByPath.GetValueOrDefault(path ?? "", MembersOnlyPolicy);
 
     private static RpcException CreatePreconditionError(string message) =>
         new(new Status(StatusCode.FailedPrecondition, message));

@@ -13,7 +13,7 @@ namespace Sched.Server.Http;
 internal static class RequestMemoryEstimate
 {
     /// <summary>A request of up to this length cannot exceed its allowance, so it needs no estimate.</summary>
-    public const int MaxUnestimatedRequestBytes = 2 * RequestAllowanceBytes / BytesPerObject;
+    public const int SkipEstimateUpToBytes = 2 * RequestAllowanceBytes / BytesPerObject;
 
     public const int BytesPerObject = 512;
 
@@ -47,7 +47,7 @@ internal static class RequestMemoryEstimate
     /// <param name="method">The path of the RPC. The estimate is 0 if there is no such RPC.</param>
     /// <param name="request">The JSON body, or the gRPC message including its header.</param>
     /// <param name="isJson">Whether the request is JSON.</param>
-    public static long EstimateExcessBytes(string method, in ReadOnlySequence<byte> request, bool isJson)
+    public static long EstimateBytesOverAllowance(string method, in ReadOnlySequence<byte> request, bool isJson)
     {
         if (!InputsByMethod.TryGetValue(method, out var input))
         {
@@ -70,7 +70,8 @@ internal static class RequestMemoryEstimate
     }
 
     private static MessageDescriptor GetJsonBodyType(MethodDescriptor method) =>
-        HttpRoute.All.FirstOrDefault(route => route.RpcMethod == method) is { BodyField: not ("" or "*") and var body }
+        HttpRoute.AllRoutes.FirstOrDefault(route => route.RpcMethod == method)
+            is { BodyField: not ("" or "*") and var body }
             ? method.InputType.FindFieldByName(body).MessageType
             : method.InputType;
 

@@ -22,7 +22,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
 
     // The largest request that is buffered without authenticating the caller. It is also the minimum memory reserved
     // for a partial request, to account for its headers and stream.
-    public const int SmallRequestBytes = 16 * 1024;
+    public const int MaxSmallRequestBytes = 16 * 1024;
 
     private const int MaxRequestBytes = MessageReader.GrpcHeaderBytes + FieldValidator.MaxMessageBytes;
 
@@ -30,10 +30,10 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan OverQuotaSendTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly PerClientQuota _authenticatedQuota = new(budget.ScaleToLimit(MaxBufferedBytes));
+    private readonly PerClientQuota _authenticatedQuota = new(budget.ScaleToMemoryLimit(MaxBufferedBytes));
 
     // Unauthenticated clients have a separate quota, so they cannot starve authenticated callers.
-    private readonly PerClientQuota _unauthenticatedQuota = new(budget.ScaleToLimit(MaxBufferedBytes) / 2);
+    private readonly PerClientQuota _unauthenticatedQuota = new(budget.ScaleToMemoryLimit(MaxBufferedBytes) / 2);
 
     /// <summary>
     /// The time that a client has to read a response. Over its quota it has less, so that a fast reader still succeeds.
@@ -79,9 +79,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     // they log in. The dashboard enforces its own size and time limits.
     private ValueTask ReserveForFormAsync(HttpContext context, MemoryReservation held) =>
         HttpMethods.IsPost(context.Request.Method)
-        ? ReserveSmallAsync(
+        ? ReserveForSmallRequestAsync(
             context, held,
-            Math.Clamp(context.Request.ContentLength ?? SmallRequestBytes, SmallRequestBytes, Forms.BytesMax))
+            Math.Clamp(context.Request.ContentLength ?? MaxSmallRequestBytes, MaxSmallRequestBytes, Forms.BytesMax))
         : ValueTask.CompletedTask;
 
     /// <summary>
@@ -91,7 +91,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         HttpContext context, PipeReader reader, MemoryReservation held, bool isStream)
     {
         // Fast path: most requests are already fully buffered and need no timeout.
-        var (seen, bytes) = (0L, (long)SmallRequestBytes);
+        var (seen, bytes) = (0L, (long)MaxSmallRequestBytes);
         if (reader.TryRead(out var part) && IsRequestComplete(context, reader, in part, isStream, ref seen, ref bytes))
         {
             await ReserveMemoryAsync(context, held, bytes);
@@ -129,9 +129,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             || (isStream && MessageReader.GetMessageLength(buffer) <= length);
         bytes = (isComplete, length) switch
         {
-            (false, _) => Math.Max(length, SmallRequestBytes),
-            (true, <= RequestMemoryEstimate.MaxUnestimatedRequestBytes) => 0,
-            _ => (length <= SmallRequestBytes ? 0 : length) + RequestMemoryEstimate.EstimateExcessBytes(
+            (false, _) => Math.Max(length, MaxSmallRequestBytes),
+            (true, <= RequestMemoryEstimate.SkipEstimateUpToBytes) => 0,
+            _ => (length <= MaxSmallRequestBytes ? 0 : length) + RequestMemoryEstimate.EstimateBytesOverAllowance(
                 GetRpcPath(context), buffer, isJson: RequestClass.FromContext(context).Kind == RequestKind.HttpApi),
         };
 
@@ -161,9 +161,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             return;
         }
 
-        if (bytes <= SmallRequestBytes)
+        if (bytes <= MaxSmallRequestBytes)
         {
-            await ReserveSmallAsync(context, held, bytes);
+            await ReserveForSmallRequestAsync(context, held, bytes);
             return;
         }
 
@@ -184,7 +184,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     //
     // If authentication fails or the caller's own quota is exhausted too, the client has thousands of partial requests.
     // Close the whole connection, because the web server would keep each rejected stream in memory for a few seconds.
-    private async ValueTask ReserveSmallAsync(HttpContext context, MemoryReservation held, long bytes)
+    private async ValueTask ReserveForSmallRequestAsync(HttpContext context, MemoryReservation held, long bytes)
     {
         if (held.TryReserve(_unauthenticatedQuota, CallerHeaders.GetQuotaKey(context), bytes))
         {
@@ -206,7 +206,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     private async ValueTask FlushLargeResponseAsync(HttpContext context, MemoryReservation held)
     {
         var writer = context.Response.BodyWriter;
-        if (!writer.CanGetUnflushedBytes || writer.UnflushedBytes <= SmallRequestBytes)
+        if (!writer.CanGetUnflushedBytes || writer.UnflushedBytes <= MaxSmallRequestBytes)
         {
             return;
         }

@@ -55,7 +55,7 @@ internal sealed class RequestRecorder(ConnectionRotator rotator)
             }
             else
             {
-                RequestMetrics.CountWait(method ?? RequestMetrics.UnknownMethodLabel, code.Value);
+                RequestMetrics.RecordEndedWaitRequest(method ?? RequestMetrics.UnknownMethodLabel, code.Value);
             }
         }
     }

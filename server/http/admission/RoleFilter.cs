@@ -37,7 +37,7 @@ internal sealed class RoleFilter(Authenticator authenticator)
     /// <exception cref="RpcException">No request for the method can be authorized.</exception>
     public static void ThrowIfDenied(string method, Principal principal)
     {
-        if (MethodPermissions.IsPublic(method)
+        if (MethodPermissions.IsClientCallable(method)
             && MethodPermissions.GetRequiredAccess(method) is { RequiredRole: not Role.Unspecified } access
             && !principal.HasRoleAnywhere(access.RequiredRole)
             && (access.OwnerRole == Role.Unspecified || !principal.HasRoleAnywhere(access.OwnerRole)))

@@ -40,7 +40,7 @@ internal sealed class SubmissionCounter : Interceptor
         }
         finally
         {
-            RequestMetrics.CountSubmissions(accepted - duplicate, duplicate, jobs - accepted);
+            RequestMetrics.RecordSubmittedJobs(accepted - duplicate, duplicate, jobs - accepted);
         }
     }
 

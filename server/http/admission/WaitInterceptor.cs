@@ -19,10 +19,10 @@ namespace Sched.Server.Http;
 internal sealed class WaitInterceptor : Interceptor
 {
     // The memory that an ordinary wait holds.
-    private const int BytesPerWait = RequestMemoryGuard.SmallRequestBytes;
+    private const int BytesPerWait = RequestMemoryGuard.MaxSmallRequestBytes;
 
     // The waits that fit into a quarter of the memory of a node with full-size buffers.
-    private const int MaxWaitsAtFullMemory = 50_000;
+    private const int MaxWaitsBeforeMemoryScaling = 50_000;
 
     // Longer than an election. After that this node may be cut off, and the client should try another node.
     private static readonly TimeSpan MaxOutageDuration = TimeSpan.FromSeconds(3);
@@ -30,20 +30,22 @@ internal sealed class WaitInterceptor : Interceptor
     // An attempt that lasted this long had a leader, so its failure starts a new outage.
     private static readonly TimeSpan MinHealthyAttemptDuration = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan ResumeDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan UnavailableRetryDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly TimeProvider _time;
     private readonly NodeStatus _status;
-    private readonly StreamTokenMonitor _openStreams;
+    private readonly StreamTokenMonitor _streamTokenMonitor;
     private readonly PerClientQuota _waitQuota;
     private readonly Lock _openWaitsLock = new();
     private readonly HashSet<WaitScope> _openWaits = [];
 
     public WaitInterceptor(LocalNode node, NodeStatus status, StreamTokenMonitor streams, MemoryBudget budget)
     {
-        (_time, _status, _openStreams) = (node.Time, status, streams);
+        (_time, _status, _streamTokenMonitor) = (node.Time, status, streams);
         var fitting =
-            budget.ScaleToLimit(MaxWaitsAtFullMemory) is < MaxWaitsAtFullMemory and var fewer ? fewer : long.MaxValue;
+            budget.ScaleToMemoryLimit(MaxWaitsBeforeMemoryScaling) is < MaxWaitsBeforeMemoryScaling and var fewer
+                ? fewer
+                : long.MaxValue;
         _waitQuota = new PerClientQuota(Math.Min(node.Settings.MaxWaiters, fitting));
         status.StopBegan += AbortAllWaits;
     }
@@ -132,10 +134,10 @@ internal sealed class WaitInterceptor : Interceptor
             _waitQuota.TryAcquire(client, weight) ? null : ApiErrors.TooManyWaiters(client, _waitQuota.MaxPerClient));
         try
         {
-            UpdateOpenWaits(scope, isOpen: true);
+            AddOrRemoveOpenWait(scope, isOpen: true);
             http.Features.Set(scope);
             ApiErrors.ThrowIf(_status.IsStopping ? ApiErrors.NodeStopping() : null);
-            using var revocation = _openStreams.RegisterStream(
+            using var revocation = _streamTokenMonitor.RegisterStream(
                 Caller.FromContext(context).Principal, () => scope.Abort(AuthErrors.UnknownToken()));
 
             // Only the node that the client called resumes, because it can route the request to the next leader.
@@ -149,7 +151,7 @@ internal sealed class WaitInterceptor : Interceptor
         }
         finally
         {
-            UpdateOpenWaits(scope, isOpen: false);
+            AddOrRemoveOpenWait(scope, isOpen: false);
             _waitQuota.Release(client, weight);
         }
     }
@@ -157,7 +159,7 @@ internal sealed class WaitInterceptor : Interceptor
     private async Task RetryWhileUnavailableAsync(
         ServerCallContext context, Func<Task> attempt, CancellationToken token)
     {
-        var redaction = ResponseRedaction.Of(context);
+        var redaction = ResponseRedaction.FromContext(context);
         var wasEnabled = redaction.IsEnabled;
         long? outageSince = null;
         while (true)
@@ -182,14 +184,14 @@ internal sealed class WaitInterceptor : Interceptor
 
             // Forwarding leaves redaction to the leader, but the next attempt may be served by this node.
             redaction.IsEnabled = wasEnabled;
-            await Task.Delay(ResumeDelay, _time, token);
+            await Task.Delay(UnavailableRetryDelay, _time, token);
         }
     }
 
     private static bool IsUnavailable(Exception error) =>
         ((error as RpcException)?.StatusCode ?? ErrorTranslator.ToApiError(error)?.Code) == StatusCode.Unavailable;
 
-    private void UpdateOpenWaits(WaitScope scope, bool isOpen)
+    private void AddOrRemoveOpenWait(WaitScope scope, bool isOpen)
     {
         lock (_openWaitsLock)
         {

@@ -84,7 +84,8 @@ internal sealed class DashboardAuthenticator(Replica node, TokenLookup tokens, I
     // Returns the cache key for rendered pages. Logins with the same user name and roles see the same content, so they
     // share a key. For an unknown secret, the key is the secret itself; it contains no spaces, so it cannot collide
     // with a user's key.
-    private string GetPageCacheKey(string secret, byte[] hash) => tokens.Find(hash) is { Token.IsLink: false } principal
-        ? $"{principal.Name} {principal.Token.Grants}"
-        : secret;
+    private string GetPageCacheKey(string secret, byte[] hash) =>
+        tokens.FindPrincipal(hash) is { Token.IsLink: false } principal
+            ? $"{principal.Name} {principal.Token.Grants}"
+            : secret;
 }

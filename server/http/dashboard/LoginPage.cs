@@ -37,8 +37,11 @@ internal sealed class LoginPage(
     }
 
     /// <summary>Sanitizes the return URL so that it never points to another host.</summary>
-    public static string SanitizeReturnPath(string? to) =>
-        to is ['/', ..] and not ['/', '/' or '\\', ..] && !to.AsSpan().ContainsAnyExceptInRange(' ', '~') ? to : "/";
+    public static string SanitizeReturnPath(string? returnPath) =>
+        returnPath is ['/', ..] and not ['/', '/' or '\\', ..]
+        && !returnPath.AsSpan().ContainsAnyExceptInRange(' ', '~')
+            ? returnPath
+            : "/";
 
     public static void Redirect(HttpContext context, string to)
     {

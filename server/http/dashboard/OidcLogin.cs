@@ -65,7 +65,7 @@ internal sealed partial class OidcLogin(
         var (name, grants) =
             await TrackLoginFailureAsync(oidcClient.RedeemCodeAsync(code, state, context.RequestAborted), address);
         using var client = authenticator.CreateAdminClient(context);
-        var provider = DashboardSettingsStore.HashOidcProvider(oidcClient.Settings);
+        var provider = DashboardSettingsStore.HashOidcProvider(oidcClient.ProviderSettings);
         var issued = await IssuedToken.CreateAsync(hash => new AccessService.AccessServiceClient(client.Invoker)
             .CreateLoginAsync(
                 new() { Hash = hash, Name = name, Grants = { grants }, ProviderHash = provider },
@@ -113,13 +113,13 @@ internal sealed partial class OidcLogin(
         catch (SchedException e)
         {
             await login.RenderAsync(
-                context, $"{new Uri(client.Settings.IssuerUrl).Host} could not log you in. {e.Message}");
+                context, $"{new Uri(client.ProviderSettings.IssuerUrl).Host} could not log you in. {e.Message}");
         }
         catch (Exception e) when (!context.RequestAborted.IsCancellationRequested)
         {
-            Log.Unreachable(_logger, client.Settings.IssuerUrl, e);
+            Log.Unreachable(_logger, client.ProviderSettings.IssuerUrl, e);
             await login.RenderAsync(
-                context, $"{client.Settings.IssuerUrl} is unavailable. See this node's log for details.");
+                context, $"{client.ProviderSettings.IssuerUrl} is unavailable. See this node's log for details.");
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed partial class OidcLogin(
         var settings = settingsStore.GetSettings();
         var redirectUri = $"{settings.Url}/login/callback";
         return _oidcClient = settings.Oidc is null ? null
-            : _oidcClient?.Settings.Equals(settings.Oidc) == true && _oidcClient.RedirectUri == redirectUri
+            : _oidcClient?.ProviderSettings.Equals(settings.Oidc) == true && _oidcClient.RedirectUri == redirectUri
                 ? _oidcClient
             : new OidcClient(settings.Oidc, redirectUri, http);
     }

@@ -14,7 +14,7 @@ internal sealed class HttpRoute
     private HttpRoute(MethodDescriptor method, HttpRule rule)
     {
         (RpcMethod, BodyField) = (method, rule.Body);
-        (Method, PathTemplate) = rule.PatternCase switch
+        (HttpVerb, PathTemplate) = rule.PatternCase switch
         {
             HttpRule.PatternOneofCase.Get => (HttpMethods.Get, rule.Get),
             HttpRule.PatternOneofCase.Put => (HttpMethods.Put, rule.Put),
@@ -24,7 +24,7 @@ internal sealed class HttpRoute
         _pathSegments = PathTemplate.Split('/');
     }
 
-    public static IReadOnlyList<HttpRoute> All { get; } =
+    public static IReadOnlyList<HttpRoute> AllRoutes { get; } =
     [
         .. PublicCalls.All.Where(static method => GetHttpRule(method) is not null)
             .Select(static method => new HttpRoute(method, GetHttpRule(method)!))
@@ -35,7 +35,7 @@ internal sealed class HttpRoute
 
     public MethodDescriptor RpcMethod { get; }
 
-    public string Method { get; }
+    public string HttpVerb { get; }
 
     /// <summary>Such as <c>/v1/schedules/{name}:trigger</c>. The names in braces are fields of the request.</summary>
     public string PathTemplate { get; }
@@ -98,7 +98,8 @@ internal sealed class HttpRoute
         {
             JsonReader.Read(body, BodyField switch
             {
-                "" => throw new JsonFieldException("", $"must be empty. For {Method}, put fields in the query string."),
+                "" => throw new JsonFieldException(
+                    "", $"must be empty. For {HttpVerb}, put fields in the query string."),
                 "*" => request,
                 _ => GetBodyMessage(request),
             });

@@ -119,7 +119,7 @@ internal sealed class JsonTranscoder(
     {
         var parts = GetRawPath(context).Split('/');
         var (allowed, isKnown) = (new SortedSet<string>(StringComparer.Ordinal), false);
-        foreach (var route in HttpRoute.All)
+        foreach (var route in HttpRoute.AllRoutes)
         {
             // Once a route such as '/v1/queues/{name}:poll' has matched, even with the wrong HTTP method, do not fall
             // back to a route that would treat ':poll' as part of the name.
@@ -130,12 +130,12 @@ internal sealed class JsonTranscoder(
 
             if (route.MatchPath(parts) is { } path)
             {
-                if (route.Method == context.Request.Method)
+                if (route.HttpVerb == context.Request.Method)
                 {
                     return (route, path);
                 }
 
-                allowed.Add(route.Method);
+                allowed.Add(route.HttpVerb);
                 isKnown |= !route.PathTemplate.EndsWith('}');
             }
         }

@@ -26,10 +26,10 @@ internal static class OpenApiGenerator
         public JsonObject Write()
         {
             var paths = new JsonObject();
-            foreach (var route in HttpRoute.All)
+            foreach (var route in HttpRoute.AllRoutes)
             {
                 paths[route.PathTemplate] ??= new JsonObject();
-                paths[route.PathTemplate]![route.Method.ToLowerInvariant()] = Operation(route);
+                paths[route.PathTemplate]![route.HttpVerb.ToLowerInvariant()] = Operation(route);
             }
 
             return new JsonObject

@@ -12,7 +12,7 @@ internal sealed class BatchRateTracker
     private const long RateWindowMs = 30_000;
     private const long MinWindowMs = 1_000;
     private const long SampleIntervalMs = 5_000;
-    private const double MaxFinishEstimateMs = 365 * 24 * 3_600_000d;
+    private const double MaxEstimatedRemainingMs = 365 * 24 * 3_600_000d;
 
     // Twice the largest page of batches. A batch has at most eight samples.
     private const int MaxTrackedBatches = 2_000;
@@ -36,7 +36,7 @@ internal sealed class BatchRateTracker
         {
             Finished = finished,
             Window = Times.ToDuration(windowMs),
-            EstimatedFinishAt = remainingMs > MaxFinishEstimateMs
+            EstimatedFinishAt = remainingMs > MaxEstimatedRemainingMs
                 ? null
                 : Times.ToTimestamp(epochUnixMs, nowMs + (long)remainingMs),
         };

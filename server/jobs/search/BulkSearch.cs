@@ -35,7 +35,7 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
 
         var condition =
             node.Host.Read(engine => JobCondition.FromFilter(filter, change.StartCommand.Namespace, engine));
-        (condition.MaxJobSeq, condition.MaxFailedMs) = (change.LastRunSeqAtStart, change.StartedAtMs);
+        (condition.MaxJobSeq, condition.MaxFailedAtMs) = (change.LastRunSeqAtStart, change.StartedAtMs);
         if (!SearchCursor.TryRead(change.SearchCursor.Span, out var cursor))
         {
             throw new FormatException($"The cursor of bulk operation '{change.StartCommand.Id}' cannot be read.");
@@ -46,7 +46,7 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
         var runs = new List<long>();
         var bytes = 0;
         for (var startedAt = node.Time.GetTimestamp();
-            runs.Count < MaxJobsPerStep && bytes < MaxBytesPerStep && search.Cursor is not null
+            runs.Count < MaxJobsPerStep && bytes < MaxBytesPerStep && search.ResumeCursor is not null
                 && node.Time.GetElapsedTime(startedAt) < (runs.Count > 0 ? TimeLimitAfterFirstMatch : StepTimeLimit);)
         {
             foreach (var job in await search.FindNextMatchesAsync(MaxJobsPerStep - runs.Count))
@@ -55,12 +55,13 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
                 bytes += job.Job.Spec.Body.Length;
                 if (bytes >= MaxBytesPerStep)
                 {
-                    search.RewindToAfter(in job);
+                    search.RewindCursorToAfter(in job);
                     break;
                 }
             }
         }
 
-        return new BulkStep(change.Number, change.AppliedStepCount + 1, [.. runs], search.Cursor?.ToBytes() ?? []);
+        return new BulkStep(
+            change.Number, change.AppliedStepCount + 1, [.. runs], search.ResumeCursor?.ToBytes() ?? []);
     }
 }

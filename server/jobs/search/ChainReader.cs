@@ -19,7 +19,7 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
 
     // The path from the first job to the requested job, by parent. A parent that was requeued no longer refers to the
     // follow-up of its earlier failure.
-    private readonly Dictionary<(long Parent, bool IsOnDead), StoredJob> _pathChildByParent = [];
+    private readonly Dictionary<(long Parent, bool IsOnDead), StoredJob> _childOnPathByParent = [];
 
     /// <summary>Returns null if the job neither is nor has a follow-up.</summary>
     public async Task<JobChain?> ReadChainAsync(string id)
@@ -29,7 +29,8 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
             return null;
         }
 
-        while (first.GetHeader("sched-parent") is { Length: > 0 } parentId && _pathChildByParent.Count < MaxChainSteps)
+        while (first.GetHeader("sched-parent") is { Length: > 0 } parentId
+            && _childOnPathByParent.Count < MaxChainSteps)
         {
             if (await FindJobAsync(parentId) is not { } parent)
             {
@@ -43,7 +44,7 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
                 break;
             }
 
-            _pathChildByParent[(parent.Record.Seq, first.IsOnDeadFollowUp)] = first;
+            _childOnPathByParent[(parent.Record.Seq, first.IsOnDeadFollowUp)] = first;
             first = parent;
         }
 
@@ -65,7 +66,7 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
     {
         var template = parent.GetFollowUpTemplate(isOnDead);
         var isTriggered = isOnDead ? parent.HasFailed : parent.Outcome.State == RunState.Succeeded;
-        if (_pathChildByParent.TryGetValue((parent.Record.Seq, isOnDead), out var known))
+        if (_childOnPathByParent.TryGetValue((parent.Record.Seq, isOnDead), out var known))
         {
             await AddSubmittedJobAsync(known, index, isOnDead);
         }

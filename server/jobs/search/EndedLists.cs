@@ -16,13 +16,13 @@ internal sealed class FinishedList(HistoryPages pages, JobCondition condition) :
     {
         var before = place.PrimaryPosition > 0
             ? Math.Min(place.PrimaryPosition, pages.NewestOutcomeNumber + 1)
-            : await pages.FindUpperBoundAsync(condition.UntilMs);
+            : await pages.FindOutcomeUpperBoundAsync(condition.UntilMs);
         for (var read = 0; read < MaxPagesPerCall; read++)
         {
             if (before <= 1
                 || await pages.ReadPageAsync(OutcomePage.GetPageNumber(before - 1))
                     is not { Outcomes: { } outcomes } page
-                || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedMs))
+                || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedAtMs))
             {
                 return null;
             }
@@ -59,14 +59,14 @@ internal sealed class FinishedList(HistoryPages pages, JobCondition condition) :
 /// </summary>
 internal sealed class ScheduleOutcomeList(HistoryPages pages, JobCondition condition, long newest) : IRunList
 {
-    private const int OwnCursorTag = 1;
+    private const int CursorOriginMarker = 1;
 
     /// <summary>
     /// Whether this list can resume from the cursor. A cursor created by another list may point at an outcome of a
     /// different schedule.
     /// </summary>
     public static bool CanResumeFrom(SearchCursor cursor) =>
-        cursor.ListIndex == 0 || cursor.PrimaryPosition == 0 || cursor.TertiaryPosition == OwnCursorTag;
+        cursor.ListIndex == 0 || cursor.PrimaryPosition == 0 || cursor.TertiaryPosition == CursorOriginMarker;
 
     public async Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
@@ -76,15 +76,16 @@ internal sealed class ScheduleOutcomeList(HistoryPages pages, JobCondition condi
             number > 0;)
         {
             if (await pages.ReadPageAsync(OutcomePage.GetPageNumber(number)) is not { Outcomes: { } outcomes } page
-                || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedMs))
+                || page.LastFinishedAtMs < Math.Max(condition.SinceMs, condition.MinFinishedAtMs))
             {
                 return null;
             }
 
             var outcome = outcomes[number - OutcomePage.GetFirstOutcomeNumber(page.PageNumber)];
             var next = outcome.PreviousOutcomeDistance == 0 ? 0 : number - outcome.PreviousOutcomeDistance;
-            var after =
-                next == 0 ? (SearchCursor?)null : new SearchCursor(1, next + 1, page.LastFinishedAtMs, OwnCursorTag);
+            var after = next == 0
+                ? (SearchCursor?)null
+                : new SearchCursor(1, next + 1, page.LastFinishedAtMs, CursorOriginMarker);
             into.Add(new ListedRun(outcome.RunSeq, number, after));
             if (next > 0 && into.Count >= maxRuns)
             {
@@ -113,8 +114,8 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
     {
         _queueIds ??= FindQueuesToSearch();
         var last = place.PrimaryPosition > 0 ? place.PrimaryPosition
-            : isOldestFirst ? await pages.FindLowerBoundAsync(condition.SinceMs)
-            : await pages.FindUpperBoundAsync(condition.UntilMs);
+            : isOldestFirst ? await pages.FindOutcomeLowerBoundAsync(condition.SinceMs)
+            : await pages.FindOutcomeUpperBoundAsync(condition.UntilMs);
         var found = new List<(long Seq, long Number)>();
         var nearest = 0L;
         foreach (var chunk in _queueIds.Chunk(QueuesPerLock))

@@ -12,7 +12,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
     // The allowed error in a group's first-failure time. An exact value would require reading nearly all attempts.
     private const long FirstFailureToleranceMs = 60_000;
 
-    private const int MaxOtherSchedules = 10;
+    private const int MaxExtraSchedulesPerGroup = 10;
 
     private readonly Dictionary<(string Fingerprint, uint Queue), Group> _groups = [];
 
@@ -36,7 +36,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
                 : null,
             OtherSchedules =
             {
-                group.Value.Schedules.Where(name => name != group.Value.Schedule).Take(MaxOtherSchedules),
+                group.Value.Schedules.Where(name => name != group.Value.Schedule).Take(MaxExtraSchedulesPerGroup),
             },
             Keys = { group.Value.Keys },
             States =
@@ -67,14 +67,14 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         {
             group.FinalAttemptMs = Math.Max(
                 group.FinalAttemptMs,
-                node.Host.Read(engine => JobLookup.EstimateFinalAttemptMs(
+                node.Host.Read(engine => JobLookup.EstimateFinalAttemptAtMs(
                     engine, job.Job.Seq, job.UnfinishedRun,
                     engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber))));
         }
 
-        if (job.FinishedOrFailedMs > group.LastFailureMs)
+        if (job.FinishedOrFailedAtMs > group.LastFailureMs)
         {
-            group.LastFailureMs = job.FinishedOrFailedMs;
+            group.LastFailureMs = job.FinishedOrFailedAtMs;
             group.NewestError = ErrorFingerprinter.GetHeadline(error);
             group.NewestJobId = job.Job.FormatId();
             group.Schedule = JobMapper.GetScheduleName(job.Job);
@@ -83,7 +83,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
 
         // Collect one extra schedule, because the newest job's schedule is later dropped from this list and reported
         // separately.
-        if (job.Job.Occurrence is not null && group.Schedules.Count <= MaxOtherSchedules)
+        if (job.Job.Occurrence is not null && group.Schedules.Count <= MaxExtraSchedulesPerGroup)
         {
             group.Schedules.Add(JobMapper.GetScheduleName(job.Job));
         }
@@ -96,15 +96,15 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         // Read the job's attempts only if it was due before the group's earliest known failure, because otherwise it
         // cannot have failed earlier.
         var firstMs = job.Job.FirstDueMs < group.FirstFailureMs - FirstFailureToleranceMs
-            ? await FindFirstFailureMsAsync(job, type, fingerprint)
-            : job.FinishedOrFailedMs;
+            ? await FindFirstFailedAtMsAsync(job, type, fingerprint)
+            : job.FinishedOrFailedAtMs;
         group.FirstFailureMs = Math.Min(group.FirstFailureMs, firstMs);
     }
 
     /// <summary>When this job first failed with this error.</summary>
-    private async Task<long> FindFirstFailureMsAsync(FoundJob job, string type, string fingerprint)
+    private async Task<long> FindFirstFailedAtMsAsync(FoundJob job, string type, string fingerprint)
     {
-        var firstMs = job.FinishedOrFailedMs;
+        var firstMs = job.FinishedOrFailedAtMs;
         var newest = job.IsUnfinished ? job.LastFailedAttempt.PreviousToken : job.Outcome.LastAttemptToken;
         await foreach (var attempt in
             node.RecordReader.ReadAttemptsAsync(newest, ErrorFingerprinter.MaxAttemptsScanned))

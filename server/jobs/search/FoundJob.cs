@@ -33,8 +33,8 @@ internal readonly record struct FoundJob(
     public uint QueueId => IsUnfinished ? UnfinishedRun.QueueNumber : Outcome.QueueId;
 
     /// <summary>The session that holds or last held the job; 0 for none.</summary>
-    public uint WorkerSession => IsUnfinished ? UnfinishedRun.SessionNumber : Outcome.Session;
+    public uint WorkerSessionNumber => IsUnfinished ? UnfinishedRun.SessionNumber : Outcome.Session;
 
     /// <summary>When the job finished or its last attempt failed; 0 if neither has happened.</summary>
-    public long FinishedOrFailedMs => IsUnfinished ? UnfinishedRun.FailedAtMs : Outcome.FinishedMs;
+    public long FinishedOrFailedAtMs => IsUnfinished ? UnfinishedRun.FailedAtMs : Outcome.FinishedMs;
 }

@@ -23,7 +23,7 @@ internal sealed class HistoryPages(Replica node)
 
         var (newest, outcomes, clockMs) = node.Host.Read(
             engine => OutcomePage.GetPageNumber(engine.History.LastOutcomeNumber + 1) == page
-                ? (true, engine.History.GetUnpagedOutcomes(), engine.Clock.NowMs)
+                ? (true, engine.History.GetOpenPageOutcomes(), engine.Clock.NowMs)
                 : (false, [], 0));
         return _cachedPage = newest
             ? new OutcomePage(page, clockMs, outcomes)
@@ -34,7 +34,7 @@ internal sealed class HistoryPages(Replica node)
     /// Returns an exclusive upper bound on the sequence numbers of outcomes recorded before the given time, accurate to
     /// one page.
     /// </summary>
-    public async Task<long> FindUpperBoundAsync(long untilMs)
+    public async Task<long> FindOutcomeUpperBoundAsync(long untilMs)
     {
         var newest = NewestOutcomeNumber;
         if (untilMs == long.MaxValue || newest == 0)
@@ -50,7 +50,7 @@ internal sealed class HistoryPages(Replica node)
     /// Returns an exclusive lower bound on the sequence numbers of outcomes recorded at or after the given time,
     /// accurate to one page.
     /// </summary>
-    public async Task<long> FindLowerBoundAsync(long sinceMs)
+    public async Task<long> FindOutcomeLowerBoundAsync(long sinceMs)
     {
         // If the time is within or before the oldest retained page, start from 0, because dead jobs outlive their
         // history pages.

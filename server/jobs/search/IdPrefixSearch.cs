@@ -45,7 +45,7 @@ internal static class IdPrefixSearch
         }
 
         (fromMs, toMs) = (fromMs - epochUnixMs - ClockSkewToleranceMs, toMs - epochUnixMs + ClockSkewToleranceMs);
-        condition.MinFinishedMs = Math.Max(condition.SinceMs, fromMs);
+        condition.MinFinishedAtMs = Math.Max(condition.SinceMs, fromMs);
         condition.MinJobSeq = await FindFirstSeqSinceAsync(node, fromMs);
         condition.MaxJobSeq = Math.Min(condition.MaxJobSeq, await FindFirstSeqSinceAsync(node, toMs));
     }

@@ -220,7 +220,7 @@ internal sealed class JobCondition
     public bool SearchesJobResults { get; init; } = true;
 
     /// <summary>The search can skip jobs that finished before this time.</summary>
-    public long MinFinishedMs { get; set; } = long.MinValue;
+    public long MinFinishedAtMs { get; set; } = long.MinValue;
 
     /// <summary>The search can skip unfinished jobs with a sequence number below this.</summary>
     public long MinJobSeq { get; set; }
@@ -229,13 +229,13 @@ internal sealed class JobCondition
     public long MaxJobSeq { get; set; } = long.MaxValue;
 
     /// <summary>The search can skip jobs that failed after this time.</summary>
-    public long MaxFailedMs { get; set; } = long.MaxValue;
+    public long MaxFailedAtMs { get; set; } = long.MaxValue;
 
     /// <summary>Whether no further job in a time-ordered list can match.</summary>
     /// <param name="atMs">The timestamp of the job that the scan has reached.</param>
     /// <param name="isOldestFirst">Whether the list is sorted oldest first.</param>
     public bool IsPastTimeRange(long atMs, bool isOldestFirst) =>
-        isOldestFirst ? atMs >= UntilMs || atMs > MaxFailedMs : atMs < Math.Max(SinceMs, MinFinishedMs);
+        isOldestFirst ? atMs >= UntilMs || atMs > MaxFailedAtMs : atMs < Math.Max(SinceMs, MinFinishedAtMs);
 
     /// <summary>Whether a job meets all conditions.</summary>
     public bool Matches(in FoundJob found)
@@ -245,7 +245,7 @@ internal sealed class JobCondition
             || (!found.HasFailed && (_filter.Failed || (found.IsUnfinished && RequiresFailedAttempt)))
             || (found.HasFailed && ExcludesFailedJobs)
             || (_filter.MaybeDuplicated && !found.MayHaveRunTwice)
-            || (HasTimeRange && (found.FinishedOrFailedMs < SinceMs || found.FinishedOrFailedMs >= UntilMs)))
+            || (HasTimeRange && (found.FinishedOrFailedAtMs < SinceMs || found.FinishedOrFailedAtMs >= UntilMs)))
         {
             return false;
         }

@@ -12,7 +12,7 @@ internal sealed class JobSearch
 {
     private readonly Replica _node;
     private readonly JobCondition _condition;
-    private readonly IRunList? _live;
+    private readonly IRunList? _unfinishedList;
     private readonly IRunList? _finishedList;
     private readonly List<ListedRun> _candidateRuns = [];
     private readonly Dictionary<uint, string> _workerNameBySession = [];
@@ -27,7 +27,7 @@ internal sealed class JobSearch
     {
         (_node, _condition) = (node, condition);
         var newestOutcome = FindNewestScheduleOutcome();
-        _live = !condition.IncludesUnfinished ? null
+        _unfinishedList = !condition.IncludesUnfinished ? null
             : condition is { BatchId: not null, SingleUnfinishedState: RunState.Leased }
                 ? new SingleStateList(node, condition, RunState.Leased)
             : condition.BatchId is not null ? new BatchJobList(node.Host, condition, isLive: true)
@@ -42,11 +42,11 @@ internal sealed class JobSearch
             : newestOutcome is { } newest && ScheduleOutcomeList.CanResumeFrom(cursor)
                 ? new ScheduleOutcomeList(pages, condition, newest)
             : new FinishedList(pages, condition);
-        Cursor = cursor;
+        ResumeCursor = cursor;
     }
 
     /// <summary>The cursor to resume from; null when the search is complete.</summary>
-    public SearchCursor? Cursor { get; private set; }
+    public SearchCursor? ResumeCursor { get; private set; }
 
     /// <summary>
     /// The finish time that the search has scanned back to; null while it is still scanning unfinished jobs.
@@ -60,10 +60,10 @@ internal sealed class JobSearch
     /// <param name="maxRuns">The maximum number of jobs to scan.</param>
     public async Task<List<FoundJob>> FindNextMatchesAsync(int maxRuns)
     {
-        var cursor = Cursor ?? throw new InvalidOperationException("The search has ended.");
-        if ((cursor.ListIndex == 0 ? _live : _finishedList) is not { } list)
+        var cursor = ResumeCursor ?? throw new InvalidOperationException("The search has ended.");
+        if ((cursor.ListIndex == 0 ? _unfinishedList : _finishedList) is not { } list)
         {
-            Cursor = GetNextListCursor(cursor.ListIndex);
+            ResumeCursor = GetNextListCursor(cursor.ListIndex);
             return [];
         }
 
@@ -74,11 +74,11 @@ internal sealed class JobSearch
         if (cursor.ListIndex == 1)
         {
             ScannedBackToMs =
-                found.Count > 0 ? found[^1].FinishedOrFailedMs : next?.SecondaryPosition ?? ScannedBackToMs;
+                found.Count > 0 ? found[^1].FinishedOrFailedAtMs : next?.SecondaryPosition ?? ScannedBackToMs;
         }
 
-        var isPast = found.Count > 0 && list.IsPastTimeRange(found[^1].FinishedOrFailedMs);
-        Cursor = isPast ? GetNextListCursor(cursor.ListIndex) : next ?? GetNextListCursor(cursor.ListIndex);
+        var isPast = found.Count > 0 && list.IsPastTimeRange(found[^1].FinishedOrFailedAtMs);
+        ResumeCursor = isPast ? GetNextListCursor(cursor.ListIndex) : next ?? GetNextListCursor(cursor.ListIndex);
 
         found.RemoveAll(job => !_condition.Matches(in job));
         if (_condition.ExcludesCommandJobs)
@@ -116,7 +116,7 @@ internal sealed class JobSearch
         var found = new List<FoundJob>();
         foreach (var job in jobs)
         {
-            if (await GetWorkerNameAsync(job.WorkerSession) == _condition.WorkerName)
+            if (await GetWorkerNameAsync(job.WorkerSessionNumber) == _condition.WorkerName)
             {
                 found.Add(job);
             }
@@ -126,10 +126,10 @@ internal sealed class JobSearch
     }
 
     /// <summary>Rewinds the cursor to just after this job, so later jobs are scanned again.</summary>
-    public void RewindToAfter(in FoundJob job)
+    public void RewindCursorToAfter(in FoundJob job)
     {
-        Cursor = job.NextCursor ?? GetNextListCursor(job.IsUnfinished ? 0 : 1);
-        ScannedBackToMs = job.IsUnfinished ? null : job.FinishedOrFailedMs;
+        ResumeCursor = job.NextCursor ?? GetNextListCursor(job.IsUnfinished ? 0 : 1);
+        ScannedBackToMs = job.IsUnfinished ? null : job.FinishedOrFailedAtMs;
     }
 
     private SearchCursor? GetNextListCursor(int list) =>

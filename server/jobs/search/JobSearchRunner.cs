@@ -43,7 +43,7 @@ internal sealed class JobSearchRunner(Replica node)
         RunLimitedAsync(context, () => CountPageAsync(condition, cursor, withErrors, epochUnixMs));
 
     /// <summary>Counts jobs for at most a second. Returns 0 if it runs out of time.</summary>
-    public Task<long> CountQuicklyAsync(JobCondition condition, ServerCallContext context) => RunLimitedAsync(
+    public Task<long> CountWithTimeLimitAsync(JobCondition condition, ServerCallContext context) => RunLimitedAsync(
         context,
         async () =>
         {
@@ -54,12 +54,12 @@ internal sealed class JobSearchRunner(Replica node)
 
             var search = new JobSearch(node, condition, default);
             var (startedAt, count) = (node.Time.GetTimestamp(), 0L);
-            while (search.Cursor is not null && node.Time.GetElapsedTime(startedAt) < QuickCountTimeLimit)
+            while (search.ResumeCursor is not null && node.Time.GetElapsedTime(startedAt) < QuickCountTimeLimit)
             {
                 count += (await search.FindNextMatchesAsync(JobsPerStep)).Count;
             }
 
-            return search.Cursor is null ? count : 0;
+            return search.ResumeCursor is null ? count : 0;
         });
 
     /// <summary>Runs a search once fewer than the maximum number of searches are running.</summary>
@@ -74,7 +74,7 @@ internal sealed class JobSearchRunner(Replica node)
         var startedAt = node.Time.GetTimestamp();
         var bytes = 0;
         for (var steps = 0;
-            !IsFull() && search.Cursor is not null && search.ScannedCount < MaxJobsScannedPerPage
+            !IsFull() && search.ResumeCursor is not null && search.ScannedCount < MaxJobsScannedPerPage
                 && (steps < MinStepsPerPage || node.Time.GetElapsedTime(startedAt) < PageTimeLimit);
             steps++)
         {
@@ -84,15 +84,15 @@ internal sealed class JobSearchRunner(Replica node)
                 bytes += page.Jobs[^1].CalculateSize();
                 if (IsFull())
                 {
-                    search.RewindToAfter(in job);
+                    search.RewindCursorToAfter(in job);
                     break;
                 }
             }
         }
 
         page.Scanned = search.ScannedCount;
-        page.NextPageToken = search.Cursor?.ToPageToken() ?? "";
-        page.CompleteSince = search is { Cursor: not null, ScannedBackToMs: { } reachedMs }
+        page.NextPageToken = search.ResumeCursor?.ToPageToken() ?? "";
+        page.CompleteSince = search is { ResumeCursor: not null, ScannedBackToMs: { } reachedMs }
             ? Times.ToTimestamp(mapper.EpochUnixMs, reachedMs)
             : null;
         return page;
@@ -126,15 +126,15 @@ internal sealed class JobSearchRunner(Replica node)
                 }
             }
         }
-        while (search.Cursor is not null && errors.GroupCount < MaxErrorGroups
+        while (search.ResumeCursor is not null && errors.GroupCount < MaxErrorGroups
             && node.Time.GetElapsedTime(startedAt) < PageTimeLimit);
 
         return new CountJobsResponse
         {
             States = { ToStateCounts(states) },
             Errors = { errors.GroupsLargestFirst },
-            NextPageToken = search.Cursor?.ToPageToken() ?? "",
-            CompleteSince = search is { Cursor: not null, ScannedBackToMs: { } reachedMs }
+            NextPageToken = search.ResumeCursor?.ToPageToken() ?? "",
+            CompleteSince = search is { ResumeCursor: not null, ScannedBackToMs: { } reachedMs }
                 ? Times.ToTimestamp(epochUnixMs, reachedMs)
                 : null,
         };

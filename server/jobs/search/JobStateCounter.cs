@@ -16,7 +16,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
     private readonly SortedDictionary<RunState, long> _countByState = [];
 
     // Finished jobs counted so far per queue, used to apply the per-queue retention limit.
-    private readonly Dictionary<uint, Queue> _retentionByQueue = [];
+    private readonly Dictionary<uint, Queue> _retentionCountsByQueue = [];
 
     private sealed record Queue(RetentionPolicy History)
     {
@@ -58,7 +58,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
     private void AddCounts(in QueueView queue, long prefetched)
     {
         AddCounts(RunState.Dead, queue.DeadCount);
-        AddCounts(RunState.Unknown, queue.UnknownCount);
+        AddCounts(RunState.Unknown, queue.UnknownOutcomeCount);
         if (!condition.RequiresFailedAttempt)
         {
             AddCounts(RunState.Scheduled, queue.ScheduledCount);
@@ -69,7 +69,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
                 condition.MatchesPrefetchState(isPrefetched: false) ? queue.LeasedCount - prefetched : 0);
         }
 
-        _retentionByQueue.Add(queue.Number, new Queue(queue.Retention));
+        _retentionCountsByQueue.Add(queue.Number, new Queue(queue.Retention));
     }
 
     private void AddCounts(RunState state, long count)
@@ -104,7 +104,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
     {
         var (ends, last, clockMs) = node.Host.Read(
             static engine =>
-                (engine.History.GetUnpagedOutcomes(), engine.History.LastOutcomeNumber, engine.Clock.NowMs));
+                (engine.History.GetOpenPageOutcomes(), engine.History.LastOutcomeNumber, engine.Clock.NowMs));
         var page = new OutcomePage(OutcomePage.GetPageNumber(last + 1), clockMs, ends);
         for (var next = page.PageNumber - 1; next >= 0; next -= PagesPerRead)
         {
@@ -163,7 +163,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
             if (end.QueueNumber != number)
             {
                 number = end.QueueNumber;
-                queue = _retentionByQueue.GetValueOrDefault(number);
+                queue = _retentionCountsByQueue.GetValueOrDefault(number);
             }
 
             if (queue is null || end.State is RunState.None or RunState.Dead or RunState.Unknown)

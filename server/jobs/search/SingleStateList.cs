@@ -11,7 +11,7 @@ namespace Sched.Server.Jobs;
 internal sealed class SingleStateList(Replica node, JobCondition condition, RunState state) : IRunList
 {
     // The maximum number of tickets scanned while the engine lock is held, which is about a millisecond of work.
-    private const int MaxTicketsPerScan = 250_000;
+    private const int MaxTicketsScannedPerLock = 250_000;
 
     // The number of runs kept from one scan. Sorting all of them would take longer than scanning again.
     private const int MaxCachedRuns = 4_096;
@@ -55,9 +55,10 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
             RunState.Leased => ListLeasedSeqs(afterSeq),
             RunState.Ready => node.Host.Read(
                 engine => engine.Queues.ListReadyRuns(
-                    condition.NamespaceId, condition.QueueId, afterSeq, MaxTicketsPerScan)),
+                    condition.NamespaceId, condition.QueueId, afterSeq, MaxTicketsScannedPerLock)),
             _ => node.Host.Read(
-                engine => engine.DueRuns.ListScheduledRuns(condition.QueueId, afterSeq, MaxTicketsPerScan)),
+                engine => engine.DueRunQueries.ListScheduledRuns(
+                    condition.QueueId, afterSeq, MaxTicketsScannedPerLock)),
         };
         if (found is null)
         {

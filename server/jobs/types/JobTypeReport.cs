@@ -39,10 +39,10 @@ internal static class JobTypeReport
             engine.History.LastOutcomeNumber));
         var sampler = new WindowSampler(node, [.. queues], epochUnixMs);
         var end = new HistoryPosition(node.Runtime.NowMs, newest + 1);
-        var middle = await sampler.FindPositionAsync(end.TimeMs - windowMs);
+        var middle = await sampler.FindHistoryPositionAsync(end.TimeMs - windowMs);
         var current = await sampler.SampleWindowAsync(middle, end);
         var previous = await sampler.SampleWindowAsync(
-            await sampler.FindPositionAsync(middle.TimeMs - windowMs), middle);
+            await sampler.FindHistoryPositionAsync(middle.TimeMs - windowMs), middle);
         var (retrying, isPartial) = await CountRetryingAsync(node, condition);
         var (currentByType, previousByType) = (SummarizeByType(current.Jobs), SummarizeByType(previous.Jobs));
         return new GetJobTypeStatsResponse
@@ -74,7 +74,7 @@ internal static class JobTypeReport
         Replica node, JobCondition condition)
     {
         var (search, counts) = (new JobSearch(node, condition, default), new Dictionary<string, long>());
-        for (var step = 0; step < MaxRetryingScanSteps && search.Cursor is not null; step++)
+        for (var step = 0; step < MaxRetryingScanSteps && search.ResumeCursor is not null; step++)
         {
             foreach (var job in await search.FindNextMatchesAsync(RetryingJobsPerStep))
             {
@@ -83,6 +83,6 @@ internal static class JobTypeReport
             }
         }
 
-        return (counts, search.Cursor is not null);
+        return (counts, search.ResumeCursor is not null);
     }
 }

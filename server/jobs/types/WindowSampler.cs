@@ -33,10 +33,10 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
     private readonly HistoryPages _historyPages = new(node);
 
     /// <summary>Finds the position of a time in the history.</summary>
-    public async Task<HistoryPosition> FindPositionAsync(long timeMs)
+    public async Task<HistoryPosition> FindHistoryPositionAsync(long timeMs)
     {
         var page = await _historyPages.ReadPageAsync(
-            OutcomePage.GetPageNumber(Math.Max(1, await _historyPages.FindUpperBoundAsync(timeMs) - 1)));
+            OutcomePage.GetPageNumber(Math.Max(1, await _historyPages.FindOutcomeUpperBoundAsync(timeMs) - 1)));
         var first = OutcomePage.GetFirstOutcomeNumber(page.PageNumber);
         var (number, next) = (first, first);
         foreach (var chunk in (page.Outcomes ?? []).Chunk(JobsPerRead))

@@ -17,13 +17,13 @@ internal sealed class ChangeNotifier
     private readonly Dictionary<long, Subscription> _subscriptionsByLease = [];
 
     // Jobs that have not been submitted yet. The same ID in another namespace causes only a needless read.
-    private readonly Dictionary<string, Subscription> _subscriptionsByJobId = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Subscription> _submitSubscriptionsByJobId = new(StringComparer.Ordinal);
 
     public ChangeNotifier(Replica node)
     {
         _node = node;
         var entries = new Mailbox<AppliedEntry>(node.Scheduler, OnEntryApplied);
-        node.Host.Applied += applied =>
+        node.Host.EntryApplied += applied =>
         {
             if (applied.Effects.StateChanges is not null)
             {
@@ -43,13 +43,13 @@ internal sealed class ChangeNotifier
     public Subscription SubscribeToSubmit(string id) =>
         JobIds.TryGetSeq(Encoding.UTF8.GetBytes(id), out var seq)
             ? SubscribeToRun(seq)
-            : Subscribe(_subscriptionsByJobId, id);
+            : Subscribe(_submitSubscriptionsByJobId, id);
 
     /// <summary>Makes progress reports for this lease, instead of an earlier one, count as changes of a run.</summary>
     public void TrackLeaseProgress(Subscription run, FencingToken lease)
     {
-        _subscriptionsByLease.Remove(run.ProgressLeaseToken.Value);
-        run.ProgressLeaseToken = lease;
+        _subscriptionsByLease.Remove(run.WatchedLeaseToken.Value);
+        run.WatchedLeaseToken = lease;
         if (!lease.IsNone)
         {
             _subscriptionsByLease[lease.Value] = run;
@@ -65,12 +65,12 @@ internal sealed class ChangeNotifier
             {
                 table.Remove(key);
                 TrackLeaseProgress(unused, FencingToken.None);
-                _node.Host.ReportsChanges =
-                    _subscriptionsByRun.Count + _subscriptionsByBatch.Count + _subscriptionsByJobId.Count > 0;
+                _node.Host.ReportsStateChanges =
+                    _subscriptionsByRun.Count + _subscriptionsByBatch.Count + _submitSubscriptionsByJobId.Count > 0;
             });
         }
 
-        _node.Host.ReportsChanges = true;
+        _node.Host.ReportsStateChanges = true;
         return subscription.AddSubscriber();
     }
 
@@ -83,7 +83,7 @@ internal sealed class ChangeNotifier
         }
 
         if (applied.Effects.StateChanges.Exists(
-            static change => change is { IsBatch: false, RunOrBatchSeq: StateChange.AnyRunSeq }))
+            static change => change is { IsBatch: false, RunOrBatchSeq: StateChange.ManyRunsMarker }))
         {
             Array.ForEach([.. _subscriptionsByRun.Values], static run => run.Notify(isFinal: false));
         }
@@ -97,11 +97,11 @@ internal sealed class ChangeNotifier
             }
         }
 
-        if (_subscriptionsByJobId.Count > 0)
+        if (_submitSubscriptionsByJobId.Count > 0)
         {
             foreach (var id in applied.Entry.Commands.SelectMany(GetSubmittedJobIds))
             {
-                _subscriptionsByJobId.GetValueOrDefault(Encoding.UTF8.GetString(id.Span))?.Notify(isFinal: false);
+                _submitSubscriptionsByJobId.GetValueOrDefault(Encoding.UTF8.GetString(id.Span))?.Notify(isFinal: false);
             }
         }
     }
@@ -118,7 +118,7 @@ internal sealed class ChangeNotifier
     {
         foreach (var subscription in _subscriptionsByRun.Values
             .Concat(_subscriptionsByBatch.Values)
-            .Concat(_subscriptionsByJobId.Values))
+            .Concat(_submitSubscriptionsByJobId.Values))
         {
             subscription.Notify(isFinal: true);
         }

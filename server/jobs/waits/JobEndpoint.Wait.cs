@@ -24,9 +24,11 @@ internal sealed partial class JobEndpoint
                 run,
                 async () =>
                 {
-                    var lease = node.Host.Read(engine => engine.Runs.FindStarted(seq)?.LeaseToken ?? FencingToken.None);
+                    var lease =
+                        node.Host.Read(engine => engine.Runs.FindStartedRun(seq)?.LeaseToken ?? FencingToken.None);
                     _changeNotifier.TrackLeaseProgress(run, lease);
-                    var job = await ReadJobAsync(ns, request.Id, context) ?? throw JobNotFoundException(request.Id);
+                    var job = await ReadJobAsync(ns, request.Id, context)
+                        ?? throw CreateJobNotFoundException(request.Id);
                     (job.Spec.Payload, job.Spec.OnSuccess, job.Spec.OnDead) = (ByteString.Empty, null, null);
                     return job;
                 },
@@ -62,7 +64,8 @@ internal sealed partial class JobEndpoint
 
         using var run = _changeNotifier.SubscribeToRun(await FindJobSeqAsync(loop, ns, id));
         return await loop.ReadUntilAsync<Job>(
-            run.WaitForFinishAsync, async () => await ReadJobAsync(ns, id, context) ?? throw JobNotFoundException(id),
+            run.WaitForFinishAsync,
+            async () => await ReadJobAsync(ns, id, context) ?? throw CreateJobNotFoundException(id),
             WaitLoop.IsInFinalState, wait);
     }
 
@@ -79,7 +82,9 @@ internal sealed partial class JobEndpoint
     private async Task<long> FindJobSeqAsync(WaitLoop loop, string ns, string id)
     {
         await loop.EnsureFreshReadAsync();
-        return (await _jobLookup.FindRecordAsync(ns, id)).Seq is > 0 and var seq ? seq : throw JobNotFoundException(id);
+        return (await _jobLookup.FindRecordAsync(ns, id)).Seq is > 0 and var seq
+            ? seq
+            : throw CreateJobNotFoundException(id);
     }
 
     private async Task<Subscription> SubscribeToBatchAsync(
@@ -104,6 +109,6 @@ internal sealed partial class JobEndpoint
         return ToMessage(await GetAuthorizedBatchAsync(ns, name, Caller.FromContext(context), isRead: true), ns, epoch);
     }
 
-    private static RpcException JobNotFoundException(string id) =>
+    private static RpcException CreateJobNotFoundException(string id) =>
         ApiErrors.FromResultCode(ResultCode.JobNotFound, id)!.ToException();
 }

@@ -11,7 +11,7 @@ internal sealed class Subscription(Action<Subscription> remove) : IDisposable
     private int _subscriberCount;
 
     /// <summary>The lease whose progress reports count as changes. Set by <see cref="ChangeNotifier"/>.</summary>
-    public FencingToken ProgressLeaseToken { get; set; }
+    public FencingToken WatchedLeaseToken { get; set; }
 
     /// <summary>Completes at the next notification.</summary>
     public Task WaitForChangeAsync() => (_changeSignal ??= new TaskCompletionSource()).Task;

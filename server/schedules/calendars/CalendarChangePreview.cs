@@ -34,7 +34,7 @@ internal sealed class CalendarChangePreview(
             var stored = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
             try
             {
-                if (LosesAllRuns(stored))
+                if (WouldLoseAllFutureRuns(stored))
                 {
                     into.SchedulesWithoutRuns.Add(Encoding.UTF8.GetString(revision.Id.Span));
                 }
@@ -48,7 +48,8 @@ internal sealed class CalendarChangePreview(
     }
 
     /// <summary>Whether a schedule has a future run with the current calendar, but not with the new one.</summary>
-    public bool LosesAllRuns(ScheduleSpec stored) => !HasFutureRun(stored, after) && HasFutureRun(stored, before);
+    public bool WouldLoseAllFutureRuns(ScheduleSpec stored) =>
+        !HasFutureRun(stored, after) && HasFutureRun(stored, before);
 
     /// <param name="schedules">Each schedule's revision, and the Unix time up to which it has fired.</param>
     /// <param name="into">Receives the changes.</param>

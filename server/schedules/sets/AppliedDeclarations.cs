@@ -15,37 +15,38 @@ namespace Sched.Server.Schedules;
 internal sealed record AppliedDeclarations(long[] Hashes)
 {
     /// <summary>False reveals another build that was deployed and rolled back between two requests.</summary>
-    public bool IsLastBuild(string build) => Hashes.Contains(HashOfBuild(build));
+    public bool IsLastAppliedBuild(string build) => Hashes.Contains(ComputeBuildHash(build));
 
-    public bool Contains(ScheduleSpec declared) => Hashes.Contains(HashOf(declared));
+    public bool Contains(ScheduleSpec declared) => Hashes.Contains(ComputeHash(declared));
 
     /// <summary>Whether any declaration with this name was applied.</summary>
-    public bool ContainsName(string name) => Hashes.Select(NamePartOf).Contains(NamePartOf(HashOf(name, [])));
+    public bool ContainsName(string name) =>
+        Hashes.Select(ExtractNameHash).Contains(ExtractNameHash(ComputeHash(name, [])));
 
     /// <summary>Forgets declarations, so that a retry applies them even if an earlier request had.</summary>
-    public AppliedDeclarations Without(IEnumerable<ScheduleSpec> rejected) =>
-        new([.. Hashes.Except(rejected.Select(static declared => HashOf(declared)))]);
+    public AppliedDeclarations WithoutDeclarations(IEnumerable<ScheduleSpec> rejected) =>
+        new([.. Hashes.Except(rejected.Select(static declared => ComputeHash(declared)))]);
 
     /// <summary>The hashes after a build has applied these declarations.</summary>
     /// <param name="build">Empty while no build has applied the whole set.</param>
-    public long[] HashesWith(IEnumerable<ScheduleSpec> accepted, string build)
+    public long[] ComputeHashesAfterApply(IEnumerable<ScheduleSpec> accepted, string build)
     {
-        long[] added = [.. accepted.Select(static declared => HashOf(declared)), HashOfBuild(build)];
+        long[] added = [.. accepted.Select(static declared => ComputeHash(declared)), ComputeBuildHash(build)];
         return
         [
-            .. Hashes.ExceptBy(added.Select(NamePartOf), NamePartOf).Concat(added)
+            .. Hashes.ExceptBy(added.Select(ExtractNameHash), ExtractNameHash).Concat(added)
                 .TakeLast(Limits.MaxStateValuesPerScheduleSet),
         ];
     }
 
-    private static int NamePartOf(long hash) => (int)(hash >> 32);
+    private static int ExtractNameHash(long hash) => (int)(hash >> 32);
 
-    private static long HashOfBuild(string build) => HashOf("", Encoding.UTF8.GetBytes(build));
+    private static long ComputeBuildHash(string build) => ComputeHash("", Encoding.UTF8.GetBytes(build));
 
-    private static long HashOf(ScheduleSpec declared) =>
-        HashOf(declared.Name, ScheduleRequestConverter.Serialize(declared));
+    private static long ComputeHash(ScheduleSpec declared) =>
+        ComputeHash(declared.Name, ScheduleRequestConverter.Serialize(declared));
 
-    private static long HashOf(string name, byte[] content) =>
+    private static long ComputeHash(string name, byte[] content) =>
         unchecked((long)((ContentHash.HashBytes(Encoding.UTF8.GetBytes(name)) << 32)
             | (ContentHash.HashBytes(content) >> 32)));
 }

@@ -11,10 +11,10 @@ namespace Sched.Server.Schedules;
 /// <summary>Makes the schedules of a set match the declarations of an ApplyScheduleSet request.</summary>
 internal sealed partial class ScheduleEndpoint
 {
-    private const string UndeclaredNote = "The application no longer has this schedule.";
+    private const string UndeclaredPauseNote = "The application no longer has this schedule.";
 
     /// <summary>Creates, updates and resumes the declared schedules. Returns one result per declaration.</summary>
-    private async Task<AppliedSchedule[]> PutDeclaredAsync(
+    private async Task<AppliedSchedule[]> PutDeclaredSchedulesAsync(
         ApplyScheduleSetRequest request, AppliedDeclarations applied, bool isRetry, ServerCallContext context)
     {
         var caller = Caller.FromContext(context);
@@ -25,15 +25,15 @@ internal sealed partial class ScheduleEndpoint
         foreach (var (i, declared) in request.Schedules.Index())
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            var stored = await FindStoredAsync(caller, request.Namespace, declared.Name);
-            puts.Schedules.Add(ScheduleSetRules.ToPut(request, declared, stored));
+            var stored = await FindStoredScheduleAsync(caller, request.Namespace, declared.Name);
+            puts.Schedules.Add(ScheduleSetRules.ToPutSchedule(request, declared, stored));
             rejections[i] = ScheduleSetRules.FindConflict(request, declared, stored);
             results[i] = new AppliedSchedule
             {
                 Name = declared.Name,
                 WasPaused = stored?.State == ScheduleState.Paused,
             };
-            if (request.Build.Length > 0 && await StaysDeletedAsync(request, caller, declared, applied))
+            if (request.Build.Length > 0 && await WasDeletedSinceAppliedAsync(request, caller, declared, applied))
             {
                 results[i].Outcome = ApplyOutcome.StaysDeleted;
             }
@@ -59,13 +59,13 @@ internal sealed partial class ScheduleEndpoint
             foreach (var (result, put) in results.Zip(response.Results)
                 .Where(static pair => pair.First.Outcome == ApplyOutcome.Unspecified))
             {
-                ScheduleSetRules.SetResult(result, put, ScheduleSetRules.OutcomeOf(put));
+                ScheduleSetRules.RecordStepResult(result, put, ScheduleSetRules.ToApplyOutcome(put));
             }
         }
 
         // Resume after the put, so that no run starts with the old definition.
         var accepted = pausedBySet.Where(static result => result.Error is null);
-        await ChangeMembersAsync(request, accepted, ScheduleChange.ResumeDeclared, ApplyOutcome.Resumed, context);
+        await ChangeSetSchedulesAsync(request, accepted, ScheduleChange.ResumeDeclared, ApplyOutcome.Resumed, context);
         return results;
     }
 
@@ -73,7 +73,7 @@ internal sealed partial class ScheduleEndpoint
     /// Pauses or prunes the set's undeclared schedules. A build never deletes them, because a rollback needs them.
     /// </summary>
     /// <param name="mayPrune">False if a rejected schedule might be the replacement for an undeclared schedule.</param>
-    private async Task<List<AppliedSchedule>> ChangeUndeclaredAsync(
+    private async Task<List<AppliedSchedule>> PauseOrPruneUndeclaredAsync(
         ApplyScheduleSetRequest request, IEnumerable<string> candidates, bool mayPrune, ServerCallContext context)
     {
         var results = new List<AppliedSchedule>();
@@ -82,7 +82,7 @@ internal sealed partial class ScheduleEndpoint
         foreach (var name in candidates.Except(declared))
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            if (await FindStoredAsync(Caller.FromContext(context), request.Namespace, name)
+            if (await FindStoredScheduleAsync(Caller.FromContext(context), request.Namespace, name)
                 is not { IsBackfill: false } stored
                 || stored.Set != request.Set)
             {
@@ -103,12 +103,13 @@ internal sealed partial class ScheduleEndpoint
 
         if (request.Build.Length > 0)
         {
-            await ChangeMembersAsync(request, active, ScheduleChange.PauseUndeclared, ApplyOutcome.Paused, context);
+            await ChangeSetSchedulesAsync(
+                request, active, ScheduleChange.PauseUndeclared, ApplyOutcome.Paused, context);
         }
         else if (mayPrune)
         {
             var pruned = results.IntersectBy(request.Prune, static result => result.Name);
-            await ChangeMembersAsync(request, pruned, ScheduleChange.Delete, ApplyOutcome.Pruned, context);
+            await ChangeSetSchedulesAsync(request, pruned, ScheduleChange.Delete, ApplyOutcome.Pruned, context);
         }
 
         // These schedules have left the set since they were read.
@@ -118,7 +119,7 @@ internal sealed partial class ScheduleEndpoint
     }
 
     /// <summary>Pauses, resumes or deletes schedules, unless the request is a dry run. Updates their results.</summary>
-    private async Task ChangeMembersAsync(
+    private async Task ChangeSetSchedulesAsync(
         ApplyScheduleSetRequest request, IEnumerable<AppliedSchedule> results, ScheduleChange change,
         ApplyOutcome outcome, ServerCallContext context)
     {
@@ -134,18 +135,19 @@ internal sealed partial class ScheduleEndpoint
             {
                 Namespace = request.Namespace,
                 Names = { chunk.Select(static result => result.Name) },
-                Note = change == ScheduleChange.PauseUndeclared ? UndeclaredNote : "",
+                Note = change == ScheduleChange.PauseUndeclared ? UndeclaredPauseNote : "",
             };
             var response = await ChangeSchedulesAsync(changes, change, context, request.Set);
             foreach (var (result, changed) in chunk.Zip(response.Results))
             {
-                ScheduleSetRules.SetResult(result, changed, outcome);
+                ScheduleSetRules.RecordStepResult(result, changed, outcome);
             }
         }
     }
 
     /// <summary>The names of the set's schedules that the caller may see. Empty for a partial request.</summary>
-    private async Task<List<string>> ListMembersAsync(ApplyScheduleSetRequest request, ServerCallContext context)
+    private async Task<List<string>> ListSetScheduleNamesAsync(
+        ApplyScheduleSetRequest request, ServerCallContext context)
     {
         var caller = Caller.FromContext(context);
         var names = new List<string>();
@@ -159,7 +161,7 @@ internal sealed partial class ScheduleEndpoint
         {
             var name = Encoding.UTF8.GetString(revision.Id.Span);
             if (spec.Set == request.Set && _authorizer.CanSee(caller, request.Namespace, in revision)
-                && _scheduleLookup.FindView(request.Namespace, name) is { IsBackfill: false })
+                && _scheduleLookup.FindScheduleView(request.Namespace, name) is { IsBackfill: false })
             {
                 names.Add(name);
             }
@@ -169,13 +171,13 @@ internal sealed partial class ScheduleEndpoint
     }
 
     /// <summary>Returns an error unless the schedule is in the set and the caller may see it.</summary>
-    private async Task<ApiError?> CheckMembershipAsync(Caller caller, string ns, string name, string set) =>
-        (await FindStoredAsync(caller, ns, name))?.Set == set
+    private async Task<ApiError?> CheckScheduleInSetAsync(Caller caller, string ns, string name, string set) =>
+        (await FindStoredScheduleAsync(caller, ns, name))?.Set == set
             ? null
             : ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name);
 
     /// <summary>Returns null if the schedule does not exist, or the caller may not see it.</summary>
-    private async Task<StoredSchedule?> FindStoredAsync(Caller caller, string ns, string name)
+    private async Task<StoredSchedule?> FindStoredScheduleAsync(Caller caller, string ns, string name)
     {
         if (await _scheduleLookup.FindScheduleAsync(ns, name) is not var (view, revision, _)
             || !_authorizer.CanSee(caller, ns, in revision))
@@ -188,16 +190,16 @@ internal sealed partial class ScheduleEndpoint
             spec.Set, ScheduleRequestConverter.FormatEtag(view.Revision),
             ScheduleMapper.GetScheduleState(view, spec.Times.Manual))
         {
-            IsPausedBySet = view.IsPausedBySet,
+            IsPausedBySet = view.IsPausedAsUndeclared,
             IsBackfill = view.IsBackfill,
         };
     }
 
     /// <summary>Whether this declaration was applied before, and its schedule has been deleted since.</summary>
-    private async Task<bool> StaysDeletedAsync(
+    private async Task<bool> WasDeletedSinceAppliedAsync(
         ApplyScheduleSetRequest request, Caller caller, ScheduleSpec declared, AppliedDeclarations applied)
     {
-        if (_scheduleLookup.FindView(request.Namespace, declared.Name) is not null)
+        if (_scheduleLookup.FindScheduleView(request.Namespace, declared.Name) is not null)
         {
             return false;
         }

@@ -14,13 +14,13 @@ internal sealed partial class ScheduleEndpoint
 {
     // The owner of a set renews its claim well within Limits.AppBuildClaimTimeoutMs. Other builds return sooner, so
     // that they take over soon after the owner stops.
-    private const long SettledDelayMs = 120_000;
-    private const long UnsettledDelayMs = 10_000;
+    private const long SettledSetPollDelayMs = 120_000;
+    private const long UnsettledSetPollDelayMs = 10_000;
 
     // The sets that a build is applying. Without this lock, an older build that has just lost a set could write after
     // the newer build, and an abandoned request could register a process again after it has stopped. Used only on the
     // node's scheduler.
-    private readonly Dictionary<(string Space, string Set), TaskCompletionSource> _setLocks = [];
+    private readonly Dictionary<(string Space, string Set), TaskCompletionSource> _scheduleSetLocks = [];
 
     public override Task<ApplyScheduleSetResponse> ApplyScheduleSet(
         ApplyScheduleSetRequest request, ServerCallContext context) =>
@@ -28,14 +28,16 @@ internal sealed partial class ScheduleEndpoint
         {
             request.Namespace = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ScheduleSetRules.Validate(request);
-            var unordered = await ApplyOrderingAsync(request, context);
+            var rejectedQueues = await ApplyQueueOrderingsAsync(request, context);
             var response = request.Build.Length == 0 || request.ValidateOnly
-                ? await ApplyDeclarationsAsync(request, ReadApplied(request, context), isRetry: false, context)
-                : await ApplyAsBuildAsync(request, context);
-            response.RejectedQueues.Add(unordered);
+                ? await ApplyDeclarationsAsync(
+                    request, ReadAppliedDeclarations(request, context), isRetry: false, context)
+                : await ClaimAndApplySetAsync(request, context);
+            response.RejectedQueues.Add(rejectedQueues);
             if (request.Build.Length > 0)
             {
-                response.NextRequestDelay = Times.ToDuration(response.Settled ? SettledDelayMs : UnsettledDelayMs);
+                response.NextRequestDelay =
+                    Times.ToDuration(response.Settled ? SettledSetPollDelayMs : UnsettledSetPollDelayMs);
             }
 
             return response;
@@ -45,7 +47,7 @@ internal sealed partial class ScheduleEndpoint
     /// Turns on the declared orderings. This depends neither on the set's owner nor on <c>settled</c>: an older build
     /// also submits jobs, and a queue that had unfinished jobs may be empty now.
     /// </summary>
-    private async Task<List<RejectedQueue>> ApplyOrderingAsync(
+    private async Task<List<RejectedQueue>> ApplyQueueOrderingsAsync(
         ApplyScheduleSetRequest request, ServerCallContext context)
     {
         var rejected = new List<RejectedQueue>();
@@ -56,7 +58,7 @@ internal sealed partial class ScheduleEndpoint
         }
 
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-        var declarations = NewQueueDeclarations(request, context);
+        var declarations = CreateQueueDeclarations(request, context);
         foreach (var queue in ordered)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
@@ -69,7 +71,7 @@ internal sealed partial class ScheduleEndpoint
         return rejected;
     }
 
-    private async Task<ApplyScheduleSetResponse> ApplyAsBuildAsync(
+    private async Task<ApplyScheduleSetResponse> ClaimAndApplySetAsync(
         ApplyScheduleSetRequest request, ServerCallContext context)
     {
         ThrowIf(await _authorizer.AuthorizeSetClaimAsync(
@@ -79,23 +81,24 @@ internal sealed partial class ScheduleEndpoint
             return new ApplyScheduleSetResponse();
         }
 
-        if (!request.Stopping && request.Settled && ReadApplied(request, context).IsLastBuild(request.Build))
+        if (!request.Stopping && request.Settled
+            && ReadAppliedDeclarations(request, context).IsLastAppliedBuild(request.Build))
         {
             return new ApplyScheduleSetResponse { IsOwner = true, Settled = true };
         }
 
         var key = (request.Namespace, request.Set);
         var released = new TaskCompletionSource();
-        while (!_setLocks.TryAdd(key, released))
+        while (!_scheduleSetLocks.TryAdd(key, released))
         {
-            await _setLocks[key].Task;
+            await _scheduleSetLocks[key].Task;
         }
 
         try
         {
             if (!request.Stopping)
             {
-                return await ApplyUnderLockAsync(request, context);
+                return await ApplySetUnderLockAsync(request, context);
             }
 
             await ClaimSetAsync(request, [], context);
@@ -103,20 +106,20 @@ internal sealed partial class ScheduleEndpoint
         }
         finally
         {
-            _setLocks.Remove(key);
+            _scheduleSetLocks.Remove(key);
             released.SetResult();
         }
     }
 
-    private async Task<ApplyScheduleSetResponse> ApplyUnderLockAsync(
+    private async Task<ApplyScheduleSetResponse> ApplySetUnderLockAsync(
         ApplyScheduleSetRequest request, ServerCallContext context)
     {
-        var applied = ReadApplied(request, context);
-        var isLastBuild = applied.IsLastBuild(request.Build);
+        var applied = ReadAppliedDeclarations(request, context);
+        var isLastBuild = applied.IsLastAppliedBuild(request.Build);
 
         // A newer build may have taken the set while this request waited. The claim also erases the ID of the previous
         // build, which must apply its declarations again after a rollback even if this request is abandoned halfway.
-        if (!await ClaimSetAsync(request, isLastBuild ? [] : applied.HashesWith([], build: ""), context))
+        if (!await ClaimSetAsync(request, isLastBuild ? [] : applied.ComputeHashesAfterApply([], build: ""), context))
         {
             return new ApplyScheduleSetResponse();
         }
@@ -127,9 +130,9 @@ internal sealed partial class ScheduleEndpoint
 
         // Retries skip the undeclared schedules, so the build is recorded only once they are paused.
         var hasPausedUndeclared = !request.Partial && !response.Schedules.Skip(request.Schedules.Count)
-            .Any(static undeclared => ScheduleSetRules.IsTemporary(undeclared.Error));
-        var hashes = applied.Without(rejected)
-            .HashesWith(accepted, isLastBuild || hasPausedUndeclared ? request.Build : "");
+            .Any(static undeclared => ScheduleSetRules.IsRetryableError(undeclared.Error));
+        var hashes = applied.WithoutDeclarations(rejected)
+            .ComputeHashesAfterApply(accepted, isLastBuild || hasPausedUndeclared ? request.Build : "");
         if (!hashes.SequenceEqual(applied.Hashes))
         {
             await ClaimSetAsync(request, hashes, context);
@@ -162,7 +165,7 @@ internal sealed partial class ScheduleEndpoint
     }
 
     // A dry run claims nothing, so its caller may be another application, which must not learn about the set.
-    private AppliedDeclarations ReadApplied(ApplyScheduleSetRequest request, ServerCallContext context)
+    private AppliedDeclarations ReadAppliedDeclarations(ApplyScheduleSetRequest request, ServerCallContext context)
     {
         var (ns, caller) = (request.Namespace, Caller.FromContext(context));
         return new AppliedDeclarations(caller.IsLimitedToOwnJobs && !_authorizer.OwnsSet(caller, ns, request.Set)
@@ -176,7 +179,7 @@ internal sealed partial class ScheduleEndpoint
     {
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var response = new ApplyScheduleSetResponse { IsOwner = true, Settled = true };
-        var declarations = NewQueueDeclarations(request, context);
+        var declarations = CreateQueueDeclarations(request, context);
         foreach (var queue in request.Queues)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
@@ -188,23 +191,24 @@ internal sealed partial class ScheduleEndpoint
 
             // A retry does not change that the queue is missing, or that someone else has set its limits.
             var isNotOwned = error.Reason is ErrorReason.PermissionDenied or ErrorReason.QueueNotFound;
-            response.Settled &= isNotOwned || !ScheduleSetRules.IsTemporary(error.ToItemError());
+            response.Settled &= isNotOwned || !ScheduleSetRules.IsRetryableError(error.ToItemError());
             if (!isNotOwned || queue.Limits?.CalculateSize() > 0)
             {
                 response.RejectedQueues.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });
             }
         }
 
-        var members = isRetry ? [] : await ListMembersAsync(request, context);
-        response.PreviousSize = members.Count;
-        response.Schedules.Add(await PutDeclaredAsync(request, applied, isRetry, context));
+        var namesInSet = isRetry ? [] : await ListSetScheduleNamesAsync(request, context);
+        response.PreviousSize = namesInSet.Count;
+        response.Schedules.Add(await PutDeclaredSchedulesAsync(request, applied, isRetry, context));
         var mayPrune = response.Schedules.All(static schedule => schedule.Error is null);
-        IEnumerable<string> candidates = request.Partial ? request.Prune : members;
-        response.Schedules.Add(await ChangeUndeclaredAsync(request, candidates, mayPrune, context));
-        response.Settled &= !response.Schedules.Any(static schedule => ScheduleSetRules.IsTemporary(schedule.Error));
+        IEnumerable<string> candidates = request.Partial ? request.Prune : namesInSet;
+        response.Schedules.Add(await PauseOrPruneUndeclaredAsync(request, candidates, mayPrune, context));
+        response.Settled &=
+            !response.Schedules.Any(static schedule => ScheduleSetRules.IsRetryableError(schedule.Error));
         return response;
     }
 
-    private QueueDeclarations NewQueueDeclarations(ApplyScheduleSetRequest request, ServerCallContext context) =>
+    private QueueDeclarations CreateQueueDeclarations(ApplyScheduleSetRequest request, ServerCallContext context) =>
         new(node, Caller.FromContext(context), request.Namespace, request.ValidateOnly);
 }

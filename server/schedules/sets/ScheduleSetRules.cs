@@ -8,10 +8,10 @@ namespace Sched.Server.Schedules;
 internal static class ScheduleSetRules
 {
     // In a label filter, this key selects by the schedule's set. It is not stored as a label.
-    private const string SetFilterKey = "sched/set";
+    private const string SetLabelFilterKey = "sched/set";
 
     // Another application's schedule is invisible, so a conflict with it is reported as SCHEDULE_NOT_FOUND.
-    private static readonly ErrorReason[] TemporaryReasons =
+    private static readonly ErrorReason[] RetryableErrorReasons =
     [
         ErrorReason.CalendarNotFound, ErrorReason.QueueNotFound, ErrorReason.OwnedByOtherSet,
         ErrorReason.ScheduleNotFound,
@@ -30,11 +30,11 @@ internal static class ScheduleSetRules
 
         var isBuild = request.Build.Length > 0;
         var hasSet = request.Set.Length > 0 || isBuild || request.Queues.Count > 0 || request.Prune.Count > 0;
-        var repeated = request.Schedules.CountBy(static schedule => schedule.Name)
+        var duplicateName = request.Schedules.CountBy(static schedule => schedule.Name)
             .FirstOrDefault(static name => name.Value > 1).Key;
         ThrowIf((hasSet ? FieldValidator.ValidateName("set", request.Set) : null)
             | (isBuild ? FieldValidator.ValidateName("build", request.Build) : null)
-            | (repeated is null ? null : InvalidField("schedules", $"'{repeated}' is listed twice."))
+            | (duplicateName is null ? null : InvalidField("schedules", $"'{duplicateName}' is listed twice."))
             | (isBuild && request.Prune.Count > 0
                 ? InvalidField("build", "it cannot be combined with prune. Omit one.")
                 : null)
@@ -45,13 +45,13 @@ internal static class ScheduleSetRules
 
     /// <summary>Rejects a label that would look like membership of a set.</summary>
     public static ApiError? ValidateLabels(string field, ScheduleSpec schedule) =>
-        schedule.Labels.ContainsKey(SetFilterKey)
-            ? InvalidField(field, $"the key '{SetFilterKey}' is reserved. Use the field 'set'.")
+        schedule.Labels.ContainsKey(SetLabelFilterKey)
+            ? InvalidField(field, $"the key '{SetLabelFilterKey}' is reserved. Use the field 'set'.")
             : null;
 
     /// <summary>Whether a schedule matches every entry of a label filter.</summary>
     public static bool MatchesLabels(ScheduleSpec schedule, IEnumerable<KeyValuePair<string, string>> filter) =>
-        filter.All(label => label.Key == SetFilterKey
+        filter.All(label => label.Key == SetLabelFilterKey
             ? schedule.Set == label.Value
             : schedule.Labels.TryGetValue(label.Key, out var value) && value == label.Value);
 
@@ -89,7 +89,8 @@ internal static class ScheduleSetRules
     /// <summary>
     /// Returns the put for a declaration. Its etag detects a concurrent change, which could be a move to another set.
     /// </summary>
-    public static PutSchedule ToPut(ApplyScheduleSetRequest request, ScheduleSpec declared, StoredSchedule? stored) =>
+    public static PutSchedule ToPutSchedule(
+        ApplyScheduleSetRequest request, ScheduleSpec declared, StoredSchedule? stored) =>
         new()
         {
             Schedule = new ScheduleSpec(declared) { Set = request.Set },
@@ -103,11 +104,11 @@ internal static class ScheduleSetRules
         };
 
     /// <summary>Whether the same declaration may be accepted later. False if there is no error.</summary>
-    public static bool IsTemporary(ItemError? error) => error is not null
+    public static bool IsRetryableError(ItemError? error) => error is not null
         && ((StatusCode)error.Code is StatusCode.Aborted or StatusCode.ResourceExhausted or StatusCode.Unavailable
-            || TemporaryReasons.Select(GetReasonName).Contains(error.Reason));
+            || RetryableErrorReasons.Select(GetReasonName).Contains(error.Reason));
 
-    public static ApplyOutcome OutcomeOf(ScheduleResult put) => put.Changed switch
+    public static ApplyOutcome ToApplyOutcome(ScheduleResult put) => put.Changed switch
     {
         { Created: true } => ApplyOutcome.Created,
         { Unchanged: true } => ApplyOutcome.Unchanged,
@@ -115,7 +116,7 @@ internal static class ScheduleSetRules
     };
 
     /// <summary>Records one step of a schedule, which has the given outcome unless the step was rejected.</summary>
-    public static void SetResult(AppliedSchedule result, ScheduleResult step, ApplyOutcome outcome)
+    public static void RecordStepResult(AppliedSchedule result, ScheduleResult step, ApplyOutcome outcome)
     {
         result.Outcome = step.Error is null ? outcome : ApplyOutcome.Rejected;
         result.Error = step.Error;

@@ -147,9 +147,9 @@ public sealed class CorruptionTests
         await node.Node.TakeCheckpointAsync(TestContext.Current.CancellationToken);
         var found = new List<string?>();
         await using var scrub = new CheckpointScrubber(
-            node.Directory, node.Node.Checkpoints, found.Add, NullLogger.Instance);
+            node.Directory, node.Node.CheckpointStore, found.Add, NullLogger.Instance);
         scrub.VerifyLatestCheckpoint();
-        var file = node.Node.Checkpoints.GetFiles(node.Node.Checkpoints.Current.Latest)[0].Path;
+        var file = node.Node.CheckpointStore.GetFiles(node.Node.CheckpointStore.Current.Latest)[0].Path;
         Flip(cluster, file, 0);
         scrub.VerifyLatestCheckpoint();
 

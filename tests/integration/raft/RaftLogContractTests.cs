@@ -55,11 +55,11 @@ public sealed class RaftLogContractTests : ReplicatedLogContract
                 DataDirectory = Path.Combine(_directory, $"n{node}"),
                 Self = _members[node],
                 Applier = _replicas[node],
-                Files = new DirectoryFiles(),
+                CheckpointSource = new DirectoryFiles(),
                 ElectionTimeoutLowerMs = settings.ElectionTimeoutMs,
                 ElectionTimeoutUpperMs = settings.ElectionTimeoutMs * 2,
                 Host = new FailOnExitHost(),
-                Loggers = settings.Loggers,
+                LoggerFactory = settings.Loggers,
             });
             _replicas[node].Follow(started);
             started.FormCluster(_members);

@@ -62,5 +62,6 @@ internal sealed class CalendarRules(ModelState state)
         : ResultCode.CalendarNotFound);
 
     private IEnumerable<ModelSchedule> UsersOf(string space, string name) =>
-        state.Schedules.Values.Where(schedule => schedule.Namespace == space && schedule.Spec.Rules.Calendar == name);
+        state.Schedules.Values
+            .Where(schedule => schedule.Namespace == space && schedule.Spec.Rules.CalendarName == name);
 }

@@ -162,7 +162,7 @@ internal sealed class GrantRules(ModelState state)
     {
         var expected = new LeasedRun(run.Seq, run.Attempts, run.ReadyMs, state.ClockMs, run.SizeClass, false)
         {
-            IsAlone = run.Vanishes >= 2,
+            MustRunAlone = run.Vanishes >= 2,
         };
         if (leased != expected)
         {

@@ -29,12 +29,12 @@ internal sealed partial class ScheduleCommandRules
             return ResultCode.OutOfBounds;
         }
 
-        var goesOn = step.ReplacesMs is { } replacedMs
+        var goesOn = step.ReplacedFireTimeMs is { } replacedMs
             ? schedule.Armed.Count > 0 && schedule.Armed[0].FireTimeMs == replacedMs && step.AfterMs < replacedMs
             : step.AfterMs == schedule.PlannedUntilMs && schedule.NeedsOccurrences
                 && !(schedule.IsPaused && step.Occurrences.Length > 0);
         var calendar = state.Namespaces[schedule.Namespace].Calendars
-            .GetValueOrDefault(schedule.Spec.Rules.Calendar ?? "").Revision;
+            .GetValueOrDefault(schedule.Spec.Rules.CalendarName ?? "").Revision;
         if (step.Revision != schedule.Revision || zones != state.Zones.Count
             || (step.Calendar?.CalendarRevision ?? 0) != calendar || !goesOn || !IsInOrder(in step, schedule.Moves))
         {
@@ -46,7 +46,7 @@ internal sealed partial class ScheduleCommandRules
             return ResultCode.NotSettled;
         }
 
-        if (step.ReplacesMs is not null)
+        if (step.ReplacedFireTimeMs is not null)
         {
             schedule.Armed.Clear();
             schedule.PlannedUntilMs = step.AfterMs;
@@ -167,7 +167,7 @@ internal sealed partial class ScheduleCommandRules
             FirstDueMs = Math.Max(occurrence.DueMs, submittedMs),
             Schedule = schedule,
             FireTimeMs = occurrence.FireTimeMs,
-            Day = occurrence.Day,
+            Day = occurrence.LocalEpochDay,
         };
     }
 }

@@ -159,7 +159,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             return ResultCode.PayloadQuota;
         }
 
-        if (spec.Rules.Calendar is { } calendar && !space.Calendars.ContainsKey(calendar))
+        if (spec.Rules.CalendarName is { } calendar && !space.Calendars.ContainsKey(calendar))
         {
             return ResultCode.CalendarNotFound;
         }
@@ -187,7 +187,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         }
 
         var keepsTimes = known is { Moves: true } && spec.Rules.MovesOccurrences
-            && known.Spec.Rules.TimesHash == spec.Rules.TimesHash;
+            && known.Spec.Rules.FireTimesHash == spec.Rules.FireTimesHash;
         if (known is not null && !(TrySettle(known) && (keepsTimes || TrySettlePostponed(known))))
         {
             return ResultCode.NotSettled;
@@ -312,7 +312,8 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     // Recreates the run of a waiting occurrence, so that it uses the schedule's new job definition.
     private ModelOccurrence WithNewJob(ModelSchedule schedule, ModelOccurrence old, RecordRules records)
     {
-        var planned = new PlannedOccurrence(old.FireTimeMs, old.DueMs, OccurrenceKind.OnTime) { Day = old.Day };
+        var planned =
+            new PlannedOccurrence(old.FireTimeMs, old.DueMs, OccurrenceKind.OnTime) { LocalEpochDay = old.Day };
         var run = Prepare(schedule, in planned, Math.Min(old.DueMs, state.ClockMs));
         run.DelayEra = old.Run.DelayEra;
         records.Submitted(run);
@@ -363,7 +364,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             if (schedule.IsPaused)
             {
                 var catchesUp = change == ScheduleChange.ResumeAndCatchUp
-                    || schedule.Spec.Rules.CatchesUp || schedule.IsBackfill;
+                    || schedule.Spec.Rules.CatchesUpOnResume || schedule.IsBackfill;
                 if (!catchesUp)
                 {
                     schedule.PausedUntilMs = state.ClockMs;

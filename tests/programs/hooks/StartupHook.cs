@@ -37,7 +37,7 @@ internal static class StartupHook
     }
 
     // Offsets the wall clock by the number of seconds in a file, which the test can change while the node runs.
-    private static void ShiftClock(string file) => BootTimeProvider.WallClockOffset = () =>
+    private static void ShiftClock(string file) => BootTimeProvider.TestWallClockOffset = () =>
         TimeSpan.FromSeconds(double.Parse(File.ReadAllText(file), CultureInfo.InvariantCulture));
 
     // Advances both clocks on SIGUSR2, as if the machine had been suspended. Retention ignores the wall clock.
@@ -47,7 +47,7 @@ internal static class StartupHook
         {
             signal.Cancel = true;
             BootTimeProvider.UptimeOffsetNs = (long)time.TotalNanoseconds;
-            BootTimeProvider.WallClockOffset = () => time;
+            BootTimeProvider.TestWallClockOffset = () => time;
         }));
 
     /// <summary>

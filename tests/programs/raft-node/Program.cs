@@ -20,21 +20,21 @@ await using var node = new RaftNode(new RaftOptions
 {
     DataDirectory = folder,
     Self = members[place],
-    ListenAt = args[5] == "0" ? null : new IPEndPoint(IPAddress.Loopback, Ports(args[5])[0]),
+    ListenEndPoint = args[5] == "0" ? null : new IPEndPoint(IPAddress.Loopback, Ports(args[5])[0]),
     Applier = history,
-    Parts = [history],
+    CheckpointParts = [history],
     CheckpointObserver = new DigestSource(history),
-    Files = new DirectoryFiles(),
-    FilesAddress = folder,
-    Checkpoints = new CheckpointPolicy
+    CheckpointSource = new DirectoryFiles(),
+    FileDownloadAddress = folder,
+    CheckpointPolicy = new CheckpointPolicy
     {
         LogEntryThreshold = long.Parse(args[4], CultureInfo.InvariantCulture),
         MinInterval = TimeSpan.Zero,
     },
     ElectionTimeoutLowerMs = 150,
     ElectionTimeoutUpperMs = 300,
-    Hooks = new LogTestHooks { LogFileBytes = 1 << 20 },
-    Loggers = new ErrorLog(),
+    TestHooks = new LogTestHooks { LogFileBytes = 1 << 20 },
+    LoggerFactory = new ErrorLog(),
 });
 node.FormCluster(members);
 await node.StartAsync(CancellationToken.None);

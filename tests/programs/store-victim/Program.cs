@@ -4,7 +4,7 @@ using Sched.Tests.StoreVictim;
 var folder = args[0];
 var kept = Manifest.Read(folder);
 using var store = JobStore.Open(
-    JobStoreOptions.Small,
+    JobStoreOptions.SmallPreset,
     Path.Combine(folder, "store"),
     kept.FirstOrDefault(),
     reason =>

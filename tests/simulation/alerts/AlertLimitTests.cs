@@ -55,7 +55,7 @@ public sealed class AlertLimitTests : IDisposable
         var firing = Enumerable.Range(0, Limits.MaxFiringAlerts).SelectMany(static i => AlertsOf($"n{i}", 1));
         List<Alert> changes = [.. AlertsOf("late", 1), .. AlertsOf("", 2)];
 
-        Assert.Equal(2, AlertCapacity.TrimToLimit(firing, changes).Length);
+        Assert.Equal(2, AlertCapacity.DropAlertsOverLimit(firing, changes).Length);
         Assert.Equal(AlertsOf("", 2), changes);
     }
 
@@ -64,11 +64,11 @@ public sealed class AlertLimitTests : IDisposable
     {
         Alert[] all = [.. AlertsOf("a", Limits.MaxFiringAlerts), .. AlertsOf("b", Limits.MaxFiringAlerts)];
         List<Alert> first = [.. all];
-        AlertCapacity.TrimToLimit(all[..Limits.MaxFiringAlerts], first);
+        AlertCapacity.DropAlertsOverLimit(all[..Limits.MaxFiringAlerts], first);
         Assert.Equal([500, 500], first.CountBy(static alert => alert.Key.Namespace).Select(static each => each.Value));
 
         List<Alert> second = [.. all];
-        Assert.Empty(AlertCapacity.TrimToLimit(first, second));
+        Assert.Empty(AlertCapacity.DropAlertsOverLimit(first, second));
         Assert.Equal(first, second);
     }
 

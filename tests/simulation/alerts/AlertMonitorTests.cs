@@ -89,7 +89,7 @@ public sealed class AlertMonitorTests : IDisposable
     {
         var nowMs = _cluster.Leader.Host.Read(static engine => engine.EpochUnixMs + engine.Clock.NowMs);
         var today = (int)(nowMs / TimeSpan.MillisecondsPerDay);
-        var rules = new SchedulePolicy { Calendar = "c" };
+        var rules = new SchedulePolicy { CalendarName = "c" };
         Assert.Empty(After(Put(today - 1)));
 
         var schedule = new ScheduleSpec { Name = "s"u8.ToArray(), Job = new NewJob(), Rules = rules, IsPaused = true };

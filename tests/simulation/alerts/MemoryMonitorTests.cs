@@ -69,7 +69,7 @@ public sealed class MemoryMonitorTests : IDisposable
         Use(own, second, third);
         Use(own, second, third);
         Assert.Equal(reason, ReasonOf(() => Submit("new")));
-        Assert.Equal(own >= 80, _status.Alerts.IsRaised(NodeAlerts.MemoryLow));
+        Assert.Equal(own >= 80, _status.Alerts.IsFiring(NodeAlerts.MemoryLow));
         Assert.Equal(transferees, string.Join(' ', _transferees));
 
         Use(50, 50, 50);

@@ -35,7 +35,7 @@ public sealed class RedundancyMonitorTests
             peers.ReplaceMembers(
                 [.. Enumerable.Range(1, count - '0').Select(i => peers.Members[0] with { Name = $"n{i}" })]);
             monitor.CheckMemberCount();
-            return status.Alerts.IsRaised(NodeAlerts.RedundancyLow) ? '!' : '.';
+            return status.Alerts.IsFiring(NodeAlerts.RedundancyLow) ? '!' : '.';
         })));
         peers.Dispose();
     }

@@ -35,8 +35,8 @@ public sealed class MemberClockTests
 
         // The other two members agree with each other, so they outvote this node.
         var own = _time.WallOffsetTicks();
-        var time =
-            InitialClusterTime.ChooseOffset([own, _clock.MinOffsetTicks, _clock.MinOffsetTicks], logOffset: null);
+        var time = InitialClusterTime.ChooseOffset(
+            [own, _clock.OffsetLowerBoundTicks, _clock.OffsetLowerBoundTicks], logOffset: null);
         Assert.Equal(-3 * TimeSpan.TicksPerMillisecond, time - own);
     }
 

@@ -69,7 +69,7 @@ public sealed class EngineHostTests : IDisposable
     public void An_entry_that_is_already_loaded_is_skipped()
     {
         var told = 0;
-        _host.Applied += _ => told++;
+        _host.EntryApplied += _ => told++;
         var digest = Digest(_host);
         _host.Apply(_index, 1, Entry(1, Submit("a", 0)), null);
 
@@ -111,7 +111,7 @@ public sealed class EngineHostTests : IDisposable
     public void An_engine_that_failed_in_the_middle_of_an_entry_is_not_used_again()
     {
         var (index, told) = (_host.AppliedIndex, 0);
-        _host.Applied += _ => told++;
+        _host.EntryApplied += _ => told++;
         _store.JobsLeft = 1;
         Assert.Throws<IOException>(() => Apply(_host, Submit("a", 5), Submit("b", 5)));
         _store.JobsLeft = 10;
@@ -154,7 +154,7 @@ public sealed class EngineHostTests : IDisposable
     public void Each_entry_has_its_own_effects_and_results()
     {
         var applied = new List<AppliedEntry>();
-        _host.Applied += applied.Add;
+        _host.EntryApplied += applied.Add;
         Apply(_host, Submit("a", 0), new OpenSession(new SessionId(1, 2), "default", ["q"], 3_000, "w"));
         var session = (uint)applied[0].Results[1].ReturnValue;
         Apply(_host, new GrantLeases(session, 1, 1, 1_000));
@@ -169,7 +169,7 @@ public sealed class EngineHostTests : IDisposable
     [Fact]
     public void A_cached_job_does_not_keep_its_request_in_memory()
     {
-        _host.JobCache.Start();
+        _host.JobCache.Enable();
         Apply(_host, Submit("small", 0), Submit("large", 0) with
         {
             Jobs = [new NewJob { Id = "large"u8.ToArray(), Spec = new JobSpec { Body = new byte[100_000] } }],

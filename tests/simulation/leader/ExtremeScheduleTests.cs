@@ -48,7 +48,7 @@ public sealed class ExtremeScheduleTests : IDisposable
             await _leader.OpenAsync(Namespace, "q", slots: 1, prefetch: 0, TimeSpan.FromDays(7));
         });
         _leader.Rest(TimeSpan.FromSeconds(1));
-        var run = _leader.Read(engine => engine.Runs.FindStarted(seq))!.Value;
+        var run = _leader.Read(engine => engine.Runs.FindStartedRun(seq))!.Value;
         AckItem[] items = [new(seq, run.LeaseToken, AckType.Success, default)];
         Propose(new AckRuns(run.SessionNumber, FencingToken.None, 0, default, items) { MeanRunUs = 7 * DayMs * 1_000 });
         Put(Schedule(new V1.ScheduleTimes { Every = { "1s" } }) with

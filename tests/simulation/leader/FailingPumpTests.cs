@@ -29,7 +29,7 @@ public sealed class FailingPumpTests : IDisposable
             log, new BackgroundTasks(_scheduler, _time, _errors.Add), new LeaderClock(_time), options,
             NullLogger.Instance);
         _lanes.SetCommandSources(new PoisonedSource());
-        _host.Applied += applied => _lanes.CompleteEntry((PendingEntry)applied.ProposerContext!, applied);
+        _host.EntryApplied += applied => _lanes.CompleteEntry((PendingEntry)applied.ProposerContext!, applied);
         log.Elect();
         _lanes.OpenTerm(log.LeaderTerm);
         _lanes.StartProposing(level: 1);

@@ -12,7 +12,7 @@ public sealed class JobCacheTests
     {
         const int jobs = 50_000;
         var cache = new JobCache(long.MaxValue);
-        cache.Start();
+        cache.Enable();
         for (var seq = 1; seq <= jobs; seq++)
         {
             cache.Add(new JobRecord { Seq = seq });
@@ -32,7 +32,7 @@ public sealed class JobCacheTests
     {
         const int jobs = 50_000;
         var cache = new JobCache(long.MaxValue);
-        cache.Start();
+        cache.Enable();
         for (var seq = 1; seq <= jobs; seq++)
         {
             cache.Add(new JobRecord { Seq = seq });

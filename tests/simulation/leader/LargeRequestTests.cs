@@ -247,7 +247,7 @@ public sealed class LargeRequestTests : IDisposable
 
         var callers = entry.Proposals.Count;
         entry.AddLeaderProposal(new Proposal(++id, "leader", new AdvanceTime(long.MaxValue)));
-        for (var i = 0; i < new LeaderOptions().GrantsPerEntry; i++)
+        for (var i = 0; i < new LeaderOptions().MaxLeaseGrantsPerEntry; i++)
         {
             entry.AddLeaderProposal(new Proposal(++id, "leader", new GrantLeases(uint.MaxValue, -1, -1, -1)));
         }

@@ -133,7 +133,7 @@ public sealed class LongPollTests : IDisposable
     private void AssertStillLeased(RunRef running)
     {
         _leader.Run(() => _leader.PauseAsync(Second));
-        var run = _leader.Read(engine => engine.Runs.FindStarted(running.Seq));
+        var run = _leader.Read(engine => engine.Runs.FindStartedRun(running.Seq));
         Assert.Equal((RunState.Leased, running.Token), (run?.State, run?.LeaseToken));
     }
 }

@@ -109,7 +109,7 @@ public sealed class MissingRecordTests : IDisposable
         _leader.Rest(TimeSpan.FromSeconds(20));
         Assert.Equal(seqs[1..], worker.Started.Keys.Order());
         Assert.NotEmpty(_reported);
-        Assert.Equal(0, _leader.Read(engine => engine.Runs.FindStarted(seqs[0]))?.Attempts);
+        Assert.Equal(0, _leader.Read(engine => engine.Runs.FindStartedRun(seqs[0]))?.Attempts);
 
         _store.LostJobs.Clear();
         _leader.Rest(TimeSpan.FromSeconds(35));
@@ -199,7 +199,7 @@ public sealed class MissingRecordTests : IDisposable
         Apply(host, new SubmitJobs(Namespace, ["mail"], [new NewJob()]));
         Apply(host, new OpenSession(new SessionId(1, 1), Namespace, ["mail"], 10_000, "worker"));
         Apply(host, new GrantLeases(Session: 1, Slots: 1, WindowJobs: 1, WindowBytes: 1 << 20));
-        var token = host.Read(static engine => engine.Runs.FindStarted(1))!.Value.LeaseToken;
+        var token = host.Read(static engine => engine.Runs.FindStartedRun(1))!.Value.LeaseToken;
         Apply(host, new AckRuns(1, FencingToken.None, 0, default, [new AckItem(1, token, AckType.Fail, default)]));
         (isJobLost ? (Action<long>)store.LoseJob : store.LoseOutcome)(1);
         var requeue = new RequeueJobs(Namespace, [new JobRef(JobIds.FormatFromSeq(1))], AllowDuplicateRun: false);

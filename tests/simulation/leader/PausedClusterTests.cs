@@ -58,7 +58,7 @@ public sealed class PausedClusterTests : IDisposable
         Release();
         _group.Rest(TimeSpan.FromSeconds(1));
         Assert.Equal(0, _group.Read(static engine => engine.Sessions.LeasedCount));
-        Assert.Equal(1, Count(static queue => queue.UnknownCount));
+        Assert.Equal(1, Count(static queue => queue.UnknownOutcomeCount));
 
         // The second job runs again, with a fencing token higher than any that the old cluster could have issued.
         _group.Rest(TimeSpan.FromMinutes(1));

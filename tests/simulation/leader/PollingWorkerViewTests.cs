@@ -70,7 +70,7 @@ public sealed class PollingWorkerViewTests
         {
             NewSessionId = Session,
             IsPolling = true,
-            DeclaredSlots = slots,
+            DeclaredSlotCount = slots,
         };
         leader.Run(async () =>
         {

@@ -26,7 +26,7 @@ public sealed class SingleAttemptTests : IDisposable
         _leader.Rest(TimeSpan.FromMinutes(2));
 
         Assert.Equal(0, _leader.Read(static engine => engine.Runs.LiveCount));
-        Assert.Equal(1, _leader.Read(static engine => engine.Queues.GetView(1).UnknownCount));
+        Assert.Equal(1, _leader.Read(static engine => engine.Queues.GetView(1).UnknownOutcomeCount));
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class SubmitBacklogTests
 {
     private const int MaxJobs = 100;
 
-    private readonly SubmitBacklog _lane = new(new LeaderOptions { MaxJobsWaiting = MaxJobs, JobsPerEntry = 8 });
+    private readonly SubmitBacklog _lane = new(new LeaderOptions { MaxQueuedSubmitJobs = MaxJobs, JobsPerEntry = 8 });
     private ulong _ids;
 
     [Fact]
@@ -76,13 +76,13 @@ public sealed class SubmitBacklogTests
         var common = new byte[1_000];
         var block = new SubmitBlock("busy", "default", new JobBlock
         {
-            IdHigh = 0,
-            IdLow = 0,
+            UuidHighBits = 0,
+            FirstUuidLowBits = 0,
             DueMs = 0,
-            Spec = new JobSpec { Body = common, Key = common, OnSuccess = common, OnDead = common },
-            Hashes = new byte[Jobs * JobBlock.BytesPerHash],
+            SharedSpec = new JobSpec { Body = common, Key = common, OnSuccess = common, OnDead = common },
+            ContentHashes = new byte[Jobs * JobBlock.BytesPerHash],
             Lengths = new byte[Jobs * JobBlock.BytesPerLength],
-            Bodies = default,
+            BodySuffixes = default,
         });
 
         var singly = new Proposal(1, "test", block.Split()).EstimatedBytes;

@@ -76,7 +76,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         (_world, Number, Process) = (world, number, process);
         var options = world.Options;
         _host = new EngineHost(_store);
-        _host.Applied += world.Restores.Note;
+        _host.EntryApplied += world.Restores.Note;
         _diskState = new DiskState(process.Clock);
         _payloads = NewReader("payloads", options.ReadFailuresPerMille);
         _records = NewReader("records", 0);
@@ -309,10 +309,10 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         Log, _host, Process.Scheduler, Process.Clock, Checked(_payloads), Process.Random,
         new LeaderOptions
         {
-            Calendar = new ShortDayCalendar(),
-            Disk = new UnlimitedDisk(_diskState),
-            Clocks = new MemberClocks(_replica, _peers, _reports),
-            BulkSteps = new BulkSearch(_replica),
+            FireTimeCalculator = new ShortDayCalendar(),
+            DiskStatus = new UnlimitedDisk(_diskState),
+            MemberClocks = new MemberClocks(_replica, _peers, _reports),
+            BulkStepSource = new BulkSearch(_replica),
         },
         _world.Loggers(Process.Name).CreateLogger("shell"));
 

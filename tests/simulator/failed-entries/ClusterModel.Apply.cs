@@ -217,7 +217,7 @@ internal sealed partial class ClusterModel
     private bool IsStandingStill(ModelNode node) =>
         node.IsStopped && node.State.Index + 1 == node.Failed!.Index
         && DecisionOf(node).NextStep == FailedEntryStep.StayReadOnly
-        && FactsOf(node).IsSafeToRead;
+        && FactsOf(node).IsPriorStateSafeToRead;
 
     private static long MsAt(int step) => step * 5_000L;
 

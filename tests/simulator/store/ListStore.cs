@@ -59,15 +59,15 @@ internal sealed class ListStore : IJobStore
         var jobs = record.Jobs;
         var copy = new JobBlock
         {
-            IdHigh = jobs.IdHigh,
-            IdLow = jobs.IdLow,
+            UuidHighBits = jobs.UuidHighBits,
+            FirstUuidLowBits = jobs.FirstUuidLowBits,
             DueMs = jobs.DueMs,
             DueIsDelay = jobs.DueIsDelay,
-            Spec = new JobRecord { Spec = jobs.Spec }.DeepCopy().Spec,
-            Hashes = Own(jobs.Hashes),
+            SharedSpec = new JobRecord { Spec = jobs.SharedSpec }.DeepCopy().Spec,
+            ContentHashes = Own(jobs.ContentHashes),
             DueOffsets = Own(jobs.DueOffsets),
             Lengths = Own(jobs.Lengths),
-            Bodies = Own(jobs.Bodies),
+            BodySuffixes = Own(jobs.BodySuffixes),
         };
         _entry.Add(record with { Jobs = copy });
     }

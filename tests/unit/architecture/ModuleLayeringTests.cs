@@ -57,7 +57,7 @@ public sealed class ModuleLayeringTests
     [InlineData("IsWaitingToJoin", "Bootstrapper")]
     [InlineData("IsFormingCluster", "Bootstrapper")]
     [InlineData("IsBlockedByDuplicateNode", "Bootstrapper")]
-    [InlineData("RunningOldMemberName", "Bootstrapper")]
+    [InlineData("BlockingOldMemberName", "Bootstrapper")]
     [InlineData("FailedEntryError", "FailedEntryMonitor")]
     [InlineData("UntrustedClockJump", "ClockMonitor")]
     [InlineData("Memory", "MemoryMonitor")]

@@ -12,9 +12,9 @@ internal static partial class ClientRoutes
     private const string Instruction =
         "Do not edit. To regenerate, run ReferenceTests (tests/unit/docs) with UPDATE_GOLDEN=1.";
 
-    private static IEnumerable<string> Patterns => HttpRoute.All
+    private static IEnumerable<string> Patterns => HttpRoute.AllRoutes
         .Where(static route => !RpcOptions.Find(RpcOptions.PathOf(route.RpcMethod))!.IsIdempotent)
-        .Select(static route => $"{route.Method} {PathField().Replace(route.PathTemplate, "[^/]+")}")
+        .Select(static route => $"{route.HttpVerb} {PathField().Replace(route.PathTemplate, "[^/]+")}")
         .Order(StringComparer.Ordinal);
 
     public static string GeneratePython() =>

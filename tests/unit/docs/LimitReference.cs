@@ -56,7 +56,7 @@ internal static class LimitReference
                 nameof(DefaultCatchUpOccurrences), nameof(MaxCatchUpOccurrences), nameof(DefaultMisfireThresholdMs),
                 nameof(MinMisfireThresholdMs), nameof(MaxMisfireThresholdMs), nameof(MinLateScheduleGraceMs),
                 nameof(MaxLateScheduleGraceMs), nameof(ScheduleChangeRetentionMs), nameof(MaxChangesPerSchedule)),
-            .. In(typeof(OccurrenceHistory), nameof(OccurrenceHistory.MaxRecent))]),
+            .. In(typeof(OccurrenceHistory), nameof(OccurrenceHistory.MaxRecentOccurrences))]),
         ("Calendars", InEngine(nameof(MaxCalendarBytes), nameof(MaxCalendarsPerNamespace), nameof(MaxCalendars))),
         ("Batches", InEngine(
             nameof(MaxJobsPerBatch), nameof(MaxLiveBatchesPerNamespace), nameof(MaxRetainedBatchesPerNamespace))),

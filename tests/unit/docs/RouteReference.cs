@@ -35,13 +35,13 @@ internal static partial class RouteReference
 
     private static string[] RowOf(MethodDescriptor method)
     {
-        var route = HttpRoute.All.SingleOrDefault(route => route.RpcMethod == method);
+        var route = HttpRoute.AllRoutes.SingleOrDefault(route => route.RpcMethod == method);
         var rpc = RpcOptions.Find(RpcOptions.PathOf(method))!;
         var access = rpc.Access;
         return
         [
             $"`{method.Name}`",
-            route is null ? "gRPC only" : $"`{route.Method} {route.PathTemplate}`",
+            route is null ? "gRPC only" : $"`{route.HttpVerb} {route.PathTemplate}`",
             NameOf(access.RequiredRole) + (access.ClusterScoped ? " (cluster)" : "")
                 + (access.OwnerRole == Role.Unspecified ? "" : $"; owner: {NameOf(access.OwnerRole)}"),
             rpc.IsReadOnly ? "read-only" : rpc.IsIdempotent ? "idempotent" : "non-idempotent",

@@ -104,9 +104,9 @@ internal sealed class FakeScheduleStore
             : null;
         var put = ScheduleSetRules.FindConflict(request, declared, stored) is { } conflict
             ? new ScheduleResult { Error = conflict.ToItemError() }
-            : Put(ScheduleSetRules.ToPut(request, declared, stored), request.ValidateOnly);
+            : Put(ScheduleSetRules.ToPutSchedule(request, declared, stored), request.ValidateOnly);
         var result = new AppliedSchedule { Name = declared.Name };
-        ScheduleSetRules.SetResult(result, put, ScheduleSetRules.OutcomeOf(put));
+        ScheduleSetRules.RecordStepResult(result, put, ScheduleSetRules.ToApplyOutcome(put));
         return result;
     }
 

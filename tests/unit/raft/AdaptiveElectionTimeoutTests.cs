@@ -22,8 +22,8 @@ public sealed class AdaptiveElectionTimeoutTests : IDisposable
             DataDirectory = "",
             Self = new("n1", "1", new(0, 0), new(0, 0)),
             Applier = null!,
-            Files = null!,
-            Time = _time,
+            CheckpointSource = null!,
+            TimeProvider = _time,
         };
         _pace = new AdaptiveElectionTimeout(options, () => _isLed, () => _isMajorityThere, _used.Add);
     }

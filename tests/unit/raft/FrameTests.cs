@@ -71,8 +71,8 @@ public sealed class FrameTests
         var rest = bytes.AsMemory();
         while (!rest.IsEmpty)
         {
-            var count = Math.Min(Math.Min(pieceBytes, rest.Length), reader.FreeBuffer.Length);
-            rest[..count].CopyTo(reader.FreeBuffer);
+            var count = Math.Min(Math.Min(pieceBytes, rest.Length), reader.UnfilledBuffer.Length);
+            rest[..count].CopyTo(reader.UnfilledBuffer);
             rest = rest[count..];
             reader.TryReadMessage(count, out message);
         }

@@ -332,8 +332,8 @@ public sealed class ReplicationModelTests
             var reader = new FrameReader { MaxMessageBytes = 1 << 20 };
             for (var at = 0; at < length;)
             {
-                var count = Math.Min(Math.Min(random.Next(1, 200), length - at), reader.FreeBuffer.Length);
-                frame.Slice(at, count).CopyTo(reader.FreeBuffer);
+                var count = Math.Min(Math.Min(random.Next(1, 200), length - at), reader.UnfilledBuffer.Length);
+                frame.Slice(at, count).CopyTo(reader.UnfilledBuffer);
                 at += count;
                 if (reader.TryReadMessage(count, out var bytes))
                 {

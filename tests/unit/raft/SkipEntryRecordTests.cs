@@ -6,7 +6,7 @@ namespace Sched.Tests.Raft;
 public sealed class SkipEntryRecordTests
 {
     private static readonly SkipEntryRecord Record =
-        new(17, 3, 1_000, 0xfeed, IsForcedByOperator: true) { RecordIndex = 21 };
+        new(17, 3, 1_000, 0xfeed, IsForcedByOperator: true) { OwnLogIndex = 21 };
 
     [Fact]
     public void A_record_round_trips_and_is_distinguished_from_commands()

@@ -120,7 +120,7 @@ public sealed class ImportedCrontabTests : IDisposable
             Apply(nowMs, new AdvanceTime(nowMs));
             Plan();
         }
-        while (_engine.DueRuns.NextDueMs <= nowMs);
+        while (_engine.DueRunQueries.NextDueMs <= nowMs);
     }
 
     // Plans the next runs as the leader would.

@@ -13,7 +13,7 @@ public sealed class MissingZoneTests
     [Fact]
     public void A_schedule_uses_the_embedded_data_if_the_installed_data_lacks_its_zone()
     {
-        var data = InstalledTimeZones.InstallEmbeddedCommand.Data.ToArray();
+        var data = InstalledTimeZones.EmbeddedDataInstallCommand.Data.ToArray();
         for (var at = data.AsSpan().IndexOf("Asia/Tokyo"u8); at >= 0; at = data.AsSpan().IndexOf("Asia/Tokyo"u8))
         {
             data[at + 9] = (byte)'p';

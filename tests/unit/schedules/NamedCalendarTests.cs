@@ -158,7 +158,8 @@ public sealed class NamedCalendarTests : IDisposable
         var preview = new CalendarChangePreview(
             BusinessCalendar.Parse([], []), BusinessCalendar.Parse([], ["FRI", "SAT"]), ZoneData.Embedded, _epochMs);
 
-        Assert.Equal(isReported, preview.LosesAllRuns(new V1.ScheduleSpec { Name = "default/s", Times = times }));
+        Assert.Equal(
+            isReported, preview.WouldLoseAllFutureRuns(new V1.ScheduleSpec { Name = "default/s", Times = times }));
     }
 
     [Fact]
@@ -301,7 +302,7 @@ public sealed class NamedCalendarTests : IDisposable
             cluster.Apply(new PutSchedules("default", ["q"], Array.ConvertAll(some, static i => new ScheduleSpec
             {
                 Name = BitConverter.GetBytes(i),
-                Rules = new SchedulePolicy { Calendar = "c" },
+                Rules = new SchedulePolicy { CalendarName = "c" },
             })));
             cluster.Apply(new PlanOccurrences([.. Unplanned().Select(static needed => new ScheduleStep(
                 needed.ScheduleSeq, needed.Revision, needed.PlanAfterMs, null, [new(500, 500, default)], IsLast: true)
@@ -362,9 +363,9 @@ public sealed class NamedCalendarTests : IDisposable
                 Definition = new V1.ScheduleSpec { Name = "default/s", Times = times }.ToByteArray(),
                 Rules = new SchedulePolicy
                 {
-                    Calendar = policy is null ? null : "c",
-                    MovesOccurrences = ScheduleTimesCompiler.MovesOccurrences(times),
-                    TimesHash = (long)(ContentHash.HashBytes(times.ToByteArray()) >> 1),
+                    CalendarName = policy is null ? null : "c",
+                    MovesOccurrences = ScheduleTimesCompiler.ShiftsToBusinessDays(times),
+                    FireTimesHash = (long)(ContentHash.HashBytes(times.ToByteArray()) >> 1),
                     Misfire = misfire,
                     Overlap = ScheduleOverlap.AllowAll,
                 },

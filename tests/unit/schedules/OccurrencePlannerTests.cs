@@ -82,7 +82,7 @@ public sealed class OccurrencePlannerTests
     public void Missed_runs_keep_their_interval_over_several_steps_and_outages()
     {
         var times = new Occurrences([.. Enumerable.Range(1, 100).Select(i => NowMs - (i * 10_000)).Order()]);
-        var rules = new SchedulePolicy { Misfire = ScheduleMisfire.All, MissedIntervalMs = 2_000 };
+        var rules = new SchedulePolicy { Misfire = ScheduleMisfire.All, CatchUpIntervalMs = 2_000 };
 
         var first = Plan(times, rules, NowMs - HourMs, NowMs);
         Assert.Equal(64, first.Occurrences.Length);
@@ -260,9 +260,10 @@ public sealed class OccurrencePlannerTests
         return rules.Misfire switch
         {
             ScheduleMisfire.Skip => newer == 0 && isOnTime,
-            ScheduleMisfire.Latest => newer == 0 && (isOnTime || rules.WindowMs == 0 || lateMs <= rules.WindowMs),
+            ScheduleMisfire.Latest => newer == 0
+                && (isOnTime || rules.CatchUpWindowMs == 0 || lateMs <= rules.CatchUpWindowMs),
             _ => newer < (rules.MaxMissed == 0 ? 100 : rules.MaxMissed)
-                && (isOnTime || lateMs <= (rules.WindowMs == 0 ? HourMs : rules.WindowMs)),
+                && (isOnTime || lateMs <= (rules.CatchUpWindowMs == 0 ? HourMs : rules.CatchUpWindowMs)),
         };
     }
 
@@ -270,7 +271,7 @@ public sealed class OccurrencePlannerTests
     {
         Misfire = (ScheduleMisfire)random.Next(3),
         MisfireThresholdMs = random.Next(2) == 0 ? 0 : random.NextInt64(1_000, HourMs),
-        WindowMs = random.Next(2) == 0 ? 0 : random.NextInt64(1_000, 4 * HourMs),
+        CatchUpWindowMs = random.Next(2) == 0 ? 0 : random.NextInt64(1_000, 4 * HourMs),
         MaxMissed = random.Next(2) == 0 ? 0 : random.Next(1, 50),
     };
 

@@ -41,7 +41,7 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
         var put = Apply(engine, 0, new PutSchedules(
             JobEngine.DefaultNamespace, ["q"], [.. samples.Index().Select(NewSchedule)]));
         var leader = new Planner(engine, samples, [.. put.Items.Select(static schedule => schedule.RunSeq)]);
-        for (var nextMs = 0L; nextMs <= untilMs; nextMs = Math.Max(engine.DueRuns.NextDueMs, engine.Clock.NowMs))
+        for (var nextMs = 0L; nextMs <= untilMs; nextMs = Math.Max(engine.DueRunQueries.NextDueMs, engine.Clock.NowMs))
         {
             Apply(engine, nextMs, new AdvanceTime(nextMs));
             leader.Refill();

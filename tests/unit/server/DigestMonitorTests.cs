@@ -8,7 +8,7 @@ namespace Sched.Tests.Server;
 /// <summary>Compares the nodes' states at the same log index. Only a majority can decide which node is wrong.</summary>
 public sealed class DigestMonitorTests
 {
-    private const int Interval = DigestHistory.IndexInterval;
+    private const int Interval = DigestHistory.EntriesPerDigest;
 
     [Fact]
     public void A_mark_has_the_digest_after_the_last_entry_up_to_it()

@@ -32,15 +32,15 @@ public sealed class NodeAlertsTests
     [Fact]
     public void Submits_are_rejected_while_any_alert_has_a_rejection()
     {
-        Assert.Null(_alerts.SubmitRejection);
+        Assert.Null(_alerts.SubmitRejectionError);
         _alerts.RaiseOrResolve(NodeAlerts.ClockSkew, "no more than that");
-        Assert.Null(_alerts.SubmitRejection);
+        Assert.Null(_alerts.SubmitRejectionError);
         _alerts.RaiseOrResolve(NodeAlerts.DiskLow, "full", ApiErrors.DiskFull("n1"));
         _alerts.RaiseOrResolve(NodeAlerts.LogFull, "long", ApiErrors.LogFull("n1"));
-        Assert.NotNull(_alerts.SubmitRejection);
+        Assert.NotNull(_alerts.SubmitRejectionError);
         _alerts.Resolve(NodeAlerts.LogFull);
-        Assert.Equal("DISK_FULL", ApiErrors.GetReasonName(_alerts.SubmitRejection!.Reason));
+        Assert.Equal("DISK_FULL", ApiErrors.GetReasonName(_alerts.SubmitRejectionError!.Reason));
         _alerts.RaiseOrResolve(NodeAlerts.DiskLow, "almost full");
-        Assert.Null(_alerts.SubmitRejection);
+        Assert.Null(_alerts.SubmitRejectionError);
     }
 }

@@ -13,7 +13,7 @@ public sealed class RestartMonitorTests : IDisposable
     private readonly FakeTimeProvider _time = new();
     private NodeAlerts _alerts = null!;
 
-    private bool IsRaised => _alerts.IsRaised(NodeAlerts.NodeRestarting);
+    private bool IsRaised => _alerts.IsFiring(NodeAlerts.NodeRestarting);
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 

@@ -44,7 +44,7 @@ public sealed class SetupTests : IDisposable
         // Restrict the secret file to its owner, as schedd does for the files it creates.
         if (!OperatingSystem.IsWindows())
         {
-            File.SetUnixFileMode(options.SecretFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            File.SetUnixFileMode(options.SecretFilePath, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
 
         var raw = ScheddArguments.Read(["--config", Config], new Hashtable());

@@ -170,9 +170,9 @@ public sealed class AlignedMinuteTests : IDisposable
         public long Live { get; private set; }
         public long Count { get; private set; }
 
-        public void Due(in Ticket ticket) => Count++;
+        public void OnTicketDue(in Ticket ticket) => Count++;
 
-        public void DueTogether(uint queue, int priority, TicketList tickets, long live)
+        public void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live)
         {
             Live += live;
             Count += tickets.Count;

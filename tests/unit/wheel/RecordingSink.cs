@@ -10,9 +10,9 @@ internal sealed class RecordingSink : IDueSink
     /// <summary>Number of ticket lists delivered as a whole.</summary>
     public int Lists { get; private set; }
 
-    public void Due(in Ticket ticket) => Fired.Add(ticket);
+    public void OnTicketDue(in Ticket ticket) => Fired.Add(ticket);
 
-    public void DueTogether(uint queue, int priority, TicketList tickets, long live)
+    public void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live)
     {
         Lists++;
         while (tickets.TryPeek(out _))

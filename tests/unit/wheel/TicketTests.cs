@@ -28,7 +28,7 @@ public sealed class TicketTests
 
         Assert.Equal(
             (seq, queue, due, priority, sizeClass, kind, isPlain),
-            (ticket.Seq, ticket.Queue, ticket.Due, ticket.Priority, ticket.SizeClass, ticket.Kind, ticket.IsPlain));
+            (ticket.Seq, ticket.Queue, ticket.Due, ticket.Priority, ticket.SizeBytesLog2, ticket.Kind, ticket.IsPlain));
         Assert.Equal(Ticket.Create(seq, queue, 42, priority, sizeClass, kind, isPlain), ticket.At(42));
     }
 }

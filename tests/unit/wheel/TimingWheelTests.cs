@@ -17,9 +17,9 @@ public sealed class TimingWheelTests : IDueSink, IDisposable
 
     public TimingWheelTests() => _wheel = new TimingWheel(_pool, _live);
 
-    void IDueSink.Due(in Ticket ticket) => _fired.Add(ticket.Seq);
+    void IDueSink.OnTicketDue(in Ticket ticket) => _fired.Add(ticket.Seq);
 
-    void IDueSink.DueTogether(uint queue, int priority, TicketList tickets, long live)
+    void IDueSink.OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live)
     {
         while (tickets.TryPeek(out _))
         {

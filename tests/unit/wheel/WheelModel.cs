@@ -86,14 +86,14 @@ internal sealed class WheelModel : IDueSink, IDisposable
         Assert.Equal(_live.Count == 0, _live.PagesInUse == 0);
     }
 
-    public void Due(in Ticket ticket)
+    public void OnTicketDue(in Ticket ticket)
     {
         _unitsSeen++;
         Fire(in ticket);
         Echo(in ticket);
     }
 
-    public void DueTogether(uint queue, int priority, TicketList tickets, long live)
+    public void OnTicketsDueTogether(uint queue, int priority, TicketList tickets, long live)
     {
         _unitsSeen++;
         var all = new List<Ticket>();

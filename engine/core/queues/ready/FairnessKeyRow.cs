@@ -14,7 +14,7 @@ internal struct FairnessKeyRow : IRow
     /// <summary>When to recheck the key's rate limit; 0 if no check is scheduled.</summary>
     public long RateRecheckAtMs;
 
-    public RateLimiter Limiter;
+    public RateLimiter LeaseRateLimiter;
     public uint QueueId;
 
     /// <summary>The head of the key's linked list of subqueues; -1 for none.</summary>
@@ -33,7 +33,7 @@ internal struct FairnessKeyRow : IRow
         fields.Serialize(ref ReadyCount);
         fields.Serialize(ref LeasedCount);
         fields.Serialize(ref RateRecheckAtMs);
-        fields.Serialize(ref Limiter.RefilledAtFixedPoint);
+        fields.Serialize(ref LeaseRateLimiter.BucketFullAtFixedPoint);
         fields.Serialize(ref QueueId);
         fields.Serialize(ref FirstSubqueueSlot);
         fields.Serialize(ref IsThrottled);

@@ -30,9 +30,9 @@ internal struct OrderedKeyRow : ITicketListRow
     /// The follow-ups that pass a blocked head, in order; 0 for none. These are its on-dead job and its batch's
     /// on-finish job. The head cannot die again before they finish, so there are at most two.
     /// </summary>
-    public long FollowUpSeq;
+    public long BypassingFollowUpSeq;
 
-    public long NextFollowUpSeq;
+    public long NextBypassingFollowUpSeq;
 
     /// <summary>The number of ready runs that must wait.</summary>
     public long WaitingCount;
@@ -46,7 +46,7 @@ internal struct OrderedKeyRow : ITicketListRow
     public bool IsBlocked;
 
     /// <summary>The only run of this key that may be leased.</summary>
-    public readonly long LeasableSeq => FollowUpSeq != 0 ? FollowUpSeq : HeadSeq;
+    public readonly long LeasableSeq => BypassingFollowUpSeq != 0 ? BypassingFollowUpSeq : HeadSeq;
 
     readonly ChunkList ITicketListRow.Tickets => WaitingTickets;
 
@@ -58,8 +58,8 @@ internal struct OrderedKeyRow : ITicketListRow
     {
         fields.Serialize(ref KeyHash);
         fields.Serialize(ref HeadSeq);
-        fields.Serialize(ref FollowUpSeq);
-        fields.Serialize(ref NextFollowUpSeq);
+        fields.Serialize(ref BypassingFollowUpSeq);
+        fields.Serialize(ref NextBypassingFollowUpSeq);
         fields.Serialize(ref WaitingCount);
         fields.Serialize(ref QueueId);
         fields.Serialize(ref HasHeadStarted);

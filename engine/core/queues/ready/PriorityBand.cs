@@ -11,22 +11,22 @@ namespace Sched.Engine;
 internal struct PriorityBand
 {
     /// <summary>The slot of the subqueue for runs that were requeued immediately when their lease ended.</summary>
-    public int ReturnedSubqueue;
+    public int RequeuedSubqueueSlot;
 
     /// <summary>The subqueue of runs without a fairness key.</summary>
-    public int UnkeyedSubqueue;
+    public int UnkeyedSubqueueSlot;
 
     /// <summary>The subqueue being served; -1 if all are empty.</summary>
-    public int CurrentSubqueue;
+    public int CurrentSubqueueSlot;
 
     /// <summary>The number of runs taken from the current subqueue during its round-robin turn.</summary>
     public int RunsTakenInTurn;
 
     public PriorityBand(PagedTable<SubqueueRow> subqueues, int priority)
     {
-        ReturnedSubqueue = SubqueueRow.CreateInTable(subqueues, key: -1, priority);
-        UnkeyedSubqueue = SubqueueRow.CreateInTable(subqueues, key: -1, priority);
-        CurrentSubqueue = -1;
+        RequeuedSubqueueSlot = SubqueueRow.CreateInTable(subqueues, key: -1, priority);
+        UnkeyedSubqueueSlot = SubqueueRow.CreateInTable(subqueues, key: -1, priority);
+        CurrentSubqueueSlot = -1;
         Invariant.Holds(IsCreated);
     }
 
@@ -34,7 +34,7 @@ internal struct PriorityBand
     /// Whether the Returned and Plain subqueues exist. They are created for the band's first run. Plain is allocated
     /// second, so slot 0 can only mean "not created".
     /// </summary>
-    public readonly bool IsCreated => UnkeyedSubqueue > 0;
+    public readonly bool IsCreated => UnkeyedSubqueueSlot > 0;
 
     /// <summary>Appends a subqueue to the round-robin ring, unless it is already in the ring.</summary>
     public void AddToRoundRobin(PagedTable<SubqueueRow> subqueues, int subqueue)
@@ -44,18 +44,18 @@ internal struct PriorityBand
             return;
         }
 
-        if (CurrentSubqueue < 0)
+        if (CurrentSubqueueSlot < 0)
         {
-            (CurrentSubqueue, RunsTakenInTurn) = (subqueue, 0);
+            (CurrentSubqueueSlot, RunsTakenInTurn) = (subqueue, 0);
             subqueues[subqueue].PreviousInRing = subqueues[subqueue].NextInRing = subqueue;
             return;
         }
 
-        var last = subqueues[CurrentSubqueue].PreviousInRing;
+        var last = subqueues[CurrentSubqueueSlot].PreviousInRing;
         subqueues[subqueue].PreviousInRing = last;
-        subqueues[subqueue].NextInRing = CurrentSubqueue;
+        subqueues[subqueue].NextInRing = CurrentSubqueueSlot;
         subqueues[last].NextInRing = subqueue;
-        subqueues[CurrentSubqueue].PreviousInRing = subqueue;
+        subqueues[CurrentSubqueueSlot].PreviousInRing = subqueue;
     }
 
     public void RemoveFromRoundRobin(PagedTable<SubqueueRow> subqueues, int subqueue)
@@ -69,39 +69,39 @@ internal struct PriorityBand
         subqueues[previous].NextInRing = next;
         subqueues[next].PreviousInRing = previous;
         subqueues[subqueue].PreviousInRing = subqueues[subqueue].NextInRing = -1;
-        if (subqueue == CurrentSubqueue)
+        if (subqueue == CurrentSubqueueSlot)
         {
-            (CurrentSubqueue, RunsTakenInTurn) = (next == subqueue ? -1 : next, 0);
+            (CurrentSubqueueSlot, RunsTakenInTurn) = (next == subqueue ? -1 : next, 0);
         }
     }
 
     /// <summary>
     /// Counts a run taken from the current subqueue, and moves on to the next subqueue when the turn is used up.
     /// </summary>
-    public void CountRunInTurn(PagedTable<SubqueueRow> subqueues, int runsPerTurn)
+    public void ChargeRunToTurn(PagedTable<SubqueueRow> subqueues, int runsPerTurn)
     {
-        Invariant.Holds(CurrentSubqueue >= 0);
+        Invariant.Holds(CurrentSubqueueSlot >= 0);
         RunsTakenInTurn++;
         if (RunsTakenInTurn >= runsPerTurn)
         {
-            (CurrentSubqueue, RunsTakenInTurn) = (subqueues[CurrentSubqueue].NextInRing, 0);
+            (CurrentSubqueueSlot, RunsTakenInTurn) = (subqueues[CurrentSubqueueSlot].NextInRing, 0);
         }
     }
 
     /// <summary>Frees all tickets. Call only when the queue has no ready runs.</summary>
     public void ClearTickets(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
     {
-        subqueues[ReturnedSubqueue].Tickets.Clear(pool);
-        subqueues[UnkeyedSubqueue].Tickets.Clear(pool);
-        RemoveFromRoundRobin(subqueues, UnkeyedSubqueue);
+        subqueues[RequeuedSubqueueSlot].Tickets.Clear(pool);
+        subqueues[UnkeyedSubqueueSlot].Tickets.Clear(pool);
+        RemoveFromRoundRobin(subqueues, UnkeyedSubqueueSlot);
     }
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Serialize(ref ReturnedSubqueue);
-        fields.Serialize(ref UnkeyedSubqueue);
-        fields.Serialize(ref CurrentSubqueue);
+        fields.Serialize(ref RequeuedSubqueueSlot);
+        fields.Serialize(ref UnkeyedSubqueueSlot);
+        fields.Serialize(ref CurrentSubqueueSlot);
         fields.Serialize(ref RunsTakenInTurn);
     }
 }

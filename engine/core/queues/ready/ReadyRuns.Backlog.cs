@@ -54,11 +54,11 @@ internal sealed partial class ReadyRuns
         {
             if (band.IsCreated)
             {
-                FindOlderRun(band.ReturnedSubqueue, key.KeyHash, ref oldest);
+                FindOlderRun(band.RequeuedSubqueueSlot, key.KeyHash, ref oldest);
             }
         }
 
-        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueue;
+        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueueSlot;
             subqueue > 0;
             subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {

@@ -5,8 +5,8 @@ internal sealed partial class ReadyRuns
 {
     public BlockedRun GetBlockReason(QueueState queue, long seq) => PeekOrderedKey(GetKeyHash(seq)) switch
     {
-        var order when order.NextFollowUpSeq == seq =>
-            new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = order.FollowUpSeq },
+        var order when order.NextBypassingFollowUpSeq == seq =>
+            new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = order.BypassingFollowUpSeq },
         { LeasableSeq: > 0 } order when order.LeasableSeq != seq => GetBlockReason(in order),
         _ when runs.KeyTakeovers.TryFindByNewerRun(seq, out var takeover) && takeover.NewerMustWait =>
             new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = takeover.OlderRunSeq },
@@ -51,10 +51,10 @@ internal sealed partial class ReadyRuns
         key.ReadyCount == 0 && PeekOrderedKey(key.KeyHash) is { WaitingCount: > 0 } order ? GetBlockReason(in order)
         : !limit.HasCapacityFor(key.LeasedCount)
             ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { LeasedCount = key.LeasedCount }
-        : !key.Limiter.CanAcquire(limit.Rate, entry.SteadyMs)
+        : !key.LeaseRateLimiter.CanAcquire(limit.Rate, entry.SteadyMs)
             ? new BlockedRun(BlockReason.KeyRate)
             {
-                RateLimitedUntilMs = key.Limiter.GetNextAllowedMs(limit.Rate) + entry.ClockCorrectionMs,
+                RateLimitedUntilMs = key.LeaseRateLimiter.GetNextAllowedMs(limit.Rate) + entry.ClockCorrectionMs,
             }
         : default;
 

@@ -11,7 +11,8 @@ internal sealed partial class ReadyRuns
     private const int MinStaleTicketsToCompact = 256;
 
     /// <summary>
-    /// Like <see cref="UncountReadyRun"/>, but for a job that is removed without being leased. May trigger compaction.
+    /// Like <see cref="DecrementReadyCounts"/>, but for a job that is removed without being leased. May trigger
+    /// compaction.
     /// </summary>
     public void RemoveRunAndCompact(QueueState queue, int key)
     {
@@ -26,12 +27,12 @@ internal sealed partial class ReadyRuns
         {
             if (band.IsCreated)
             {
-                CompactIfWasteful(band.ReturnedSubqueue, queue.ReadOnlyRow.ReadyCount);
-                CompactIfWasteful(band.UnkeyedSubqueue, queue.ReadOnlyRow.ReadyCount);
+                CompactIfWasteful(band.RequeuedSubqueueSlot, queue.ReadOnlyRow.ReadyCount);
+                CompactIfWasteful(band.UnkeyedSubqueueSlot, queue.ReadOnlyRow.ReadyCount);
             }
         }
 
-        UncountReadyRun(queue, key);
+        DecrementReadyCounts(queue, key);
     }
 
     private void CompactIfWasteful(int subqueue, long maxReady)

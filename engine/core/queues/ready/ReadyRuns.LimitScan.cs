@@ -46,7 +46,7 @@ internal sealed partial class ReadyRuns
             {
                 var queue = queues[_keyRows.GetReadOnly(key).QueueId];
                 var wasGrantable = queue.LeasableCount > 0;
-                _keyRows[key].Limiter.ChangeRate(queue.Limits.PerKey.Rate, entry.SteadyMs);
+                _keyRows[key].LeaseRateLimiter.ChangeRate(queue.Limits.PerKey.Rate, entry.SteadyMs);
                 RecheckKeyThrottle(queue, key);
                 NotifyIfGrantable(queue, wasGrantable);
             }

@@ -33,14 +33,15 @@ internal sealed partial class ReadyRuns
     public void LetFollowUpBypass(long followUp, long blocking)
     {
         var isKnown = TryFindHead(blocking, out var slot);
-        Invariant.Holds(isKnown && _orderedKeys.GetReadOnly(slot).NextFollowUpSeq == 0);
+        Invariant.Holds(isKnown && _orderedKeys.GetReadOnly(slot).NextBypassingFollowUpSeq == 0);
         ref var order = ref _orderedKeys[slot];
-        (order.FollowUpSeq == 0 ? ref order.FollowUpSeq : ref order.NextFollowUpSeq) = followUp;
+        (order.BypassingFollowUpSeq == 0 ? ref order.BypassingFollowUpSeq : ref order.NextBypassingFollowUpSeq) =
+            followUp;
         _orderedSlotByHeadSeq.Add(followUp, slot);
     }
 
     /// <summary>Unblocks a run that has waited for an older run with its unique key, if it is first in line.</summary>
-    public void UnblockIfFirst(long seq)
+    public void UnblockRunIfFirstInLine(long seq)
     {
         if (_orderedSlotByHeadSeq.TryGetSlot(seq, out var slot) && _orderedKeys.GetReadOnly(slot).LeasableSeq == seq)
         {
@@ -109,7 +110,8 @@ internal sealed partial class ReadyRuns
         }
         else
         {
-            (order.FollowUpSeq, order.NextFollowUpSeq) = (wasFirst ? order.NextFollowUpSeq : order.FollowUpSeq, 0);
+            (order.BypassingFollowUpSeq, order.NextBypassingFollowUpSeq) =
+                (wasFirst ? order.NextBypassingFollowUpSeq : order.BypassingFollowUpSeq, 0);
         }
 
         if (order is { LeasableSeq: 0, WaitingCount: 0 })
@@ -270,7 +272,7 @@ internal sealed partial class ReadyRuns
     private static void AdjustWaitingCount(QueueState queue, ref OrderedKeyRow order, int delta)
     {
         order.WaitingCount += delta;
-        queue.ThrottledCount += delta;
+        queue.KeyThrottledRunCount += delta;
         queue.AdjustRunCount(RunState.Ready, delta);
     }
 
@@ -287,7 +289,8 @@ internal sealed partial class ReadyRuns
     {
         ref readonly var order = ref _orderedKeys.GetReadOnly(slot);
         _orderedSlotByKeyHash.Add(order.KeyHash, slot);
-        foreach (var seq in (ReadOnlySpan<long>)[order.HeadSeq, order.FollowUpSeq, order.NextFollowUpSeq])
+        foreach (var seq in
+            (ReadOnlySpan<long>)[order.HeadSeq, order.BypassingFollowUpSeq, order.NextBypassingFollowUpSeq])
         {
             if (seq != 0)
             {

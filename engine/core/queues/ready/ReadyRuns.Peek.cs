@@ -19,7 +19,7 @@ internal sealed partial class ReadyRuns
     public int PeekNextRuns(QueueState queue, Span<long> seqs, long bytes)
     {
         var window = new RunWindow(seqs, bytes);
-        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueue;
+        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueueSlot;
             subqueue > 0;
             subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
@@ -31,7 +31,7 @@ internal sealed partial class ReadyRuns
             ref readonly var band = ref queue.ReadOnlyRow.BandsByPriority[priority];
             if (band.IsCreated)
             {
-                _subqueues.GetReadOnly(band.ReturnedSubqueue).Tickets.AddFirst(runs.LiveSeqs, ref window);
+                _subqueues.GetReadOnly(band.RequeuedSubqueueSlot).Tickets.AddFirst(runs.LiveSeqs, ref window);
                 AddNextRunsToWindow(in band, LookaheadTurns * queue.RunsPerFairnessTurn, ref window);
             }
         }
@@ -51,18 +51,18 @@ internal sealed partial class ReadyRuns
                 continue;
             }
 
-            oldestMs = Math.Min(oldestMs, GetFirstReadyMs(band.ReturnedSubqueue));
-            var subqueue = band.CurrentSubqueue;
+            oldestMs = Math.Min(oldestMs, GetFirstReadyMs(band.RequeuedSubqueueSlot));
+            var subqueue = band.CurrentSubqueueSlot;
             for (var i = 0; i < MaxSubqueuesPerScan && subqueue >= 0; i++)
             {
                 oldestMs = Math.Min(oldestMs, GetFirstReadyMs(subqueue));
-                subqueue = _subqueues.GetReadOnly(subqueue).NextInRing == band.CurrentSubqueue
+                subqueue = _subqueues.GetReadOnly(subqueue).NextInRing == band.CurrentSubqueueSlot
                     ? -1
                     : _subqueues.GetReadOnly(subqueue).NextInRing;
             }
         }
 
-        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueue;
+        for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueueSlot;
             subqueue > 0;
             subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
@@ -130,13 +130,13 @@ internal sealed partial class ReadyRuns
 
     private void AddNextRunsToWindow(in PriorityBand band, int maxRuns, ref RunWindow window)
     {
-        var subqueue = band.CurrentSubqueue;
+        var subqueue = band.CurrentSubqueueSlot;
         while (subqueue >= 0 && !window.IsFull)
         {
             ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
             var isAlone = row.NextInRing == subqueue;
             row.Tickets.AddFirst(runs.LiveSeqs, ref window, isAlone ? int.MaxValue : maxRuns);
-            subqueue = row.NextInRing == band.CurrentSubqueue ? -1 : row.NextInRing;
+            subqueue = row.NextInRing == band.CurrentSubqueueSlot ? -1 : row.NextInRing;
         }
     }
 }

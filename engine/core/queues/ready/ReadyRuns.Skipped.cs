@@ -49,8 +49,8 @@ internal sealed partial class ReadyRuns
     /// <param name="clockMs">The time of the grant.</param>
     public bool HasRunsForSession(QueueState queue, SessionState session, long additional, long clockMs)
     {
-        var eligibleCount = queue.ReadyCount - queue.ThrottledCount + additional;
-        for (var subqueue = queue.FirstSkippedSubqueue; subqueue > 0;
+        var eligibleCount = queue.ReadyCount - queue.KeyThrottledRunCount + additional;
+        for (var subqueue = queue.FirstSkippedSubqueueSlot; subqueue > 0;
             subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
             ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
@@ -90,7 +90,7 @@ internal sealed partial class ReadyRuns
         && queue.SessionCount > 1
         && clockMs - ticket.Due is >= 0 and < AvoidFailedSessionMs
         && runs.TryGetSlot(ticket.Seq, out var slot)
-        && runs[slot].Session == session
+        && runs[slot].SessionNumber == session
         && runs[slot].FailureId > 0;
 
     /// <summary>
@@ -99,7 +99,7 @@ internal sealed partial class ReadyRuns
     /// </summary>
     private void PromoteSkippedRun(QueueState queue, SessionState session)
     {
-        ref var link = ref queue.FirstSkippedSubqueue;
+        ref var link = ref queue.FirstSkippedSubqueueSlot;
         for (var isOffered = false; link > 0 && !isOffered;)
         {
             var subqueue = link;
@@ -107,7 +107,7 @@ internal sealed partial class ReadyRuns
                 && !MustSessionSkipRun(queue, session, in head, entry.ClockMs))
             {
                 _subqueues[subqueue].Tickets.RemoveFirst(pool);
-                _subqueues[queue[head.Priority].ReturnedSubqueue].Tickets.Append(pool, in head);
+                _subqueues[queue[head.Priority].RequeuedSubqueueSlot].Tickets.Append(pool, in head);
                 isOffered = true;
             }
 
@@ -133,7 +133,7 @@ internal sealed partial class ReadyRuns
 
     private int GetOrAddSkippedSubqueue(QueueState queue, uint session)
     {
-        for (var subqueue = queue.FirstSkippedSubqueue; subqueue > 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
+        for (var subqueue = queue.FirstSkippedSubqueueSlot; subqueue > 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
         {
             if (_subqueues[subqueue].SkippingSessionId == session)
             {
@@ -142,16 +142,17 @@ internal sealed partial class ReadyRuns
         }
 
         var added = SubqueueRow.CreateInTable(_subqueues, NoKey, priority: 0);
-        (_subqueues[added].SkippingSessionId, _subqueues[added].NextSlotOfKey) = (session, queue.FirstSkippedSubqueue);
-        return queue.FirstSkippedSubqueue = added;
+        (_subqueues[added].SkippingSessionId, _subqueues[added].NextSlotOfKey) =
+            (session, queue.FirstSkippedSubqueueSlot);
+        return queue.FirstSkippedSubqueueSlot = added;
     }
 
     private void DropSkippedSubqueues(QueueState queue)
     {
-        while (queue.FirstSkippedSubqueue > 0)
+        while (queue.FirstSkippedSubqueueSlot > 0)
         {
-            var subqueue = queue.FirstSkippedSubqueue;
-            queue.FirstSkippedSubqueue = _subqueues[subqueue].NextSlotOfKey;
+            var subqueue = queue.FirstSkippedSubqueueSlot;
+            queue.FirstSkippedSubqueueSlot = _subqueues[subqueue].NextSlotOfKey;
             _subqueues[subqueue].Tickets.Clear(pool);
             _subqueues.Remove(subqueue);
         }

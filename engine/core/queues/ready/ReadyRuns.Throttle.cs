@@ -30,7 +30,7 @@ internal sealed partial class ReadyRuns : ITimedPart
         {
             ref var row = ref _keyRows[key];
             row.LeasedCount++;
-            row.Limiter.ConsumePermits(queue.Limits.PerKey.Rate, entry.SteadyMs);
+            row.LeaseRateLimiter.ConsumePermits(queue.Limits.PerKey.Rate, entry.SteadyMs);
         }
     }
 
@@ -124,14 +124,14 @@ internal sealed partial class ReadyRuns : ITimedPart
 
     private bool IsKeyWithinLimits(QueueState queue, in FairnessKeyRow key) =>
         queue.Limits.PerKey.HasCapacityFor(key.LeasedCount)
-        && key.Limiter.CanAcquire(queue.Limits.PerKey.Rate, entry.SteadyMs);
+        && key.LeaseRateLimiter.CanAcquire(queue.Limits.PerKey.Rate, entry.SteadyMs);
 
     private void ThrottleKey(QueueState queue, int key)
     {
         ref var row = ref _keyRows[key];
         Invariant.Holds(!row.IsThrottled);
         row.IsThrottled = true;
-        queue.ThrottledCount += row.ReadyCount;
+        queue.KeyThrottledRunCount += row.ReadyCount;
         for (var subqueue = row.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
         {
             queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues).RemoveFromRoundRobin(_subqueues, subqueue);
@@ -147,7 +147,7 @@ internal sealed partial class ReadyRuns : ITimedPart
         if (row.IsThrottled && IsKeyWithinLimits(queue, in row))
         {
             row.IsThrottled = false;
-            queue.ThrottledCount -= row.ReadyCount;
+            queue.KeyThrottledRunCount -= row.ReadyCount;
             for (var subqueue = row.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
             {
                 if (_subqueues[subqueue].Tickets.Count > 0)
@@ -170,7 +170,7 @@ internal sealed partial class ReadyRuns : ITimedPart
     {
         if (queue.Limits.PerKey.HasCapacityFor(key.LeasedCount))
         {
-            SetKeyTimer(ref key, key.Limiter.GetNextAllowedMs(queue.Limits.PerKey.Rate));
+            SetKeyTimer(ref key, key.LeaseRateLimiter.GetNextAllowedMs(queue.Limits.PerKey.Rate));
         }
     }
 
@@ -225,9 +225,9 @@ internal sealed partial class ReadyRuns : ITimedPart
             return;
         }
 
-        if (queue.Limits.PerKey.Rate.IsSet && row.Limiter.RefilledAtMs > entry.SteadyMs)
+        if (queue.Limits.PerKey.Rate.IsSet && row.LeaseRateLimiter.BucketFullAtMs > entry.SteadyMs)
         {
-            SetKeyTimer(ref row, row.Limiter.RefilledAtMs);
+            SetKeyTimer(ref row, row.LeaseRateLimiter.BucketFullAtMs);
             return;
         }
 

@@ -40,13 +40,13 @@ internal sealed partial class ReadyRuns(
         if (key != NoKey)
         {
             _keyRows[key].ReadyCount++;
-            queue.ThrottledCount += _keyRows[key].IsThrottled ? 1 : 0;
+            queue.KeyThrottledRunCount += _keyRows[key].IsThrottled ? 1 : 0;
         }
 
         ref var band = ref queue.GetOrCreateBand(ticket.Priority, _subqueues);
         if (isReturned)
         {
-            _subqueues[band.ReturnedSubqueue].Tickets.Append(pool, in ticket);
+            _subqueues[band.RequeuedSubqueueSlot].Tickets.Append(pool, in ticket);
         }
         else
         {
@@ -74,9 +74,9 @@ internal sealed partial class ReadyRuns(
         var wasGrantable = queue.LeasableCount > 0;
         queue.ReadyCount += liveCount;
         ref var band = ref queue.GetOrCreateBand(priority, _subqueues);
-        CompactIfWasteful(band.UnkeyedSubqueue, queue.ReadyCount);
-        _subqueues[band.UnkeyedSubqueue].Tickets.TakeAll(tickets);
-        band.AddToRoundRobin(_subqueues, band.UnkeyedSubqueue);
+        CompactIfWasteful(band.UnkeyedSubqueueSlot, queue.ReadyCount);
+        _subqueues[band.UnkeyedSubqueueSlot].Tickets.TakeAll(tickets);
+        band.AddToRoundRobin(_subqueues, band.UnkeyedSubqueueSlot);
         NotifyIfGrantable(queue, wasGrantable);
     }
 
@@ -106,13 +106,13 @@ internal sealed partial class ReadyRuns(
     /// <summary>
     /// Removes a run from the counters. Its ticket is dropped lazily when it reaches the head of its subqueue.
     /// </summary>
-    public void UncountReadyRun(QueueState queue, int key)
+    public void DecrementReadyCounts(QueueState queue, int key)
     {
         queue.AdjustRunCount(RunState.Ready, -1);
         if (key != NoKey)
         {
             _keyRows[key].ReadyCount--;
-            queue.ThrottledCount -= _keyRows[key].IsThrottled ? 1 : 0;
+            queue.KeyThrottledRunCount -= _keyRows[key].IsThrottled ? 1 : 0;
             Invariant.Holds(_keyRows[key].ReadyCount >= 0);
             RemoveKeyIfIdle(queue, key);
         }
@@ -199,9 +199,9 @@ internal sealed partial class ReadyRuns(
         Invariant.Holds(_subqueues[next.SubqueueSlot].Tickets.First() == next.Ticket);
         _subqueues[next.SubqueueSlot].Tickets.RemoveFirst(pool);
         ref var band = ref queue[next.Ticket.Priority];
-        if (next.SubqueueSlot != band.ReturnedSubqueue)
+        if (next.SubqueueSlot != band.RequeuedSubqueueSlot)
         {
-            band.CountRunInTurn(_subqueues, queue.RunsPerFairnessTurn);
+            band.ChargeRunToTurn(_subqueues, queue.RunsPerFairnessTurn);
         }
     }
 
@@ -227,7 +227,7 @@ internal sealed partial class ReadyRuns(
 
     private void AppendToSubqueue(ref PriorityBand band, int key, in Ticket ticket)
     {
-        var subqueue = key == NoKey ? band.UnkeyedSubqueue : GetOrAddSubqueue(key, ticket.Priority);
+        var subqueue = key == NoKey ? band.UnkeyedSubqueueSlot : GetOrAddSubqueue(key, ticket.Priority);
         _subqueues[subqueue].Tickets.Append(pool, in ticket);
         if (key == NoKey || !_keyRows[key].IsThrottled)
         {
@@ -239,11 +239,13 @@ internal sealed partial class ReadyRuns(
     private long GetOldestDueMsInBand(in PriorityBand band, in NextRun next)
     {
         var oldestMs = next.Ticket.Due;
-        var subqueue = band.CurrentSubqueue;
+        var subqueue = band.CurrentSubqueueSlot;
         for (var i = 0; i < MaxSubqueuesPerScan && subqueue >= 0; i++)
         {
             oldestMs = TryPeekValidTicket(subqueue, out var head) ? Math.Min(oldestMs, head.Due) : oldestMs;
-            subqueue = _subqueues[subqueue].NextInRing == band.CurrentSubqueue ? -1 : _subqueues[subqueue].NextInRing;
+            subqueue = _subqueues[subqueue].NextInRing == band.CurrentSubqueueSlot
+                ? -1
+                : _subqueues[subqueue].NextInRing;
         }
 
         return oldestMs;
@@ -267,24 +269,24 @@ internal sealed partial class ReadyRuns(
 
     private bool TryFindNextRun(QueueState queue, ref PriorityBand band, out NextRun next)
     {
-        while (TryPeekValidTicket(band.ReturnedSubqueue, out var head))
+        while (TryPeekValidTicket(band.RequeuedSubqueueSlot, out var head))
         {
             var key = head.IsPlain ? NoKey : GetOrAddKeySlot(queue, head.Seq);
             if (TryPassKeyLimits(queue, key))
             {
-                next = new NextRun(band.ReturnedSubqueue, head);
+                next = new NextRun(band.RequeuedSubqueueSlot, head);
                 return true;
             }
 
             // The key is throttled, so the run waits in its key's subqueue.
-            _subqueues[band.ReturnedSubqueue].Tickets.RemoveFirst(pool);
+            _subqueues[band.RequeuedSubqueueSlot].Tickets.RemoveFirst(pool);
             entry.SpendWorkUnits(1);
             AppendToSubqueue(ref band, key, in head);
         }
 
-        while (entry.WorkUnitsLeft > 0 && band.CurrentSubqueue >= 0)
+        while (entry.WorkUnitsLeft > 0 && band.CurrentSubqueueSlot >= 0)
         {
-            var subqueue = band.CurrentSubqueue;
+            var subqueue = band.CurrentSubqueueSlot;
             if (!TryPassKeyLimits(queue, _subqueues[subqueue].KeySlot))
             {
                 entry.SpendWorkUnits(1);

@@ -138,7 +138,7 @@ public sealed class TimelineTests : IAsyncLifetime
         var nextMs = 0L;
         await Node.WhenAsync(engine =>
         {
-            nextMs = engine.EpochUnixMs + engine.DueRuns.NextDueMs;
+            nextMs = engine.EpochUnixMs + engine.DueRunQueries.NextDueMs;
             return nextMs > _sched.Now.ToUnixTimeMilliseconds();
         });
         return DateTimeOffset.FromUnixTimeMilliseconds(nextMs);

@@ -31,7 +31,7 @@ public sealed class ClientTrustTests : IDisposable
         import { get } from "node:https";
         import { Sched } from "schedclient";
         const [url, caFile] = process.argv.slice(1);
-        await new Sched({ urls: [url], caFile, timeout: 1 }).trigger("a").catch(() => {});
+        await new Sched({ urls: [url], caFile, timeout: 2000 }).trigger("a").catch(() => {});
         get(url).on("error", () => console.log("{{Rejected}}"));
         """;
 

@@ -96,13 +96,13 @@ public sealed class BlockRecordTests : IDisposable
             FirstIdKey = new NameKey((3UL << 62) | (ulong)_lastSeq, id),
             Jobs = new JobBlock
             {
-                IdHigh = 0x0197f1b23c4d75b1,
-                IdLow = id,
+                UuidHighBits = 0x0197f1b23c4d75b1,
+                FirstUuidLowBits = id,
                 DueMs = 5_000,
-                Spec = new JobSpec { Priority = 3, Body = "common"u8.ToArray() },
-                Hashes = hashes,
+                SharedSpec = new JobSpec { Priority = 3, Body = "common"u8.ToArray() },
+                ContentHashes = hashes,
                 Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
-                Bodies = bodies,
+                BodySuffixes = bodies,
             },
         };
         store.Put(in record);

@@ -14,7 +14,7 @@ public sealed class CheckedFileTests
     {
         using var pipe = new AnonymousPipeServerStream();
 
-        CheckedFile.VerifyErrorReporting();
+        CheckedFile.VerifyOsReportsDiskErrors();
 
         Assert.Throws<FsyncFailedException>(() => CheckedFile.Fsync(pipe.SafePipeHandle, "pipe"));
     }

@@ -54,7 +54,7 @@ public sealed class CompactionTests : IDisposable
 
         Assert.Empty(JobStore.VerifyCheckpoint(_directory.Path, before));
         var after = await store.CheckpointAsync(_applied);
-        Assert.True(after.BeginAddress > before.BeginAddress);
+        Assert.True(after.LogBeginAddress > before.LogBeginAddress);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class CompactionTests : IDisposable
 
         using var reader = store.OpenReader();
         var found = new PeriodRecord[2];
-        reader.ReadPeriods([again.Key, gone.Key], found);
+        reader.ReadPeriodStats([again.Key, gone.Key], found);
         Assert.Equal([2, 0], found.Select(static period => period.ExpiresMs));
     }
 

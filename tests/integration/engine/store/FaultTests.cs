@@ -23,7 +23,7 @@ public sealed class FaultTests : IDisposable
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private JobStoreOptions Options => JobStoreOptions.Small with
+    private JobStoreOptions Options => JobStoreOptions.SmallPreset with
     {
         OpenFile = path => new FaultyDevice(new ManagedLocalStorageDevice(path, osReadBuffering: true), _plan),
     };

@@ -127,13 +127,13 @@ public sealed class KnownIdTests : IDisposable
         lengths.AsSpan().Fill((ushort)bytes);
         return new JobBlock
         {
-            IdHigh = IdHigh,
-            IdLow = id,
+            UuidHighBits = IdHigh,
+            FirstUuidLowBits = id,
             DueMs = 0,
-            Spec = default,
-            Hashes = MemoryMarshal.AsBytes(hashes.AsSpan()).ToArray(),
+            SharedSpec = default,
+            ContentHashes = MemoryMarshal.AsBytes(hashes.AsSpan()).ToArray(),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
-            Bodies = new byte[count * bytes],
+            BodySuffixes = new byte[count * bytes],
         };
     }
 
@@ -150,7 +150,7 @@ public sealed class KnownIdTests : IDisposable
         {
             _store = Stores.Open(directory);
             _host = new EngineHost(_store);
-            _host.Applied += applied => _last = applied;
+            _host.EntryApplied += applied => _last = applied;
         }
 
         public long NowMs { get; set; } = 400 * 24 * HourMs;

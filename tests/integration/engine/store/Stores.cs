@@ -9,7 +9,7 @@ internal static class Stores
 {
     /// <summary>Opens a store. Any store failure fails the test.</summary>
     public static JobStore Open(string directory, StoreCheckpoint? from = null, JobStoreOptions? options = null) =>
-        JobStore.Open(options ?? JobStoreOptions.Small, directory, from, reason => Assert.Fail(reason));
+        JobStore.Open(options ?? JobStoreOptions.SmallPreset, directory, from, reason => Assert.Fail(reason));
 
     /// <summary>Applies the model's entries in the index range (after, upTo].</summary>
     public static void Apply(this JobStore store, long after, long upTo)

@@ -99,7 +99,7 @@ internal sealed class TestNode(
         History = new RecordingState(directory);
         StateCreated(History);
         Node = new RaftNode(Options());
-        Node.Leading += Led.Enqueue;
+        Node.BecameLeader += Led.Enqueue;
         Node.Stopped += Ended.Enqueue;
         Node.RestartRequired += () => RestartRequired.TrySetResult();
         if (IsJoining)
@@ -137,29 +137,29 @@ internal sealed class TestNode(
     {
         DataDirectory = directory,
         Self = self,
-        ListenAt = ListenAt,
+        ListenEndPoint = ListenAt,
         Tls = Tls,
         Applier = History,
-        Parts = [History],
-        Files = Files,
-        FilesAddress = directory,
-        Checkpoints = settings.Checkpoints,
+        CheckpointParts = [History],
+        CheckpointSource = Files,
+        FileDownloadAddress = directory,
+        CheckpointPolicy = settings.Checkpoints,
         CheckpointObserver = this,
         Host = this,
         Peers = this,
         ElectionTimeoutLowerMs = settings.ElectionTimeoutMs,
         ElectionTimeoutUpperMs = settings.ElectionTimeoutMs * 2,
-        Hooks = Hooks,
-        Loggers = settings.Loggers,
+        TestHooks = Hooks,
+        LoggerFactory = settings.Loggers,
     };
 
     void IRaftHost.ExitProcess(string reason, int exitCode) => Exits.Enqueue(exitCode);
 
-    bool IPeerDirectory.IsExpected(PeerCertificate certificate) => true;
+    bool IPeerDirectory.IsTrustedLeaderWhileJoining(PeerCertificate certificate) => true;
 
-    bool IPeerDirectory.IsSavedByOthers(long index) => IsSavedByOthers;
+    bool IPeerDirectory.IsPersistedByOtherMajority(long index) => IsSavedByOthers;
 
-    ReadOnlyMemory<byte> ICheckpointObserver.ReadDigest() => BitConverter.GetBytes(History.Digest);
+    ReadOnlyMemory<byte> ICheckpointObserver.ReadStateDigest() => BitConverter.GetBytes(History.Digest);
 
     void ICheckpointObserver.OnCheckpointEnded(Exception? failure) => Checkpoints.Enqueue(failure);
 

@@ -40,11 +40,11 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
             Log, _host, _scheduler, Time, reader, () => (ulong)random.NextInt64(),
             new LeaderOptions
             {
-                Calendar = calendar,
-                BulkSteps = nextBulkStep is null ? null : new ScriptedBulkSteps(nextBulkStep),
+                FireTimeCalculator = calendar,
+                BulkStepSource = nextBulkStep is null ? null : new ScriptedBulkSteps(nextBulkStep),
                 Bootstrap = level is { } initial ? new LevelBootstrap(initial) : null,
-                Disk = this,
-                Clocks = this,
+                DiskStatus = this,
+                MemberClocks = this,
             },
             NullLogger.Instance);
         Runtime.Failed += (error, _) => Failures.Add(error);
@@ -79,8 +79,8 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     /// <summary>Raised for every log entry, in order.</summary>
     public event Action<AppliedEntry> Applied
     {
-        add => _host.Applied += value;
-        remove => _host.Applied -= value;
+        add => _host.EntryApplied += value;
+        remove => _host.EntryApplied -= value;
     }
 
     bool IDiskStatus.IsHung => IsDiskHung;

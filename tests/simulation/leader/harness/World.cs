@@ -40,7 +40,7 @@ internal sealed class World : IDisposable
             _log, _host, _scheduler, Time, new FakePayloads(_store, Time, Random),
             () => (ulong)Random.NextInt64(), new LeaderOptions(), NullLogger.Instance);
         Runtime.Failed += (error, _) => _failure ??= error;
-        _host.Applied += applied =>
+        _host.EntryApplied += applied =>
             Transcript.Add($"applied {applied.Index} of {applied.Term}: {applied.Entry.Commands.Length} commands");
     }
 

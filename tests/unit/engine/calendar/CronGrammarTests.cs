@@ -192,7 +192,13 @@ public sealed class CronGrammarTests
     private static ulong Bits(int field, string element)
     {
         var masks = CronParser.Parse(Pattern(field, element), default);
-        return field switch { 0 => masks.Minutes, 1 => masks.Hours, 3 => masks.Months, _ => masks.Weekdays };
+        return field switch
+        {
+            0 => masks.MinutesMask,
+            1 => masks.HoursMask,
+            3 => masks.MonthsMask,
+            _ => masks.WeekdaysMask,
+        };
     }
 
     private static string Pattern(int field, string element) =>

@@ -39,7 +39,7 @@ public sealed class AuditTests
         var done = new Result(ResultCode.Done, [new ItemResult(ResultCode.Done)], []);
 
         Assert.Equal(
-            Samples.Commands.Where(command => command.Describe(done, null) is null).Select(Name).Order(),
+            Samples.Commands.Where(command => command.CreateAuditRow(done, null) is null).Select(Name).Order(),
             LeftOut.Keys.Select(static type => type.Name).Order());
     }
 

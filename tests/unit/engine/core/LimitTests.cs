@@ -98,7 +98,7 @@ public sealed partial class LimitTests
             return Enumerable.Range(0, (int)n).All(i => ResultCode.Done == cluster.Apply(
                 new CancelByKey("default", System.Text.Encoding.UTF8.GetBytes($"k{i}")) { Version = 1 }).Code);
         }),
-        [nameof(Limits.DefaultVersionQuota)] = n => n <= NamespaceLimits.Default.MaxVersions,
+        [nameof(Limits.DefaultVersionQuota)] = n => n <= NamespaceLimits.Default.MaxRetainedKeyVersions,
         [nameof(Limits.MaxChangesPerSchedule)] = n => InGroup(cluster =>
         {
             for (var i = 1; i <= n; i++)

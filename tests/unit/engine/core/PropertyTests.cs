@@ -24,7 +24,7 @@ public sealed class PropertyTests
     {
         var counted = Queues(engine.Engine).Sum(queue =>
             queue.ScheduledCount + queue.ReadyCount + queue.LeasedCount + queue.SucceededCount + queue.DeadCount
-            + queue.CancelledCount + queue.ExpiredCount + queue.UnknownCount);
+            + queue.CancelledCount + queue.ExpiredCount + queue.UnknownOutcomeCount);
         counted += engine.State.Runs.Values.Count(
             run => run.KeepsPayload && !engine.Engine.History.HasDeadPayload(run.Seq));
 

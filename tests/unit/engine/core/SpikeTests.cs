@@ -119,9 +119,9 @@ public sealed class SpikeTests
         }
 
         var entries = 0;
-        for (; engine.Engine.DueRuns.NextDueMs < DueMs; entries++)
+        for (; engine.Engine.DueRunQueries.NextDueMs < DueMs; entries++)
         {
-            engine.Apply(engine.Engine.DueRuns.NextDueMs, new AdvanceTime(DueMs));
+            engine.Apply(engine.Engine.DueRunQueries.NextDueMs, new AdvanceTime(DueMs));
         }
 
         // Presorting the wheel by queue takes three log entries. Making the jobs ready takes three more, because each

@@ -116,7 +116,8 @@ internal sealed class DiskReplica : IAsyncDisposable
     private (JobStore, EngineHost, JobReader) Open()
     {
         // No failure callback is needed: after a failure, every store call throws and fails the test.
-        var store = JobStore.Open(JobStoreOptions.Small, _directory, _checkpoint?.Store, onFault: static _ => { });
+        var store =
+            JobStore.Open(JobStoreOptions.SmallPreset, _directory, _checkpoint?.Store, onFault: static _ => { });
         var host = new EngineHost(store);
         if (_checkpoint is { } checkpoint)
         {

@@ -41,7 +41,7 @@ internal sealed class RecordComparison(MemoryReplica reference, JobReader actual
 
         foreach (var period in reference.Store.Periods.Values.Where(period => Engine.Clock.SteadyMs < period.ExpiresMs))
         {
-            AssertEqual(period, One<PeriodKey, PeriodRecord>(actual.ReadPeriods, period.Key), $"{period.Key}");
+            AssertEqual(period, One<PeriodKey, PeriodRecord>(actual.ReadPeriodStats, period.Key), $"{period.Key}");
         }
 
         return compared;

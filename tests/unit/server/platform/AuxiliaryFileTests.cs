@@ -37,7 +37,7 @@ public sealed class AuxiliaryFileTests : IDisposable
         void AssertUnreadable(byte[] bytes)
         {
             File.WriteAllBytes(Place, bytes);
-            Assert.Equal([Place], AuxiliaryFile.FindUnreadable(_directory));
+            Assert.Equal([Place], AuxiliaryFile.FindUnreadableFiles(_directory));
         }
     }
 

@@ -13,6 +13,6 @@ public sealed class HeapLimitTests
     public void The_closer_limit_counts(long processBytes, long heapBytes, long heapLimitBytes, bool isHeap)
     {
         var (process, heap) = (new MemoryUsage(processBytes, 1_000), new MemoryUsage(heapBytes, heapLimitBytes));
-        Assert.Equal(isHeap ? heap : process, HeapLimit.PickCloserToLimit(process, heap));
+        Assert.Equal(isHeap ? heap : process, HeapLimit.PickUsageCloserToLimit(process, heap));
     }
 }

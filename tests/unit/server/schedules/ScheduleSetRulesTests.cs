@@ -14,6 +14,6 @@ public sealed class ScheduleSetRulesTests
     {
         var stored = new StoredSchedule(set, "7", ScheduleState.Active);
 
-        Assert.Equal(etag, ScheduleSetRules.ToPut(new() { Set = set }, new() { Name = "a" }, stored).Etag);
+        Assert.Equal(etag, ScheduleSetRules.ToPutSchedule(new() { Set = set }, new() { Name = "a" }, stored).Etag);
     }
 }

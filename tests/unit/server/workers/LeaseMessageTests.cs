@@ -107,7 +107,7 @@ public sealed class LeaseMessageTests
         Assert.Equal(Encode(leases, isColumnar: false), fromColumns);
         var columns = fromColumns.Columns;
         Assert.Equal(("pay", Epoch + 60_000, 30 * sizeof(long)), (columns.Type, columns.DueMs, columns.JobSeqs.Length));
-        Assert.Equal(leases.ToRuns().Select(static run => Encoding.UTF8.GetString(run.Job.Id.Span)),
+        Assert.Equal(leases.ToDeliveredRuns().Select(static run => Encoding.UTF8.GetString(run.Job.Id.Span)),
             columns.Ids.Chunk(16).Select(static id => new Guid(id, bigEndian: true).ToString()));
         Assert.Equal([.. Enumerable.Range(5, 15), .. Enumerable.Range(5, 15)], columns.Payloads.Select(b => (int)b));
     }
@@ -157,13 +157,13 @@ public sealed class LeaseMessageTests
             FirstSeq = 1,
             Jobs = new Sched.Engine.JobBlock
             {
-                IdHigh = 0x0190_0000_0000_7000,
-                IdLow = 0x8000_0000_0000_0000,
+                UuidHighBits = 0x0190_0000_0000_7000,
+                FirstUuidLowBits = 0x8000_0000_0000_0000,
                 DueMs = 60_000,
-                Spec = spec with { Body = body.WrittenMemory[..^1] },
-                Hashes = new byte[count * sizeof(ulong)],
+                SharedSpec = spec with { Body = body.WrittenMemory[..^1] },
+                ContentHashes = new byte[count * sizeof(ulong)],
                 Lengths = Enumerable.Repeat<byte[]>([1, 0], count).SelectMany(static length => length).ToArray(),
-                Bodies = Enumerable.Range(0, count).Select(static i => (byte)i).ToArray(),
+                BodySuffixes = Enumerable.Range(0, count).Select(static i => (byte)i).ToArray(),
             },
         };
     }
@@ -179,9 +179,9 @@ public sealed class LeaseMessageTests
 
     private static LeaseBlock Encode(ColumnarLeases leases, bool isColumnar)
     {
-        var block = new DeliveredBlock(1, "payments", "bank", Token, isColumnar ? [] : leases.ToRuns())
+        var block = new DeliveredBlock(1, "payments", "bank", Token, isColumnar ? [] : leases.ToDeliveredRuns())
         {
-            Columnar = isColumnar ? leases : null,
+            ColumnarLeases = isColumnar ? leases : null,
         };
         using var output = new ProtobufOutput();
         LeaseMessageWriter.Write(output, block, Epoch, ZoneData.Embedded, mayUseColumns: true);

@@ -69,23 +69,23 @@ public sealed class CommandLayoutTests
         [
             new JobBlock
             {
-                IdHigh = good.IdHigh,
-                IdLow = good.IdLow | 0x3FF,
+                UuidHighBits = good.UuidHighBits,
+                FirstUuidLowBits = good.FirstUuidLowBits | 0x3FF,
                 DueMs = 0,
-                Spec = good.Spec,
-                Hashes = good.Hashes,
+                SharedSpec = good.SharedSpec,
+                ContentHashes = good.ContentHashes,
                 Lengths = good.Lengths,
-                Bodies = good.Bodies,
+                BodySuffixes = good.BodySuffixes,
             },
             new JobBlock
             {
-                IdHigh = good.IdHigh,
-                IdLow = good.IdLow,
+                UuidHighBits = good.UuidHighBits,
+                FirstUuidLowBits = good.FirstUuidLowBits,
                 DueMs = 0,
-                Spec = good.Spec,
-                Hashes = good.Hashes,
+                SharedSpec = good.SharedSpec,
+                ContentHashes = good.ContentHashes,
                 Lengths = good.Lengths,
-                Bodies = default,
+                BodySuffixes = default,
             },
         ];
 

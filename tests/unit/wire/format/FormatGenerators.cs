@@ -152,18 +152,18 @@ public static class FormatGenerators
             MaxConcurrent = numbers.Item1,
             Misfire = misfire,
             MisfireThresholdMs = times.Item1,
-            WindowMs = times.Item2,
+            CatchUpWindowMs = times.Item2,
             MaxMissed = numbers.Item2,
-            MissedIntervalMs = more.Item1,
+            CatchUpIntervalMs = more.Item1,
             LateAfterMs = more.Item2,
             JitterMs = times.Item3,
             MaxRuns = numbers.Item3,
             PauseAfterFailures = numbers.Item4,
-            CatchesUp = catchesUp,
+            CatchesUpOnResume = catchesUp,
             FixedDelayMs = hasFixedDelay ? times.Item1 / 2 : 0,
-            Calendar = calendar.Length > 0 ? calendar : null,
+            CalendarName = calendar.Length > 0 ? calendar : null,
             MovesOccurrences = catchesUp != hasFixedDelay,
-            TimesHash = times.Item2 / 3,
+            FireTimesHash = times.Item2 / 3,
         };
 
     private static readonly Gen<Command> PutSchedules =
@@ -205,14 +205,14 @@ public static class FormatGenerators
             from times in Long.Two()
             from kind in Gen.Elements(Enum.GetValues<OccurrenceKind>())
             from day in Int
-            select new PlannedOccurrence(times.Item1, times.Item2, kind) { Day = day })
+            select new PlannedOccurrence(times.Item1, times.Item2, kind) { LocalEpochDay = day })
         from days in Gen.OneOf(Gen.Constant<int[]?>(null), Gen.ArrayOf(Int).Select(static days => (int[]?)days))
         from isLast in Bool
         from job in JobOf(1)
         select new ScheduleStep(numbers.Item1, numbers.Item2, numbers.Item3, skipped, occurrences, isLast)
         {
             Job = occurrences.Length > 0 ? job : default,
-            ReplacesMs = isLast ? numbers.Item1 : null,
+            ReplacedFireTimeMs = isLast ? numbers.Item1 : null,
             SkippedDays = days,
             Calendar = numbers.Item2 % 2 == 0 ? null : new CalendarPlan(numbers.Item3)
             {
@@ -230,16 +230,16 @@ public static class FormatGenerators
         from hasLater in Bool
         select new JobBlock
         {
-            IdHigh = id.Item1,
-            IdLow = id.Item2 & ~0x3FFUL,
+            UuidHighBits = id.Item1,
+            FirstUuidLowBits = id.Item2 & ~0x3FFUL,
             DueMs = first.DueMs,
             DueIsDelay = first.DueIsDelay,
-            Spec = first.Spec with { Policy = null },
-            Hashes = hashes,
+            SharedSpec = first.Spec with { Policy = null },
+            ContentHashes = hashes,
             DueOffsets =
                 hasLater ? hashes.AsMemory(0, count * JobBlock.BytesPerDueOffset) : default(ReadOnlyMemory<byte>),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
-            Bodies = new byte[lengths.Sum(static length => length)],
+            BodySuffixes = new byte[lengths.Sum(static length => length)],
         };
 
     /// <summary>One generator per command. <see cref="CommandLayoutTests"/> checks that none is missing.</summary>

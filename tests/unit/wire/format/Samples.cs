@@ -96,15 +96,15 @@ internal static class Samples
 
     public static SubmitBlock SubmitBlock => new("shop", "mail", new JobBlock
     {
-        IdHigh = 0x0197f1b23c4d75b1,
-        IdLow = 0x8a6b7c8d9e0f1800,
+        UuidHighBits = 0x0197f1b23c4d75b1,
+        FirstUuidLowBits = 0x8a6b7c8d9e0f1800,
         DueMs = 300,
         DueIsDelay = true,
-        Spec = new JobSpec { Priority = 3, Body = "hello"u8.ToArray() },
-        Hashes = "hash-onehash-two"u8.ToArray(),
+        SharedSpec = new JobSpec { Priority = 3, Body = "hello"u8.ToArray() },
+        ContentHashes = "hash-onehash-two"u8.ToArray(),
         DueOffsets = new byte[] { 0, 0, 0, 0, 5, 0, 0, 0 },
         Lengths = new byte[] { 1, 0, 2, 0 },
-        Bodies = "abc"u8.ToArray(),
+        BodySuffixes = "abc"u8.ToArray(),
     });
 
     public static CancelJobs CancelJobs => new("shop", [new JobRef("order-1"u8.ToArray())], Force: true);
@@ -151,10 +151,10 @@ internal static class Samples
             Rules = new SchedulePolicy
             {
                 Overlap = ScheduleOverlap.BufferOne, MaxConcurrent = 2, Misfire = ScheduleMisfire.All,
-                MisfireThresholdMs = 1_000, WindowMs = 5_000, MaxMissed = 10, MissedIntervalMs = 250,
+                MisfireThresholdMs = 1_000, CatchUpWindowMs = 5_000, MaxMissed = 10, CatchUpIntervalMs = 250,
                 LateAfterMs = 9_000,
-                JitterMs = 300, MaxRuns = 7, PauseAfterFailures = 3, CatchesUp = true, FixedDelayMs = 8_000,
-                Calendar = "de", MovesOccurrences = true, TimesHash = 0x1234,
+                JitterMs = 300, MaxRuns = 7, PauseAfterFailures = 3, CatchesUpOnResume = true, FixedDelayMs = 8_000,
+                CalendarName = "de", MovesOccurrences = true, FireTimesHash = 0x1234,
             },
             Definition = "daily"u8.ToArray(), IsPaused = true, BackfillAfterMs = 5_000,
         },
@@ -170,14 +170,14 @@ internal static class Samples
     [
         new ScheduleStep(
             77, 78, 1_000, new SkippedOccurrences(2_000, 4_000, 3, IsAtLeast: true),
-            [new PlannedOccurrence(5_000, 5_300, OccurrenceKind.Late) { Day = 20_000 }], IsLast: true)
+            [new PlannedOccurrence(5_000, 5_300, OccurrenceKind.Late) { LocalEpochDay = 20_000 }], IsLast: true)
         {
             Job = new NewJob
             {
                 Id = "nightly"u8.ToArray(),
                 Spec = new JobSpec { Priority = 3, Body = "hello"u8.ToArray() },
             },
-            ReplacesMs = 5_100,
+            ReplacedFireTimeMs = 5_100,
             SkippedDays = [19_998, 19_999],
             Calendar = new CalendarPlan(6)
             {

@@ -50,7 +50,7 @@ internal static class PlanOccurrencesLayout
     private static void Write(IBufferWriter<byte> output, in ScheduleStep step)
     {
         var flags = (step.IsLast ? IsLast : 0) | (step.Skipped is null ? 0 : HasSkipped)
-            | (step.Skipped is { IsAtLeast: true } ? IsAtLeast : 0) | (step.ReplacesMs is null ? 0 : Replaces)
+            | (step.Skipped is { IsAtLeast: true } ? IsAtLeast : 0) | (step.ReplacedFireTimeMs is null ? 0 : Replaces)
             | (step.SkippedDays is null ? 0 : HasDays) | (step.Calendar is null ? 0 : HasCalendar);
         output.WriteByte((byte)flags);
         output.WriteVarint64(step.Schedule);
@@ -69,7 +69,7 @@ internal static class PlanOccurrencesLayout
             output.WriteVarint64(occurrence.FireTimeMs);
             output.WriteVarint64(occurrence.DueMs - occurrence.FireTimeMs);
             output.WriteByte((byte)occurrence.Kind);
-            output.WriteVarint32(occurrence.Day);
+            output.WriteVarint32(occurrence.LocalEpochDay);
         }
 
         if (step.Occurrences.Length > 0)
@@ -77,7 +77,7 @@ internal static class PlanOccurrencesLayout
             NewJobLayout.Write(output, step.Job, queues: 1);
         }
 
-        if (step.ReplacesMs is { } replacedMs)
+        if (step.ReplacedFireTimeMs is { } replacedMs)
         {
             output.WriteVarint64(replacedMs);
         }
@@ -109,7 +109,7 @@ internal static class PlanOccurrencesLayout
             ReadOccurrences(ref input),
             (flags & IsLast) != 0);
         step = step.Occurrences.Length > 0 ? step with { Job = NewJobLayout.Read(ref input, queues: 1) } : step;
-        step = (flags & Replaces) != 0 ? step with { ReplacesMs = input.ReadVarint64("replaced") } : step;
+        step = (flags & Replaces) != 0 ? step with { ReplacedFireTimeMs = input.ReadVarint64("replaced") } : step;
         step = (flags & HasDays) != 0 ? step with { SkippedDays = ReadDays(ref input) } : step;
         return (flags & HasCalendar) != 0 ? step with { Calendar = CalendarPlanLayout.Read(ref input) } : step;
     }
@@ -153,7 +153,7 @@ internal static class PlanOccurrencesLayout
             occurrences[i] = new PlannedOccurrence(
                 fireTimeMs, fireTimeMs + input.ReadVarint64("due"), (OccurrenceKind)input.ReadByte("kind"))
             {
-                Day = input.ReadVarint32("day"),
+                LocalEpochDay = input.ReadVarint32("day"),
             };
             if (!Enum.IsDefined(occurrences[i].Kind))
             {

@@ -7,7 +7,7 @@ namespace Sched.Wire.Format;
 internal static class SchedulePolicyLayout
 {
     /// <summary>An upper bound on the size of an encoded policy.</summary>
-    public static int BytesOf(in SchedulePolicy rules) => 4 + (12 * 10) + (3 * (rules.Calendar?.Length ?? 0));
+    public static int BytesOf(in SchedulePolicy rules) => 4 + (12 * 10) + (3 * (rules.CalendarName?.Length ?? 0));
 
     public static void Write(IBufferWriter<byte> output, in SchedulePolicy rules) =>
         LayoutFields.Write(output, rules, Serialize);
@@ -21,17 +21,17 @@ internal static class SchedulePolicyLayout
         MaxConcurrent = fields.SerializeVarint(rules.MaxConcurrent),
         Misfire = fields.SerializeEnum(rules.Misfire),
         MisfireThresholdMs = fields.SerializeVarint(rules.MisfireThresholdMs),
-        WindowMs = fields.SerializeVarint(rules.WindowMs),
+        CatchUpWindowMs = fields.SerializeVarint(rules.CatchUpWindowMs),
         MaxMissed = fields.SerializeVarint(rules.MaxMissed),
-        MissedIntervalMs = fields.SerializeVarint(rules.MissedIntervalMs),
+        CatchUpIntervalMs = fields.SerializeVarint(rules.CatchUpIntervalMs),
         LateAfterMs = fields.SerializeVarint(rules.LateAfterMs),
         JitterMs = fields.SerializeVarint(rules.JitterMs),
         MaxRuns = fields.SerializeVarint(rules.MaxRuns),
         PauseAfterFailures = fields.SerializeVarint(rules.PauseAfterFailures),
-        CatchesUp = fields.Serialize(rules.CatchesUp),
+        CatchesUpOnResume = fields.Serialize(rules.CatchesUpOnResume),
         FixedDelayMs = fields.SerializeVarint(rules.FixedDelayMs),
-        Calendar = fields.Serialize(rules.Calendar ?? "") is { Length: > 0 } calendar ? calendar : null,
+        CalendarName = fields.Serialize(rules.CalendarName ?? "") is { Length: > 0 } calendar ? calendar : null,
         MovesOccurrences = fields.Serialize(rules.MovesOccurrences),
-        TimesHash = fields.SerializeVarint(rules.TimesHash),
+        FireTimesHash = fields.SerializeVarint(rules.FireTimesHash),
     };
 }

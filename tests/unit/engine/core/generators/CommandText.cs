@@ -47,7 +47,7 @@ internal static class CommandText
 
     private static string Of(ScheduleStep step) =>
         $"{step.Schedule} of {step.Revision} after {step.AfterMs}, {step.Skipped}, {Join(step.Occurrences)}, "
-        + $"last {step.IsLast}, for {step.ReplacesMs}";
+        + $"last {step.IsLast}, for {step.ReplacedFireTimeMs}";
 
     private static string Of(AckItem item) => $"run {item.Seq} token {item.Token} {item.AckType}";
 

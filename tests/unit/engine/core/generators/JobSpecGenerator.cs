@@ -83,15 +83,16 @@ internal sealed class JobSpecGenerator(Random random, int ids, int maxBytes)
         var common = JobBody.BeforePayload(BodyOf(new string('t', first.Spec.Body.Length), []), owner: 0);
         return new JobBlock
         {
-            IdHigh = SeriesHigh,
-            IdLow = SeriesLow + (uint)(random.Next(ids) * 1_024) + (uint)(random.Next(count > 512 ? 1 : 3) * 256),
+            UuidHighBits = SeriesHigh,
+            FirstUuidLowBits =
+                SeriesLow + (uint)(random.Next(ids) * 1_024) + (uint)(random.Next(count > 512 ? 1 : 3) * 256),
             DueMs = first.DueMs,
             DueIsDelay = first.DueIsDelay,
-            Spec = first.Spec with { Unique = null, Body = common },
-            Hashes = hashes,
+            SharedSpec = first.Spec with { Unique = null, Body = common },
+            ContentHashes = hashes,
             DueOffsets = random.Next(2) == 0 ? later : default(ReadOnlyMemory<byte>),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
-            Bodies = bodies.WrittenMemory,
+            BodySuffixes = bodies.WrittenMemory,
         };
     }
 

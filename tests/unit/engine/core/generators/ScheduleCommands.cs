@@ -65,9 +65,9 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
                 Job = job,
                 Rules = Rules(hasFixedDelay: kind < 2) with
                 {
-                    Calendar = kind >= 5 ? CalendarName() : null,
+                    CalendarName = kind >= 5 ? CalendarName() : null,
                     MovesOccurrences = kind >= 6,
-                    TimesHash = kind == 7 ? 1 : 0,
+                    FireTimesHash = kind == 7 ? 1 : 0,
                 },
                 Definition = Utf8("daily"),
                 IsPaused = random.Next(20) == 0,
@@ -94,7 +94,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         LateAfterMs = random.Next(2) == 0 ? 0 : random.Next(1, 5_000),
         MaxRuns = random.Next(5) == 0 ? random.Next(1, 5) : 0,
         PauseAfterFailures = random.Next(4) == 0 ? random.Next(1, 3) : 0,
-        CatchesUp = random.Next(4) == 0,
+        CatchesUpOnResume = random.Next(4) == 0,
     };
 
     private List<ModelSchedule> Wanted() =>
@@ -133,7 +133,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
 
             // Catch-up runs may be spaced by a minimum interval.
             dueMs = kind == OccurrenceKind.CatchUp && random.Next(2) == 0 ? state.ClockMs + random.Next(500) : dueMs;
-            occurrences[i] = new PlannedOccurrence(lastMs, dueMs, kind) { Day = DayOf(lastMs) };
+            occurrences[i] = new PlannedOccurrence(lastMs, dueMs, kind) { LocalEpochDay = DayOf(lastMs) };
             if (schedule.Moves && random.Next(2) == 0)
             {
                 var firstMs = lastMs + (random.Next(2) == 0 ? 1 : -2);
@@ -145,7 +145,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         return step with
         {
             Occurrences = occurrences,
-            ReplacesMs = replacesMs,
+            ReplacedFireTimeMs = replacesMs,
             SkippedDays = days,
             Calendar = PlanOf(schedule, merged),
             Job = schedule.Spec.Job with { Id = schedule.Spec.Name },
@@ -156,7 +156,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
     {
         ScheduleOutcome[] outcomes =
             [ScheduleOutcome.None, ScheduleOutcome.SkippedMisfire, ScheduleOutcome.SkippedPaused];
-        return schedule.Spec.Rules.Calendar is not { } name ? null : new CalendarPlan(
+        return schedule.Spec.Rules.CalendarName is not { } name ? null : new CalendarPlan(
             state.Namespaces[schedule.Namespace].Calendars[name].Revision - (random.Next(20) / 19))
         {
             SkippedOutcome = outcomes[random.Next(outcomes.Length)],

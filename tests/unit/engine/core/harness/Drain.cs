@@ -26,7 +26,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
             Serve(sessions);
         }
 
-        while (engine.Engine.DueRuns.NextDueMs != long.MaxValue)
+        while (engine.Engine.DueRunQueries.NextDueMs != long.MaxValue)
         {
             Serve(sessions);
         }
@@ -77,7 +77,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
             Step(ClockMs, new CancelJobs(run.Queue.Namespace, job, false));
         }
 
-        var nextMs = engine.Engine.DueRuns.NextDueMs;
+        var nextMs = engine.Engine.DueRunQueries.NextDueMs;
         var clockMs = nextMs == long.MaxValue ? ClockMs : Math.Max(ClockMs, nextMs);
         if (clockMs >= LastOccurrenceMs || nextMs == long.MaxValue)
         {

@@ -125,7 +125,7 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
     private OutcomeRef EndOf(long number)
     {
         var page = OutcomePage.GetPageNumber(number);
-        var ends = page < store.Pages.Count ? store.Pages[(int)page].Outcomes! : engine.History.GetUnpagedOutcomes();
+        var ends = page < store.Pages.Count ? store.Pages[(int)page].Outcomes! : engine.History.GetOpenPageOutcomes();
         return ends[number - OutcomePage.GetFirstOutcomeNumber(page)];
     }
 

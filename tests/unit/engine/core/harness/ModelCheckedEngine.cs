@@ -58,7 +58,7 @@ internal sealed class ModelCheckedEngine : IDisposable
             .Where(pair => pair.First is SubmitJobs or SubmitBlock)
             .Sum(pair => pair.Second.Items.Count(item => item.Code == ResultCode.Done));
         var facts = new EngineFacts(
-            Engine.Clock.NowMs, Engine.Clock.WheelTimeMs, Engine.DueRuns.NextDueMs, FindState,
+            Engine.Clock.NowMs, Engine.Clock.WheelTimeMs, Engine.DueRunQueries.NextDueMs, FindState,
             Engine.History.HasDeadPayload, Engine.Schedules.Find, Engine.Cluster.ListAuditEvents);
         _check.Check(entry.Header, entry.Commands, results, Effects, facts);
         LookAtCut();

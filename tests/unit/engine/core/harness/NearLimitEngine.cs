@@ -26,7 +26,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     public long WheelTickets => Runs.TimingWheel.Count;
 
-    public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(Part<ReadyRuns>("_ready"), "_subqueues").Count;
+    public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(Part<ReadyRuns>("_readyRuns"), "_subqueues").Count;
 
     public long ClockMs { get; set; }
 
@@ -49,7 +49,7 @@ internal sealed class NearLimitEngine : IDisposable
     {
         set
         {
-            Hidden<SortedDictionary<uint, int>>(Runs.Policies, "_inUse")[1] = value;
+            Hidden<SortedDictionary<uint, int>>(Runs.Policies, "_policyCountByNamespace")[1] = value;
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     /// <summary>Sets the number of retained schedule changes.</summary>
     public void FillChanges(int count) =>
-        SetCount(Hidden<PagedTable<ChangeRow>>(Part<ScheduleChangeLog>("_changes"), "_rows"), count);
+        SetCount(Hidden<PagedTable<ChangeRow>>(Part<ScheduleChangeLog>("_scheduleChangeLog"), "_rows"), count);
 
     /// <summary>Opens a batch, and sets its number of jobs.</summary>
     public void OpenBatch(string name, long members)

@@ -198,14 +198,14 @@ internal static class ScenarioLanguage
         var jobs = Submit(queue, settings).Jobs;
         return new SubmitBlock(Namespace, queue, new JobBlock
         {
-            IdHigh = BlockIdHigh,
-            IdLow = BlockIdLow,
+            UuidHighBits = BlockIdHigh,
+            FirstUuidLowBits = BlockIdLow,
             DueMs = jobs[0].DueMs,
             DueIsDelay = jobs[0].DueIsDelay,
-            Spec = jobs[0].Spec,
-            Hashes = jobs.SelectMany(static job => BitConverter.GetBytes(job.ContentHash)).ToArray(),
+            SharedSpec = jobs[0].Spec,
+            ContentHashes = jobs.SelectMany(static job => BitConverter.GetBytes(job.ContentHash)).ToArray(),
             Lengths = new byte[jobs.Length * JobBlock.BytesPerLength],
-            Bodies = default,
+            BodySuffixes = default,
         });
     }
 
@@ -230,7 +230,7 @@ internal static class ScenarioLanguage
                 LateAfterMs = settings.Number("late-after", 0),
                 PauseAfterFailures = (int)settings.Number("pause-after", 0),
                 FixedDelayMs = settings.Number("fixed-delay", 0),
-                Calendar = settings.Text("calendar") ?? settings.Text("moves"),
+                CalendarName = settings.Text("calendar") ?? settings.Text("moves"),
                 MovesOccurrences = settings.Text("moves") is not null,
             },
         };
@@ -275,7 +275,7 @@ internal static class ScenarioLanguage
             names.Contains("last"))
         {
             Job = view.Spec.Job with { Id = view.Spec.Name },
-            Calendar = view.Spec.Rules.Calendar is not { } calendar ? null : new CalendarPlan(
+            Calendar = view.Spec.Rules.CalendarName is not { } calendar ? null : new CalendarPlan(
                 settings.Number("calendar", engine.State.Namespaces[Namespace].Calendars[calendar].Revision))
             {
                 SkippedOutcome = ScheduleOutcome.SkippedMisfire,
@@ -283,7 +283,7 @@ internal static class ScenarioLanguage
                     ? [new SkippedOccurrences(merged[0], merged[1], (int)merged[2], IsAtLeast: false)]
                     : [],
             },
-            ReplacesMs = settings.Text("replaces") is { } replaced ? Settings.Parse(replaced) : null,
+            ReplacedFireTimeMs = settings.Text("replaces") is { } replaced ? Settings.Parse(replaced) : null,
         };
     }
 

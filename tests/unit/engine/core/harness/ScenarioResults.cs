@@ -27,7 +27,7 @@ internal static class ScenarioResults
     /// <summary>The output of <c>look</c>: the time and all runs.</summary>
     public static string OfLook(ModelCheckedEngine engine)
     {
-        var nextMs = engine.Engine.DueRuns.NextDueMs;
+        var nextMs = engine.Engine.DueRunQueries.NextDueMs;
         var next = nextMs == long.MaxValue ? "never" : $"{nextMs}";
         var text = new StringBuilder();
         Write(text, [$"clock {engine.Engine.Clock.NowMs}, wheel {engine.Engine.Clock.WheelTimeMs}, next {next}"]);

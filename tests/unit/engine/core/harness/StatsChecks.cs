@@ -47,7 +47,7 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
 
     private void CheckPeriods(PeriodOwner kind, uint owner, ModelWork done)
     {
-        var open = engine.Queues.GetOpenStatsPeriods(kind, owner).ToDictionary(static period => period.Key);
+        var open = engine.Queues.GetCurrentStatsPeriods(kind, owner).ToDictionary(static period => period.Key);
         var times = done.Between(0, long.MaxValue).Select(static each => each.AtMs).ToList();
         foreach (var hour in times.Select(static atMs => atMs / HourMs).Distinct())
         {
@@ -91,7 +91,7 @@ internal sealed class StatsChecks(JobEngine engine, ModelState state, InMemoryJo
     {
         long[] bounds = [-1, .. Histogram.BucketBoundsMs, long.MaxValue];
         var values = work.Where(each => each.What == what).Select(static each => each.Value).ToList();
-        Assert.Equal(values.Sum(), histogram.Sum);
+        Assert.Equal(values.Sum(), histogram.DurationSum);
         Assert.Equal(
             bounds.Skip(1).Zip(bounds, (to, from) => values.LongCount(
                 value => value / unitsPerMs > from && value / unitsPerMs <= to)),

@@ -131,7 +131,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && view.DeadCount == queue.Count(RunState.Dead) - forgotten[(queue, RunState.Dead)].Count()
             && view.CancelledCount == queue.Count(RunState.Cancelled)
             && view.ExpiredCount == queue.Count(RunState.Expired)
-            && view.UnknownCount == queue.Count(RunState.Unknown) - forgotten[(queue, RunState.Unknown)].Count()
+            && view.UnknownOutcomeCount == queue.Count(RunState.Unknown) - forgotten[(queue, RunState.Unknown)].Count()
             && view.ConsecutiveFailures == queue.ConsecutiveFailures
             && (view.LastFailedRunSeq > 0) == (queue.ConsecutiveFailures > 0)
             && view.PauseNote == queue.Note;
@@ -146,7 +146,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         var isAsKnown = view.Revision == schedule.Revision
             && view.PlannedUntilMs == schedule.PlannedUntilMs
             && view.IsPaused == schedule.IsPaused
-            && view.IsPausedBySet == schedule.IsPausedBySet
+            && view.IsPausedAsUndeclared == schedule.IsPausedBySet
             && view.PauseNote == schedule.Note
             && view.IsExhausted == schedule.IsExhausted
             && view.WaitingOccurrenceCount == schedule.Waiting.Count
@@ -218,7 +218,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         var armed = state.Schedules.Values.SelectMany(static schedule => schedule.Armed).ToList();
         foreach (var minute in state.Runs.Values.GroupBy(static run => run.WaitsUntilMs / MinuteMs))
         {
-            engine.DueRuns.CountByMinute(minute.Key * MinuteMs, seen);
+            engine.DueRunQueries.CountByMinute(minute.Key * MinuteMs, seen);
             seen[0] -= armed.Count(occurrence => occurrence.DueMs / MinuteMs == minute.Key);
             var most = minute.Count(static run => run.State == RunState.Scheduled);
             var least = most - minute.Count(static run => run.MayBeReady);

@@ -18,9 +18,9 @@ public sealed class PayloadExpiryTests : IDisposable
         Kill(3_500);
 
         AdvanceTo(RetentionMs);
-        while (_cluster.Engine.DueRuns.NextDueMs != long.MaxValue)
+        while (_cluster.Engine.DueRunQueries.NextDueMs != long.MaxValue)
         {
-            AdvanceTo(_cluster.Engine.DueRuns.NextDueMs);
+            AdvanceTo(_cluster.Engine.DueRunQueries.NextDueMs);
         }
 
         Assert.Equal(0, _cluster.Engine.Queues.GetView(1).DeadCount);
