@@ -166,10 +166,10 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
 
     private async Task<object> BatchAsync(Request request)
     {
-        var batch = await jobs.OpenBatchAsync(request.Name, onSuccess: MessageOf(request.Job));
+        var batch = await jobs.OpenBatchAsync(request.Name, new() { OnSuccess = MessageOf(request.Job) });
         foreach (var order in request.Jobs)
         {
-            await batch.EnqueueAsync(MessageOf(order), order.Id!, OptionsOf(order) with { Id = null });
+            await batch.EnqueueAsync(MessageOf(order), OptionsOf(order));
         }
 
         return await DoneAsync(batch.CloseAsync());

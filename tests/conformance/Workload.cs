@@ -98,7 +98,7 @@ internal sealed class Database(IJobClient jobs, NpgsqlDataSource source)
                 var labels = new Dictionary<string, string> { ["definition"] = job.Id! };
                 recorder.PutSchedule(
                     step.Schedule, new ScheduleTimes { Cron = ["0 4 1 1 *"] }, message,
-                    each => each with { Job = each.Job with { Labels = labels } });
+                    new() { JobLabels = labels });
                 break;
             default:
                 recorder.DeleteSchedule(step.Schedule);

@@ -33,7 +33,8 @@ internal sealed partial class HandlerScope(
             var services = scope.ServiceProvider;
             if (job.BatchName.Length > 0)
             {
-                JobContextBatchExtensions.Give(job, services.GetRequiredService<JobClient>().BatchOf(job.BatchName));
+                JobContextBatchExtensions.Give(
+                    job, services.GetRequiredService<JobClient>().BatchOf(job.BatchName, writer: job.Id));
             }
 
             if (!job.ParentResult.IsEmpty)

@@ -30,9 +30,10 @@ app.MapSched("/jobs").RequireAuthorization();
 app.MapPost("/users", (string mail, IJobClient jobs) => jobs.EnqueueAsync(new SendMail(mail, "Welcome")));
 app.MapPost("/brands", async (string list, int count, IJobClient jobs) =>
 {
-    var batch = await jobs.OpenBatchAsync($"brands-{list}", new SendMail("boss@example.org", "Brands are there"));
+    var batch = await jobs.OpenBatchAsync(
+        $"brands-{list}", new() { OnSuccess = new SendMail("boss@example.org", "Brands are there") });
     var brands = Enumerable.Range(1, count).Select(number => new GenerateBrand(number));
-    await batch.EnqueueManyAsync(brands, brand => $"{list}-{brand.Number}");
+    await batch.EnqueueManyAsync(brands, brand => new() { Id = $"{list}-{brand.Number}" });
     await batch.CloseAsync();
 });
 app.MapDelete("/brands", (IJobClient jobs) => jobs.ScheduleAsync(new CleanBrands(), TimeSpan.FromSeconds(5)));

@@ -21,8 +21,8 @@ internal sealed class Imports(Db db, IJobClient jobs, Gateway gateway) : IJob<Im
     {
         var lines = (await db.ReadBlobAsync(message.Blob, cancellationToken)).Split('\n');
         var rows = lines.Select((text, index) => new Row(index + 1, text.Trim())).Where(row => row.Text.Length > 0);
-        var batch = await jobs.OpenBatchAsync(job.Id, onSuccess: null, new Report(message.To), cancellationToken);
-        await batch.EnqueueManyAsync(rows, id: row => $"{row.Line}", cancellationToken);
+        var batch = await jobs.OpenBatchAsync(job.Id, new() { OnFinish = new Report(message.To) }, cancellationToken);
+        await batch.EnqueueManyAsync(rows, row => new() { Id = $"{row.Line}" }, cancellationToken);
         await batch.CloseAsync(cancellationToken);
         return batch.Name;
     }

@@ -14,82 +14,73 @@ public sealed class JobBatch
 
     private readonly SchedClient _client;
     private readonly JobFactory _factory;
+    private readonly BatchJobIds _ids;
 
-    internal JobBatch(string name, SchedClient client, JobFactory factory) =>
-        (Name, _client, _factory) = (name, client, factory);
+    internal JobBatch(string name, SchedClient client, JobFactory factory, BatchJobIds ids) =>
+        (Name, _client, _factory, _ids) = (name, client, factory, ids);
 
     /// <summary>The batch's name.</summary>
     public string Name { get; }
 
-    /// <summary>Submits jobs for many messages. The jobs can start before the batch is closed.</summary>
+    /// <summary>
+    /// Submits a job for each message. The jobs can start before the batch is closed. A job's default ID derives from
+    /// its message, queue and key, so it is a duplicate if a failed call, or the application before it reopened the
+    /// batch, has added it.
+    /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="messages">The messages. They are enumerated once and not buffered.</param>
-    /// <param name="id">
-    /// Returns a deterministic ID for each message, such as an email address or a number. If the batch has a job with
-    /// this ID, type and queue, that job is left unchanged and the message counts as a duplicate.
-    /// </param>
+    /// <param name="options">The options of every job.</param>
     /// <param name="cancellationToken">Cancels the request. Some jobs may still be submitted.</param>
     /// <returns>The number of added jobs and duplicates.</returns>
+    /// <exception cref="ArgumentException">The options have an ID or a unique key.</exception>
     /// <exception cref="SchedException">
     /// A job was rejected, or no node responded. Other jobs may still have been submitted.
     /// </exception>
+    [OverloadResolutionPriority(1)]
     public Task<BatchEnqueueResult> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, Func<T, string> id, CancellationToken cancellationToken = default)
-        where T : notnull => EnqueueManyAsync(messages, id, options: null, cancellationToken);
+        IEnumerable<T> messages, JobOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull => EnqueueManyAsync(messages, JobOptions.ForAll<T>(options), cancellationToken);
 
-    /// <summary>Submits jobs for many messages, with options.</summary>
-    /// <typeparam name="T">The message type.</typeparam>
-    /// <param name="messages">The messages. They are enumerated once and not buffered.</param>
-    /// <param name="id">Returns a deterministic ID for each message.</param>
-    /// <param name="options">Returns each job's options: <c>row => new() { Priority = 7 }</c>.</param>
-    /// <param name="cancellationToken">Cancels the request. Some jobs may still be submitted.</param>
-    /// <returns>The number of added jobs and duplicates.</returns>
-    /// <exception cref="ArgumentException">The options have an ID.</exception>
+    /// <summary>Submits a job for each message, without options.</summary>
+    public Task<BatchEnqueueResult> EnqueueManyAsync<T>(IEnumerable<T> messages, CancellationToken cancellationToken)
+        where T : notnull => EnqueueManyAsync(messages, options: null, cancellationToken);
+
+    /// <summary>
+    /// Submits a job for each message, with its own options: <c>row => new() { Id = $"{row.Line}" }</c>. If the batch
+    /// has a job with the same ID, type and queue, that job is left unchanged and the message counts as a duplicate.
+    /// </summary>
     public async Task<BatchEnqueueResult> EnqueueManyAsync<T>(
-        IEnumerable<T> messages,
-        Func<T, string> id,
-        Func<T, JobOptions?>? options,
-        CancellationToken cancellationToken = default)
+        IEnumerable<T> messages, Func<T, JobOptions?> options, CancellationToken cancellationToken = default)
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(messages);
-        ArgumentNullException.ThrowIfNull(id);
-        var (added, duplicates) = (0L, 0L);
-        foreach (var some in messages.Chunk(Together))
+        ArgumentNullException.ThrowIfNull(options);
+        var defaultIds = new List<string>();
+        try
         {
-            var results = await _client.SubmitManyAsync(
-                [.. some.Select(message => JobFor(message, id(message), options))], cancellationToken);
-            if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error)
-            {
-                throw error;
-            }
-
-            var known = results.Count(static result => result.Job is { IsDuplicate: true } or { IsExisting: true });
-            (added, duplicates) = (added + some.Length - known, duplicates + known);
+            return await SubmitAsync(
+                messages.Select(message => JobFor(message, options(message), defaultIds)), cancellationToken);
         }
-
-        return new BatchEnqueueResult(added, duplicates);
+        catch
+        {
+            _ids.Return(defaultIds);
+            throw;
+        }
     }
 
     /// <summary>Submits the job for one message.</summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="message">The message.</param>
-    /// <param name="id">A deterministic ID for this message.</param>
-    /// <param name="cancellationToken">Stops waiting for the response. The job may still be submitted.</param>
-    public Task<BatchEnqueueResult> EnqueueAsync<T>(T message, string id, CancellationToken cancellationToken = default)
-        where T : notnull => EnqueueManyAsync([message], _ => id, cancellationToken);
-
-    /// <summary>Submits the job for one message, with options.</summary>
-    /// <typeparam name="T">The message type.</typeparam>
-    /// <param name="message">The message.</param>
-    /// <param name="id">A deterministic ID for this message.</param>
-    /// <param name="options">The job's options.</param>
+    /// <param name="options">The job's options. The default ID derives from its message, queue and key.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be submitted.</param>
     [OverloadResolutionPriority(1)]
     public Task<BatchEnqueueResult> EnqueueAsync<T>(
-        T message, string id, JobOptions? options, CancellationToken cancellationToken = default)
-        where T : notnull =>
-        EnqueueManyAsync([message], _ => id, _ => options, cancellationToken);
+        T message, JobOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull => EnqueueManyAsync([message], _ => options, cancellationToken);
+
+    /// <summary>Submits the job for one message, without options.</summary>
+    public Task<BatchEnqueueResult> EnqueueAsync<T>(T message, CancellationToken cancellationToken)
+        where T : notnull => EnqueueAsync(message, options: null, cancellationToken);
 
     /// <summary>
     /// Closes the batch. When its last job finishes, the batch is done and its follow-ups are submitted.
@@ -105,15 +96,37 @@ public sealed class JobBatch
     public Task<BatchInfo> WaitAsync(CancellationToken cancellationToken = default) =>
         _client.Batches.WaitAsync(Name, cancellationToken);
 
-    private JobRequest JobFor<T>(T message, string id, Func<T, JobOptions?>? options)
+    private async Task<BatchEnqueueResult> SubmitAsync(IEnumerable<JobRequest> jobs, CancellationToken token)
     {
-        var chosen = options?.Invoke(message);
-        if (chosen?.Id is not null || message as JobRequest is { Id: not null } or { Batch: not null })
+        var (added, duplicates) = (0L, 0L);
+        foreach (var some in jobs.Chunk(Together))
         {
-            throw new ArgumentException(
-                $"The batch '{Name}' sets the ID and the batch of its jobs. Pass the ID as 'id'.", nameof(options));
+            var results = await _client.SubmitManyAsync(some, token);
+            if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error)
+            {
+                throw error;
+            }
+
+            var known = results.Count(static result => result.Job is { IsDuplicate: true } or { IsExisting: true });
+            (added, duplicates) = (added + some.Length - known, duplicates + known);
         }
 
-        return _factory.For(typeof(T), message, chosen) with { Batch = Name, Id = id };
+        return new BatchEnqueueResult(added, duplicates);
+    }
+
+    private JobRequest JobFor<T>(T message, JobOptions? options, List<string> defaultIds)
+    {
+        if (message is JobRequest { Batch: not null })
+        {
+            throw new ArgumentException($"The batch '{Name}' sets the Batch of its jobs. Remove it.", nameof(message));
+        }
+
+        var job = _factory.For(typeof(T), message, options);
+        if (job.Id is null)
+        {
+            defaultIds.Add(_ids.CreateId(job));
+        }
+
+        return job with { Batch = Name, Id = job.Id ?? defaultIds[^1] };
     }
 }

@@ -36,6 +36,7 @@ public static class MethodCallJobExtensions
         jobs.EnqueueAsync<LambdaExpression>(call, options, cancellationToken);
 
     /// <summary>Submits a job that calls a method after a delay.</summary>
+    [OverloadResolutionPriority(1)]
     public static Task<JobHandle> ScheduleAsync<T>(
         this IJobWriter jobs,
         Expression<Action<T>> call,
@@ -45,6 +46,7 @@ public static class MethodCallJobExtensions
         jobs.EnqueueAsync<LambdaExpression>(call, JobOptions.WithDelay(options, delay), cancellationToken);
 
     /// <summary>Submits a job that calls a method at a given time.</summary>
+    [OverloadResolutionPriority(1)]
     public static Task<JobHandle> ScheduleAsync<T>(
         this IJobWriter jobs,
         Expression<Action<T>> call,
@@ -54,6 +56,7 @@ public static class MethodCallJobExtensions
         jobs.EnqueueAsync<LambdaExpression>(call, JobOptions.WithDue(options, due), cancellationToken);
 
     /// <summary>Sets a method-call job for a unique key; see <see cref="IJobWriter.SetByUniqueKeyAsync"/>.</summary>
+    [OverloadResolutionPriority(1)]
     public static Task<JobHandle> SetByUniqueKeyAsync<T>(
         this IJobWriter jobs,
         string uniqueKey,
@@ -63,14 +66,39 @@ public static class MethodCallJobExtensions
         jobs.SetByUniqueKeyAsync<LambdaExpression>(uniqueKey, call, options, cancellationToken);
 
     /// <summary>Puts a schedule for a method-call job; see <see cref="IJobWriter.PutScheduleAsync"/>.</summary>
+    [OverloadResolutionPriority(1)]
     public static Task PutScheduleAsync<T>(
         this IJobWriter jobs,
         string name,
         ScheduleTimes times,
         Expression<Action<T>> call,
-        Func<ScheduleRequest, ScheduleRequest>? change = null,
+        ScheduleOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        jobs.PutScheduleAsync<LambdaExpression>(name, times, call, change, cancellationToken);
+        jobs.PutScheduleAsync<LambdaExpression>(name, times, call, options, cancellationToken);
+
+    /// <summary>Submits a job that calls a method after a delay, without options.</summary>
+    public static Task<JobHandle> ScheduleAsync<T>(
+        this IJobWriter jobs, Expression<Action<T>> call, TimeSpan delay, CancellationToken cancellationToken) =>
+        jobs.ScheduleAsync<T>(call, delay, options: null, cancellationToken);
+
+    /// <summary>Submits a job that calls a method at a given time, without options.</summary>
+    public static Task<JobHandle> ScheduleAsync<T>(
+        this IJobWriter jobs, Expression<Action<T>> call, DateTimeOffset due, CancellationToken cancellationToken) =>
+        jobs.ScheduleAsync<T>(call, due, options: null, cancellationToken);
+
+    /// <summary>Sets a method-call job for a unique key, without options.</summary>
+    public static Task<JobHandle> SetByUniqueKeyAsync<T>(
+        this IJobWriter jobs, string uniqueKey, Expression<Action<T>> call, CancellationToken cancellationToken) =>
+        jobs.SetByUniqueKeyAsync<T>(uniqueKey, call, options: null, cancellationToken);
+
+    /// <summary>Puts a schedule for a method-call job, without options.</summary>
+    public static Task PutScheduleAsync<T>(
+        this IJobWriter jobs,
+        string name,
+        ScheduleTimes times,
+        Expression<Action<T>> call,
+        CancellationToken cancellationToken) =>
+        jobs.PutScheduleAsync<T>(name, times, call, options: null, cancellationToken);
 
     /// <summary>Records a method-call job.</summary>
     public static JobHandle Enqueue<T>(this JobRecorder jobs, Expression<Action<T>> call, JobOptions? options = null) =>
@@ -97,8 +125,8 @@ public static class MethodCallJobExtensions
         string name,
         ScheduleTimes times,
         Expression<Action<T>> call,
-        Func<ScheduleRequest, ScheduleRequest>? change = null) =>
-        jobs.PutSchedule<LambdaExpression>(name, times, call, change);
+        ScheduleOptions? options = null) =>
+        jobs.PutSchedule<LambdaExpression>(name, times, call, options);
 
     /// <summary>Creates a method-call job for a schedule or a follow-up; see <see cref="IJobClient.JobFor"/>.</summary>
     /// <typeparam name="T">The service. Dependency injection creates it for each attempt.</typeparam>

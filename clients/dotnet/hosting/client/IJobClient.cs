@@ -43,6 +43,11 @@ public interface IJobClient : IJobWriter
     /// </exception>
     Task<JobInfo> GetAsync(string id, CancellationToken cancellationToken = default);
 
+    /// <summary>Lists jobs: <c>jobs.ListAsync(new() { Key = "acme", States = [JobState.Dead] })</c>.</summary>
+    /// <param name="filter">Selects the jobs; see <see cref="SchedClient.ListAsync"/>.</param>
+    /// <param name="cancellationToken">Ends the listing.</param>
+    IAsyncEnumerable<JobInfo> ListAsync(JobFilter? filter = null, CancellationToken cancellationToken = default);
+
     /// <inheritdoc cref="SchedClient.FindByUniqueKeyAsync"/>
     Task<JobInfo?> FindByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken = default);
 
@@ -74,6 +79,12 @@ public interface IJobClient : IJobWriter
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be rescheduled.</param>
     /// <exception cref="SchedException">The job does not exist, is running, or has finished.</exception>
     Task RescheduleAsync(string id, DateTimeOffset due, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads a schedule: its definition and its state.</summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.ScheduleNotFound"/>.</exception>
+    Task<ScheduleInfo> GetScheduleAsync(string name, CancellationToken cancellationToken = default);
 
     /// <summary>Pauses a schedule, so that it starts no runs.</summary>
     /// <param name="name">The schedule's name.</param>
@@ -118,13 +129,21 @@ public interface IJobClient : IJobWriter
     IAsyncEnumerable<JobInfo> WatchAsync(string id, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns a handle for a job that another request or process started. Its <c>WaitAsync</c> and
-    /// <c>GetResultAsync</c> also wait for a job that is still in an outbox. They cannot detect a rollback or a wrong
-    /// ID, so pass them a token with a timeout. Its <c>WatchAsync</c> requires the job to exist.
+    /// Waits until a job has finished, even one that is still in an outbox. It cannot detect a rollback or a wrong ID,
+    /// so pass a token with a timeout.
     /// </summary>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="cancellationToken">Ends the wait. The job continues.</param>
+    /// <returns>The job in its final state, which need not be <see cref="JobState.Succeeded"/>.</returns>
+    Task<JobInfo> WaitAsync(string id, CancellationToken cancellationToken = default);
+
+    /// <summary>Waits like <see cref="WaitAsync"/>, and returns the job's result.</summary>
     /// <typeparam name="TResult">The result type of the job's handler.</typeparam>
     /// <param name="id">The job's ID.</param>
-    JobHandle<TResult> GetHandle<TResult>(string id);
+    /// <param name="cancellationToken">Ends the wait. The job continues.</param>
+    /// <exception cref="JobResultException">The job did not succeed, or its result exceeded 4 KiB.</exception>
+    /// <exception cref="System.Text.Json.JsonException">The result has another type.</exception>
+    Task<TResult> GetResultAsync<TResult>(string id, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Returns the job for a message without submitting it. Pass it wherever a message is expected, for example for a
@@ -140,15 +159,14 @@ public interface IJobClient : IJobWriter
     /// the same name and the same follow-up jobs already exists, that batch is returned.
     /// </summary>
     /// <param name="name">1 to 100 characters, such as <c>newsletter-2027-01</c>.</param>
-    /// <param name="onSuccess">The message for a job to run when all jobs have succeeded. Default: none.</param>
-    /// <param name="onFinish">The message for a job to run when all jobs have finished. Default: none.</param>
+    /// <param name="options">The follow-up jobs. Default: none.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The batch may still be opened.</param>
     /// <exception cref="SchedException">A different batch already uses this name, or no node responded.</exception>
     /// <example>
     /// <code>
-    /// var batch = await jobs.OpenBatchAsync("newsletter-2027-01", onSuccess: new NewsletterSent("2027-01"));
+    /// var batch = await jobs.OpenBatchAsync("news-2027-01", new() { OnSuccess = new NewsletterSent("2027-01") });
     /// SendNewsletter[] mails = [new("anna@example.org"), new("ben@example.org")];
-    /// await batch.EnqueueManyAsync(mails, mail =&gt; mail.Address, cancellationToken);
+    /// await batch.EnqueueManyAsync(mails, cancellationToken);
     /// await batch.CloseAsync(cancellationToken);
     ///
     /// public sealed record SendNewsletter(string Address);
@@ -157,7 +175,7 @@ public interface IJobClient : IJobWriter
     /// </code>
     /// </example>
     Task<JobBatch> OpenBatchAsync(
-        string name, object? onSuccess = null, object? onFinish = null, CancellationToken cancellationToken = default);
+        string name, BatchOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Returns a batch, with the counts of its jobs by state.</summary>
     /// <param name="name">The batch's name.</param>

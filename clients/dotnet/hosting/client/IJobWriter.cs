@@ -54,11 +54,20 @@ public interface IJobWriter
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="messages">The messages.</param>
-    /// <param name="options">Returns each job's options: <c>mail => new() { Id = $"mail-{mail.User}" }</c>.</param>
+    /// <param name="options">The options of every job.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <returns>One handle per message, in order.</returns>
+    /// <exception cref="ArgumentException">The options have an ID or a unique key.</exception>
+    [OverloadResolutionPriority(1)]
     Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, Func<T, JobOptions?>? options = null, CancellationToken cancellationToken = default);
+        IEnumerable<T> messages, JobOptions? options = null, CancellationToken cancellationToken = default) =>
+        EnqueueManyAsync(messages, JobOptions.ForAll<T>(options), cancellationToken);
+
+    /// <summary>
+    /// Submits a job for each message, with its own options: <c>mail => new() { Id = $"mail-{mail.User}" }</c>.
+    /// </summary>
+    Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
+        IEnumerable<T> messages, Func<T, JobOptions?> options, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Submits a job as the only waiting job of a unique key. It replaces a job that is waiting, and waits behind a job
@@ -85,13 +94,13 @@ public interface IJobWriter
     /// <param name="name">The schedule's name, such as <c>digest-7</c>.</param>
     /// <param name="times">When the job runs.</param>
     /// <param name="message">The message of every run.</param>
-    /// <param name="change">Modifies the schedule, for example its policy. Default: no change.</param>
+    /// <param name="options">The options of the schedule and of its job.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     Task PutScheduleAsync<T>(
         string name,
         ScheduleTimes times,
         T message,
-        Func<ScheduleRequest, ScheduleRequest>? change = null,
+        ScheduleOptions? options = null,
         CancellationToken cancellationToken = default);
 
     /// <summary>Deletes a schedule, if it exists, and cancels its waiting runs.</summary>

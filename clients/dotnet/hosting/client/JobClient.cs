@@ -17,9 +17,9 @@ internal sealed class JobClient(
         new(client, await SubmitAsync(factory.ForResult(message, options), cancellationToken), settings.Json);
 
     public async Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, Func<T, JobOptions?>? options, CancellationToken cancellationToken)
+        IEnumerable<T> messages, Func<T, JobOptions?> options, CancellationToken cancellationToken)
     {
-        JobRequest[] jobs = [.. messages.Select(each => factory.For(typeof(T), each, options?.Invoke(each)))];
+        JobRequest[] jobs = [.. messages.Select(each => factory.For(typeof(T), each, options(each)))];
         await WaitForNodeAsync(cancellationToken);
         var results = await client.SubmitManyAsync(jobs, cancellationToken);
         return [.. results.Select(result => new JobHandle(client, result.Job ?? throw result.Error!))];
@@ -39,12 +39,18 @@ internal sealed class JobClient(
         string name,
         ScheduleTimes times,
         T message,
-        Func<ScheduleRequest, ScheduleRequest>? change,
+        ScheduleOptions? options,
         CancellationToken cancellationToken)
     {
-        var schedule = factory.ForSchedule(name, times, message, change);
+        var schedule = factory.ForSchedule(name, times, message, options);
         await WaitForNodeAsync(cancellationToken);
         await client.Schedules.PutAsync(schedule, cancellationToken);
+    }
+
+    public async Task<ScheduleInfo> GetScheduleAsync(string name, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        return await client.Schedules.GetAsync(name, cancellationToken);
     }
 
     public async Task PauseScheduleAsync(string name, CancellationToken cancellationToken)
@@ -119,6 +125,16 @@ internal sealed class JobClient(
         return await client.GetAsync(id, cancellationToken);
     }
 
+    public async IAsyncEnumerable<JobInfo> ListAsync(
+        JobFilter? filter, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        await foreach (var job in client.ListAsync(filter, cancellationToken: cancellationToken))
+        {
+            yield return job;
+        }
+    }
+
     public async Task<JobInfo?> FindByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);
@@ -159,11 +175,15 @@ internal sealed class JobClient(
         }
     }
 
-    public JobHandle<TResult> GetHandle<TResult>(string id)
+    public async Task<JobInfo> WaitAsync(string id, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
-        return new JobHandle<TResult>(client, id, devNode.Found, settings.Json);
+        await WaitForNodeAsync(cancellationToken);
+        return await client.WaitForPendingAsync(id, isExpected: null, cancellationToken);
     }
+
+    public async Task<TResult> GetResultAsync<TResult>(string id, CancellationToken cancellationToken) =>
+        PayloadSerializer.ReadResult<TResult>((await WaitAsync(id, cancellationToken)).EnsureResult(), settings.Json);
 
     public JobRequest JobFor<T>(T message, JobOptions? options = null)
     {
@@ -171,12 +191,11 @@ internal sealed class JobClient(
         return factory.For(typeof(T), message, options);
     }
 
-    public async Task<JobBatch> OpenBatchAsync(
-        string name, object? onSuccess, object? onFinish, CancellationToken cancellationToken)
+    public async Task<JobBatch> OpenBatchAsync(string name, BatchOptions? options, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);
         await client.Batches.OpenAsync(
-            name, onSuccess is null ? null : JobFor(onSuccess), onFinish is null ? null : JobFor(onFinish),
+            name, factory.ForBatchFollowUp(options?.OnSuccess), factory.ForBatchFollowUp(options?.OnFinish),
             cancellationToken);
         return BatchOf(name);
     }
@@ -197,7 +216,7 @@ internal sealed class JobClient(
         }
     }
 
-    public JobBatch BatchOf(string name) => new(name, client, factory);
+    public JobBatch BatchOf(string name, string writer = "") => new(name, client, factory, new BatchJobIds(writer));
 
     private async Task<SubmittedJob> SubmitAsync(JobRequest job, CancellationToken cancellationToken)
     {

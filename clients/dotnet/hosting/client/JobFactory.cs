@@ -36,17 +36,15 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
                 nameof(options));
     }
 
-    public ScheduleRequest ForSchedule<T>(
-        string name, ScheduleTimes times, T message, Func<ScheduleRequest, ScheduleRequest>? change)
+    public ScheduleRequest ForSchedule<T>(string name, ScheduleTimes times, T message, ScheduleOptions? options)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(times);
-        var schedule = new ScheduleRequest { Name = name, Times = times, Job = NewJob(typeof(T), message) };
-
-        // As for a job, the hooks see the result of the caller's change.
-        schedule = change?.Invoke(schedule) ?? schedule;
-        return schedule with { Job = RunHooks(message, schedule.Job) };
+        options ??= new ScheduleOptions();
+        return options.ToRequest(name, times, For(typeof(T), message, options.ToJobOptions()));
     }
+
+    public JobRequest? ForBatchFollowUp(object? message) => message is null ? null : For(message.GetType(), message);
 
     /// <summary>Checks locally, because the outbox has no caller left when the cluster rejects a unique key.</summary>
     public static void CheckUniqueKey(string uniqueKey)

@@ -10,12 +10,6 @@ public class JobHandle
     // Null if the job was submitted directly.
     private readonly OutboxOperation? _operation;
 
-    // Completes when the client has found its node. Null unless the handle was created from an ID.
-    private readonly Task? _connected;
-
-    internal JobHandle(SchedClient client, string id, Task connected) =>
-        (Client, Id, _connected) = (client, id, connected);
-
     internal JobHandle(SchedClient client, SubmittedJob job) =>
         (Client, Id, IsDuplicate, State) = (client, job.Id, job.IsDuplicate || job.IsExisting, job.State);
 
@@ -32,8 +26,8 @@ public class JobHandle
     public bool IsDuplicate { get; }
 
     /// <summary>
-    /// The job's state when it was submitted; a duplicate may already have finished. In a transaction, or for a
-    /// handle from an ID, it is <see cref="JobState.Unspecified"/>.
+    /// The job's state when it was submitted; a duplicate may already have finished. In a transaction, it is
+    /// <see cref="JobState.Unspecified"/>.
     /// </summary>
     public JobState State { get; }
 
@@ -48,12 +42,6 @@ public class JobHandle
     /// <exception cref="JobNotSubmittedException">The job from a transaction will not reach the cluster.</exception>
     public async Task<JobInfo> WaitAsync(CancellationToken cancellationToken = default)
     {
-        if (_connected is not null)
-        {
-            await WaitForArrivalAsync(cancellationToken);
-            return await Client.WaitForPendingAsync(Id, isExpected: null, cancellationToken);
-        }
-
         // An ID that the caller chose may belong to a different job, which only the relay finds out.
         if (_operation is not { HasGeneratedId: true })
         {
@@ -93,7 +81,7 @@ public class JobHandle
     public override string ToString() => Id;
 
     private Task WaitForArrivalAsync(CancellationToken cancellationToken) => _operation is null
-        ? _connected?.WaitAsync(cancellationToken) ?? Task.CompletedTask
+        ? Task.CompletedTask
         : new OutboxArrival(Client, _operation).WaitAsync(cancellationToken);
 }
 
@@ -102,9 +90,6 @@ public class JobHandle
 public sealed class JobHandle<TResult> : JobHandle
 {
     private readonly JsonSerializerOptions _json;
-
-    internal JobHandle(SchedClient client, string id, Task connected, JsonSerializerOptions json)
-        : base(client, id, connected) => _json = json;
 
     internal JobHandle(SchedClient client, SubmittedJob job, JsonSerializerOptions json)
         : base(client, job) => _json = json;

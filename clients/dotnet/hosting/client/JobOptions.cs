@@ -81,6 +81,19 @@ public sealed record JobOptions
 
     internal static JobOptions WithDue(JobOptions? options, DateTimeOffset due) => Untimed(options) with { Due = due };
 
+    /// <summary>Gives every message the same options, which therefore must not identify one job.</summary>
+    internal static Func<T, JobOptions?> ForAll<T>(JobOptions? options)
+    {
+        if (options is { Id: not null } or { UniqueKey: not null })
+        {
+            throw new ArgumentException(
+                "Jobs cannot share an Id or a UniqueKey. Pass a function: message => new() { Id = ... }.",
+                nameof(options));
+        }
+
+        return _ => options;
+    }
+
     internal JobRequest ApplyTo(JobRequest job, Func<object, JobRequest> followUpFor)
     {
         var retry = Retry ?? job.Retry;

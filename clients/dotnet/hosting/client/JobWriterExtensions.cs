@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
+using Sched.Sdk;
 
 namespace Sched.Hosting;
 
-/// <summary>Delayed jobs, and the calls of <see cref="IJobWriter"/> with a cancellation token but no options.</summary>
+/// <summary>Delayed jobs, and the submitting calls with a cancellation token but no options.</summary>
 /// <remarks>
 /// The argument <c>new() { ... }</c> also converts to a cancellation token, so overloads with options have priority.
 /// </remarks>
@@ -63,8 +64,28 @@ public static class JobWriterExtensions
         this IJobWriter jobs, IReturns<TResult> message, CancellationToken cancellationToken) =>
         jobs.EnqueueAsync(message, options: null, cancellationToken);
 
-    /// <summary>Submits a job for each message; see <see cref="IJobWriter.EnqueueManyAsync"/>.</summary>
+    /// <summary>Submits a job for each message.</summary>
     public static Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
         this IJobWriter jobs, IEnumerable<T> messages, CancellationToken cancellationToken) =>
         jobs.EnqueueManyAsync(messages, options: null, cancellationToken);
+
+    /// <summary>Submits a job as the only waiting job of a unique key.</summary>
+    public static Task<JobHandle> SetByUniqueKeyAsync<T>(
+        this IJobWriter jobs, string uniqueKey, T message, CancellationToken cancellationToken) =>
+        jobs.SetByUniqueKeyAsync(uniqueKey, message, options: null, cancellationToken);
+
+    /// <summary>Creates or replaces a schedule that runs a job for a message.</summary>
+    public static Task PutScheduleAsync<T>(
+        this IJobWriter jobs, string name, ScheduleTimes times, T message, CancellationToken cancellationToken) =>
+        jobs.PutScheduleAsync(name, times, message, options: null, cancellationToken);
+
+    /// <summary>Opens a batch without follow-up jobs.</summary>
+    public static Task<JobBatch> OpenBatchAsync(
+        this IJobClient jobs, string name, CancellationToken cancellationToken) =>
+        jobs.OpenBatchAsync(name, options: null, cancellationToken);
+
+    /// <summary>Stores a whole batch without follow-up jobs.</summary>
+    public static Task EnqueueBatchAsync<T>(
+        this IOutboxWriter jobs, string name, IEnumerable<T> messages, CancellationToken cancellationToken) =>
+        jobs.EnqueueBatchAsync(name, messages, options: null, cancellationToken);
 }

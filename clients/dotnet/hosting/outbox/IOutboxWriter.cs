@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Sched.Hosting;
 
 /// <summary>
@@ -16,22 +18,38 @@ public interface IOutboxWriter : IJobWriter
 {
     /// <summary>
     /// Stores a whole batch, with a job for each message. After the commit, the relay opens the batch, adds the jobs
-    /// and closes it. Repeating the call adds no jobs while the cluster retains the batch.
+    /// and closes it. Repeating the call adds no jobs while the cluster retains the batch, because a job's default ID
+    /// derives from its message, queue and key.
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="name">The batch's name, 1 to 100 characters without a slash.</param>
     /// <param name="messages">Up to 10,000,000 messages. They are held in memory until they are written.</param>
-    /// <param name="onSuccess">A message to submit when all jobs have succeeded. Default: none.</param>
-    /// <param name="onFinish">A message to submit when the batch is done, whatever the outcome. Default: none.</param>
-    /// <param name="options">Returns each job's options. The default ID derives from its message.</param>
+    /// <param name="options">The follow-up jobs. Default: none.</param>
     /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
     /// <exception cref="ArgumentException">A job has a unique key, or two jobs have the same ID.</exception>
     Task EnqueueBatchAsync<T>(
         string name,
         IEnumerable<T> messages,
-        object? onSuccess = null,
-        object? onFinish = null,
-        Func<T, JobOptions?>? options = null,
+        BatchOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        EnqueueBatchAsync(name, messages, options, jobOptions: null, cancellationToken);
+
+    /// <summary>Stores a whole batch whose jobs all have the same options, without an ID.</summary>
+    [OverloadResolutionPriority(1)]
+    Task EnqueueBatchAsync<T>(
+        string name,
+        IEnumerable<T> messages,
+        BatchOptions? options,
+        JobOptions? jobOptions,
+        CancellationToken cancellationToken = default) =>
+        EnqueueBatchAsync(name, messages, options, JobOptions.ForAll<T>(jobOptions), cancellationToken);
+
+    /// <summary>Stores a whole batch whose jobs each have their own options.</summary>
+    Task EnqueueBatchAsync<T>(
+        string name,
+        IEnumerable<T> messages,
+        BatchOptions? options,
+        Func<T, JobOptions?> jobOptions,
         CancellationToken cancellationToken = default);
 
     /// <summary>

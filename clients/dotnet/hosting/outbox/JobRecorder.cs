@@ -45,20 +45,36 @@ public sealed class JobRecorder
         new(_client, Add(_factory.ForResult(message, options)), _json);
 
     /// <summary>Records a job for each message, and returns their handles in order.</summary>
-    public IReadOnlyList<JobHandle> EnqueueMany<T>(IEnumerable<T> messages, Func<T, JobOptions?>? options = null) =>
-        [.. messages.Select(each => Enqueue(each, options?.Invoke(each)))];
+    /// <exception cref="ArgumentException">The options have an ID or a unique key.</exception>
+    [OverloadResolutionPriority(1)]
+    public IReadOnlyList<JobHandle> EnqueueMany<T>(IEnumerable<T> messages, JobOptions? options = null) =>
+        EnqueueMany(messages, JobOptions.ForAll<T>(options));
 
-    /// <inheritdoc cref="IOutboxWriter.EnqueueBatchAsync" path="/*[not(@name='cancellationToken')]"/>
+    /// <summary>Records a job for each message, with its own options.</summary>
+    public IReadOnlyList<JobHandle> EnqueueMany<T>(IEnumerable<T> messages, Func<T, JobOptions?> options) =>
+        [.. messages.Select(each => Enqueue(each, options(each)))];
+
+    /// <summary>Records a whole batch, as <see cref="IOutboxWriter"/> stores it.</summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <param name="name">The batch's name, 1 to 100 characters without a slash.</param>
+    /// <param name="messages">Up to 10,000,000 messages. They are held in memory until they are written.</param>
+    /// <param name="options">The follow-up jobs. Default: none.</param>
+    /// <param name="jobOptions">The options of every job.</param>
+    /// <exception cref="ArgumentException">A job has a unique key, or two jobs have the same ID.</exception>
+    [OverloadResolutionPriority(1)]
     public void EnqueueBatch<T>(
-        string name,
-        IEnumerable<T> messages,
-        object? onSuccess = null,
-        object? onFinish = null,
-        Func<T, JobOptions?>? options = null)
+        string name, IEnumerable<T> messages, BatchOptions? options = null, JobOptions? jobOptions = null) =>
+        EnqueueBatch(name, messages, options, JobOptions.ForAll<T>(jobOptions));
+
+    /// <summary>Records a whole batch whose jobs each have their own options.</summary>
+    public void EnqueueBatch<T>(
+        string name, IEnumerable<T> messages, BatchOptions? options, Func<T, JobOptions?> jobOptions)
     {
         ArgumentNullException.ThrowIfNull(messages);
-        var jobs = messages.Select(each => _factory.For(typeof(T), each, options?.Invoke(each)));
-        foreach (var operation in _outbox.NewBatch(name, jobs, FollowUpFor(onSuccess), FollowUpFor(onFinish)))
+        var jobs = messages.Select(each => _factory.For(typeof(T), each, jobOptions(each)));
+        var onSuccess = _factory.ForBatchFollowUp(options?.OnSuccess);
+        var onFinish = _factory.ForBatchFollowUp(options?.OnFinish);
+        foreach (var operation in _outbox.NewBatch(name, jobs, onSuccess, onFinish))
         {
             _add(operation);
         }
@@ -84,15 +100,11 @@ public sealed class JobRecorder
     }
 
     /// <inheritdoc cref="IJobWriter.PutScheduleAsync" path="/*[not(@name='cancellationToken')]"/>
-    public void PutSchedule<T>(
-        string name, ScheduleTimes times, T message, Func<ScheduleRequest, ScheduleRequest>? change = null) =>
-        _add(_outbox.NewPut(_factory.ForSchedule(name, times, message, change)));
+    public void PutSchedule<T>(string name, ScheduleTimes times, T message, ScheduleOptions? options = null) =>
+        _add(_outbox.NewPut(_factory.ForSchedule(name, times, message, options)));
 
     /// <inheritdoc cref="IJobWriter.DeleteScheduleAsync" path="/*[not(@name='cancellationToken')]"/>
     public void DeleteSchedule(string name) => _add(_outbox.NewDelete(name));
-
-    private JobRequest? FollowUpFor(object? message) =>
-        message is null ? null : _factory.For(message.GetType(), message);
 
     private OutboxOperation Add(JobRequest job)
     {

@@ -67,6 +67,11 @@ internal sealed class Outbox(
 
     public OutboxOperation NewPut(ScheduleRequest schedule)
     {
+        if (schedule.Version != 0)
+        {
+            throw new ArgumentException("The outbox sets the schedule's version. Remove Version.", nameof(schedule));
+        }
+
         var prepared = SchedClient.PreparePutSchedule(schedule);
         OutboxTimesValidator.ValidateTimes(schedule, NamespaceOf(client));
         OutboxTimesValidator.ValidateDue(schedule.Job, time.GetUtcNow());
@@ -210,23 +215,13 @@ internal sealed class Outbox(
         return operations.Take(operations.FindIndex(each => each.Id == id && each.Receipt?.Version == version) + 1);
     }
 
-    // The default ID makes a repeated batch idempotent, in any order. It is the content's hash, followed by a counter
-    // that tells equal jobs apart.
     private IEnumerable<JobRequest> ToBatchJobs(IEnumerable<JobRequest> jobs)
     {
-        var occurrences = new Dictionary<string, int>(StringComparer.Ordinal);
+        var ids = new BatchJobIds();
         foreach (var job in jobs)
         {
             OutboxTimesValidator.ValidateDue(job, time.GetUtcNow());
-            yield return CountFromNow(job) with { Id = job.Id ?? NextId(job) };
-        }
-
-        string NextId(JobRequest job)
-        {
-            byte[] content = [.. Encoding.UTF8.GetBytes($"{job.Type}\0{job.Queue}\0"), .. job.Payload.Span];
-            var hash = Convert.ToHexStringLower(SHA256.HashData(content), 0, 8);
-            occurrences[hash] = occurrences.GetValueOrDefault(hash) + 1;
-            return $"{hash}-{occurrences[hash]}";
+            yield return CountFromNow(job) with { Id = job.Id ?? ids.CreateId(job) };
         }
     }
 

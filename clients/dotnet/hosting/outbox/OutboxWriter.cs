@@ -16,17 +16,16 @@ internal sealed class OutboxWriter(
         ReturnAsync(recorder => recorder.Enqueue(message, options), cancellationToken);
 
     public Task<IReadOnlyList<JobHandle>> EnqueueManyAsync<T>(
-        IEnumerable<T> messages, Func<T, JobOptions?>? options, CancellationToken cancellationToken) =>
+        IEnumerable<T> messages, Func<T, JobOptions?> options, CancellationToken cancellationToken) =>
         ReturnAsync(recorder => recorder.EnqueueMany(messages, options), cancellationToken);
 
     public Task EnqueueBatchAsync<T>(
         string name,
         IEnumerable<T> messages,
-        object? onSuccess,
-        object? onFinish,
-        Func<T, JobOptions?>? options,
+        BatchOptions? options,
+        Func<T, JobOptions?> jobOptions,
         CancellationToken cancellationToken) =>
-        RunAsync(recorder => recorder.EnqueueBatch(name, messages, onSuccess, onFinish, options), cancellationToken);
+        RunAsync(recorder => recorder.EnqueueBatch(name, messages, options, jobOptions), cancellationToken);
 
     public Task<JobHandle> SetByUniqueKeyAsync<T>(
         string uniqueKey, T message, JobOptions? options, CancellationToken cancellationToken) =>
@@ -39,9 +38,9 @@ internal sealed class OutboxWriter(
         string name,
         ScheduleTimes times,
         T message,
-        Func<ScheduleRequest, ScheduleRequest>? change,
+        ScheduleOptions? options,
         CancellationToken cancellationToken) =>
-        RunAsync(recorder => recorder.PutSchedule(name, times, message, change), cancellationToken);
+        RunAsync(recorder => recorder.PutSchedule(name, times, message, options), cancellationToken);
 
     public Task DeleteScheduleAsync(string name, CancellationToken cancellationToken) =>
         RunAsync(recorder => recorder.DeleteSchedule(name), cancellationToken);

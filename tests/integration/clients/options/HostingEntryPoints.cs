@@ -23,6 +23,8 @@ internal static class HostingEntryPoints
         ("message", [], (jobs, option) => jobs.EnqueueAsync(new Greeting(), ToOptions(option), Stop)),
         ("many", [], async (jobs, option) =>
             (await jobs.EnqueueManyAsync([new Greeting()], _ => ToOptions(option), Stop))[0]),
+        ("many with shared options", ["id", "unique"], async (jobs, option) =>
+            (await jobs.EnqueueManyAsync([new Greeting()], ToOptions(option), Stop))[0]),
         ("result", [], async (jobs, option) => await jobs.EnqueueAsync(new Question(), ToOptions(option), Stop)),
         ("set", ["unique"], (jobs, option) =>
             jobs.SetByUniqueKeyAsync(option.Path, new Greeting(), ToOptions(option), Stop)),
@@ -53,29 +55,31 @@ internal static class HostingEntryPoints
             return ((V1.JobSpec)await context.ReadJobAsync(first.Id)).OnSuccess;
         }),
 
-        // Skip the "id" and "batch" options, because the batch API sets both itself.
+        // Skip the "id" option, which these cases use to find their jobs. The batch API sets "batch" itself.
         InApplication("Hosting: batch member", option => InCode(option) && !option.IsIn("id", "batch"),
             async (context, jobs, option) =>
         {
             var batch = await jobs.OpenBatchAsync(JobOptionCases.Batch, cancellationToken: Stop);
-            await batch.EnqueueAsync(new Hooked(option.Path), option.Path, Stop);
+            await batch.EnqueueAsync(new Hooked(option.Path), new() { Id = option.Path }, Stop);
             return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
         }),
-        InApplication("Hosting: batch member with options", InOptions, async (context, jobs, option) =>
+        InApplication("Hosting: batch member with options", option => InOptions(option) && !option.IsIn("id"),
+            async (context, jobs, option) =>
         {
             var batch = await jobs.OpenBatchAsync(JobOptionCases.Batch, cancellationToken: Stop);
-            await batch.EnqueueAsync(new Greeting(), option.Path, ToOptions(option), Stop);
+            await batch.EnqueueAsync(new Greeting(), ToOptions(option) with { Id = option.Path }, Stop);
             return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
-        }) with { Rejects = ["id"] },
-        InApplication("Hosting: batch member from a request", InCode, async (context, jobs, option) =>
+        }),
+        InApplication("Hosting: batch member from a request", option => InCode(option) && !option.IsIn("id"),
+            async (context, jobs, option) =>
         {
             var batch = await jobs.OpenBatchAsync(JobOptionCases.Batch, cancellationToken: Stop);
-            await batch.EnqueueAsync(option.Set!(JobOptionCases.Plain), option.Path, Stop);
+            await batch.EnqueueAsync(option.Set!(JobOptionCases.Plain), new() { Id = option.Path }, Stop);
             return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
-        }) with { Rejects = ["id", "batch"] },
+        }) with { Rejects = ["batch"] },
         InApplication("Hosting: batch follow-up", InCode, async (context, jobs, option) =>
         {
-            await jobs.OpenBatchAsync(option.Path, onFinish: new Hooked(option.Path), cancellationToken: Stop);
+            await jobs.OpenBatchAsync(option.Path, new() { OnFinish = new Hooked(option.Path) }, Stop);
             return await context.ReadFollowUpAsync(option.Path);
         }) with { Rejects = JobEntryPoints.NotOfFollowUp },
         new("Hosting: configuration", option => option.IsIn("queue"), async (OptionFixture context, JobRow _) =>
@@ -187,7 +191,41 @@ internal static class HostingEntryPoints
 
     private static async Task<string> PutAsync(IJobWriter jobs, ScheduleRow option)
     {
-        await jobs.PutScheduleAsync(option.Path, option.ToPlain().Times, new Greeting(), option.Set, Stop);
+        var schedule = option.Set!(option.ToPlain());
+        var job = schedule.Job;
+        var options = new ScheduleOptions
+        {
+            Policy = schedule.Policy,
+            Labels = schedule.Labels,
+            Runbook = schedule.Runbook,
+            IsPaused = schedule.IsPaused,
+            Queue = job.Queue,
+            Key = job.Key,
+            Priority = job.Priority,
+            Retry = job.Retry,
+            RunTimeout = job.RunTimeout,
+            StartDeadline = job.StartDeadline,
+            Delivery = job.Delivery,
+            Headers = job.Headers,
+            JobLabels = job.Labels,
+            JobRunbook = job.Runbook,
+            Then = job.OnSuccess is { } next ? [next] : [],
+            OnDead = job.OnDead,
+        };
+
+        // The message is a request with the fields that ScheduleOptions does not have.
+        var message = new JobRequest
+        {
+            Type = job.Type,
+            Payload = job.Payload,
+            ContentType = job.ContentType,
+            Id = job.Id,
+            Unique = job.Unique,
+            Delay = job.Delay,
+            Due = job.Due,
+            Batch = job.Batch,
+        };
+        await jobs.PutScheduleAsync(option.Path, schedule.Times, message, options, Stop);
         return option.Path;
     }
 

@@ -67,7 +67,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
     [Fact]
     public async Task A_handle_from_an_ID_waits_for_a_job_that_is_submitted_later()
     {
-        var price = Jobs.GetHandle<Price>("request-1").GetResultAsync(Cancelled);
+        var price = Jobs.GetResultAsync<Price>("request-1", Cancelled);
         await _sched.RunDueAsync();
 
         await Jobs.EnqueueAsync(new Quote(6), new() { Id = "request-1" }, Cancelled);
@@ -167,7 +167,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
     public async Task A_job_is_rescheduled_and_cancelled_by_its_ID()
     {
         var jobs = await Jobs.EnqueueManyAsync(
-            [new Quote(1), new Quote(2), new Quote(3)], static _ => new() { Delay = 9 * Day }, Cancelled);
+            [new Quote(1), new Quote(2), new Quote(3)], new() { Delay = 9 * Day }, Cancelled);
         Assert.All(jobs, static job => Assert.Equal(JobState.Scheduled, job.State));
 
         await Jobs.RescheduleAsync(jobs[0].Id, Day, Cancelled);
@@ -214,7 +214,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
     public async Task A_schedule_is_paused_resumed_and_triggered()
     {
         var times = ScheduleTimes.Elapsed(Day);
-        await Jobs.PutScheduleAsync<IJournal>("s", times, journal => journal.Note("run", null!), null, Cancelled);
+        await Jobs.PutScheduleAsync<IJournal>("s", times, journal => journal.Note("run", null!), Cancelled);
         await Jobs.PauseScheduleAsync("s", Cancelled);
         await _sched.AdvanceAsync(Day);
         Assert.Empty(_journal.Lines);
@@ -228,11 +228,51 @@ public sealed partial class JobClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Many_jobs_share_options_but_no_identity()
+    {
+        Quote[] quotes = [new(1), new(2)];
+        await Jobs.EnqueueManyAsync(quotes, new() { Key = "k", Delay = Day }, Cancelled);
+        await Jobs.EnqueueManyAsync(quotes, static quote => new() { Key = $"{quote.Items}", Delay = Day }, Cancelled);
+
+        var listed = Jobs.ListAsync(new() { Key = "k", States = [JobState.Scheduled] }, Cancelled);
+        Assert.Equal(2, await listed.CountAsync(Cancelled));
+        await Assert.ThrowsAsync<ArgumentException>(() => Jobs.EnqueueManyAsync(quotes, new() { Id = "a" }, Cancelled));
+        await Assert.ThrowsAsync<ArgumentException>(
+            () => Jobs.EnqueueManyAsync(quotes, new() { UniqueKey = "a" }, Cancelled));
+    }
+
+    [Fact]
+    public async Task A_schedule_is_read_with_its_options()
+    {
+        await Jobs.PutScheduleAsync(
+            "s", ScheduleTimes.Elapsed(Day), new Invoice(), new() { MaxAttempts = 2 }, Cancelled);
+
+        var stored = (await Jobs.GetScheduleAsync("s", Cancelled)).Request;
+
+        Assert.Equal(2, stored.Job.Retry!.MaxAttempts);
+    }
+
+    [Fact]
+    public async Task A_batch_skips_only_the_jobs_of_failed_calls_and_of_earlier_openings()
+    {
+        var batch = await Jobs.OpenBatchAsync("import", Cancelled);
+        Quote[] quotes = [new(1), new(1)];
+
+        Assert.Equal(new BatchEnqueueResult(2, 0), await batch.EnqueueManyAsync(quotes, Cancelled));
+        Assert.Equal(new BatchEnqueueResult(1, 0), await batch.EnqueueAsync(quotes[0], Cancelled));
+
+        batch = await Jobs.OpenBatchAsync("import", Cancelled);
+        await Assert.ThrowsAsync<FormatException>(() => batch.EnqueueManyAsync(
+            quotes.Select(static (quote, index) => index == 0 ? quote : throw new FormatException()), Cancelled));
+        Assert.Equal(new BatchEnqueueResult(1, 3), await batch.EnqueueManyAsync([.. quotes, .. quotes], Cancelled));
+        Assert.Equal(new BatchEnqueueResult(1, 0), await batch.EnqueueAsync(quotes[0], new() { Key = "k" }, Cancelled));
+    }
+
+    [Fact]
     public async Task A_batch_reports_its_counts()
     {
         var batch = await Jobs.OpenBatchAsync("import", cancellationToken: Cancelled);
-        await batch.EnqueueManyAsync(
-            [new Quote(1), new Quote(2), new Quote(-1)], static quote => $"{quote.Items}", Cancelled);
+        await batch.EnqueueManyAsync([new Quote(1), new Quote(2), new Quote(-1)], Cancelled);
         await batch.CloseAsync(Cancelled);
 
         BatchInfo[] views =

@@ -62,7 +62,8 @@ public sealed class NothingDroppedTests : IDisposable
         foreach (var runs in new[] { count + 1, 0 })
         {
             await CommitAsync(
-                sched, jobs => jobs.EnqueueBatchAsync("video", parts, new Countdown(0), cancellationToken: Cancelled));
+                sched,
+                jobs => jobs.EnqueueBatchAsync("video", parts, new() { OnSuccess = new Countdown(0) }, Cancelled));
             await sched.RunDueAsync();
 
             var notes = _notes.Take();

@@ -9,8 +9,8 @@ internal static class BatchExamples
 {
     public static async Task SendAsync(IJobClient jobs, string[] readers)
     {
-        var batch = await jobs.OpenBatchAsync("news-2027-01", onSuccess: new SendReport());
-        await batch.EnqueueManyAsync(readers.Select(mail => new SendIssue(mail)), id: issue => issue.Mail);
+        var batch = await jobs.OpenBatchAsync("news-2027-01", new() { OnSuccess = new SendReport() });
+        await batch.EnqueueManyAsync(readers.Select(mail => new SendIssue(mail)), issue => new() { Id = issue.Mail });
         await batch.CloseAsync();
     }
 }
@@ -19,5 +19,5 @@ public sealed class SendNews(Readers readers) : IJob
 {
     public Task RunAsync(JobContext job, CancellationToken cancellationToken) =>
         job.Batch.EnqueueManyAsync(
-            readers.All.Select(mail => new SendIssue(mail)), issue => issue.Mail, cancellationToken);
+            readers.All.Select(mail => new SendIssue(mail)), issue => new() { Id = issue.Mail }, cancellationToken);
 }

@@ -50,15 +50,15 @@ public sealed class BatchRuleTests : IAsyncLifetime
     [Fact]
     public async Task A_job_adds_to_its_own_batch_and_duplicates_are_counted()
     {
-        var batch = await Jobs.OpenBatchAsync("site", onSuccess: new Crawl(Depth: 0), cancellationToken: Stop);
-        Assert.Equal(new BatchEnqueueResult(1, 0), await batch.EnqueueAsync(new Crawl(2), "2", Stop));
+        var batch = await Jobs.OpenBatchAsync("site", new() { OnSuccess = new Crawl(Depth: 0) }, Stop);
+        Assert.Equal(new BatchEnqueueResult(1, 0), await batch.EnqueueAsync(new Crawl(2), new() { Id = "2" }, Stop));
         await batch.CloseAsync(Stop);
 
         await _sched.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         var done = await Client.Batches.GetAsync("site", Stop);
         Assert.Equal((BatchState.Done, 3, false), (done.State, done.Finished[JobState.Succeeded], done.HasFailed));
-        Assert.Equal(new BatchEnqueueResult(0, 1), await batch.EnqueueAsync(new Crawl(7), "2", Stop));
+        Assert.Equal(new BatchEnqueueResult(0, 1), await batch.EnqueueAsync(new Crawl(7), new() { Id = "2" }, Stop));
     }
 
     [Theory]
@@ -119,11 +119,11 @@ public sealed class BatchRuleTests : IAsyncLifetime
     public async Task After_retention_an_open_batchs_job_is_still_deduplicated_and_shows_only_its_outcome()
     {
         var batch = await Jobs.OpenBatchAsync("b", cancellationToken: Stop);
-        await batch.EnqueueAsync(new Crawl(0), "a", Stop);
+        await batch.EnqueueAsync(new Crawl(0), new() { Id = "a" }, Stop);
 
         await _sched.AdvanceAsync(TimeSpan.FromHours(25));
 
-        Assert.Equal(new BatchEnqueueResult(0, 1), await batch.EnqueueAsync(new Crawl(0), "a", Stop));
+        Assert.Equal(new BatchEnqueueResult(0, 1), await batch.EnqueueAsync(new Crawl(0), new() { Id = "a" }, Stop));
         var job = await Client.GetAsync("b/a", Stop);
         Assert.Equal((JobState.Succeeded, "b", 0), (job.State, job.Proto.BatchName, job.Payload.Length));
     }
@@ -150,6 +150,7 @@ public sealed class BatchRuleTests : IAsyncLifetime
     {
         public Task RunAsync(Crawl message, JobContext job, CancellationToken cancellationToken) => message.Depth == 0
             ? Task.CompletedTask
-            : job.Batch.EnqueueAsync(new Crawl(message.Depth - 1), $"{message.Depth - 1}", cancellationToken);
+            : job.Batch.EnqueueAsync(
+                new Crawl(message.Depth - 1), new() { Id = $"{message.Depth - 1}" }, cancellationToken);
     }
 }

@@ -23,8 +23,8 @@ public sealed partial class BatchScenarioTests
         var jobs = sched.Services.GetRequiredService<IJobClient>();
 
         // Simulate a submitter that crashes after adding only one job to the batch.
-        var crashed = await jobs.OpenBatchAsync("news-2027-01", onSuccess: new SendReport(), cancellationToken: Stop);
-        await crashed.EnqueueAsync(new SendIssue("anna"), "anna", Stop);
+        var crashed = await jobs.OpenBatchAsync("news-2027-01", new() { OnSuccess = new SendReport() }, Stop);
+        await crashed.EnqueueAsync(new SendIssue("anna"), new() { Id = "anna" }, Stop);
         await sched.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         await BatchExamples.SendAsync(jobs, Everybody);
@@ -35,7 +35,7 @@ public sealed partial class BatchScenarioTests
         Assert.Equal(Everybody, said[..^1].Order());
         Assert.Equal("report of 3", said[^1]);
         var late = await Assert.ThrowsAsync<SchedException>(
-            () => crashed.EnqueueAsync(new SendIssue("dora"), "dora", Stop));
+            () => crashed.EnqueueAsync(new SendIssue("dora"), new() { Id = "dora" }, Stop));
         Assert.Equal(ErrorReasons.BatchDone, late.Reason);
         var other = await Assert.ThrowsAsync<SchedException>(
             () => jobs.OpenBatchAsync("news-2027-01", cancellationToken: Stop));

@@ -286,7 +286,7 @@ public sealed partial class OutboxTests : IDisposable
             () => jobs.SetByUniqueKeyAsync("key", order),
             () => jobs.PutScheduleAsync("a", daily, order),
             () => jobs.OpenBatchAsync("import"),
-            () => shop.Get<JobClient>().BatchOf("import").EnqueueAsync(order, "7"),
+            () => shop.Get<JobClient>().BatchOf("import").EnqueueAsync(order),
             () => client.SubmitAsync(jobs.JobFor(order)),
             () => client.SubmitManyAsync([jobs.JobFor(order)]),
             () => client.Batches.OpenAsync("import"),
