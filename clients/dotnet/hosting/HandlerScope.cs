@@ -43,28 +43,9 @@ internal sealed partial class HandlerScope(
             }
 
             var unsaved = UnsavedOperations.BeginTracking();
-            var (hasRun, handling) = (false, Task.CompletedTask);
-            await settings.RunAsync(job, services, () =>
-            {
-                hasRun = true;
-                try
-                {
-                    return handling = entry.RunAsync(services, settings.Json, job, cancellationToken);
-                }
-                catch (Exception error)
-                {
-                    return handling = Task.FromException(error);
-                }
-            });
-            if (!hasRun)
-            {
-                throw new InvalidOperationException(
-                    "OnRun has not called next(), so the handler did not run. To fail the job without running it, "
-                    + "throw a JobFailedException.");
-            }
+            var handling = await RunMiddlewareAsync(entry, job, services, cancellationToken);
 
-            // Middleware that logs and swallows exceptions must not turn a failed or interrupted attempt into a
-            // success.
+            // Middleware that swallows an exception must not turn a failed or interrupted attempt into a success.
             await handling;
             unsaved.ThrowIfAny();
             if (cancellationToken.IsCancellationRequested)
@@ -97,6 +78,27 @@ internal sealed partial class HandlerScope(
         {
             await EndAsync(scope, job);
         }
+    }
+
+    // Returns the handler's own task.
+    private async Task<Task> RunMiddlewareAsync(
+        JobEntry entry, JobContext job, IServiceProvider services, CancellationToken cancellationToken)
+    {
+        Task? handling = null;
+        await settings.RunAsync(job, services, () =>
+        {
+            try
+            {
+                return handling = entry.RunAsync(services, settings.Json, job, cancellationToken);
+            }
+            catch (Exception error)
+            {
+                return handling = Task.FromException(error);
+            }
+        });
+        return handling ?? throw new InvalidOperationException(
+            "OnRun has not called next(), so the handler did not run. To fail the job without running it, throw a "
+            + "JobFailedException.");
     }
 
     private async Task EndAsync(AsyncServiceScope scope, JobContext job)

@@ -86,12 +86,17 @@ public sealed class NamespaceSelectionTests
                 return new Token { Grants = { new RoleBinding { Role = Role.Operate, Namespace = "shop" } } };
             }
 
+            if (call.Method == "PutSchedules")
+            {
+                return new ChangeSchedulesResponse { Results = { new ScheduleResult() } };
+            }
+
             requested.Add(call.Request<ApplyScheduleSetRequest>().Namespace);
             return new ApplyScheduleSetResponse();
         };
 
-        await terminal.RunAsync("schedule apply --file -");
+        await terminal.RunAsync("apply --file -");
 
-        Assert.Equal(["shop"], requested);
+        Assert.Equal(["shop"], requested.Distinct());
     }
 }

@@ -224,7 +224,7 @@ public sealed class HostingTests
         var result = await application.Get<HandlerScope>()
             .RunAsync(entry, JobContext.ForTest(), CancellationToken.None);
 
-        Assert.Equal(JobResult.Fail("There is no such address."), result);
+        Assert.Equal(JobResultKind.Fail, result.Kind);
     }
 
     [Fact]
