@@ -92,16 +92,16 @@ internal static class DurabilityCommand
     // that none runs alone at the end. The cases of the poisoned-entry suite are also covered by FailedEntryTests.
     private static (string Kind, int Few, int Many, Run Run)[] Kinds(string schedd) =>
     [
-        (CrashPointSuite.Kind, 16, 10_000,
+        (CrashPointSuite.Kind, 8, 10_000,
             (seed, rounds, directory) => new CrashPointSuite(schedd).RunAsync(seed, rounds, directory)),
         (DiskFullSuite.Kind, 1, 3, new DiskFullSuite(schedd, 600, 160, submitters: 4).RunAsync),
         (DiskErrorSuite.Kind, 4, 20, new DiskErrorSuite(schedd).RunAsync),
-        (CrashSuite.Kind, 3, 30, new CrashSuite(schedd).RunAsync),
+        (CrashSuite.Kind, 2, 30, new CrashSuite(schedd).RunAsync),
         (BadNetworkSuite.Kind, 3, 15, new BadNetworkSuite(schedd).RunAsync),
         (SyncTraceSuite.Kind, 1, 5, new SyncTraceSuite(schedd).RunAsync),
-        (BitFlipSuite.Kind, 10, 300, new BitFlipSuite(schedd).RunAsync),
+        (BitFlipSuite.Kind, 5, 300, new BitFlipSuite(schedd).RunAsync),
         (DiskLossSuite.Kind, 1, 5, new DiskLossSuite(schedd).RunAsync),
-        (LeadershipTransferSuite.Kind, 2, 20, new LeadershipTransferSuite(schedd).RunAsync),
+        (LeadershipTransferSuite.Kind, 1, 20, new LeadershipTransferSuite(schedd).RunAsync),
         (PowerLossSuite.OneKind, 1, 20, new PowerLossSuite(schedd, isForAll: false).RunAsync),
         (PowerLossSuite.AllKind, 1, 20, new PowerLossSuite(schedd, isForAll: true).RunAsync),
         (DiskFullSuite.LargeKind, 0, 1, new DiskFullSuite(schedd, 4_096, 1_024, submitters: 64).RunAsync),

@@ -216,7 +216,9 @@ describe("worker", { concurrency: 6 }, () => {
     });
     const once = { retry: { maxAttempts: 1 } };
     const handles = [await job.submit(false), await job.submit(false, once), await job.submit(true)];
-    const worker = work(t, sched, { concurrency: 3, shutdownTimeout: "1h" });
+
+    // The spare slot keeps a poll in progress, which must not take the released job.
+    const worker = work(t, sched, { concurrency: 4, shutdownTimeout: "1h" });
     await eventually(() => running === 3);
 
     const stopped = worker.stop();
@@ -225,6 +227,7 @@ describe("worker", { concurrency: 6 }, () => {
 
     const jobs = await Promise.all(handles.map((handle) => handle.get()));
     assert.deepEqual([...jobs.map(({ state }) => state), jobs[0]?.attempts], ["READY", "UNKNOWN", "DEAD", 0]);
+    assert.equal(running, 3);
   });
 
   it("a job whose handler ignores the shutdown is not released while the process continues", async (t) => {

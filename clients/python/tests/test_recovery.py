@@ -83,17 +83,21 @@ async def test_a_job_is_not_released_while_its_thread_runs_in_a_process_that_con
 
 
 async def test_only_a_retryable_failure_after_the_stop_signal_is_a_release(sched: AsyncSched, name: str) -> None:
-    started, stopped = asyncio.Barrier(4), asyncio.Event()
+    started, stopped, runs = asyncio.Barrier(4), asyncio.Event(), list[bool]()
 
     @sched.job(queue=name, retry={"max_attempts": 2, "delays": ["1h"]})
     async def convert(is_permanent: bool) -> None:
-        await started.wait()
+        runs.append(is_permanent)
+        if not stopped.is_set():
+            await started.wait()
         await stopped.wait()
         raise Fail("invalid") if is_permanent else OSError("The subprocess was killed.")
 
     once = convert.using(retry={"max_attempts": 1})
     handles = await sched.submit_many([convert.prepare(False), once.prepare(False), convert.prepare(True)])
-    async with sched.worker(slots=3) as worker:
+
+    # The spare slot keeps a poll in progress, which must not take the released job.
+    async with sched.worker(slots=4) as worker:
         await started.wait()
         worker.stop()
         stopped.set()
@@ -101,6 +105,7 @@ async def test_only_a_retryable_failure_after_the_stop_signal_is_a_release(sched
     jobs = [await handle.get() for handle in handles]
     assert [job.state for job in jobs] == [JobState.READY, JobState.UNKNOWN, JobState.DEAD]
     assert jobs[0].attempts == 0
+    assert len(runs) == 3
 
 
 @pytest.mark.parametrize("kind", ["result", "blocking", "watch", "batch", "ordered"])

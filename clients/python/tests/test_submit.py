@@ -88,7 +88,8 @@ async def test_submit_many_does_not_overtake_a_job_that_a_quota_rejects(
     await AsyncSched(url).call("PUT", f"/v1/namespaces/{name}", {"limits": {"bytes": 10_000}})
     sched = AsyncSched(url, namespace=name)
     same: dict[str, Any] = {order: "a"}
-    malformed = sched.prepare("t", delay="soon" if is_bisected else "1s")
+    unreadable: dict[str, Any] = {"key": 1} if is_bisected else {}
+    malformed = sched.prepare("t", **unreadable)
     jobs = [
         sched.prepare("t", "x" * 20_000, **same),
         malformed,

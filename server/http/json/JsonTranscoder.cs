@@ -54,7 +54,8 @@ internal sealed class JsonTranscoder(
             (route, var path) = MatchRoute(context);
             context.Features.Set(route);
             RoleFilter.ThrowIfDenied(GetRpcPath(route), principal);
-            var request = route.CreateRequest(path, context.Request.Query, await ReadBodyAsync(context));
+            var malformedJobs = new MalformedJobs();
+            var request = malformedJobs.CreateRequest(route, path, context.Request.Query, await ReadBodyAsync(context));
             ApplyIdempotencyKey(context, request, route);
             TraceHeaders.CopyToJobs(context.Request, request);
             if (route.IsEventStream)
@@ -74,15 +75,12 @@ internal sealed class JsonTranscoder(
             }
 
             var response = await calls.InvokeUnaryAsync(GetRpcPath(route), request, context);
+            malformedJobs.SetErrors(response);
             await HttpResponseWriter.SendAsync(context, response);
         }
         catch (JsonFieldException failure)
         {
-            FieldViolation[] fields =
-                [.. failure.All.Select(
-                    static each => new FieldViolation { Path = each.Path, Description = $"it {each.Why}" })];
-            await HttpResponseWriter.SendErrorAsync(
-                context, new ApiError(StatusCode.InvalidArgument, ErrorReason.InvalidField, fields).ToItemError());
+            await HttpResponseWriter.SendErrorAsync(context, ToItemError(failure));
         }
         catch (OverflowException) when (!context.Response.HasStarted)
         {
@@ -94,6 +92,14 @@ internal sealed class JsonTranscoder(
             await HttpResponseWriter.SendErrorAsync(context, error, route?.BodyField ?? "");
 #pragma warning restore CA1508
         }
+    }
+
+    public static ItemError ToItemError(JsonFieldException failure)
+    {
+        FieldViolation[] fields =
+            [.. failure.All.Select(
+                static each => new FieldViolation { Path = each.Path, Description = $"it {each.Why}" })];
+        return new ApiError(StatusCode.InvalidArgument, ErrorReason.InvalidField, fields).ToItemError();
     }
 
     /// <summary>The path of the RPC that a request is for, even if it was rejected early; empty if unknown.</summary>

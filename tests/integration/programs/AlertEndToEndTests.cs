@@ -72,6 +72,7 @@ public sealed class AlertEndToEndTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_alert_fires_once_with_a_working_command_and_resolves_automatically()
     {
         await BreakAsync();
@@ -87,7 +88,9 @@ public sealed class AlertEndToEndTests : IAsyncLifetime
         SetClock(_cluster[2], seconds: 0);
         await TellsAsync([]);
 
+        // If this node was the leader, the next one counts jobs only from its first check on.
         _cluster[2].Process.Kill();
+        await TellsAsync(["MEMBER_UNREACHABLE n3"]);
         await _client.SubmitManyAsync([.. Enumerable.Repeat(Parcel, 100_000)], Cancelled);
         alerts = await TellsAsync(["MEMBER_UNREACHABLE n3", Flood]);
         await RunAsync(alerts.Single(static it => KeyOf(it) == Flood).GetProperty("command").GetString()!);

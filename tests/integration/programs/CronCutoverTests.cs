@@ -48,6 +48,7 @@ public sealed class CronCutoverTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_minute_runs_once_after_Ansible_rewrites_a_line()
     {
         var lines = $"#Ansible: feed the cat\n{LineOf("c")}";

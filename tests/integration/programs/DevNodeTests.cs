@@ -36,7 +36,8 @@ public sealed class DevNodeTests : IDisposable
         await MustSucceedAsync(id);
 
         second.Signal(UnixSignal.Kill);
-        await Eventually.HoldsAsync(async () => !await IsOpenAsync(), "the node has ended, too");
+        await Eventually.HoldsAsync(async () => !await IsOpenAsync(), "the node has closed its port");
+        await Eventually.Holds(IsUnlocked, "the node has stopped writing to its data directory");
     }
 
     [Fact]
@@ -72,6 +73,20 @@ public sealed class DevNodeTests : IDisposable
         using var get = new RunningProgram(
             Checkout.Schedctl, ["job", "get", id, "--wait"], $"http://127.0.0.1:{_port}");
         Assert.Equal(0, (await get.EndAsync()).ExitCode);
+    }
+
+    private bool IsUnlocked()
+    {
+        var path = Assert.Single(Directory.GetFiles(Path.Combine(_data, "sched", $"dev-{_port}"), "lock"));
+        try
+        {
+            using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     private async Task<bool> IsOpenAsync()

@@ -19,6 +19,7 @@ public sealed partial class PackageTests(ExternalProjectDir outside, ITestOutput
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task The_hosting_readme_leads_from_an_empty_directory_to_a_job()
     {
         var start = Stopwatch.GetTimestamp();

@@ -10,6 +10,7 @@ namespace Sched.Tests.Integration.Raft;
 public sealed class SlowDiskTests
 {
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_leader_whose_flushes_take_longer_than_an_election_stays_the_leader()
     {
         using var disk = new SlowDisk();

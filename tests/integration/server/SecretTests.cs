@@ -32,6 +32,7 @@ public sealed class SecretTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_running_node_reloads_its_secret_and_keeps_the_old_one_if_the_file_is_invalid()
     {
         using var cluster = new ScheddCluster(3);

@@ -55,11 +55,13 @@ export class Attempt {
 
   /**
    * Runs the handler, unless `previous` is its outcome from an earlier delivery of the lease. Returns the ack if no
-   * node received it. Never throws.
+   * node received it. A release waits for `pollEnded`, because a poll in progress would take the job again. Never
+   * throws.
    */
-  async run(previous: WireAck | undefined): Promise<WireAck | undefined> {
+  async run(previous: WireAck | undefined, pollEnded: () => Promise<unknown>): Promise<WireAck | undefined> {
     const ack = previous ?? (await this.#execute());
     await this.#output.close();
+    if ("release" in ack) await pollEnded();
     if (!this.#isLeftToExpire) return (await this.#lease.ack(ack)) ? undefined : ack;
     this.#lease.stopHeartbeats();
     return undefined;

@@ -28,6 +28,7 @@ export class Poller {
   readonly #running = new Map<string, Attempt>();
   readonly #unsentAcks = new Map<string, WireAck>();
   readonly #expiringLeases: string[] = [];
+  #lastPoll: Promise<unknown> = Promise.resolve();
   #onSlotFreed = () => {};
   #abortReason: StopReason | undefined;
 
@@ -62,7 +63,9 @@ export class Poller {
 
       try {
         const age = stopwatch();
-        const { jobs, stop } = await this.#poll();
+        const poll = this.#poll();
+        this.#lastPoll = poll.catch(() => {});
+        const { jobs, stop } = await poll;
         if (stop) onDrain();
         hasUnstartedJobs = jobs.filter((job) => !this.#tryStart(job, age())).length > 0;
       } catch (error) {
@@ -111,7 +114,7 @@ export class Poller {
 
   // A job whose ack was lost is redelivered. Its outcome is remembered, so that its handler does not run again.
   async #complete(lease: string, attempt: Attempt): Promise<void> {
-    const unsent = await attempt.run(this.#unsentAcks.get(lease));
+    const unsent = await attempt.run(this.#unsentAcks.get(lease), () => this.#lastPoll);
     this.#unsentAcks.delete(lease);
     if (unsent) this.#unsentAcks.set(lease, unsent);
     if (this.#unsentAcks.size > UNSENT_ACKS_MAX) this.#unsentAcks.delete(this.#unsentAcks.keys().next().value ?? "");

@@ -194,7 +194,7 @@ class Submitter:
             if len(jobs) == 1 or not (is_caused_by_a_job or error.reason == "MESSAGE_TOO_LARGE"):
                 return [error] * len(jobs)
 
-            # One malformed job fails the whole request. Bisect, so that it does not fail the jobs of other callers.
+            # One job can fail the whole request. Bisect, so that it does not fail the jobs of other callers.
             half, order = len(jobs) // 2, _KeyOrder(lambda some: self._send_once(some, deadline))
             return await order.send(jobs[:half]) + await order.send(jobs[half:])
         return [

@@ -40,6 +40,7 @@ public sealed class UnresponsiveNodeTests(Browser browser) : IClassFixture<Brows
     [InlineData(Fault.Frozen)]
     [InlineData(Fault.CutOff)]
     [InlineData(Fault.TenSecondsLate)]
+    [Trait("Category", "Scheduled")]
     public async Task The_dashboard_never_shows_live_with_stats_older_than_ten_seconds(Fault fault)
     {
         await using var node = new DashboardNode();

@@ -128,17 +128,25 @@ internal static class HostingEntryPoints
 
     /// <summary>
     /// Declares schedules with the same JobCatalog call that the source generator emits for a <c>[Cron]</c> attribute.
+    /// A business day cannot be combined with most other rules, so it gets a declaration of its own.
     /// </summary>
-    public static EntryPoint<ScheduleRequest> Schedules { get; } = new(
-        "Hosting: declared schedule",
-        option => option.IsIn(["times", "policy.late_after", .. OfAttribute.Select(static path => $"job.{path}")])
-            && !option.IsIn(ScheduleOptionCases.SoleRules),
-        async (OptionFixture context, OptionCase<ScheduleRequest>[] rows) =>
+    public static EntryPoint<ScheduleRequest>[] Schedules { get; } =
+    [
+        Declare(
+            "Hosting: declared schedule",
+            option => option.IsIn(["times", "policy.late_after", .. OfAttribute.Select(static path => $"job.{path}")])
+                && !option.IsIn([.. ScheduleOptionCases.SoleRules, "times.business_day"])),
+        Declare("Hosting: declared business day", option => option.IsIn("times.business_day")),
+    ];
+
+    private static EntryPoint<ScheduleRequest> Declare(string name, Func<ScheduleRow, bool> offers) => new(
+        name, offers,
+        async (OptionFixture context, ScheduleRow[] rows) =>
         {
             var all = rows.Aggregate(rows[0].ToPlain(), static (schedule, option) => option.Set!(schedule));
             await context.StartAsync(catalog: new JobCatalog().Add<Nightly>(all.Times, all.Policy.LateAfter));
             var stored = await AwaitAsync(() => context.ReadScheduleAsync("nightly"));
-            return Array.ConvertAll<OptionCase<ScheduleRequest>, IMessage?>(rows, _ => stored);
+            return Array.ConvertAll<ScheduleRow, IMessage?>(rows, _ => stored);
         });
 
     // The message, the batch API and the outbox set the excluded fields. A JobRequest can set them too.

@@ -18,7 +18,7 @@ public sealed class OptionTests(OneNode node)
     private static readonly EntryPoint<JobRequest>[] OfJobs =
         [.. JobEntryPoints.All, .. HostingEntryPoints.Jobs];
     private static readonly EntryPoint<ScheduleRequest>[] OfSchedules =
-        [.. ScheduleEntryPoints.All, HostingEntryPoints.Schedules, .. HostingEntryPoints.PutSchedules];
+        [.. ScheduleEntryPoints.All, .. HostingEntryPoints.Schedules, .. HostingEntryPoints.PutSchedules];
 
     public static TheoryData<string> JobPlaceNames => [.. OfJobs.Select(static point => point.Name)];
 

@@ -251,12 +251,12 @@ public sealed class RecipeTests : IAsyncLifetime
         await using var scope = Test.Services.CreateAsyncScope();
         var db = scope.ServiceProvider.GetRequiredService<saas::Db>();
         scope.ServiceProvider.GetRequiredService<IJobClient>().In(db).PutSchedule(
-            "digest", ScheduleTimes.Daily(new TimeOnly(8, 0), "Asia/Tokio"), new saas::Digest("aiko"));
+            "digest", new() { Cron = ["0 8 * * *"], Calendar = "missing-calendar" }, new saas::Digest("aiko"));
         await db.SaveChangesAsync(Cancelled);
 
         var rejected = await Assert.ThrowsAsync<SchedAssertionException>(Test.RunDueAsync);
 
-        Assert.Contains("Asia/Tokio", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("missing-calendar", rejected.Message, StringComparison.Ordinal);
         await Test.RunDueAsync();
     }
 

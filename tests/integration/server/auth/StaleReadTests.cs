@@ -14,6 +14,7 @@ public sealed class StaleReadTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Without_a_leader_lists_are_served_if_the_caller_allows_stale_reads()
     {
         await using var nodes = new AuthCluster();

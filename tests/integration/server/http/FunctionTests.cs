@@ -57,6 +57,7 @@ public sealed class FunctionTests : ClientCluster
         "node", "app.mjs", NodeApp, "node", [Programs.NodePackage.Cli, "app.mjs", "--concurrency", "1"]);
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_blocking_handler_runs_once_and_is_retried_elsewhere_if_its_worker_is_killed()
     {
         await InstallAsync();

@@ -79,7 +79,9 @@ public sealed class ClockSkewTests : IDisposable
         Assert.Equal(JobState.Scheduled, (await api.GetAsync(id)).State);
         await Eventually.HoldsAsync(
             async () => (await api.GetAsync("next-year")).State == JobState.Scheduled, "the job waits for its date");
-        Assert.Equal(JobState.Scheduled, (await api.GetAsync("in-a-while")).State);
+        var delayed = await api.GetAsync("in-a-while");
+        Assert.Equal(JobState.Scheduled, delayed.State);
+        Assert.InRange((delayed.Due - Now).ToTimeSpan().TotalSeconds, -2, 32);
 
         // A new leader must keep the corrected time and not go back to the wrong one.
         await _cluster.LeadAsync(_cluster.Nodes.First(node => node.Api != api).Name);
@@ -130,6 +132,7 @@ public sealed class ClockSkewTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_delay_is_exact_after_an_eight_hour_outage()
     {
         Array.ForEach(_cluster.Nodes, static node => Set(node, TimeSpan.FromHours(-8)));

@@ -57,6 +57,7 @@ public sealed class FailedEntryTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task If_the_leaders_own_command_fails_only_reads_work_until_another_build_runs()
     {
         await using var cluster = await PoisonedCluster.StartAsync(3, static _ => true);
@@ -88,6 +89,7 @@ public sealed class FailedEntryTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_second_failed_request_stops_the_cluster_until_an_operator_skips_it()
     {
         await using var cluster = await PoisonedCluster.StartAsync(3, static _ => true);

@@ -99,6 +99,7 @@ public sealed class FormationTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Nodes_of_two_clusters_do_not_join_each_other()
     {
         using var cluster = await ScheddCluster.StartAsync(2);

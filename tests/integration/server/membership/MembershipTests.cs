@@ -169,6 +169,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_rejected_membership_change_suggests_a_fix_and_changes_nothing()
     {
         using var cluster = await ScheddCluster.StartAsync(3, Often);

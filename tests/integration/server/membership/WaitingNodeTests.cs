@@ -11,6 +11,7 @@ public sealed class WaitingNodeTests
     private static readonly string[] Often = ["--checkpoint-entries", "40", "--checkpoint-min-interval-ms", "0"];
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_cluster_is_created_explicitly_and_removed_nodes_wait_to_be_added_again()
     {
         using var cluster = new ScheddCluster(3);
@@ -73,6 +74,7 @@ public sealed class WaitingNodeTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_restored_node_waits_until_the_old_cluster_has_stopped()
     {
         using var cluster = await ScheddCluster.StartAsync(2);

@@ -58,6 +58,7 @@ public sealed class DiskFullTests
     // A log file can be deleted only after two checkpoints, and checkpoints are normally triggered by new log entries.
     // A full node rejects jobs and so gets no new entries, but must still free its log files.
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Nodes_that_are_out_of_space_free_their_log_files()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -27,6 +27,7 @@ class QueuePoller:
         self._path = f"/v1/queues/{segment(queue)}:poll"
         self._session = str(uuid.uuid4())
         self._is_interrupted = False
+        self._poll_lock = asyncio.Lock()
 
         # A lease stays here until its ack is decided, so the cluster never redelivers a job that has run.
         self._leases: dict[str, Lease] = {}
@@ -71,7 +72,8 @@ class QueuePoller:
             while has_skipped_jobs or await self._wait_for_capacity():
                 requested_at, has_skipped_jobs = time.monotonic(), False
                 try:
-                    response = await self._poll()
+                    async with self._poll_lock:
+                        response = await self._poll()
                 except SchedError as error:
                     log.warning("Cannot poll queue %s: %s", self.queue, error)
                     await asyncio.sleep(settings.POLL_SECONDS)
@@ -122,6 +124,11 @@ class QueuePoller:
             else:
                 log.warning("There is no handler for jobs of type '%s'.", lease.context.type)
                 ack = {"unsupported_type": True}
+            if "release" in ack:
+                # A poll in progress would take the job again. Aborting the poll could lose jobs in transit, which the
+                # cluster counts as started.
+                async with self._poll_lock:
+                    pass
             await lease.acknowledge(ack, self._host.stopping)
         finally:
             maintenance.cancel()

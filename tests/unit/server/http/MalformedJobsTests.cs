@@ -1,0 +1,46 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Sched.Server.Http;
+using Sched.V1;
+using Sched.Wire.Api.Json;
+using Xunit;
+
+namespace Sched.Tests.Server;
+
+public sealed class MalformedJobsTests
+{
+    private readonly MalformedJobs _malformedJobs = new();
+
+    [Theory]
+    [InlineData("'delay': 'soon'", "jobs[1].delay")]
+    [InlineData("'due': '2031-07-01T06:00:00'", "jobs[1].due")]
+    [InlineData("'labels': {'customer': null}", "jobs[1].labels")]
+    [InlineData("'dealy': '5m'", "jobs[1].dealy")]
+    public void A_malformed_job_is_emptied_and_gets_its_error_at_its_position(string field, string path)
+    {
+        var request = CreateRequest("{'jobs': [{'type': 'a'}, {'type': 'b', " + field + "}, {'type': 'c'}]}");
+        var response = new SubmitJobsResponse { Results = { request.Jobs.Select(static _ => new SubmitResult()) } };
+
+        _malformedJobs.SetErrors(response);
+
+        Assert.Equal(["a", "", "c"], request.Jobs.Select(static job => job.Type));
+        Assert.Equal(["", "INVALID_FIELD", ""], response.Results.Select(static result => result.Error?.Reason ?? ""));
+        Assert.StartsWith(path, Assert.Single(response.Results[1].Error.Fields).Path, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("{'jobs': [{'type': 'a'}, {'delay': 'soon'}")]
+    [InlineData("{'jobs': [{'type': 'a'}, {'key': 1}]}")]
+    [InlineData("{'jobs': [{'type': 'a'}, {'queue': 1}]}")]
+    [InlineData("{'jobs': [{'type': 'a'}, 1]}")]
+    [InlineData("{'jobs': [{'type': 'a'}, {'delay': 'soon'}], 'unknown': 1}")]
+    [InlineData("{'jobs': [{'delay': 'soon'}]}")]
+    public void Other_errors_fail_the_whole_request(string json) =>
+        Assert.Throws<JsonFieldException>(() => CreateRequest(json));
+
+    private SubmitJobsRequest CreateRequest(string json) => (SubmitJobsRequest)_malformedJobs.CreateRequest(
+        HttpRoute.AllRoutes.Single(static route => route.PathTemplate == "/v1/jobs:submit"),
+        new Dictionary<string, string>(StringComparer.Ordinal),
+        QueryCollection.Empty,
+        Encoding.UTF8.GetBytes(json.Replace('\'', '"')));
+}
