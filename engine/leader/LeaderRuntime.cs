@@ -150,7 +150,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     }
 
     /// <summary>Raises the cluster's feature level, starting with this command's entry.</summary>
-    public Task<AppliedCommand> RaiseFeatureLevelAsync(string caller, int level)
+    public Task<AppliedCommand> ProposeFeatureLevelAsync(string caller, int level)
     {
         _proposalLanes.RaiseFeatureLevel(level);
         return _proposalLanes.ProposeAsync(caller, new RecordAuditEvent(AuditAction.FinalizeUpgrade, $"{level}"));

@@ -170,7 +170,7 @@ public sealed partial class JobStore
     // FASTER would otherwise flush them at some later time, altering a sector that a checkpoint has already hashed.
     private static unsafe void RewriteLastSector(Faster faster)
     {
-        using var session = CreateFasterSession(faster);
+        using var session = NewFasterSession(faster);
         var key = RecordKey.OfOpening;
         var nothing = 0L;
         var value = SpanByte.FromPointer((byte*)&nothing, sizeof(long));

@@ -38,7 +38,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
         _logDevice = log;
         _faster = faster;
         _checkpointer = checkpoints;
-        _fasterSession = CreateFasterSession();
+        _fasterSession = NewFasterSession();
         _recordReader = new RecordBatchReader(_fasterSession, faster, faultLatch);
         _successReader = new SuccessReader(_recordReader);
         _blockReader = new BlockReader(_recordReader);
@@ -164,13 +164,13 @@ public sealed partial class JobStore : IJobStore, IDisposable
     }
 
     /// <summary>Opens a reader for another thread. Dispose it before the store.</summary>
-    public JobReader OpenReader() => new(CreateFasterSession(), _faster, _faultLatch);
+    public JobReader OpenReader() => new(NewFasterSession(), _faster, _faultLatch);
 
     /// <summary>Opens a log compactor. Dispose it before the store.</summary>
     /// <param name="liveness">Determines which records are still live.</param>
     /// <param name="partBytes">How many bytes of the log to remove at a time; a multiple of the page size.</param>
     public LogCompactor OpenCompactor(IRecordLiveness liveness, long partBytes = LogCompactor.DefaultRangeBytes) =>
-        new(_faster, CreateFasterSession(), CreateFasterSession(), liveness, _checkpointStartLock, _faultLatch,
+        new(_faster, NewFasterSession(), NewFasterSession(), liveness, _checkpointStartLock, _faultLatch,
             partBytes);
 
     /// <summary>
@@ -209,9 +209,9 @@ public sealed partial class JobStore : IJobStore, IDisposable
         _logDevice.Dispose();
     }
 
-    private Session CreateFasterSession() => CreateFasterSession(_faster);
+    private Session NewFasterSession() => NewFasterSession(_faster);
 
-    private static Session CreateFasterSession(Faster faster) =>
+    private static Session NewFasterSession(Faster faster) =>
         faster.For(new RecordFunctions()).NewSession<RecordFunctions>();
 
     private Span<byte> GetEncodeBuffer(int minLength)

@@ -100,13 +100,13 @@ internal static class StoppedNodeCommand
     }
 
     /// <summary>The options for running a node standalone.</summary>
-    public static RaftOptions CreateRaftOptions(
-        DataDirectory directory, EngineHost host, ICheckpointPart[] parts) => new()
-    {
-        DataDirectory = directory.Path,
-        Self = new ClusterMember("alone", directory.NodeId, PlaceholderEndPoint, PlaceholderEndPoint),
-        Applier = host,
-        CheckpointParts = parts,
-        CheckpointSource = new PeerCheckpointSource(tls: null),
-    };
+    public static RaftOptions CreateRaftOptions(DataDirectory directory, EngineHost host, ICheckpointPart[] parts) =>
+        new()
+        {
+            DataDirectory = directory.Path,
+            Self = new ClusterMember("alone", directory.NodeId, PlaceholderEndPoint, PlaceholderEndPoint),
+            Applier = host,
+            CheckpointParts = parts,
+            CheckpointSource = new PeerCheckpointSource(tls: null),
+        };
 }

@@ -64,7 +64,7 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, Members
         else if (next?.AtMs <= node.Runtime.NowMs && others.All(static link => link.IsReachable)
             && memberChanges.JoiningMemberName is null)
         {
-            await node.Runtime.RaiseFeatureLevelAsync(EntryHeader.LeaderCallerName, supported);
+            await node.Runtime.ProposeFeatureLevelAsync(EntryHeader.LeaderCallerName, supported);
         }
     });
 
@@ -92,7 +92,7 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, Members
             throw ApiErrors.MembersNotUpgraded(string.Join(", ", outdated)).ToException();
         }
 
-        var applied = await node.Runtime.RaiseFeatureLevelAsync(caller, newest);
+        var applied = await node.Runtime.ProposeFeatureLevelAsync(caller, newest);
         return (newest, applied.LogIndex);
     }
 

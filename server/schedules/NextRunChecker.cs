@@ -112,9 +112,9 @@ internal sealed class NextRunChecker(
             return CreatePassResult($"Queue {_queue.Name} is dispatching jobs.");
         }
 
+        var duration = DurationFormat.Short(time);
         return CreateWarningResult(FormattableString.Invariant(
-            $"{_queue.ReadyCount:N0} jobs in queue {_queue.Name} are ahead and need about {
-                DurationFormat.Short(time)}."));
+            $"{_queue.ReadyCount:N0} jobs in queue {_queue.Name} are ahead and need about {duration}."));
     }
 
     private DrainTimeEstimator CreateDrainEstimator() => new(

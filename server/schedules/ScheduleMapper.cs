@@ -152,7 +152,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
     public static ScheduleState GetScheduleState(ScheduleView view, bool isManual) =>
         view.IsPaused ? ScheduleState.Paused
         : !isManual && view is
-            { IsExhausted: true, UpcomingOccurrences.Count: 0, WaitingOccurrenceCount: 0, LiveRunSeqs.Count: 0 }
+        { IsExhausted: true, UpcomingOccurrences.Count: 0, WaitingOccurrenceCount: 0, LiveRunSeqs.Count: 0 }
             ? ScheduleState.Completed
         : ScheduleState.Active;
 

@@ -60,7 +60,7 @@ internal sealed class MetricsPipeline : IDisposable
         {
             // .NET 10 declares these two gauges as counters. ProcessMetrics reports them instead.
             ObservableCounter<long>
-                { Name: ProcessMetrics.ThreadCountMetricName or ProcessMetrics.QueueLengthMetricName } =>
+            { Name: ProcessMetrics.ThreadCountMetricName or ProcessMetrics.QueueLengthMetricName } =>
                 MetricStreamConfiguration.Drop,
             Histogram<double> => new ExplicitBucketHistogramConfiguration
             {

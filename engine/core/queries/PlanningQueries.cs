@@ -62,9 +62,8 @@ public sealed class PlanningQueries
                 // With the new time zone data, the next occurrence may be earlier than the armed one, so replan from
                 // the current time.
                 var afterMs = row.GetReplanFromMs(_schedules.History.GetReplanAfterMs(in row));
-                outdated.Add(
-                    CreateRequest(in row, afterMs, armedCount: 0)
-                        with { ReplacedFireTimeMs = row.FirstArmed.FireTimeMs });
+                var request = CreateRequest(in row, afterMs, armedCount: 0);
+                outdated.Add(request with { ReplacedFireTimeMs = row.FirstArmed.FireTimeMs });
             }
         }
 

@@ -42,7 +42,10 @@ internal sealed class RunFactory(
             var id = JobIds.IsUuid(request.Id.Span) ? default : request.Id;
             reads.Put(new NameRecord
             {
-                LookupKey = key, JobSeq = job.Seq, ContentHash = request.ContentHash, FullJobId = id,
+                LookupKey = key,
+                JobSeq = job.Seq,
+                ContentHash = request.ContentHash,
+                FullJobId = id,
             });
         }
 

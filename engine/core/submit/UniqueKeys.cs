@@ -71,7 +71,9 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
         var key = JobIds.HashUniqueKey(entry.HashKey, job.NamespaceId, rule.Key.Span);
         reads.Put(new NameRecord
         {
-            LookupKey = key, JobSeq = job.Seq, ContentHash = UniqueKeyTerms.FromRule(rule).PackedBits,
+            LookupKey = key,
+            JobSeq = job.Seq,
+            ContentHash = UniqueKeyTerms.FromRule(rule).PackedBits,
         });
         if (claim.LeasedHolderSeq > 0)
         {

@@ -39,7 +39,11 @@ internal struct SubqueueRow : ITicketListRow
         subqueues[subqueue] =
             new SubqueueRow
             {
-                KeySlot = key, Priority = priority, NextSlotOfKey = -1, PreviousInRing = -1, NextInRing = -1,
+                KeySlot = key,
+                Priority = priority,
+                NextSlotOfKey = -1,
+                PreviousInRing = -1,
+                NextInRing = -1,
             };
         return subqueue;
     }

@@ -256,7 +256,7 @@ public sealed class RecipeTests : IAsyncLifetime
 
         var rejected = await Assert.ThrowsAsync<SchedAssertionException>(Test.RunDueAsync);
 
-        Assert.Contains("missing-calendar", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("'digest'", rejected.Message, StringComparison.Ordinal);
         await Test.RunDueAsync();
     }
 

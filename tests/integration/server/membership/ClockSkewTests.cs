@@ -81,7 +81,7 @@ public sealed class ClockSkewTests : IDisposable
             async () => (await api.GetAsync("next-year")).State == JobState.Scheduled, "the job waits for its date");
         var delayed = await api.GetAsync("in-a-while");
         Assert.Equal(JobState.Scheduled, delayed.State);
-        Assert.InRange((delayed.Due - Now).ToTimeSpan().TotalSeconds, -2, 32);
+        Assert.InRange((delayed.DueAt - Now).ToTimeSpan().TotalSeconds, -2, 32);
 
         // A new leader must keep the corrected time and not go back to the wrong one.
         await _cluster.LeadAsync(_cluster.Nodes.First(node => node.Api != api).Name);

@@ -26,13 +26,16 @@ internal sealed class RpcPathRecorder : Interceptor
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
         Path = context.Method.FullName;
-        return _isDryRun
-            ? new AsyncUnaryCall<TResponse>(
-                Task.FromResult<TResponse>(default!),
-                Task.FromResult(new Metadata()),
-                static () => Status.DefaultSuccess,
-                static () => [],
-                static () => { })
-            : continuation(request, context);
+        if (!_isDryRun)
+        {
+            return continuation(request, context);
+        }
+
+        return new AsyncUnaryCall<TResponse>(
+            Task.FromResult<TResponse>(default!),
+            Task.FromResult(new Metadata()),
+            static () => Status.DefaultSuccess,
+            static () => [],
+            static () => { });
     }
 }
