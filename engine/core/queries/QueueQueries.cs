@@ -30,10 +30,14 @@ public sealed class QueueQueries
     public bool CanSubmitTo(uint namespaceNumber, string name) =>
         _queues.GetNamespace(namespaceNumber).AutoCreatesQueues || TryGetNumber(namespaceNumber, name, out _);
 
-    /// <summary>Returns why a queue can be neither found nor created implicitly, or else <c>Done</c>.</summary>
+    /// <summary>
+    /// Returns why a queue can be neither found nor created implicitly, or else <c>Done</c>. While a deleted queue is
+    /// due for purging, only a command can tell, so the result is <c>Done</c> too.
+    /// </summary>
     public ResultCode CheckFindOrCreate(uint namespaceNumber, string name) =>
         TryGetNumber(namespaceNumber, name, out _) ? ResultCode.Done
         : !CanSubmitTo(namespaceNumber, name) ? ResultCode.QueueNotFound
+        : _queues.IsPurgeDue ? ResultCode.Done
         : _queues.CheckQueueLimits(_queues.GetNamespace(namespaceNumber));
 
     /// <summary>

@@ -10,6 +10,8 @@ internal sealed partial class QueueTable
     private readonly SortedSet<(long AtMs, uint Queue)> _queuesPendingPurge = [];
     private readonly SortedSet<uint> _freeQueueIds = [];
 
+    public bool IsPurgeDue => _queuesPendingPurge.Count > 0 && _queuesPendingPurge.Min.AtMs <= entry.SteadyMs;
+
     /// <summary>Deletes a queue without live runs, schedules and sessions.</summary>
     public void Delete(QueueState queue)
     {
@@ -62,9 +64,7 @@ internal sealed partial class QueueTable
     /// <summary>Frees the IDs of deleted queues whose history has expired, up to a fixed number per call.</summary>
     public void PurgeDeletedQueues()
     {
-        for (var i = 0;
-            i < MaxPurgesPerCommand && _queuesPendingPurge.Count > 0 && _queuesPendingPurge.Min.AtMs <= entry.SteadyMs;
-            i++)
+        for (var i = 0; i < MaxPurgesPerCommand && IsPurgeDue; i++)
         {
             var queue = this[_queuesPendingPurge.Min.Queue];
             _queuesPendingPurge.Remove(_queuesPendingPurge.Min);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Sched.Sdk;
@@ -5,39 +6,54 @@ using Sched.Sdk;
 namespace Sched.Hosting;
 
 /// <summary>
-/// Creates the default IDs of the jobs that one writer adds to a batch. An ID is the content's hash, followed by a
-/// counter that tells equal jobs apart, so a writer that starts again repeats its IDs, in any order. Thread-safe.
+/// Creates the default IDs of the jobs that one writer adds to a batch. A writer that starts again repeats its IDs, in
+/// any order. Thread-safe.
 /// </summary>
 /// <param name="writer">The ID of the job whose handler adds the jobs, or empty.</param>
 internal sealed class BatchJobIds(string writer = "")
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, int> _occurrences = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Queue<string>> _returnedIds = new(StringComparer.Ordinal);
+    private readonly Dictionary<ulong, int> _occurrences = [];
+    private readonly SortedSet<(ulong Hash, int Occurrence)> _returnedIds = [];
 
-    public string CreateId(JobRequest job)
+    public static string Format((ulong Hash, int Occurrence) id) =>
+        FormattableString.Invariant($"{id.Hash:x16}-{id.Occurrence}");
+
+    /// <summary>Returns the hash of a job's content, and a number that tells equal jobs apart.</summary>
+    public (ulong Hash, int Occurrence) CreateId(JobRequest job)
     {
-        var head = Encoding.UTF8.GetBytes($"{writer}\0{job.Type}\0{job.Queue}\0{job.Key}\0");
-        var hash = Convert.ToHexStringLower(SHA256.HashData([.. head, .. job.Payload.Span]), 0, 8);
+        var hash = BinaryPrimitives.ReadUInt64BigEndian(
+            SHA256.HashData([.. Encoding.UTF8.GetBytes(writer), .. GetContent(job)]));
         lock (_lock)
         {
-            return _returnedIds.TryGetValue(hash, out var returned) && returned.TryDequeue(out var id)
-                ? id
-                : $"{hash}-{_occurrences[hash] = _occurrences.GetValueOrDefault(hash) + 1}";
+            var returned = _returnedIds.Count == 0
+                ? default
+                : _returnedIds.GetViewBetween((hash, 1), (hash, int.MaxValue)).Min;
+            return _returnedIds.Remove(returned)
+                ? returned
+                : (hash, _occurrences[hash] = _occurrences.GetValueOrDefault(hash) + 1);
         }
     }
 
     /// <summary>Takes back the IDs of a failed call, so that its retry uses them again.</summary>
-    public void Return(IEnumerable<string> ids)
+    public void Return(IEnumerable<(ulong Hash, int Occurrence)> ids)
     {
         lock (_lock)
         {
-            foreach (var id in ids)
-            {
-                var hash = id[..id.IndexOf('-', StringComparison.Ordinal)];
-                _returnedIds.TryAdd(hash, []);
-                _returnedIds[hash].Enqueue(id);
-            }
+            _returnedIds.UnionWith(ids);
         }
+    }
+
+    // The due time and the headers are left out, because they often differ when the writer starts again.
+    private static byte[] GetContent(JobRequest? job)
+    {
+        if (job is null)
+        {
+            return [0];
+        }
+
+        var head = Encoding.UTF8.GetBytes(FormattableString.Invariant(
+            $"\0{job.Type}\0{job.Queue}\0{job.Key}\0{job.Delay}\0{job.Priority}\0{job.Payload.Length}\0"));
+        return [.. head, .. job.Payload.Span, .. GetContent(job.OnSuccess), .. GetContent(job.OnDead)];
     }
 }

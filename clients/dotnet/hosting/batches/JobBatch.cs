@@ -24,8 +24,9 @@ public sealed class JobBatch
 
     /// <summary>
     /// Submits a job for each message. The jobs can start before the batch is closed. A job's default ID derives from
-    /// its message, queue and key, so it is a duplicate if a failed call, or the application before it reopened the
-    /// batch, has added it.
+    /// its message, queue, key, delay, priority and follow-ups, so it is a duplicate if a failed call, or the
+    /// application before it reopened the batch, has added it. Each default ID takes about 50 bytes of memory. Set the
+    /// IDs of jobs that differ only in other options, such as the due time.
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="messages">The messages. They are enumerated once and not buffered.</param>
@@ -55,7 +56,7 @@ public sealed class JobBatch
     {
         ArgumentNullException.ThrowIfNull(messages);
         ArgumentNullException.ThrowIfNull(options);
-        var defaultIds = new List<string>();
+        var defaultIds = new List<(ulong, int)>();
         try
         {
             return await SubmitAsync(
@@ -71,7 +72,7 @@ public sealed class JobBatch
     /// <summary>Submits the job for one message.</summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="message">The message.</param>
-    /// <param name="options">The job's options. The default ID derives from its message, queue and key.</param>
+    /// <param name="options">The job's options. The default ID derives from the job's content.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be submitted.</param>
     [OverloadResolutionPriority(1)]
     public Task<BatchEnqueueResult> EnqueueAsync<T>(
@@ -114,7 +115,7 @@ public sealed class JobBatch
         return new BatchEnqueueResult(added, duplicates);
     }
 
-    private JobRequest JobFor<T>(T message, JobOptions? options, List<string> defaultIds)
+    private JobRequest JobFor<T>(T message, JobOptions? options, List<(ulong, int)> defaultIds)
     {
         if (message is JobRequest { Batch: not null })
         {
@@ -127,6 +128,6 @@ public sealed class JobBatch
             defaultIds.Add(_ids.CreateId(job));
         }
 
-        return job with { Batch = Name, Id = job.Id ?? defaultIds[^1] };
+        return job with { Batch = Name, Id = job.Id ?? BatchJobIds.Format(defaultIds[^1]) };
     }
 }

@@ -64,6 +64,7 @@ public sealed record ScheduleOptions
     public string? Set { get; init; }
 
     /// <inheritdoc cref="ScheduleRequest.Etag"/>
+    /// <remarks>The outbox rejects it.</remarks>
     public string Etag { get; init; } = "";
 
     /// <inheritdoc cref="ScheduleRequest.Version"/>

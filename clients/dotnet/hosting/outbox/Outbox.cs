@@ -73,6 +73,14 @@ internal sealed class Outbox(
         }
 
         var prepared = SchedClient.PreparePutSchedule(schedule);
+
+        // The relay drops earlier operations on the schedule, so a condition would see the wrong state.
+        if (schedule.Etag.Length > 0)
+        {
+            throw new ArgumentException(
+                "The outbox cannot check an etag. Remove Etag, or put the schedule directly.", nameof(schedule));
+        }
+
         OutboxTimesValidator.ValidateTimes(schedule, NamespaceOf(client));
         OutboxTimesValidator.ValidateDue(schedule.Job, time.GetUtcNow());
         return new($"put-schedule {schedule.Name} {NewId()}", prepared, HashOf("schedule", schedule.Name));
@@ -221,7 +229,7 @@ internal sealed class Outbox(
         foreach (var job in jobs)
         {
             OutboxTimesValidator.ValidateDue(job, time.GetUtcNow());
-            yield return CountFromNow(job) with { Id = job.Id ?? ids.CreateId(job) };
+            yield return CountFromNow(job) with { Id = job.Id ?? BatchJobIds.Format(ids.CreateId(job)) };
         }
     }
 

@@ -45,6 +45,7 @@ internal sealed partial class DeclaredSchedules(
     /// <summary>Applies the schedule set repeatedly while the application runs, and then releases it.</summary>
     public async Task KeepAsync(TimeProvider time, CancellationToken cancellationToken)
     {
+        var willRetry = false;
         try
         {
             while (true)
@@ -60,9 +61,18 @@ internal sealed partial class DeclaredSchedules(
             _queuesDeclared.TrySetResult();
             throw;
         }
+        catch (SchedException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The process is still running, so an older build must not take over the set.
+            willRetry = true;
+            throw;
+        }
         finally
         {
-            await UnregisterAsync();
+            if (!willRetry)
+            {
+                await UnregisterAsync();
+            }
         }
     }
 

@@ -266,6 +266,10 @@ public sealed partial class JobClientTests : IAsyncLifetime
             quotes.Select(static (quote, index) => index == 0 ? quote : throw new FormatException()), Cancelled));
         Assert.Equal(new BatchEnqueueResult(1, 3), await batch.EnqueueManyAsync([.. quotes, .. quotes], Cancelled));
         Assert.Equal(new BatchEnqueueResult(1, 0), await batch.EnqueueAsync(quotes[0], new() { Key = "k" }, Cancelled));
+
+        batch = await Jobs.OpenBatchAsync("import", Cancelled);
+        var delayed = await batch.EnqueueAsync(quotes[0], new() { Delay = TimeSpan.FromDays(7) }, Cancelled);
+        Assert.Equal(new BatchEnqueueResult(1, 0), delayed);
     }
 
     [Fact]

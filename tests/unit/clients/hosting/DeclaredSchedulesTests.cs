@@ -156,6 +156,22 @@ public sealed class DeclaredSchedulesTests
         await stop.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
     }
 
+    [Fact]
+    public void A_transient_error_does_not_report_that_the_process_stops()
+    {
+        using var shop = Start(Reports);
+        shop.Cluster.Serve = call =>
+        {
+            Serve(call);
+            throw FakeCluster.Error(Grpc.Core.StatusCode.Unavailable, ErrorReasons.NoLeader);
+        };
+
+        shop.Pass(TimeSpan.FromMinutes(10));
+
+        Assert.True(_requests.Count > 2);
+        Assert.DoesNotContain(_requests, static request => request.Stopping);
+    }
+
     /// <summary>Starts an instance and runs it for a second.</summary>
     private FakeApplication Start(JobCatalog jobs)
     {

@@ -27,6 +27,18 @@ public sealed partial class OutboxTests
         Assert.Equal(0, Count("sched_outbox"));
     }
 
+    [Theory]
+    [InlineData(7, "")]
+    [InlineData(0, ScheduleRequest.NoEtag)]
+    public void A_schedule_with_a_version_or_an_etag_is_rejected(long version, string etag)
+    {
+        using var shop = Start();
+        var recorder = shop.Get<IJobClient>().RecordTo(static _ => Assert.Fail("An operation was recorded."));
+
+        Assert.Throws<ArgumentException>(() => recorder.PutSchedule(
+            "digest", new() { Cron = ["@daily"] }, new OrderPlaced(1), new() { Version = version, Etag = etag }));
+    }
+
     [Fact]
     public void A_reused_job_ID_neither_hides_a_temporary_error_nor_lets_the_batch_close()
     {

@@ -167,7 +167,6 @@ public sealed class OutboxValidationTests : IDisposable
             Digest with { Name = text },
             Digest with { Set = text },
             Digest with { Runbook = text },
-            Digest with { Etag = text },
             Digest with { Labels = new Dictionary<string, string> { [text] = "a" } },
             Digest with { Job = Job with { Type = text } },
             Digest with { Times = Daily with { Calendar = text } },
