@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Sched.Hosting;
 using Sched.Sdk;
 
@@ -82,6 +83,7 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         "submit" => await SubmitAsync(request.Job),
         "submitMany" => await SubmitManyAsync(request.Jobs),
         "set" => await SetAsync(request.Name, request.Job),
+        "findByUniqueKey" => new { Id = (await jobs.FindByUniqueKeyAsync(request.Name))?.Id ?? "" },
         "result" => await _handles[request.Id].GetResultAsync(),
         "wait" => Describe(await _handles[request.Id].WaitAsync()),
         "watch" => await WatchAsync(request.Id),
@@ -94,6 +96,7 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         "load" => await DoneAsync(Task.WhenAll(
             Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
         "submitWithEnvironment" => await SubmitWithEnvironmentAsync(request),
+        "submitToOrderedQueue" => await SubmitToOrderedQueueAsync(request.Name, request.Job),
         "submitSpecs" => await SubmitSpecsAsync(request.Specs),
         "cancelById" => await DoneAsync(client.CancelAsync(request.Id, request.Force)),
         "transact" => await DoneAsync(Database.TransactAsync(request.Steps, request.Commits)),
@@ -133,6 +136,24 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         {
             return new { Error = error.Message };
         }
+    }
+
+    private static async Task<object> SubmitToOrderedQueueAsync(string queue, JobOrder order)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.AddSched(new JobCatalog(), sched =>
+        {
+            sched.Namespace = "conformance";
+            sched.Name = sched.Queue = queue;
+            sched.RunWorker = false;
+            sched.Queues[queue] = new() { Ordering = QueueOrdering.Block };
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        var declaring = host.Services.GetRequiredService<IJobClient>();
+        var handle = await declaring.EnqueueAsync(MessageOf(order), OptionsOf(order));
+        await host.StopAsync();
+        return new { handle.Id };
     }
 
     private async Task<object> SubmitSpecsAsync(JsonElement[] specs)

@@ -128,8 +128,14 @@ const operations = {
       return { error: error.message };
     }
   },
+  submitToOrderedQueue({ name, job }) {
+    const declaring = new Sched({ namespace: "conformance", name });
+    declaring.queue(name, { ordering: "BLOCK" });
+    return declaring.job(job.type, { queue: name }).submit(job.payload, { key: job.key });
+  },
   cancelById: async ({ id, force }) => (await sched.handle(id)).cancel({ force }),
   set: ({ name, job }) => definitions[job.type].setByUniqueKey(name, job.payload, optionsOf(job)),
+  findByUniqueKey: async ({ name }) => ({ id: (await sched.findByUniqueKey(name))?.id ?? "" }),
   result: ({ id }) => handles.get(id).result(),
   wait: async ({ id }) => describe(await handles.get(id).wait()),
   async watch({ id }) {

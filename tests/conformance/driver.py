@@ -150,6 +150,13 @@ async def submit_specs(specs):
     return {"results": [each.reason if isinstance(each, SchedError) else KINDS[each.duplicate] for each in results]}
 
 
+async def submit_to_ordered_queue(queue, job):
+    declaring = AsyncSched(namespace="conformance", name=queue)
+    declaring.queue(queue, ordering="BLOCK")
+    handle = await declaring.submit(job["type"], job["payload"], queue=queue, key=job["key"])
+    return {"id": handle.id}
+
+
 async def watch(id):
     async for update in handles[id].watch():
         if update.progress:
@@ -170,6 +177,9 @@ async def run(request):
             return await submit_many(jobs)
         case {"op": "set", "name": name, "job": job}:
             return {"id": (await definition_of(job).set_by_unique_key(name, **job["payload"])).id}
+        case {"op": "findByUniqueKey", "name": name}:
+            found = await sched.find_by_unique_key(name)
+            return {"id": found.id if found else ""}
         case {"op": "result", "id": id}:
             return asdict(await handles[id].result())
         case {"op": "wait", "id": id}:
@@ -199,6 +209,8 @@ async def run(request):
                 await AsyncSched(namespace=request.get("name")).submit("configured", id=id)
             except SchedError as error:
                 return {"error": str(error)}
+        case {"op": "submitToOrderedQueue", "name": name, "job": job}:
+            return await submit_to_ordered_queue(name, job)
         case {"op": "submitSpecs", "specs": specs}:
             return await submit_specs(specs)
         case {"op": "cancelById", "id": id, "force": force}:

@@ -109,7 +109,7 @@ public sealed partial class ConformanceTests(ConformanceCluster cluster) : IClas
         Assert.Equal(JobState.Succeeded, (await FinishedAsync(id)).State);
     }
 
-    [Theory, MemberData(nameof(Clients)), Trait(Feature, "Set and cancel a job by key")]
+    [Theory, MemberData(nameof(Clients)), Trait(Feature, "Set and cancel a job by unique key")]
     public async Task Setting_a_key_replaces_its_job_and_cancelling_it_is_idempotent(string client)
     {
         var driver = cluster.DriverOf(client);
@@ -121,11 +121,13 @@ public sealed partial class ConformanceTests(ConformanceCluster cluster) : IClas
         var (replaced, waiting) = (await GetAsync(first.Id), await GetAsync(second.Id));
         Assert.Equal((JobState.Cancelled, second.Id), (replaced.State, replaced.ReplacedBy));
         Assert.Equal((JobState.Scheduled, name), (waiting.State, waiting.UniqueKey));
+        Assert.Equal(second.Id, (await driver.CallAsync("findByUniqueKey", new { name })).Id);
 
         await driver.CallAsync("cancelByKey", new { name });
         await driver.CallAsync("cancelByKey", new { name });
 
         Assert.Equal(JobState.Cancelled, (await GetAsync(second.Id)).State);
+        Assert.Empty((await driver.CallAsync("findByUniqueKey", new { name })).Id);
     }
 
     [Theory, MemberData(nameof(Clients)), Trait(Feature, "Wait for a job, and get a dead job's error")]
@@ -182,6 +184,19 @@ public sealed partial class ConformanceTests(ConformanceCluster cluster) : IClas
         var child = await FinishedAsync(Assert.Single(await FindAsync("twice", 1)).Id);
 
         Assert.Equal((14, parent), (ValueOf(child), child.Headers["sched-parent"]));
+    }
+
+    [Theory, MemberData(nameof(Clients)), Trait(Feature, "Declare a queue in code")]
+    public async Task The_first_job_of_a_declared_queue_finds_it_ordered(string client)
+    {
+        var driver = cluster.DriverOf(client);
+
+        var submitted = await driver.CallAsync("submitToOrderedQueue", new { name = _tag, job = Add(1, 1) });
+
+        // A queue with an unfinished job cannot become ordered, so the ordering was applied before the job.
+        var job = await GetAsync(submitted.Id);
+        var queue = Assert.Single(await cluster.Observer.Admin.FindQueuesAsync(_tag, Stop));
+        Assert.Equal((_tag, JobState.Ready, QueueOrdering.Block), (job.Queue, job.State, queue.Ordering));
     }
 
     [Theory, MemberData(nameof(Clients)), Trait(Feature, "Declare a schedule in code")]

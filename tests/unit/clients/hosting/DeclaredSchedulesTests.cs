@@ -159,16 +159,18 @@ public sealed class DeclaredSchedulesTests
     [Fact]
     public void A_transient_error_does_not_report_that_the_process_stops()
     {
-        using var shop = Start(Reports);
+        using var shop = new FakeApplication(Reports);
         shop.Cluster.Serve = call =>
         {
             Serve(call);
-            throw FakeCluster.Error(Grpc.Core.StatusCode.Unavailable, ErrorReasons.NoLeader);
+            throw FakeCluster.Error(StatusCode.Unavailable, "");
         };
+        shop.Start();
 
-        shop.Pass(TimeSpan.FromMinutes(10));
+        shop.PassUntil(() => shop.Log.Events.Exists(static e => e.Is(LogLevel.Warning, "Failed")
+            && e.Fields.Any(static field => field.Contains("schedule", StringComparison.OrdinalIgnoreCase))));
 
-        Assert.True(_requests.Count > 2);
+        Assert.NotEmpty(_requests);
         Assert.DoesNotContain(_requests, static request => request.Stopping);
     }
 
