@@ -190,7 +190,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private Command AdjustDueTimesForSkew(Command command) =>
         _clock.AgreedMsIfFarAhead is { } baseMs
             ? ConvertDueTimesToDelays(command, baseMs, _clock.NowMs())
-            : ConvertDelaysToDueTimes(command);
+            : MeasureDelaysFromAgreedTime(command);
 
     private static Command ConvertDueTimesToDelays(Command command, long baseMs, long clockMs) => command switch
     {
@@ -205,22 +205,34 @@ internal sealed partial class ProposalLanes : IDisposable
         _ => command,
     };
 
-    private Command ConvertDelaysToDueTimes(Command command) => (command, _clock.AgreedMsIfBehind) switch
+    private Command MeasureDelaysFromAgreedTime(Command command) => (command, _clock.AgreedMsIfBehind) switch
     {
         (SubmitJobs submit, { } baseMs) => submit with
         {
             Jobs = Array.ConvertAll(submit.Jobs, job => job is { DueIsDelay: true, DueMs: > 0 }
-                ? job with { DueMs = baseMs + job.DueMs, DueIsDelay = false }
-                : job),
+                && MeasureDelayFrom(baseMs, job.DueMs) is var (dueMs, isDelay)
+                    ? job with { DueMs = dueMs, DueIsDelay = isDelay }
+                    : job),
         },
-        (RescheduleJobs { DueIsDelay: true, DueMs: > 0 } change, { } baseMs) =>
-            change with { DueMs = baseMs + change.DueMs, DueIsDelay = false },
+        (RescheduleJobs { DueIsDelay: true, DueMs: > 0 } change, { } baseMs)
+            when MeasureDelayFrom(baseMs, change.DueMs) is var (dueMs, isDelay) =>
+            change with { DueMs = dueMs, DueIsDelay = isDelay },
         (AckRuns ack, { } baseMs) => ack with
         {
             Items = Array.ConvertAll(ack.Items, item => ExtendAckDelay(item, baseMs - _clock.NowMs())),
         },
         _ => command,
     };
+
+    // A small lag is slewed, which takes up to half an hour. The delay then stays a delay, so that a rewind moves it. A
+    // larger lag ends in a jump, which may already be in the log, so only a due time is right before and after it.
+    private (long DueMs, bool IsDelay) MeasureDelayFrom(long baseMs, long delayMs)
+    {
+        var lagMs = Math.Max(0, baseMs - _clock.NowMs());
+        return !_clock.IsPaused && lagMs <= ClusterTime.SkewTolerance.TotalMilliseconds
+            ? (Math.Min(delayMs + lagMs, Limits.MaxDueMs), true)
+            : (baseMs + delayMs, false);
+    }
 
     // Lengthens a snooze or a requested retry delay by the time that the coming jump will skip.
     private static AckItem ExtendAckDelay(AckItem item, long lagMs)

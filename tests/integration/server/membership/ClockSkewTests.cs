@@ -56,6 +56,10 @@ public sealed class ClockSkewTests : IDisposable
         await AcceptAsync(api, 730 * Day);
         await Eventually.HoldsAsync(
             async () => (await api.GetAsync("next-year")).State == JobState.Ready, "the job is due");
+        await Eventually.HoldsAsync(
+            async () => await api.AcceptTimeAsync(clock: null) is var shown
+                && (shown.NodesClock - shown.Clock).ToTimeSpan() < TimeSpan.FromSeconds(1),
+            "no further jump is due");
         await SubmitAsync("in-a-while", TimeSpan.FromSeconds(30));
 
         Array.ForEach(_cluster.Nodes, static node => Set(node, TimeSpan.Zero));
@@ -81,7 +85,7 @@ public sealed class ClockSkewTests : IDisposable
             async () => (await api.GetAsync("next-year")).State == JobState.Scheduled, "the job waits for its date");
         var delayed = await api.GetAsync("in-a-while");
         Assert.Equal(JobState.Scheduled, delayed.State);
-        Assert.InRange((delayed.DueAt - Now).ToTimeSpan().TotalSeconds, -2, 32);
+        Assert.InRange((delayed.DueAt - Now).ToTimeSpan().TotalSeconds, -2, 33);
 
         // A new leader must keep the corrected time and not go back to the wrong one.
         await _cluster.LeadAsync(_cluster.Nodes.First(node => node.Api != api).Name);

@@ -198,6 +198,31 @@ public sealed class ClusterTimeTests : IDisposable
     }
 
     [Fact]
+    public void A_rewind_preserves_a_delay_that_was_submitted_while_the_leader_lagged_slightly()
+    {
+        using var leader = new FaultFreeLeader();
+        leader.SteerClock(TimeSpan.FromHours(5));
+        leader.Run(() => leader.PauseAsync(TimeSpan.FromSeconds(1)));
+        var ahead = TimeSpan.FromHours(5) + TimeSpan.FromMilliseconds(300);
+        leader.ClocksAhead = ahead;
+        leader.SteerClock(ahead);
+        leader.Run(async () => await leader.SubmitAsync("default", "mail", 1, delayMs: 30_000));
+        var submitted = leader.Time.Elapsed;
+
+        leader.ClocksAhead = TimeSpan.Zero;
+        leader.SteerClock(TimeSpan.Zero, mayRewind: true);
+        FixedDurationWorker worker = null!;
+        leader.Run(async () =>
+        {
+            worker = await leader.OpenAsync("default", "mail", slots: 3, prefetch: 0, TimeSpan.FromMilliseconds(1));
+            await leader.PauseAsync(TimeSpan.FromSeconds(35));
+        });
+
+        var started = Assert.Single(worker.Started).Value - submitted;
+        Assert.InRange(started, TimeSpan.FromSeconds(29.9), TimeSpan.FromSeconds(31));
+    }
+
+    [Fact]
     public void A_schedule_that_ran_while_the_time_was_wrong_runs_once_for_each_hour()
     {
         const long HourMs = 3_600_000;
