@@ -36,6 +36,12 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
                 continue;
             }
 
+            // So can a job that has just become ready, and a quarantined worker may leave it ready during the reads.
+            if ((activity = await FindActivityAsync()) is not null)
+            {
+                continue;
+            }
+
             await ReadAllAsync(before);
             await app.WaitAsync(Interval);
             if ((await ListAsync()).Select(StateOf).Except(before.Select(StateOf)).FirstOrDefault() is not { } changed)
