@@ -11,7 +11,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
     // Marks a command as a declaration. Ordering has no owner, so any ID except an operator's 0 will do.
     private const long PlaceholderApplicationId = 1;
 
-    public QueueView? FindQueue(string name) => node.Host.Read(engine =>
+    public static QueueView? FindQueue(Replica node, string ns, string name) => node.Host.Read(engine =>
         engine.Namespaces.TryGetNumber(ns, out var number) && engine.Queues.TryGetNumber(number, name, out var queue)
             ? engine.Queues.GetView(queue)
             : (QueueView?)null);
@@ -32,7 +32,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
         }
 
         // Processes repeat their declarations, so propose only a command that will change something.
-        var (declared, existing) = (QueueRequests.ToKeyOrdering(ordering), FindQueue(name));
+        var (declared, existing) = (QueueRequests.ToKeyOrdering(ordering), FindQueue(node, ns, name));
         if (declared == KeyOrdering.None || existing?.Ordering == declared)
         {
             return null;

@@ -44,10 +44,7 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var ordering = node.Host.Read(engine => engine.Namespaces.TryGetNumber(ns, out var number)
-                && engine.Queues.TryGetNumber(number, request.Name, out var queue)
-                    ? engine.Queues.GetView(queue).Ordering
-                    : KeyOrdering.None);
+            var ordering = QueueDeclarations.FindQueue(node, ns, request.Name)?.Ordering ?? KeyOrdering.None;
             return new GetQueueOrderingResponse { Ordering = (Ordering)(ordering + 1), Revision = index };
         });
 
@@ -68,7 +65,8 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 }
 
                 response.RejectedQueues.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });
-                if (error.Reason != ErrorReason.PermissionDenied && declarations.FindQueue(queue.Name) is null)
+                if (error.Reason != ErrorReason.PermissionDenied
+                    && QueueDeclarations.FindQueue(node, ns, queue.Name) is null)
                 {
                     response.MissingQueues.Add(queue.Name);
                 }

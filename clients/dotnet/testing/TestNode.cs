@@ -47,7 +47,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     private readonly TestClock _clock;
 
-    // The leader's clock stands still during an outage, so nothing becomes due.
+    // The leader's clock is frozen during an outage, so nothing becomes due.
     private readonly PausableClock _leaderClock;
     private readonly EngineHost _engine;
     private readonly MemoryLog _log;

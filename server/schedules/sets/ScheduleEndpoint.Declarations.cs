@@ -159,8 +159,13 @@ internal sealed partial class ScheduleEndpoint
         await foreach (var (revision, spec)
             in _scheduleLookup.ReadAllAsync(request.Namespace, context.CancellationToken))
         {
+            if (spec.Set != request.Set)
+            {
+                continue;
+            }
+
             var name = Encoding.UTF8.GetString(revision.Id.Span);
-            if (spec.Set == request.Set && _authorizer.CanSee(caller, request.Namespace, in revision)
+            if (_authorizer.CanSee(caller, request.Namespace, in revision)
                 && _scheduleLookup.FindScheduleView(request.Namespace, name) is { IsBackfill: false })
             {
                 names.Add(name);

@@ -61,8 +61,9 @@ internal sealed class Outbox(
 
         // The rows share an ID, so that an operator can discard the batch with one DELETE.
         var id = $"batch {name} {NewId()}";
+        var orderHash = HashOf("batch", name);
         return client.PrepareBatch(name, ToBatchJobs(jobs), onSuccess, onFinish).Select(
-            prepared => new OutboxOperation(id, prepared, keyHash: null) { OrderHash = HashOf("batch", name) });
+            prepared => new OutboxOperation(id, prepared, keyHash: null) { OrderHash = orderHash });
     }
 
     public OutboxOperation NewPut(ScheduleRequest schedule)
