@@ -65,6 +65,7 @@ internal sealed class ForwardedRequestHandler(
             var ns = MethodPermissions.ResolveNamespace(submit.Request, caller.Principal);
             ApiErrors.ThrowIf(MethodPermissions.Authorize(MethodPermissions.SubmitJobAccess, caller.Principal, ns));
             await tokens.ThrowIfRevokedAsync(caller.Principal, context.CancellationToken);
+            ApiErrors.ThrowIf(UnknownFieldValidator.Validate(submit.Request));
             response.Response = await jobs.SubmitAsCallerAsync(submit.Request, caller, context.CancellationToken);
         }
         catch (Exception e)

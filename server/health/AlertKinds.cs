@@ -181,7 +181,9 @@ internal static class AlertKinds
     public static IReadOnlyList<string> QueueKindNames { get; } =
         [.. Definitions.Where(static kind => kind.Subject == AlertSubject.Queue).Select(static kind => kind.Name)];
 
-    public static AlertDefinition GetDefinition(string name) => Array.Find(Definitions, kind => kind.Name == name)!;
+    /// <summary>A kind that only a newer version knows is a warning about its namespace.</summary>
+    public static AlertDefinition GetDefinition(string name) => Array.Find(Definitions, kind => kind.Name == name)
+        ?? new AlertDefinition(name, AlertSeverity.Warning, AlertSubject.Namespace);
 }
 
 /// <summary>The definition of an alert kind.</summary>

@@ -33,9 +33,9 @@ internal sealed class HealthEndpoint(
     {
         var (client, isKnown) = (CallerHeaders.GetQuotaKey(context.GetHttpContext()), IsKnownService(request.Service));
 
-        // The stream keeps its request.
-        var bytes = new HealthCheckRequest { Service = request.Service }.CalculateSize()
-            + RequestMemoryEstimate.EstimateUnknownFieldBytes(request);
+        // The stream keeps its request. Unknown fields are allowed in this protocol, and hold an object per two bytes.
+        var knownBytes = new HealthCheckRequest { Service = request.Service }.CalculateSize();
+        var bytes = knownBytes + ((request.CalculateSize() - knownBytes) / 2L * RequestMemoryEstimate.BytesPerObject);
         using var reservation = new MemoryReservation();
         ApiErrors.ThrowIf(
             reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.MaxSmallRequestBytes + bytes)

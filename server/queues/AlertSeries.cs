@@ -30,7 +30,7 @@ internal sealed record AlertSeries(KeyValuePair<string, object?>[] Labels, long 
 
     // Prometheus keeps every series that it has seen, so short-lived objects such as batches get no label. Neither does
     // a kind that only a newer version knows.
-    private static string? GetObjectLabelName(string kind) => AlertKinds.GetDefinition(kind)?.Subject switch
+    private static string? GetObjectLabelName(string kind) => AlertKinds.GetDefinition(kind).Subject switch
     {
         AlertSubject.Queue => "queue",
         AlertSubject.Schedule => "schedule",

@@ -28,6 +28,10 @@ internal static class ApiErrors
     public static ApiError InvalidField(string field, string why) =>
         new(StatusCode.InvalidArgument, ErrorReason.InvalidField, CreateFieldViolations(field, why));
 
+    public static ApiError UnknownField(string field, string what) => new(
+        StatusCode.InvalidArgument, ErrorReason.UnknownField,
+        CreateFieldViolations(field, $"{what}. The node may be older than the client. Omit it, or upgrade the node."));
+
     public static ApiError ScheduleNeverFires(string field, string why) =>
         new(StatusCode.InvalidArgument, ErrorReason.NeverFires, CreateFieldViolations(field, why));
 

@@ -114,6 +114,7 @@ internal sealed partial class WorkerConnection(
     private async Task<SessionConnection> OpenSessionAsync()
     {
         var hello = await ReadHelloAsync();
+        ApiErrors.ThrowIf(UnknownFieldValidator.Validate(requests.Current));
         if (WorkerMapper.Validate(hello) is { } error)
         {
             throw error.ToException();
@@ -298,6 +299,7 @@ internal sealed partial class WorkerConnection(
 
     private void HandleMessage(SessionConnection session, WorkerMessage message)
     {
+        ApiErrors.ThrowIf(UnknownFieldValidator.Validate(message));
         switch (message.KindCase)
         {
             case WorkerMessage.KindOneofCase.Credit:

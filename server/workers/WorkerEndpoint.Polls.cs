@@ -118,6 +118,7 @@ internal sealed partial class WorkerEndpoint
             ? ApiErrors.InvalidField("max", $"it must be 1 to {MaxJobsPerPoll}.")
             : null)
         | ValidateSlots(request.Slots)
+        | WorkerMapper.ValidateCapabilities("capabilities", request.Capabilities)
         | (request.Wait is { } wait && Times.ToMsOrMinusOne(wait) is < 0 or > MaxPollWaitMs
             ? ApiErrors.InvalidField("wait", "it must be at most 1m. Poll again to wait longer.")
             : null)

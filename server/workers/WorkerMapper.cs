@@ -24,6 +24,8 @@ internal static class WorkerMapper
     private const int MaxProgressNoteChars = 256;
     private const long MaxOutputOffset = 1L << 60;
     private const int MaxJobTypes = 100;
+    private const int MaxCapabilities = 16;
+    private const int MaxCapabilityChars = 64;
 
     public static ApiError? Validate(Hello hello)
     {
@@ -62,8 +64,15 @@ internal static class WorkerMapper
             | hello.JobTypes.Select(type => FieldValidator.ValidateName("hello.job_types", type))
                 .FirstOrDefault(f => f is not null)
             | FieldValidator.ValidateKey("hello.worker", hello.Worker)
-            | FieldValidator.ValidateKey("hello.version", hello.Version);
+            | FieldValidator.ValidateKey("hello.version", hello.Version)
+            | ValidateCapabilities("hello.capabilities", hello.Capabilities);
     }
+
+    public static ApiError? ValidateCapabilities(string field, IReadOnlyCollection<string> names) =>
+        names.Count > MaxCapabilities || names.Any(static name => name.Length > MaxCapabilityChars)
+            ? ApiErrors.InvalidField(
+                field, $"the limit is {MaxCapabilities} names of up to {MaxCapabilityChars} characters each.")
+            : null;
 
     public static WorkerHello MapMessage(Hello hello) => new(
         RequestDefaults.NamespaceOrDefault(hello.Namespace),

@@ -212,4 +212,7 @@ public static class ErrorReasons
 
     /// <summary>A schedule with this name exists outside the schedule set that is being applied.</summary>
     public const string OwnedByOtherSet = "OWNED_BY_OTHER_SET";
+
+    /// <summary>The node does not know a field or an enum value. It may be older than the client.</summary>
+    public const string UnknownField = "UNKNOWN_FIELD";
 }

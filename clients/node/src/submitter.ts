@@ -19,6 +19,7 @@ const CAUSED_BY_ONE_JOB = [
   "PAYLOAD_TOO_LARGE",
   "PERMISSION_DENIED",
   "REQUEST_TOO_LARGE",
+  "UNKNOWN_FIELD",
 ];
 
 // After these gRPC codes, a caller may submit the job again: UNKNOWN, DEADLINE_EXCEEDED and INTERNAL.

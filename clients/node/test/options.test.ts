@@ -204,12 +204,12 @@ describe("job options", { concurrency: 4 }, () => {
     await assert.rejects(job.setByUniqueKey("k", undefined, { unique: "u" } as Json), TypeError);
 
     const invalid: SubmitOptions[] = [
-      { delivery: "ONCE" as Json },
       { retry: { maxAttempts: 0 } },
       { due: FUTURE, delay: "2h" },
       { retry: { delays: ["1h"], backoff: "2h" } },
     ];
     for (const options of invalid) await assert.rejects(job.submit(undefined, options), { reason: "INVALID_FIELD" });
+    await assert.rejects(job.submit(undefined, { delivery: "ONCE" as Json }), { reason: "UNKNOWN_FIELD" });
     assert.deepEqual(await list(), []);
   });
 });

@@ -246,7 +246,7 @@ async def test_an_invalid_value_is_rejected_by_the_cluster(sched: AsyncSched, op
     with pytest.raises(SchedError) as error:
         await sched.submit("t", **options)
 
-    assert error.value.reason == "INVALID_FIELD"
+    assert error.value.reason == ("UNKNOWN_FIELD" if "delivery" in options else "INVALID_FIELD")
 
 
 def test_input_that_would_be_changed_or_dropped_is_rejected() -> None:

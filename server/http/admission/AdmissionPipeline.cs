@@ -13,7 +13,7 @@ internal static class AdmissionPipeline
     public static readonly IReadOnlyList<Type> InterceptorTypes =
     [
         typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(TracingInterceptor),
-        typeof(WaitInterceptor), typeof(ForwardingInterceptor),
+        typeof(UnknownFieldInterceptor), typeof(WaitInterceptor), typeof(ForwardingInterceptor),
     ];
 
     /// <summary>Adds the middleware, and then one branch for each handler.</summary>

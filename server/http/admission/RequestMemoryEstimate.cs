@@ -62,20 +62,13 @@ internal static class RequestMemoryEstimate
         return Math.Max(0, bytes - (isBulk ? BulkAllowanceBytes : RequestAllowanceBytes));
     }
 
-    /// <summary>Returns the most memory that a parsed request's unknown fields hold: an object per two bytes.</summary>
-    public static long EstimateUnknownFieldBytes(IMessage request)
-    {
-        var known = request.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(request.ToByteArray());
-        return (request.CalculateSize() - known.CalculateSize()) / 2L * BytesPerObject;
-    }
-
     private static MessageDescriptor GetJsonBodyType(MethodDescriptor method) =>
         HttpRoute.AllRoutes.FirstOrDefault(route => route.RpcMethod == method)
             is { BodyField: not ("" or "*") and var body }
             ? method.InputType.FindFieldByName(body).MessageType
             : method.InputType;
 
-    // The parser keeps unknown fields, so each of them counts as an object.
+    // Unknown fields are rejected only after they are parsed, so each of them counts as an object.
     private static long EstimateMessageBytes(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
     {
         long bytes = BytesPerObject;

@@ -13,8 +13,8 @@ namespace Sched.Server.Http;
 
 /// <summary>
 /// Admits long polls and watch streams: limits their number, resumes them after a leader change, and ends them when the
-/// node stops or the caller's API token is revoked. A forwarded wait is admitted on both nodes. A wait with a padded
-/// request or a large unread update counts as several.
+/// node stops or the caller's API token is revoked. A forwarded wait is admitted on both nodes. A wait with large
+/// headers or a large unread update counts as several.
 /// </summary>
 internal sealed class WaitInterceptor : Interceptor
 {
@@ -55,7 +55,7 @@ internal sealed class WaitInterceptor : Interceptor
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
         ((request as GetJobRequest)?.Wait ?? (request as GetBatchRequest)?.Wait) is { } wait
-            ? ServeLongPollAsync((IMessage)request, wait, context, () => continuation(request, context))
+            ? ServeLongPollAsync(wait, context, () => continuation(request, context))
             : continuation(request, context);
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
@@ -64,20 +64,17 @@ internal sealed class WaitInterceptor : Interceptor
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
         IsWatchRequest(request)
-            ? ServeWatchAsync(
-                (IMessage)request, responseStream, context, stream => continuation(request, stream, context))
+            ? ServeWatchAsync(responseStream, context, stream => continuation(request, stream, context))
             : continuation(request, responseStream, context);
 
-    /// <param name="request">The request's message.</param>
     /// <param name="wait">The request's field, which is set to the remaining time for each attempt.</param>
     /// <param name="context">The request.</param>
     /// <param name="serve">Makes one attempt.</param>
-    private async Task<T> ServeLongPollAsync<T>(
-        IMessage request, Duration wait, ServerCallContext context, Func<Task<T>> serve)
+    private async Task<T> ServeLongPollAsync<T>(Duration wait, ServerCallContext context, Func<Task<T>> serve)
     {
         var (total, startedAt) = (WaitScope.ParseWaitDuration(wait), _time.GetTimestamp());
         T response = default!;
-        await RunWithinQuotaAsync(request, context, async () =>
+        await RunWithinQuotaAsync(context, async () =>
         {
             var leftMs = Math.Ceiling((total - _time.GetElapsedTime(startedAt)).TotalMilliseconds);
             var left = Times.ToDuration((long)Math.Max(0, leftMs));
@@ -88,13 +85,12 @@ internal sealed class WaitInterceptor : Interceptor
     }
 
     private Task ServeWatchAsync<T>(
-        IMessage request, IServerStreamWriter<T> responses, ServerCallContext context,
-        Func<IServerStreamWriter<T>, Task> serve)
+        IServerStreamWriter<T> responses, ServerCallContext context, Func<IServerStreamWriter<T>, Task> serve)
     {
         // The leader may fail between the final update and the end of its stream. That update must not be repeated.
         var isComplete = false;
         return RunWithinQuotaAsync(
-            request, context, () => isComplete ? Task.CompletedTask : serve(new MessageStream<T>(WriteAsync)));
+            context, () => isComplete ? Task.CompletedTask : serve(new MessageStream<T>(WriteAsync)));
 
         Task WriteAsync(IMessage update)
         {
@@ -117,18 +113,17 @@ internal sealed class WaitInterceptor : Interceptor
         await writing;
     }
 
-    // A wait keeps its request's headers and unknown fields.
-    private static long ComputeQuotaWeight(IMessage request, HttpRequest http)
+    // A wait keeps its request's headers.
+    private static long ComputeQuotaWeight(HttpRequest http)
     {
         var chars = http.Headers.Sum(static header => 32L + header.Key.Length + header.Value.ToString().Length);
-        return 1 + ((RequestMemoryEstimate.EstimateUnknownFieldBytes(request) + (2 * sizeof(char) * chars))
-            / BytesPerWait);
+        return 1 + (2 * sizeof(char) * chars / BytesPerWait);
     }
 
-    private async Task RunWithinQuotaAsync(IMessage request, ServerCallContext context, Func<Task> attempt)
+    private async Task RunWithinQuotaAsync(ServerCallContext context, Func<Task> attempt)
     {
         var http = context.GetHttpContext();
-        var (client, weight) = (CallerHeaders.GetQuotaKey(http), ComputeQuotaWeight(request, http.Request));
+        var (client, weight) = (CallerHeaders.GetQuotaKey(http), ComputeQuotaWeight(http.Request));
         using var scope = new WaitScope(context.CancellationToken);
         ApiErrors.ThrowIf(
             _waitQuota.TryAcquire(client, weight) ? null : ApiErrors.TooManyWaiters(client, _waitQuota.MaxPerClient));

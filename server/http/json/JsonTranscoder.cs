@@ -99,7 +99,9 @@ internal sealed class JsonTranscoder(
         FieldViolation[] fields =
             [.. failure.All.Select(
                 static each => new FieldViolation { Path = each.Path, Description = $"it {each.Why}" })];
-        return new ApiError(StatusCode.InvalidArgument, ErrorReason.InvalidField, fields).ToItemError();
+        var isUnknown = failure.All.Any(static each => each.IsUnknown);
+        var reason = isUnknown ? ErrorReason.UnknownField : ErrorReason.InvalidField;
+        return new ApiError(StatusCode.InvalidArgument, reason, fields).ToItemError();
     }
 
     /// <summary>The path of the RPC that a request is for, even if it was rejected early; empty if unknown.</summary>

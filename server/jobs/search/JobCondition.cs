@@ -1,5 +1,4 @@
 using System.Text;
-using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Sched.Engine;
 using Sched.V1;
@@ -11,9 +10,6 @@ namespace Sched.Server.Jobs;
 internal sealed class JobCondition
 {
     private const int MaxTextChars = 256;
-
-    private static readonly MessageParser<JobFilter> KnownFieldsParser =
-        JobFilter.Parser.WithDiscardUnknownFields(true);
 
     private readonly JobFilter _filter;
     private readonly byte[] _payloadSubstring;
@@ -168,12 +164,6 @@ internal sealed class JobCondition
             {
                 return ApiErrors.InvalidField("filter.states", $"{(int)state} is not a valid job state.");
             }
-        }
-
-        // Ignoring an unknown condition would match more jobs than the client intended.
-        if (KnownFieldsParser.ParseFrom(filter.ToByteArray()).CalculateSize() != filter.CalculateSize())
-        {
-            return ApiErrors.InvalidField("filter", "it has a condition that this version of schedd does not support.");
         }
 
         if (filter.WithoutFailed && (filter.Failed || filter.Blocking))

@@ -194,7 +194,17 @@ public sealed class HistoryTests(OneNode shared)
         var rejection = await Rejection.OfAsync(_node.Api.ChangeAsync(
             new StartBulkOperationRequest { Id = "newer", Filter = filter, Delete = new BulkDelete() }));
 
-        Assert.Equal("INVALID_FIELD", rejection.Reason);
+        Assert.Equal("UNKNOWN_FIELD", rejection.Reason);
+    }
+
+    [Fact]
+    public async Task A_worker_message_with_an_unknown_field_ends_the_stream()
+    {
+        using var worker = await TestWorker.OpenAsync(_node, new Hello { Queues = { "newer" } });
+
+        await worker.SendAsync(new WorkerMessage { KeepAlive = KeepAlive.Parser.ParseFrom([0x98, 0x06, 0x01]) });
+
+        Assert.Equal("UNKNOWN_FIELD", (await worker.EndAsync())?.Reason);
     }
 
     [Fact]

@@ -21,6 +21,9 @@ public sealed class JsonFieldException : FormatException
     /// <summary>The error text, which follows the field name in the message.</summary>
     public string Why { get; } = "";
 
+    /// <summary>Whether the field or its enum value is unknown, as opposed to malformed.</summary>
+    public bool IsUnknown { get; init; }
+
     /// <summary>All errors in the message, so that they can be fixed together.</summary>
     public IReadOnlyList<JsonFieldException> All => field ?? [this];
 
@@ -36,9 +39,10 @@ public sealed class JsonFieldException : FormatException
     public static JsonFieldException Unknown(string path, string name, IEnumerable<string> known)
     {
         var names = known.ToArray();
-        return new JsonFieldException(path, NameSuggester.Of(name, names) is { } meant
-            ? $"is unknown. Did you mean \"{meant}\"?"
-            : $"is unknown. Known fields: {string.Join(", ", names)}.");
+        var hint = NameSuggester.Of(name, names) is { } meant
+            ? $"Did you mean \"{meant}\"?"
+            : $"Known fields: {string.Join(", ", names)}.";
+        return new JsonFieldException(path, $"is unknown. {hint}") { IsUnknown = true };
     }
 
     private static string Short(string text) => text.Length <= MaxChars

@@ -173,7 +173,7 @@ public static partial class JsonReader
         }
 
         throw shape.Fields.FirstOrDefault(each => JsonShape.HasInside(each.Field, name)) is { } outer
-            ? new JsonFieldException(path, $"is unknown here. It belongs in \"{outer.Name}\".")
+            ? new JsonFieldException(path, $"is unknown here. It belongs in \"{outer.Name}\".") { IsUnknown = true }
             : JsonFieldException.Unknown(path, name, shape.Names);
     }
 
@@ -303,11 +303,13 @@ public static partial class JsonReader
         var value = type.Values.FirstOrDefault(each =>
             wanted.Equals(each.Name, StringComparison.OrdinalIgnoreCase)
             || wanted.Equals(JsonShape.NameOf(each), StringComparison.OrdinalIgnoreCase));
-        return value is { Number: > 0 }
-            ? System.Enum.ToObject(type.ClrType, value.Number)
-            : throw new JsonFieldException(path, "must be one of "
-                + $"{string.Join(", ", type.Values.Where(static each => each.Number > 0).Select(JsonShape.NameOf))}, "
-                + $"not '{text}'.");
+        if (value is { Number: > 0 })
+        {
+            return System.Enum.ToObject(type.ClrType, value.Number);
+        }
+
+        var names = string.Join(", ", type.Values.Where(static each => each.Number > 0).Select(JsonShape.NameOf));
+        throw new JsonFieldException(path, $"must be one of {names}, not '{text}'.") { IsUnknown = value is null };
     }
 
     private static string Name(JsonProperty property, string path)

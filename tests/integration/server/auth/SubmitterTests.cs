@@ -110,7 +110,7 @@ public sealed class SubmitterTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_wait_with_unknown_fields_counts_by_its_memory()
+    public async Task A_wait_with_unknown_fields_is_rejected()
     {
         var caller = await _node.TokenAsync("caller", Role.Submit);
         await caller.MustAsync("POST /v1/jobs", "{'id': 'a', 'type': 't'}");
@@ -122,7 +122,7 @@ public sealed class SubmitterTests : IAsyncDisposable
 
         Assert.Equal("a", (await jobs.GetJobAsync(plain, cancellationToken: stop)).Spec.Id);
         var rejection = await Rejection.OfAsync(() => jobs.GetJobAsync(padded, cancellationToken: stop).ResponseAsync);
-        Assert.Equal("OVERLOADED", rejection.Reason);
+        Assert.Equal("UNKNOWN_FIELD", rejection.Reason);
     }
 
     [Theory]

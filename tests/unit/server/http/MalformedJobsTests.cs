@@ -15,8 +15,9 @@ public sealed class MalformedJobsTests
     [InlineData("'delay': 'soon'", "jobs[1].delay")]
     [InlineData("'due': '2031-07-01T06:00:00'", "jobs[1].due")]
     [InlineData("'labels': {'customer': null}", "jobs[1].labels")]
-    [InlineData("'dealy': '5m'", "jobs[1].dealy")]
-    public void A_malformed_job_is_emptied_and_gets_its_error_at_its_position(string field, string path)
+    [InlineData("'dealy': '5m'", "jobs[1].dealy", "UNKNOWN_FIELD")]
+    public void A_malformed_job_is_emptied_and_gets_its_error_at_its_position(
+        string field, string path, string reason = "INVALID_FIELD")
     {
         var request = CreateRequest("{'jobs': [{'type': 'a'}, {'type': 'b', " + field + "}, {'type': 'c'}]}");
         var response = new SubmitJobsResponse { Results = { request.Jobs.Select(static _ => new SubmitResult()) } };
@@ -24,7 +25,7 @@ public sealed class MalformedJobsTests
         _malformedJobs.SetErrors(response);
 
         Assert.Equal(["a", "", "c"], request.Jobs.Select(static job => job.Type));
-        Assert.Equal(["", "INVALID_FIELD", ""], response.Results.Select(static result => result.Error?.Reason ?? ""));
+        Assert.Equal(["", reason, ""], response.Results.Select(static result => result.Error?.Reason ?? ""));
         Assert.StartsWith(path, Assert.Single(response.Results[1].Error.Fields).Path, StringComparison.Ordinal);
     }
 
