@@ -15,6 +15,12 @@ public abstract record Command
     /// <summary>Whether a restored cluster rejects the command until an operator resumes the cluster.</summary>
     internal virtual bool IsRejectedWhilePaused => false;
 
+    /// <summary>
+    /// The lowest feature level at which every node can decode and apply the command. The leader proposes no command
+    /// above the cluster's level.
+    /// </summary>
+    public virtual int MinFeatureLevel => FeatureLevels.Initial;
+
     /// <summary>The number of items that the command can be split into if it is too large for one log entry.</summary>
     public virtual int CountItems() => 1;
 
