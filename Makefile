@@ -130,9 +130,20 @@ test-guarantees: build ## Check the guarantees through every client, under fault
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style guarantees --secs $(SECS) --rounds $(ROUNDS) $(if $(SEED),--seed $(SEED))
 
 ROUNDS ?= 3
-test-upgrade: build ## Test a rolling upgrade and a rollback: ROUNDS=3
+# Upgrades this build to a simulated next version. FROM=baseline upgrades the commit in tests/upgrade-baseline to this build.
+test-upgrade: build ## Test a rolling upgrade and a rollback: ROUNDS=3 FROM=baseline
+ifeq ($(FROM),baseline)
+	@rm -rf artifacts/baseline && git worktree prune && git worktree add --detach artifacts/baseline $$(cat tests/upgrade-baseline)
+	@cd artifacts/baseline && $(DOTNET) build server/Server.csproj $(FAST) --property:RestoreLockedMode=true
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --rounds $(ROUNDS) \
+	  --baseline $(CURDIR)/artifacts/baseline/$(OUTPUT)/Server/release/schedd
+	@git worktree remove --force artifacts/baseline
+else ifdef FROM
+	$(error FROM must be 'baseline' or unset, not '$(FROM)')
+else
 	@$(OUTPUT)/Mutants/release/Sched.Tests.Mutants next artifacts/next
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --next artifacts/next --rounds $(ROUNDS)
+endif
 
 DASHBOARD ?= http://127.0.0.1:7073
 SCREENSHOTS ?= artifacts/screenshots

@@ -7,6 +7,7 @@ using Sched.Cli.Calendars;
 using Sched.Cli.Cluster;
 using Sched.Cli.Import;
 using Sched.Cli.Jobs;
+using Sched.Cli.Keys;
 using Sched.Cli.Queues;
 using Sched.Cli.Schedules;
 using Sched.Cli.Workers;
@@ -104,6 +105,7 @@ internal static class Application
             BatchCommands.New(globals, environment),
             BulkCommands.New(globals, environment),
             QueueCommands.New(globals, environment),
+            KeyCommands.New(globals, environment),
             NamespaceCommands.New(globals, environment),
             WorkerCommands.New(globals, environment),
             ClusterCommands.New(globals, environment),

@@ -8,6 +8,8 @@ namespace Sched.Cli;
 /// <summary>Options that validate their value. Errors show the input and the allowed values.</summary>
 internal static class CheckedOption
 {
+    private const int MaxBurst = 1_000_000;
+
     public static Option<int?> Number(string name, string help, string description, int min, int max) => Checked(
         name, help, description, text => ParseNumber(text, min, max), $"is not a whole number from {min} to {max}.");
 
@@ -113,6 +115,19 @@ internal static class CheckedOption
         description,
         static text => RateText.TryParse(text, out var rate) ? rate : null,
         $"is not a valid rate. Specify {RateText.Forms}.");
+
+    /// <summary>The burst of <c>--rate</c>.</summary>
+    public static Option<int?> Burst() => Number(
+        "--burst", "N", "With --rate: how many jobs may start together after an idle period. Default: 1.", 1, MaxBurst);
+
+    /// <summary>Combines a rate with its burst; null if the rate was not specified.</summary>
+    public static RateLimit? ReadRate(ParseResult parsed, Option<RateLimit?> rate, Option<int?> burst)
+    {
+        var limit = parsed.GetValue(rate);
+        return parsed.GetValue(burst) is not { } together ? limit
+            : limit is not null ? limit with { Burst = together }
+            : throw new UsageException($"{burst.Name} requires {rate.Name}. Add {rate.Name}, or remove {burst.Name}.");
+    }
 
     /// <summary>An option that accepts one of a fixed set of values.</summary>
     public static Option<T> Choice<T>(

@@ -122,7 +122,22 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl queue put mail --namespace billing --max-attempts 10 --backoff 2s --run-timeout 5m
               schedctl queue put sms --max-concurrency 50 --rate 100/s --burst 20 --key-max-concurrency 1
             """,
-        ["queue pause"] = "  schedctl queue pause mail; schedctl queue list; schedctl queue resume mail",
+        ["queue pause"] = """
+              schedctl queue pause mail; schedctl queue list; schedctl queue resume mail
+              schedctl queue pause mail --for 2h --note 'SMTP maintenance'
+            """,
+        ["queue resume"] = "  schedctl queue resume mail --source handler      # ends the pause after a rate limit",
+        ["key set"] = """
+              schedctl key set sync acme --max-concurrency 20 --rate 50/s --weight 5
+              schedctl key get sync acme; schedctl key unset sync acme
+
+            The override applies to waiting jobs, and stops no running job. The queue's own limits still apply.
+            """,
+        ["key list"] = "  schedctl key list sync; schedctl queue keys sync      # the second shows the backlog by key",
+        ["key pause"] = """
+              schedctl key pause sync acme --for 2h --note 'Their endpoint is down'
+              schedctl key resume sync acme
+            """,
         ["queue delete"] = """
               schedctl queue delete mail                 # rejected if it has jobs or schedules
               schedctl queue delete mail --force         # deletes them too

@@ -10,7 +10,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
-        with: {persist-credentials: false}
+        with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2

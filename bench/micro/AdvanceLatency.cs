@@ -24,7 +24,7 @@ internal static class AdvanceLatency
         var spike = NumberAt(arguments, 2, jobs / 10);
         using var engine = new JobEngine(new NullStore());
         var apply = new Applier(engine);
-        apply.Do(0, new Genesis(0, default, Guid.Empty, 1));
+        apply.Do(0, new Genesis(0, default, Guid.Empty, FeatureLevels.MaxSupported));
         var firstMs = 3 * 24 * 60 * MinuteMs;
         Submit(apply, jobs - spike, random => firstMs + random.NextInt64(minutes * MinuteMs));
         Submit(apply, spike, _ => firstMs + (minutes / 2 * MinuteMs));

@@ -25,7 +25,7 @@ internal sealed class EntryFeeder
         host.EntryApplied += applied => Last = applied;
         if (index == 0)
         {
-            Do(new Genesis(0, default, Guid.Empty, 1));
+            Do(new Genesis(0, default, Guid.Empty, FeatureLevels.MaxSupported));
             Do(NoLimits);
         }
     }

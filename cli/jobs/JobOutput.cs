@@ -75,6 +75,8 @@ internal static class JobOutput
         }),
         ("repeated", job.MayHaveRunTwice ? "A worker was lost during an attempt, so the job may have run twice." : ""),
         ("why", job.WaitReason),
+        ("paused", PauseText.Lines(job.Proto.Pauses)),
+        ("held by", job.Proto.HeldByOverride ? $"the override of key '{job.Key}'" : ""),
         ("behind", job.Behind),
         ("runbook", job.Request?.Runbook ?? ""),
         ("priority", Number(job.Priority)),

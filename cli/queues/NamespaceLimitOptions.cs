@@ -21,7 +21,12 @@ internal sealed class NamespaceLimitOptions
     private readonly Option<long?> _submits = CheckedOption.Limit(
         "--max-submits", "Maximum number of jobs submitted per second. Default: none.");
 
-    public IEnumerable<Option> All => [_queues, _schedules, _jobs, _bytes, _submits];
+    private readonly Option<long?> _keyOverrides = CheckedOption.Limit(
+        "--max-key-overrides",
+        "Maximum number of fairness keys with an override, or with an operator's or application's pause. Default: 100k "
+        + "for a new namespace.");
+
+    public IEnumerable<Option> All => [_queues, _schedules, _jobs, _bytes, _submits, _keyOverrides];
 
     public NamespaceLimits Read(ParseResult parsed) => new()
     {
@@ -30,5 +35,6 @@ internal sealed class NamespaceLimitOptions
         Jobs = parsed.GetValue(_jobs) ?? 0,
         Bytes = parsed.GetValue(_bytes) ?? 0,
         Submits = parsed.GetValue(_submits) ?? 0,
+        KeyOverrides = parsed.GetValue(_keyOverrides) ?? 0,
     };
 }

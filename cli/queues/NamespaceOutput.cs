@@ -44,6 +44,11 @@ internal static class NamespaceOutput
             yield return $"{Count(space.KeptQueues, "deleted queue")} with history";
         }
 
+        if (space.KeyOverrides > 0)
+        {
+            yield return $"{Of(space.KeyOverrides, limits.KeyOverrides)} key overrides";
+        }
+
         if (limits.Submits > 0)
         {
             yield return $"at most {Count(limits.Submits)} submits per second";

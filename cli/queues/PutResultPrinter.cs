@@ -12,4 +12,16 @@ internal static class PutResultPrinter
         printer.Result(
             new JsonObject { ["name"] = name, ["revision"] = revision },
             ("name", name), ("revision", revision.ToString(CultureInfo.InvariantCulture)));
+
+    public static void Print(Printer printer, string name, V1.PutQueueResponse response) =>
+        printer.Result(
+            new JsonObject
+            {
+                ["name"] = name,
+                ["revision"] = response.Revision,
+                ["pauses"] = new JsonArray([.. response.Pauses.Select(JsonFields.Of)]),
+            },
+            ("name", name),
+            ("revision", response.Revision.ToString(CultureInfo.InvariantCulture)),
+            ("paused", PauseText.Lines(response.Pauses)));
 }

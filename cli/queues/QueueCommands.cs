@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Sched.Cli.Schedules;
 using Sched.Sdk;
 
 namespace Sched.Cli.Queues;
@@ -14,11 +13,7 @@ internal static class QueueCommands
         NewGet(globals, environment),
         QueuePutCommand.New(globals, environment),
         NewPause(globals, environment),
-        NewSwitch(
-            new Command("resume", "Resumes a paused queue."),
-            static (client, name, _, stop) => client.Admin.ResumeQueueAsync(name, stop),
-            globals,
-            environment),
+        NewResume(globals, environment),
         QueueStatsCommand.New(globals, environment),
         QueueKeysCommand.New(globals, environment),
         DeleteCommand.NewForQueue(globals, environment),
@@ -66,27 +61,41 @@ internal static class QueueCommands
 
     private static Command NewPause(GlobalOptions globals, CliEnvironment environment)
     {
-        var note = ScheduleCommands.NewNote();
-        return NewSwitch(
-            new Command("pause", "Pauses a queue. It still accepts jobs but does not dispatch them.") { note },
-            (client, name, parsed, stop) => client.Admin.PauseQueueAsync(name, parsed.GetValue(note) ?? "", stop),
-            globals,
-            environment);
-    }
-
-    private static Command NewSwitch(
-        Command command,
-        Func<SchedClient, string, ParseResult, CancellationToken, Task<long>> change,
-        GlobalOptions globals,
-        CliEnvironment environment)
-    {
         var name = new Argument<string>("name") { Description = "The queue's name." };
-        command.Arguments.Add(name);
+        var options = new PauseOptions();
+        var command = new Command("pause", "Pauses a queue. It still accepts jobs but does not dispatch them.")
+        {
+            name,
+        };
+        command.AddOptions(options.All);
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
-            var queue = parsed.GetValue(name)!;
-            PutResultPrinter.Print(
-                context.Printer, queue, await context.CallAsync(client => change(client, queue, parsed, stop)));
+            var request = options.ReadForQueue(context, parsed.GetValue(name)!);
+            var response = await context.CallAsync(context.Queues.PauseQueueAsync(request, cancellationToken: stop));
+            PutResultPrinter.Print(context.Printer, request.Name, response);
+        });
+        return command;
+    }
+
+    private static Command NewResume(GlobalOptions globals, CliEnvironment environment)
+    {
+        var name = new Argument<string>("name") { Description = "The queue's name." };
+        var source = PauseOptions.NewResumeSource();
+        var command = new Command("resume", "Ends one pause of a queue, and lists the pauses that remain.")
+        {
+            name, source,
+        };
+        command.SetAction(globals, environment, async (context, parsed, stop) =>
+        {
+            var request = new V1.PauseQueueRequest
+            {
+                Namespace = context.RequestedNamespace,
+                Name = parsed.GetValue(name)!,
+                Source = PauseOptions.QueueSourceOf(parsed.GetValue(source)),
+            };
+            var response = await context.CallAsync(context.Queues.ResumeQueueAsync(request, cancellationToken: stop));
+            PutResultPrinter.Print(context.Printer, request.Name, response);
+            PauseText.PrintRemaining(context, request.Name, response.Pauses);
         });
         return command;
     }

@@ -86,6 +86,7 @@ internal static class QueueKeysCommand
         BacklogLimit.KeyRate => "key rate",
         BacklogLimit.KeyOrder => "key order",
         BacklogLimit.KeyBlocked => "blocked key",
+        BacklogLimit.KeyPaused => "key pause",
         _ => "",
     };
 }

@@ -28,8 +28,7 @@ internal sealed class QueuePutCommand
     private readonly Option<RateLimit?> _rate = CheckedOption.Rate(
         "--rate", "Rate limit: maximum jobs started per period, spaced evenly. Default: no limit.");
 
-    private readonly Option<int?> _burst = CheckedOption.Number(
-        "--burst", "N", "With --rate: how many jobs may start together after an idle period. Default: 1.", 1, MaxCount);
+    private readonly Option<int?> _burst = CheckedOption.Burst();
 
     private readonly Option<int?> _maxConcurrencyPerKey = CheckedOption.Number(
         "--key-max-concurrency", "N", "Like --max-concurrency, but per fairness key.", 1, MaxCount);
@@ -50,6 +49,12 @@ internal sealed class QueuePutCommand
         "--aging",
         "Wait time after which a job is treated as the next higher priority. Default: never, so urgent jobs always go "
         + "first.",
+        TimeSpan.FromSeconds(1),
+        TimeSpan.FromDays(7));
+
+    private readonly Option<TimeSpan?> _maxHandlerPause = CheckedOption.Span(
+        "--max-handler-pause",
+        "The longest pause that a handler can cause by reporting a rate limit. Default: 1h.",
         TimeSpan.FromSeconds(1),
         TimeSpan.FromDays(7));
 
@@ -95,7 +100,7 @@ internal sealed class QueuePutCommand
     private IEnumerable<Option> All() =>
     [
         .. _retry.All, _runTimeout, _inFlight, _rate, _burst, _maxConcurrencyPerKey, _keyRate, _keyBurst, _keep,
-        _failedRetention, _aging, _ordering, _ordered, _reset,
+        _failedRetention, _aging, _maxHandlerPause, _ordering, _ordered, _reset,
     ];
 
     private static async Task<QueuePolicy?> FindAsync(CommandContext context, string name, CancellationToken stop)
@@ -110,9 +115,9 @@ internal sealed class QueuePutCommand
         var limits = new QueueLimits
         {
             MaxConcurrency = parsed.GetValue(_inFlight) ?? known.MaxConcurrency,
-            Rate = ReadRate(parsed, _rate, _burst) ?? known.Rate,
+            Rate = CheckedOption.ReadRate(parsed, _rate, _burst) ?? known.Rate,
             MaxConcurrencyPerKey = parsed.GetValue(_maxConcurrencyPerKey) ?? known.MaxConcurrencyPerKey,
-            KeyRate = ReadRate(parsed, _keyRate, _keyBurst) ?? known.KeyRate,
+            KeyRate = CheckedOption.ReadRate(parsed, _keyRate, _keyBurst) ?? known.KeyRate,
         };
         return new QueuePolicy
         {
@@ -122,6 +127,7 @@ internal sealed class QueuePutCommand
             SucceededRetention = parsed.GetValue(_keep) ?? present.SucceededRetention,
             FailedRetention = parsed.GetValue(_failedRetention) ?? present.FailedRetention,
             Aging = parsed.GetValue(_aging) ?? present.Aging,
+            MaxHandlerPause = parsed.GetValue(_maxHandlerPause) ?? present.MaxHandlerPause,
             Ordering = ReadOrdering(parsed) ?? present.Ordering,
             ResetDeclaredLimits = parsed.GetValue(_reset),
         };
@@ -131,12 +137,4 @@ internal sealed class QueuePutCommand
         !parsed.GetValue(_ordered) ? parsed.GetValue(_ordering)
         : parsed.GetValue(_ordering) is null ? QueueOrdering.Block
         : throw new UsageException("--ordered cannot be combined with --ordering. Remove one of them.");
-
-    private static RateLimit? ReadRate(ParseResult parsed, Option<RateLimit?> rate, Option<int?> burst)
-    {
-        var limit = parsed.GetValue(rate);
-        return parsed.GetValue(burst) is not { } together ? limit
-            : limit is not null ? limit with { Burst = together }
-            : throw new UsageException($"{burst.Name} requires {rate.Name}. Add {rate.Name}, or remove {burst.Name}.");
-    }
 }

@@ -41,6 +41,9 @@ public sealed class Links(string root, string space, string home)
     public string Queue(string name, params IEnumerable<(string Name, string Value)> fields) =>
         To($"/queues/{Escape(name)}", fields);
 
+    /// <summary>The page of a fairness key in one queue.</summary>
+    public string Key(string queue, string key) => To($"/keys/{Escape(key)}", ("queue", queue));
+
     public string Job(string id) => To($"/jobs/{Escape(id)}");
 
     public string Batch(string name) => To($"/batches/{Escape(name)}");

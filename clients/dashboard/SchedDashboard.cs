@@ -52,6 +52,7 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         page.Show<EditSchedule>("/edit/{**name}");
         page.Show<Queues>("/queues");
         page.Show<QueueDetails>("/queues/{**name}");
+        page.Show<KeyDetails>("/keys/{**name}");
         page.Show<Workers>("/workers");
         page.Show<Nodes>("/nodes");
         page.Show<Access>("/access/{**name}");
@@ -64,6 +65,7 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         page.Change("/edit/{**name}", ScheduleCommands.SaveAsync);
         page.Change("/queues", QueueCommands.OfListAsync);
         page.Change("/queues/{**name}", QueueCommands.OfOneAsync);
+        page.Change("/keys/{**name}", QueueCommands.OfKeyAsync);
         page.Change("/nodes", NodeCommands.DoAsync);
         page.Change("/access/{**name}", AccessCommands.OfOneAsync);
         page.Answer("/access", async (context, view, form) =>

@@ -7,6 +7,8 @@
       href: retries.md
     - name: Concurrency, rate limits and priorities
       href: concurrency.md
+    - name: Per-tenant plans and pauses
+      href: tenant-plans.md
     - name: Unique jobs and idempotency
       href: unique-jobs.md
     - name: Results and waiting

@@ -78,9 +78,12 @@ public sealed partial class JobEngine : IDisposable
         GrantHandler = new GrantHandler(entry, queues, ready, leases);
         AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
         LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, transitions, lookup);
+        KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready);
+        var (dueHandler, limitScan) =
+            (new DueTicketHandler(runs, queues, ready, schedules), new ReadyRuns.QueueLimitScan(ready));
         TimeAdvanceHandler = new TimeAdvanceHandler(
-            entry, runs, history, clockRewinder, new DueTicketHandler(runs, queues, ready, schedules),
-            [ready, firing, transitions, LeaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), CalendarHandler],
+            entry, runs, history, clockRewinder, queues.KeySettings, dueHandler,
+            [ready, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, limitScan, CalendarHandler],
             [
                 zones.DiscardExpiredUpload, changes.RemoveExpired, _bulkOperations.RemoveExpired,
                 queues.PurgeDeletedQueues, sweeper.SweepIfTooManyStaleTickets,
@@ -90,6 +93,7 @@ public sealed partial class JobEngine : IDisposable
         DueRunQueries = new DueQueries(_runs, _queues, _schedules, TimeAdvanceHandler);
         Namespaces = new NamespaceQueries(_applyContext, _queues);
         Queues = new QueueQueries(_queues, _readyRuns);
+        Keys = new KeyQueries(_runs, _queues, _readyRuns);
         Runs = new RunQueries(store, _runs, _runLookup);
         History = new HistoryQueries(_applyContext, _history, _batches);
         Sessions = new SessionQueries(_applyContext, _queues, _readyRuns, _leases);
@@ -107,6 +111,7 @@ public sealed partial class JobEngine : IDisposable
     public DueQueries DueRunQueries { get; }
     public NamespaceQueries Namespaces { get; }
     public QueueQueries Queues { get; }
+    public KeyQueries Keys { get; }
     public RunQueries Runs { get; }
     public HistoryQueries History { get; }
     public SessionQueries Sessions { get; }
@@ -152,6 +157,7 @@ public sealed partial class JobEngine : IDisposable
     internal AlertTable AlertTable { get; } = new();
     internal NotificationTable NotificationTable { get; } = new();
     internal QueueCommands QueueCommands { get; }
+    internal KeySettingsHandler KeySettingsHandler { get; }
     internal SubmitHandler SubmitHandler { get; }
     internal JobMutationHandler JobMutationHandler { get; }
     internal BulkOperationHandler BulkOperationHandler { get; }
@@ -242,6 +248,12 @@ public sealed partial class JobEngine : IDisposable
         if (command is Genesis == IsBootstrapped)
         {
             return Result.FromCode(ResultCode.BootstrapOutOfOrder);
+        }
+
+        // The leader proposes no such command. A snapshot at this level could not hold its effects.
+        if (FeatureLevel < FeatureLevels.Version1 && command.MinFeatureLevel >= FeatureLevels.Version1)
+        {
+            return Result.FromCode(ResultCode.OutOfBounds);
         }
 
         if (IsPaused && command.IsRejectedWhilePaused)

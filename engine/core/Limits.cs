@@ -150,6 +150,48 @@ public static class Limits
     /// <summary>The maximum period of a rate limit.</summary>
     public const long MaxRatePeriodMs = 24 * 3_600_000L;
 
+    /// <summary>The maximum weight of a fairness key. The default weight is 1.</summary>
+    public const int MaxKeyWeight = 100;
+
+    /// <summary>
+    /// The default quota per namespace of keys with an override, or with a pause by an operator or an application.
+    /// </summary>
+    public const int DefaultKeyOverrideQuota = 100_000;
+
+    /// <summary>
+    /// The maximum number of keys in a cluster with an override, or with a pause by an operator or an application.
+    /// </summary>
+    /// <remarks>Each takes about 300 bytes of memory, without its notes.</remarks>
+    public const int MaxKeySettings = 1_000_000;
+
+    /// <summary>
+    /// The maximum number of keys in a cluster that handlers have paused. Further rate-limited jobs are snoozed.
+    /// </summary>
+    public const int MaxHandlerPausedKeys = 1_000_000;
+
+    /// <summary>
+    /// The maximum number of keys in a namespace that handlers have paused. Further rate-limited jobs are snoozed.
+    /// </summary>
+    public const int MaxHandlerPausedKeysPerNamespace = 100_000;
+
+    /// <summary>The maximum length of a pause that has an end.</summary>
+    public const long MaxPauseMs = 366 * 24 * 3_600_000L;
+
+    /// <summary>The shortest pause after a handler reports a rate limit. Shorter pauses would flood the log.</summary>
+    public const long MinHandlerPauseMs = 1_000;
+
+    /// <summary>The default of a queue's longest pause after a handler reports a rate limit.</summary>
+    public const long DefaultMaxHandlerPauseMs = 3_600_000;
+
+    /// <summary>The maximum of a queue's longest pause after a handler reports a rate limit.</summary>
+    public const long MaxHandlerPauseMs = 7 * 24 * 3_600_000L;
+
+    /// <summary>
+    /// How many times a job can be rate limited without using an attempt. Each further time uses an attempt, so a job
+    /// that is always rate limited eventually becomes dead.
+    /// </summary>
+    public const int MaxFreeRateLimitedReturns = 100;
+
     /// <summary>The maximum number of unfinished batches per namespace.</summary>
     public const int MaxLiveBatchesPerNamespace = 10_000;
 

@@ -19,7 +19,7 @@ public readonly record struct QueueView(
     public long ExpiredCount { get; init; }
     public long UnknownOutcomeCount { get; init; }
 
-    /// <summary>The number of ready runs that are blocked by a per-key limit.</summary>
+    /// <summary>The number of ready runs that are blocked by their key's limit, order or pause.</summary>
     public long KeyThrottledRunCount { get; init; }
 
     /// <summary>The policy for runs that specify no options.</summary>
@@ -65,10 +65,14 @@ public readonly record struct QueueView(
     /// <summary>The number of keys that a dead or unknown job blocks.</summary>
     public int BlockedKeyCount { get; init; }
 
+    /// <summary>Whether any source has paused the queue.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>A human-readable reason for the pause.</summary>
+    /// <summary>A human-readable reason for the operator's pause.</summary>
     public string PauseNote { get; init; } = "";
+
+    /// <summary>See <see cref="PutQueue.MaxHandlerPauseMs"/>.</summary>
+    public long MaxHandlerPauseMs { get; init; }
 
     /// <summary>Whether the queue was deleted and only its history remains.</summary>
     public bool IsDeleted { get; init; }

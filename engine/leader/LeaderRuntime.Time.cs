@@ -14,6 +14,9 @@ public sealed partial class LeaderRuntime
     /// <summary>Cluster time in engine milliseconds. On a follower, the time of the last entry.</summary>
     public long NowMs => Term >= 0 ? _clock.NowMs() : _engineHost.Read(static engine => engine.Clock.NowMs);
 
+    /// <summary>On the leader, the time from which a new delay counts. It is later while cluster time lags.</summary>
+    public long DelayStartMs => _clock.AgreedMsIfBehind ?? NowMs;
+
     /// <summary>The time since this node was leader or last heard from a leader.</summary>
     public TimeSpan TimeWithoutLeader =>
         IsLeading ? TimeSpan.Zero : TimeSpan.FromTicks(_timeProvider.BootTicks() - _timeReceivedAtTicks);

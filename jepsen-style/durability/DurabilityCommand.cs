@@ -17,7 +17,8 @@ internal static class DurabilityCommand
 
     public static Task<bool> RunAsync(ReadOnlyMemory<string> words, CancellationToken cancellation)
     {
-        var arguments = Arguments.Parse(words.Span, "--schedd", "--seed", "--mode", "--only", "--rounds", "--next");
+        var arguments = Arguments.Parse(
+            words.Span, "--schedd", "--seed", "--mode", "--only", "--rounds", "--next", "--baseline");
         var schedd = arguments.Text("--schedd") ?? Checkout.Schedd;
         var seed = arguments.Number("--seed", 1, 0, int.MaxValue);
         var form = arguments.Text("--mode") ?? "long";
@@ -26,9 +27,10 @@ internal static class DurabilityCommand
             throw new UsageException($"--mode must be short or long, not '{form}'.");
         }
 
-        var kinds = arguments.Text("--next") is { } next
-            ? [(UpgradeSuite.Kind, 1, 6, new UpgradeSuite(schedd, next).RunAsync)]
-            : Kinds(schedd);
+        var upgrade = arguments.Text("--next") is { } next ? UpgradeSuite.ToNextVersion(schedd, next)
+            : arguments.Text("--baseline") is { } baseline ? UpgradeSuite.FromBaseline(baseline, schedd)
+            : null;
+        var kinds = upgrade is not null ? [(UpgradeSuite.Kind, 1, 6, upgrade.RunAsync)] : Kinds(schedd);
         if (arguments.Text("--only") is { } only)
         {
             kinds = [.. kinds.Where(it => it.Kind == only)];

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Sched.Sdk;
 using Sched.Tests.Nodes;
 using Sched.Tests.Production;
 
@@ -9,11 +10,11 @@ namespace Sched.JepsenStyle.Durability;
 /// and checks that the old version can no longer start.
 /// </summary>
 /// <param name="schedd">The path of the old version of schedd.</param>
-/// <param name="directory">
-/// The output directory of <c>mutants next</c>. It contains two builds of the next version: one that raises the feature
-/// level, and one that wrongly leaves it unchanged.
+/// <param name="next">The path of the new version.</param>
+/// <param name="forgotten">
+/// The path of a new version that wrongly leaves the feature level unchanged; null if the old version is the baseline.
 /// </param>
-internal sealed class UpgradeSuite(string schedd, string directory)
+internal sealed class UpgradeSuite(string schedd, string next, string? forgotten)
 {
     public const string Kind = "upgrade";
 
@@ -26,22 +27,70 @@ internal sealed class UpgradeSuite(string schedd, string directory)
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    private readonly string _next = Path.GetFullPath(Path.Combine(directory, "next/schedd"));
-    private readonly string _forgotten = Path.GetFullPath(Path.Combine(directory, "forgotten/schedd"));
+    // The response fields that the baseline lacks.
+    private static readonly string[] NewFields = ["pauses", "key_overrides", "max_handler_pause"];
+
+    private bool IsFromBaseline => forgotten is null;
+
+    /// <summary>Upgrades this build to the version that <c>mutants next</c> has written to a directory.</summary>
+    public static UpgradeSuite ToNextVersion(string schedd, string directory) => new(
+        schedd,
+        Path.GetFullPath(Path.Combine(directory, "next/schedd")),
+        Path.GetFullPath(Path.Combine(directory, "forgotten/schedd")));
+
+    /// <summary>Upgrades a build of the commit in <c>tests/upgrade-baseline</c> to this build.</summary>
+    public static UpgradeSuite FromBaseline(string baseline, string schedd) => new(baseline, schedd, forgotten: null);
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string place)
     {
-        using var cluster = new ProductionCluster(schedd, place) { Seed = seed, Timeout = Timeout };
+        using var cluster = new ProductionCluster(schedd, place)
+        {
+            Seed = seed,
+            Timeout = Timeout,
+            IgnoredFields = IsFromBaseline ? NewFields : [],
+        };
         await cluster.StartAsync(CancellationToken.None);
         for (var i = 0; i < rounds; i++)
         {
-            yield return await RollOutAsync(cluster, seed + i, _next, "upgrade");
+            yield return await RollOutAsync(cluster, seed + i, next, "upgrade");
+            if (IsFromBaseline)
+            {
+                yield return await OverrideKeyAsync(cluster, seed + i, ErrorReasons.FeatureNotEnabled);
+            }
+
             yield return await RollOutAsync(cluster, seed + i, schedd, "rollback");
         }
 
-        yield return await ForgetAsync(cluster, seed);
-        yield return await RollOutAsync(cluster, seed + rounds, _next, "upgrade");
+        if (forgotten is not null)
+        {
+            yield return await ForgetAsync(cluster, seed, forgotten);
+        }
+
+        yield return await RollOutAsync(cluster, seed + rounds, next, "upgrade");
         yield return await FinishAsync(cluster, seed);
+        if (IsFromBaseline)
+        {
+            yield return await OverrideKeyAsync(cluster, seed, expectedReason: "");
+        }
+    }
+
+    // Uses a feature of the new level, which must be rejected for as long as a rollback is possible.
+    private static async Task<Round> OverrideKeyAsync(ProductionCluster cluster, int seed, string expectedReason)
+    {
+        using var client = cluster.NewClient();
+        var reason = "";
+        try
+        {
+            await client.Queues().PutKeyOverrideAsync(
+                new() { Queue = "later", Key = "tenant", Limits = new() { Weight = 2 } });
+        }
+        catch (SchedException e)
+        {
+            reason = e.Reason;
+        }
+
+        var end = reason == expectedReason ? RoundResult.Held : RoundResult.Failed;
+        return new Round(Kind, seed, end, $"key override: {(reason.Length == 0 ? "accepted" : reason)}");
     }
 
     private static async Task<Round> RollOutAsync(ProductionCluster cluster, int seed, string program, string where)
@@ -66,7 +115,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
     }
 
     // A node whose behavior changed without a feature level bump must stop and leave its directory intact.
-    private async Task<Round> ForgetAsync(ProductionCluster cluster, int seed)
+    private async Task<Round> ForgetAsync(ProductionCluster cluster, int seed, string program)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}forgotten", Submitters);
         var leader = await cluster.FindLeaderAsync(CancellationToken.None);
@@ -74,7 +123,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
         await node.StopAsync();
 
         // It may exit before it is ready, because it replays the fixture's commands.
-        node.Start(_forgotten);
+        node.Start(program);
         using var client = cluster.NewClient();
         await client.Queues().PauseQueueAsync(new() { Name = "later" });
         while (!node.HasExited)
@@ -105,7 +154,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
 
         var last = node.LastLines(1);
         var isRejected = node.ExitCode == NeedsOtherVersion && MessageData.Has(last, "schedd:", $"{level}");
-        await StartAsync(node, _next);
+        await StartAsync(node, next);
         var round = await ConvergenceCheck.CheckAsync(
             Kind, seed, $"level {level}, then the old version: {last}", cluster, traffic, CancellationToken.None);
         return isRejected ? round : round with { End = RoundResult.Failed };

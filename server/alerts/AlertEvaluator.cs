@@ -43,6 +43,10 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private const int StuckAfterMeanRunTimes = 5;
     private static readonly TimeSpan MinStuckDuration = TimeSpan.FromMinutes(10);
 
+    // How long a persistent rate limit is reported after it was last seen. With short pauses, the job can run out of
+    // attempts sooner than an alert fires.
+    private const long RateLimitAlertDurationMs = 2 * TimeSpan.MillisecondsPerMinute;
+
     // A queue does not count as failing if one of its jobs has succeeded within this time.
     private static readonly TimeSpan RecentActivityWindow = TimeSpan.FromSeconds(20);
 
@@ -54,6 +58,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private readonly TokenExpiryAlerts _tokenExpiryAlerts = new(node);
     private readonly BatchAlerts _batchAlerts = new(node);
     private readonly Dictionary<uint, (long Ended, long SinceMs)> _progressByQueue = [];
+    private readonly Dictionary<AlertKey, (DetectedAlert Alert, long SeenMs)> _rateLimitAlerts = [];
     private List<DetectedAlert> _detectedAlerts = [];
     private HashSet<uint> _queuesWithAlert = [];
     private HashSet<(uint Queue, string Type)> _unsupportedJobTypes = [];
@@ -68,6 +73,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     public void ResetQueueProgress()
     {
         _progressByQueue.Clear();
+        _rateLimitAlerts.Clear();
         _floodDetector.ResetSamples();
     }
 
@@ -86,6 +92,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         await RunCheckAsync(
             "released jobs", [JobsReleased],
             () => CheckReleasedOrSnoozedAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
+        RunCheck("rate limits", RateLimitPersists, CheckPersistentRateLimits);
         await RunCheckAsync("late schedules", [ScheduleLate, QueuePaused], CheckLateSchedulesAsync);
         await RunCheckAsync(
             "floods", [QueueFlooded], async () => _detectedAlerts.AddRange(await _floodDetector.DetectFloodsAsync()));
@@ -426,6 +433,36 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         }
     }
 
+    // This alert suppresses no other alert, because the queue's other keys may be unaffected.
+    private void CheckPersistentRateLimits()
+    {
+        var nowMs = node.Runtime.NowMs;
+        foreach (var (queue, seq, attempt) in node.Host.Read(static engine => engine.Keys.ListPersistentlyRateLimited()
+            .Select(run => (engine.Queues.GetView(run.Queue), run.Seq,
+                engine.Runs.FindStartedRun(run.Seq)?.LastAttemptToken ?? default)).ToArray()))
+        {
+            var key = new AlertKey(GetNamespaceName(queue.NamespaceNumber), RateLimitPersists, queue.Name);
+            var alert = new DetectedAlert(key, 0)
+            {
+                LookUpCause = async () => new AlertCause(await ReadReturnReasonAsync(attempt)
+                    + FailedJobSampler.DescribeKeys(await node.RecordReader.ReadJobsAsync([seq]))),
+            };
+            _rateLimitAlerts[key] = (alert, nowMs);
+        }
+
+        foreach (var (alert, seenMs) in _rateLimitAlerts.Values.ToArray())
+        {
+            if (nowMs - seenMs is >= 0 and < RateLimitAlertDurationMs)
+            {
+                _detectedAlerts.Add(alert);
+            }
+            else
+            {
+                _rateLimitAlerts.Remove(alert.Key);
+            }
+        }
+    }
+
     private async Task<string> ReadReturnReasonAsync(FencingToken attempt)
     {
         var why = Encoding.UTF8.GetString((await node.RecordReader.ReadAttemptAsync(attempt)).ErrorMessage.Span);
@@ -490,11 +527,17 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         foreach (var number in late.Select(static schedule => schedule.QueueNumber).Distinct().Where(
             number => !_queuesWithAlert.Contains(number)))
         {
-            var queue = node.Host.Read(engine => engine.Queues.GetView(number));
-            if (queue.IsPaused)
+            // Nobody can forget a handler's pause, because it ends automatically.
+            var (queue, pauses) = node.Host.Read(engine => (
+                engine.Queues.GetView(number),
+                engine.Keys.GetQueuePauses(number).Where(static pause => pause.Source != Engine.PauseSource.Handler)
+                    .OrderBy(static pause => pause.Source).ToArray()));
+            if (pauses is [var first, ..])
             {
-                var note = queue.PauseNote.Length == 0 ? "" : $" Note: {queue.PauseNote}";
-                AddQueueAlert(queue, QueuePaused, queue.ReadyCount, () => Task.FromResult(new AlertCause(note)));
+                var cause = (first.Source == Engine.PauseSource.Operator ? ""
+                        : " An application paused it, so resume it with --source application.")
+                    + (first.Note.Length == 0 ? "" : $" Note: {first.Note}");
+                AddQueueAlert(queue, QueuePaused, queue.ReadyCount, () => Task.FromResult(new AlertCause(cause)));
             }
         }
     }

@@ -82,6 +82,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 ShellCommand.Of(ns, "job list --state ready", ("--queue", subject))),
             QueueStuck => FormatStuckQueue(alert, ns, subject),
             KeyBlocked => FormatBlockedKeys(alert, ns, subject),
+            RateLimitPersists => FormatPersistentRateLimit(alert, ns, subject),
             QueueFlooded => (
                 $"Queue '{subject}' received {FormatJobCount(alert.Count)} within ten minutes, ten "
                     + $"times as many as in any hour of the last week.{alert.Cause}",
@@ -161,6 +162,13 @@ internal sealed class AlertFormatter(RelativeTimes times)
         $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{subject}'.{alert.Cause}",
         "Other keys run normally. A blocking job is retained until it is requeued, cancelled or deleted.",
         ShellCommand.Of(ns, "job requeue --blocking", ("--queue", subject)) + FormatSpreadOverOption(alert));
+
+    private static (string Text, string Unaffected, string Command) FormatPersistentRateLimit(
+        Alert alert, string ns, string subject) =>
+    (
+        $"A job in queue '{subject}' was rate limited more than {Limits.MaxFreeRateLimitedReturns} times.{alert.Cause}",
+        "Each further rate limit uses one of its attempts.",
+        ShellCommand.For(subject, ns, "key list"));
 
     private static (string Text, string Unaffected, string Command) FormatOverflowSummary(Alert alert) =>
         ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Kind == ScheduleLate

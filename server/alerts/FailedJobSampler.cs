@@ -68,6 +68,9 @@ internal sealed class FailedJobSampler(Replica node)
             [{ State: RunState.Expired }] => new AlertCause("No worker started its last run in time."),
             [{ HasFailed: true } run] => CreateAlertCause(run),
             [{ State: RunState.Leased }] => new AlertCause("Its run has started but not finished."),
+            [{ State: RunState.Ready } run]
+                when node.Host.Read(engine => engine.Keys.IsRunPaused(run.Job.Seq, run.UnfinishedRun.QueueNumber)) =>
+                new AlertCause("Its run is waiting, because its key or its queue is paused."),
             [{ State: RunState.Ready }] => new AlertCause("Its run is waiting for a free worker."),
             [{ IsUnfinished: true }] => new AlertCause("Its run is waiting."),
             _ => new AlertCause("Its last run was cancelled."),

@@ -39,7 +39,7 @@ internal static class AlertKinds
     /// </remarks>
     public const string QueueFlooded = "QUEUE_FLOODED";
 
-    /// <summary>A schedule is late because its queue is paused.</summary>
+    /// <summary>A schedule is late because an operator or an application has paused its queue.</summary>
     /// <remarks>Resume the queue. The message includes the note that explains the pause.</remarks>
     public const string QueuePaused = "QUEUE_PAUSED";
 
@@ -49,6 +49,16 @@ internal static class AlertKinds
     /// <c>schedctl job list --blocking</c> lists the blocking jobs.
     /// </remarks>
     public const string KeyBlocked = "KEY_BLOCKED";
+
+    /// <summary>
+    /// A handler has reported a rate limit more than 100 times for the same job. Each further report uses an attempt.
+    /// </summary>
+    /// <remarks>
+    /// The message has the handler's reason. Set a rate limit that the service accepts, with <c>schedctl key set</c>
+    /// for one key or <c>schedctl queue put</c> for the queue. If the service asks for longer pauses than the queue
+    /// allows, raise <c>--max-handler-pause</c>.
+    /// </remarks>
+    public const string RateLimitPersists = "RATE_LIMIT_PERSISTS";
 
     /// <summary>
     /// At least five jobs of one type have failed three times each, while other jobs in the queue succeed.
@@ -163,6 +173,7 @@ internal static class AlertKinds
         new(QueueFlooded, AlertSeverity.Warning, AlertSubject.Queue),
         new(QueuePaused, AlertSeverity.Info, AlertSubject.Queue),
         new(KeyBlocked, AlertSeverity.Warning, AlertSubject.Queue),
+        new(RateLimitPersists, AlertSeverity.Warning, AlertSubject.Queue),
         new(JobsFailing, AlertSeverity.Warning, AlertSubject.JobType) { HasFailedJobs = true },
         new(NoHandler, AlertSeverity.Warning, AlertSubject.JobType),
         new(PoisonJob, AlertSeverity.Warning, AlertSubject.JobType),

@@ -431,6 +431,14 @@ internal sealed class JobLookup(Replica node)
         var blocker = run.State == RunState.Ready
             ? node.Host.Read(engine => engine.Queues.GetRunBlocker(job.Seq, run.QueueNumber))
             : default;
+        if (run.State != RunState.Leased)
+        {
+            var key = message.Spec.Key;
+            message.Pauses.Add(node.Host.Read(engine => PauseMapper.ListPauses(engine, run.QueueNumber, key)));
+            message.HeldByOverride = run.State == RunState.Ready && key.Length > 0
+                && node.Host.Read(engine => engine.Keys.IsHeldByOverride(run.QueueNumber, key));
+        }
+
         message.Behind = blocker.BlockingRunSeq > 0 ? await ReadJobIdAsync(blocker.BlockingRunSeq) : "";
         message.WaitReason = run.BlockedByRunSeq > 0
             ? $"It is waiting for {FormatJobReference(await ReadJobIdAsync(run.BlockedByRunSeq))}, "

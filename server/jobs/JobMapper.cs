@@ -139,13 +139,14 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
     private static bool HasTimedOut(in AttemptRecord attempt) =>
         attempt.Outcome == Engine.AttemptOutcome.Failed && attempt.ErrorMessage.Span.StartsWith("RUN_TIMEOUT"u8);
 
-    // Describes a lease that ended without an ack.
+    // Describes a lease that ended without a message from the worker.
     private static string DescribeLeaseEnd(Engine.AttemptOutcome outcome) => outcome switch
     {
         Engine.AttemptOutcome.WorkerLostBeforeStart => "The worker was lost, probably before the handler started.",
         Engine.AttemptOutcome.WorkerLost => "The worker was lost. The handler may have started.",
         Engine.AttemptOutcome.TimedOut => "The handler exceeded the run timeout.",
         Engine.AttemptOutcome.Released => "The worker released the job.",
+        Engine.AttemptOutcome.RateLimited => "The handler reported a rate limit.",
         _ => "",
     };
 

@@ -50,6 +50,7 @@ internal sealed class JobWaitReason(Replica node)
                     + $"It will be offered again {when}.",
             V1.AttemptOutcome.Unsupported => ExplainUnsupportedType(job, last.Worker, run.QueueNumber, when),
             V1.AttemptOutcome.Snoozed => $"Its handler snoozed it. It runs again {when}. {runNow}",
+            V1.AttemptOutcome.RateLimited => $"Its handler reported a rate limit. It runs again {when}. {runNow}",
             V1.AttemptOutcome.Failed or V1.AttemptOutcome.WorkerLost
                 or V1.AttemptOutcome.TimedOut when run.Attempts > 0 =>
                 $"Attempt {run.Attempts} of {policy.EffectiveMaxAttempts} failed: "
@@ -77,11 +78,12 @@ internal sealed class JobWaitReason(Replica node)
 
     private string ExplainReady(Job job, long seq, uint queue, RelativeTimes times)
     {
-        var (blocker, limits) =
-            node.Host.Read(engine => (engine.Queues.GetRunBlocker(seq, queue), engine.Queues.GetView(queue).Limits));
-        var reason = new QueueWaitReason(job.Namespace, job.Spec.Queue, times);
+        var (blocker, limits, queuePauses, key) = node.Host.Read(engine => (
+            engine.Queues.GetRunBlocker(seq, queue), engine.Queues.GetView(queue).Limits,
+            engine.Keys.GetQueuePauses(queue), engine.Keys.Get(queue, job.Spec.Key)));
+        var reason = new QueueWaitReason(job.Namespace, job.Spec.Queue, times, queuePauses);
         return reason.ExplainBlockedQueue(in blocker, limits.WholeQueue)
-            ?? reason.ExplainBlockedKey(job.Spec.Key, in blocker, limits.PerKey)
+            ?? reason.ExplainBlockedKey(key, in blocker)
             ?? ExplainWorkerWait(job, seq, queue, reason);
     }
 

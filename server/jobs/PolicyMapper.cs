@@ -133,7 +133,8 @@ internal static class PolicyMapper
             Math.Min(limits.Schedules, Limits.MaxSchedules),
             Math.Min(limits.Jobs, Limits.MaxLiveJobs),
             Math.Min(limits.Bytes, Limits.MaxPayloadBytesPerNamespace),
-            Math.Min(limits.Submits, Limits.MaxJobsPerRatePeriod));
+            Math.Min(limits.Submits, Limits.MaxJobsPerRatePeriod),
+            Math.Min(limits.KeyOverrides, Limits.MaxKeySettings));
 
     /// <summary>Unset limits are returned as 0.</summary>
     public static V1.NamespaceLimits ToMessage(in NamespaceLimits limits) => new()
@@ -143,6 +144,7 @@ internal static class PolicyMapper
         Jobs = limits.Jobs == Limits.MaxLiveJobs ? 0 : limits.Jobs,
         Bytes = limits.PayloadBytes == Limits.MaxPayloadBytesPerNamespace ? 0 : limits.PayloadBytes,
         Submits = limits.SubmitsPerSecond == Limits.MaxJobsPerRatePeriod ? 0 : limits.SubmitsPerSecond,
+        KeyOverrides = limits.KeyOverrides == Limits.MaxKeySettings ? 0 : limits.KeyOverrides,
     };
 
     public static V1.QueueLimits? ToMessage(in QueueLimits limits) => limits == default ? null : new V1.QueueLimits
@@ -152,6 +154,13 @@ internal static class PolicyMapper
         MaxConcurrencyPerKey = limits.PerKey.MaxConcurrency,
         KeyRate = ToMessage(limits.PerKey.Rate),
     };
+
+    public static KeyOverride ToKeyOverride(KeyLimits? limits) => limits is null
+        ? default
+        : new KeyOverride(new RunLimit(limits.MaxConcurrency, ToEngineRate(limits.Rate)), limits.Weight);
+
+    public static KeyLimits ToMessage(RunLimit limit, int weight) =>
+        new() { MaxConcurrency = limit.MaxConcurrency, Rate = ToMessage(limit.Rate), Weight = weight };
 
     public static RetentionPolicy ToRetentionPolicy(V1.RetentionPolicy? retention) =>
         new(ToWholeHours(retention?.Succeeded), ToWholeHours(retention?.Failed));

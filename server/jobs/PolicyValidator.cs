@@ -67,7 +67,19 @@ internal static class PolicyValidator
             | ValidateNotNegative($"{field}.schedules", limits.Schedules)
             | ValidateNotNegative($"{field}.jobs", limits.Jobs)
             | ValidateNotNegative($"{field}.bytes", limits.Bytes)
-            | ValidateNotNegative($"{field}.submits", limits.Submits);
+            | ValidateNotNegative($"{field}.submits", limits.Submits)
+            | ValidateNotNegative($"{field}.key_overrides", limits.KeyOverrides);
+
+    public static ApiError? ValidateKeyLimits(string field, KeyLimits? limits) =>
+        limits is null or { MaxConcurrency: 0, Rate: null, Weight: 0 }
+            ? ApiErrors.InvalidField(
+                field, "set max_concurrency, rate or weight. To remove an override, use DeleteKeyOverride.")
+            : ValidateRange($"{field}.max_concurrency", limits.MaxConcurrency, MaxConcurrencyLimit)
+                | ValidateRate($"{field}.rate", limits.Rate)
+                | ValidateRange($"{field}.weight", limits.Weight, Limits.MaxKeyWeight);
+
+    public static ApiError? ValidateMaxHandlerPause(string field, Duration? pause) =>
+        ValidateDuration(field, pause, Limits.MinHandlerPauseMs, Limits.MaxHandlerPauseMs, "1 s to 7 days");
 
     public static ApiError? ValidateRetention(string field, V1.RetentionPolicy? retention) => retention is null
         ? null

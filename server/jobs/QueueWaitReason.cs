@@ -11,7 +11,9 @@ namespace Sched.Server.Jobs;
 /// <param name="Namespace">The queue's namespace.</param>
 /// <param name="QueueName">The queue's name.</param>
 /// <param name="TimeFormatter">Formats times relative to now.</param>
-internal readonly record struct QueueWaitReason(string Namespace, string QueueName, RelativeTimes TimeFormatter)
+/// <param name="QueuePauses">The pauses of the whole queue.</param>
+internal readonly record struct QueueWaitReason(
+    string Namespace, string QueueName, RelativeTimes TimeFormatter, IReadOnlyList<PauseView> QueuePauses)
 {
     /// <summary>
     /// Explains why the queue's jobs are waiting. Returns an empty string if no job is waiting or nothing is holding
@@ -33,7 +35,8 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
         if (keys.ReadyJobCount == 0)
         {
             var limits = FormatLimits(limit, limit.MaxConcurrency > 0, limit.Rate.IsSet);
-            return ExplainWorkerWait(counts, contentType: "", limits.Length == 0 ? "" : $"Each key has {limits}. ")
+            var which = keys.HasKeySettings ? "Each key without an override" : "Each key";
+            return ExplainWorkerWait(counts, contentType: "", limits.Length == 0 ? "" : $"{which} has {limits}. ")
                 ?? "";
         }
 
@@ -45,23 +48,24 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
             : $"{keysReason} More workers would not start them sooner. {GetChangeLimitHint(keys)}".TrimEnd();
     }
 
-    /// <summary>Explains that a key is at a limit or waits for an earlier job. Returns null otherwise.</summary>
-    public string? ExplainBlockedKey(string key, in BlockedRun blocker, RunLimit limit) => blocker.Reason switch
+    /// <summary>Explains that a key is paused, at a limit or waits for an earlier job. Null otherwise.</summary>
+    public string? ExplainBlockedKey(KeyView settings, in BlockedRun blocker) => blocker.Reason switch
     {
+        BlockReason.KeyPaused => ExplainPauses(settings.Key, settings.Pauses),
         BlockReason.MaxConcurrencyPerKey =>
-            $"Key '{key}' is at its concurrency limit: {blocker.LeasedCount} of {limit.MaxConcurrency} "
-            + "jobs are leased. The next job starts when one finishes. To change the limit, use "
-            + "'schedctl queue put' with --key-max-concurrency.",
+            $"Key '{settings.Key}' is at its concurrency limit: {blocker.LeasedCount} of "
+            + $"{settings.EffectiveLimit.MaxConcurrency} jobs are leased. The next job starts when one finishes. "
+            + GetKeyLimitHint(settings.Override.Limit.MaxConcurrency > 0, "max-concurrency"),
         BlockReason.KeyRate =>
-            $"Key '{key}' is at its rate limit of {FormatRate(limit.Rate)}. The next job with this key may start "
-            + $"{TimeFormatter.FormatTimeUntil(blocker.RateLimitedUntilMs)}. "
-            + "To change the limit, use 'schedctl queue put' with --key-rate.",
+            $"Key '{settings.Key}' is at its rate limit of {FormatRate(settings.EffectiveLimit.Rate)}. The next job "
+            + $"with this key may start {TimeFormatter.FormatTimeUntil(blocker.RateLimitedUntilMs)}. "
+            + GetKeyLimitHint(settings.Override.Limit.Rate.IsSet, "rate"),
         BlockReason.KeyOrder =>
-            $"Key '{key}' runs one job at a time, in order. The next job starts when the current job has finished, "
-            + "including its retries.",
+            $"Key '{settings.Key}' runs one job at a time, in order. The next job starts when the current job has "
+            + "finished, including its retries.",
         BlockReason.KeyBlocked =>
-            $"Key '{key}' is blocked by a dead or unknown job. Requeue or cancel that job. To find it: "
-            + ShellCommand.Of(Namespace, "job list --blocking", ("--queue", QueueName), ("--key", key)),
+            $"Key '{settings.Key}' is blocked by a dead or unknown job. Requeue or cancel that job. To find it: "
+            + ShellCommand.Of(Namespace, "job list --blocking", ("--queue", QueueName), ("--key", settings.Key)),
         _ => null,
     };
 
@@ -70,8 +74,7 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
     /// </summary>
     public string? ExplainBlockedQueue(in BlockedRun blocker, RunLimit limit) => blocker.Reason switch
     {
-        BlockReason.Paused =>
-            $"Queue '{QueueName}' is paused. To resume it: {ShellCommand.For(QueueName, Namespace, "queue resume")}",
+        BlockReason.Paused => ExplainPauses(key: "", QueuePauses),
         BlockReason.QueueConcurrency =>
             $"Queue '{QueueName}' is at its concurrency limit: {blocker.LeasedCount} of {limit.MaxConcurrency} "
             + "jobs are leased. The next job starts when one finishes. To change the limit, use "
@@ -109,18 +112,59 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
         };
     }
 
+    // Describes the pause that ends last. The key is empty for the whole queue.
+    private string ExplainPauses(string key, IReadOnlyList<PauseView> pauses)
+    {
+        var subject = key.Length == 0 ? $"Queue '{QueueName}'" : $"Key '{key}'";
+        if (pauses.Count == 0)
+        {
+            return $"{subject} is about to resume.";
+        }
+
+        var last = pauses.MaxBy(static pause => pause.UntilMs);
+        var cause = last.Source switch
+        {
+            PauseSource.Application => " by an application",
+            PauseSource.Handler => ", because a handler reported a rate limit",
+            _ => "",
+        };
+        var end = last.UntilMs == PauseMapper.NoEndMs ? ""
+            : $" It resumes {TimeFormatter.FormatTimeUntil(last.UntilMs)}.";
+        var command = PauseMapper.FormatResumeCommand(Namespace, QueueName, key, last.Source);
+        var action = pauses.Count == 1 ? "To resume it" : $"It has {pauses.Count} pauses. To end this one";
+        return $"{subject} is paused{cause}.{end} {action}: {command}";
+    }
+
+    private static string GetKeyLimitHint(bool isOverridden, string option) => isOverridden
+        ? $"The key's override sets this limit. To change it, use 'schedctl key set' with --{option}."
+        : $"To change the limit, use 'schedctl queue put' with --key-{option}.";
+
     private static string ExplainThrottledKeys(ThrottledKeys keys, RunLimit limit)
     {
         var others = keys.KeyCount - keys.MostBackloggedKeyNames.Count;
         var which = keys.MostBackloggedKeyNames.Count == 0 ? ""
             : $": {string.Join(", ", keys.MostBackloggedKeyNames.Select(static key => $"'{key}'"))}"
                 + (others > 0 ? $" and {(keys.IsPartialScan ? "at least " : "")}{Count(others, "other key")}" : "");
+        var jobs = $"{Count(keys.ReadyJobCount, "job")} {(keys.ReadyJobCount == 1 ? "is" : "are")}";
+        if (keys.HasKeySettings)
+        {
+            return $"{jobs} held back by {FormatKeyCauses(keys)} for each key{which}.";
+        }
+
         var limits = FormatLimits(limit, keys.IsAnyAtConcurrencyLimit, keys.IsAnyAtRateLimit);
         var cause =
             !keys.HasStrictKeyOrder ? limits : limits.Length == 0 ? "strict order" : $"strict order and {limits}";
-        return $"{Count(keys.ReadyJobCount, "job")} {(keys.ReadyJobCount == 1 ? "is" : "are")} "
-            + $"held back by {cause} for each key{which}.";
+        return $"{jobs} held back by {cause} for each key{which}.";
     }
+
+    // Names no numbers, because each key can have its own limits.
+    private static string FormatKeyCauses(ThrottledKeys keys) => string.Join(" or ", new[]
+    {
+        keys.IsAnyPaused ? "a pause" : null,
+        keys.IsAnyAtConcurrencyLimit ? "a concurrency limit" : null,
+        keys.IsAnyAtRateLimit ? "a rate limit" : null,
+        keys.HasStrictKeyOrder ? "strict order" : null,
+    }.OfType<string>().DefaultIfEmpty("a pause or a limit"));
 
     private static string FormatLimits(RunLimit limit, bool hasConcurrency, bool hasRate) => string.Join(" and ", new[]
     {
@@ -131,8 +175,9 @@ internal readonly record struct QueueWaitReason(string Namespace, string QueueNa
     private static string FormatRate(Engine.Rate rate) =>
         $"{Count(rate.Count, "job")} in {DurationFormat.Of(TimeSpan.FromMilliseconds(rate.PeriodMs))}";
 
-    private static string GetChangeLimitHint(ThrottledKeys keys) =>
-        !keys.IsAnyAtConcurrencyLimit && !keys.IsAnyAtRateLimit
+    private string GetChangeLimitHint(ThrottledKeys keys) =>
+        keys.HasKeySettings ? $"To see the overrides and pauses: {ShellCommand.For(QueueName, Namespace, "key list")}"
+        : !keys.IsAnyAtConcurrencyLimit && !keys.IsAnyAtRateLimit
             ? ""
             : "To change the limit, use 'schedctl queue put' with " + (!keys.IsAnyAtRateLimit ? "--key-max-concurrency."
                 : keys.IsAnyAtConcurrencyLimit ? "--key-max-concurrency or --key-rate."

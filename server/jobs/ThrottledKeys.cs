@@ -2,12 +2,12 @@ using Sched.Engine;
 
 namespace Sched.Server.Jobs;
 
-/// <summary>Sums up the fairness keys of one queue whose ready jobs wait for a per-key limit or their turn.</summary>
+/// <summary>Sums up the fairness keys of one queue whose ready jobs wait for a limit, a pause or their turn.</summary>
 internal sealed class ThrottledKeys
 {
     private const int MaxListedKeys = 3;
 
-    private readonly List<KeyView> _mostBackloggedKeys = [];
+    private readonly List<KeyBacklogView> _mostBackloggedKeys = [];
 
     /// <summary>The number of keys.</summary>
     public long KeyCount { get; private set; }
@@ -21,6 +21,12 @@ internal sealed class ThrottledKeys
     /// <summary>Whether any of the keys is at the rate limit.</summary>
     public bool IsAnyAtRateLimit { get; private set; }
 
+    /// <summary>Whether any of the keys is paused.</summary>
+    public bool IsAnyPaused { get; private set; }
+
+    /// <summary>Whether any key of the queue has an override or a pause.</summary>
+    public bool HasKeySettings { get; private set; }
+
     /// <summary>Whether the queue has strict order per key.</summary>
     public bool HasStrictKeyOrder { get; private set; }
 
@@ -28,17 +34,18 @@ internal sealed class ThrottledKeys
     public bool IsPartialScan { get; set; }
 
     /// <summary>The few keys with the largest backlog, largest first.</summary>
-    public IReadOnlyList<KeyView> MostBackloggedKeys => _mostBackloggedKeys;
+    public IReadOnlyList<KeyBacklogView> MostBackloggedKeys => _mostBackloggedKeys;
 
     /// <summary>The names of the <see cref="MostBackloggedKeys"/> keys; empty if the caller may not see them.</summary>
     public IReadOnlyList<string> MostBackloggedKeyNames { get; set; } = [];
 
-    public void AddKey(KeyView key)
+    public void AddKey(KeyBacklogView key)
     {
         KeyCount++;
         ReadyJobCount += key.ReadyCount;
         IsAnyAtConcurrencyLimit |= key.ReachedLimit == BlockReason.MaxConcurrencyPerKey;
         IsAnyAtRateLimit |= key.ReachedLimit == BlockReason.KeyRate;
+        IsAnyPaused |= key.ReachedLimit == BlockReason.KeyPaused;
         var index = _mostBackloggedKeys.Count;
         while (index > 0 && _mostBackloggedKeys[index - 1].ReadyCount < key.ReadyCount)
         {
@@ -56,12 +63,13 @@ internal sealed class ThrottledKeys
     /// Makes the totals consistent with the queue's counters. The counters were read at a slightly different time, and
     /// also cover the keys that a sample has missed.
     /// </summary>
-    public void ReconcileWithQueueCounters(in QueueView queue)
+    public void ReconcileWithQueueCounters(in QueueView queue, bool hasKeySettings)
     {
+        HasKeySettings = hasKeySettings || IsAnyPaused;
         var limit = queue.Limits.PerKey;
         ReadyJobCount = Math.Min(queue.ReadyCount, Math.Max(ReadyJobCount, queue.KeyThrottledRunCount));
         HasStrictKeyOrder = queue.Ordering != KeyOrdering.None;
-        if (KeyCount == 0 && !HasStrictKeyOrder)
+        if (KeyCount == 0 && !HasStrictKeyOrder && !HasKeySettings)
         {
             (IsAnyAtConcurrencyLimit, IsAnyAtRateLimit) = (limit.MaxConcurrency > 0, limit.Rate.IsSet);
         }

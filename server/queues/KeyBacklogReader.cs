@@ -31,7 +31,7 @@ internal sealed class KeyBacklogReader(Replica node)
         var (ns, queue) = QueueIdResolver.Resolve(node, name, request.Queue);
         var maxKeys = request.MaxKeys == 0 ? DefaultKeysReturned : request.MaxKeys;
         var response = new GetKeyBacklogResponse();
-        var largest = new PriorityQueue<KeyView, long>();
+        var largest = new PriorityQueue<KeyBacklogView, long>();
         if (request.Key.Length > 0)
         {
             await FindKeyInQueuesAsync(ns, queue, Encoding.UTF8.GetBytes(request.Key), KeepIfLargest);
@@ -70,7 +70,7 @@ internal sealed class KeyBacklogReader(Replica node)
             .ThenBy(static key => key.Queue, StringComparer.Ordinal));
         return response;
 
-        void KeepIfLargest(KeyView key)
+        void KeepIfLargest(KeyBacklogView key)
         {
             if (queue != 0 && key.QueueId != queue)
             {
@@ -88,7 +88,7 @@ internal sealed class KeyBacklogReader(Replica node)
         }
     }
 
-    /// <summary>Finds the keys that are at a per-key limit, for all queues of a namespace in one scan.</summary>
+    /// <summary>Finds the keys that are paused or at a limit, for all queues of a namespace in one scan.</summary>
     public async Task<Dictionary<uint, ThrottledKeys>> ReadThrottledKeysAsync(uint ns)
     {
         var queues = new Dictionary<uint, ThrottledKeys>();
@@ -113,7 +113,7 @@ internal sealed class KeyBacklogReader(Replica node)
     }
 
     /// <summary>Reads the names of keys from their jobs. Omits the keys that no longer have a ready job.</summary>
-    public async Task<string[]> ReadKeyNamesAsync(IReadOnlyList<KeyView> keys)
+    public async Task<string[]> ReadKeyNamesAsync(IReadOnlyList<KeyBacklogView> keys)
     {
         var names = new List<string>();
         foreach (var key in keys)
@@ -126,9 +126,9 @@ internal sealed class KeyBacklogReader(Replica node)
     }
 
     // Visits the keys that have ready jobs. Returns false if it stopped before the last key.
-    private async Task<bool> ScanReadyKeysAsync(uint ns, Action<KeyView> visit)
+    private async Task<bool> ScanReadyKeysAsync(uint ns, Action<KeyBacklogView> visit)
     {
-        var keys = new List<KeyView>();
+        var keys = new List<KeyBacklogView>();
         var next = 0;
         for (var step = 0; step < MaxScanSteps; step++)
         {
@@ -147,21 +147,21 @@ internal sealed class KeyBacklogReader(Replica node)
     }
 
     // Looks up one key in one queue, or in every queue of the namespace if the queue is 0.
-    private async Task FindKeyInQueuesAsync(uint ns, uint queue, byte[] name, Action<KeyView> visit)
+    private async Task FindKeyInQueuesAsync(uint ns, uint queue, byte[] name, Action<KeyBacklogView> visit)
     {
         IReadOnlyList<uint> queues =
             queue == 0 ? node.Host.Read(engine => engine.Queues.ListNumbersInNamespace(ns)) : [queue];
         foreach (var chunk in queues.Chunk(QueuesPerLock))
         {
-            node.Host.Read(
-                engine => chunk.Select(each => engine.Queues.FindFairnessKey(each, name)).OfType<KeyView>().ToList())
+            node.Host.Read(engine =>
+                    chunk.Select(each => engine.Queues.FindFairnessKey(each, name)).OfType<KeyBacklogView>().ToList())
                 .ForEach(visit);
             await Task.Yield();
         }
     }
 
     private async Task<KeyBacklog> BuildKeyBacklogAsync(
-        KeyView key, OldestKeyRun head, string knownName, Context context)
+        KeyBacklogView key, OldestKeyRun head, string knownName, Context context)
     {
         var (queue, blocker) =
             node.Host.Read(engine => (engine.Queues.GetView(key.QueueId), engine.Queues.GetKeyBlocker(key)));
@@ -184,11 +184,13 @@ internal sealed class KeyBacklogReader(Replica node)
 
         if (key.ReadyCount > 0)
         {
+            var (settings, queuePauses) = node.Host.Read(
+                engine => (engine.Keys.Get(key.QueueId, message.Key), engine.Keys.GetQueuePauses(key.QueueId)));
             var reason = new QueueWaitReason(
-                context.Space, queue.Name, new RelativeTimes(context.EpochUnixMs, node.Runtime.NowMs));
+                context.Space, queue.Name, new RelativeTimes(context.EpochUnixMs, node.Runtime.NowMs), queuePauses);
             message.HeldBy = ToBacklogLimit(blocker.Reason);
             message.WaitReason = reason.ExplainBlockedQueue(in blocker, queue.Limits.WholeQueue)
-                ?? reason.ExplainBlockedKey(message.Key, in blocker, queue.Limits.PerKey)
+                ?? reason.ExplainBlockedKey(settings, in blocker)
                 ?? reason.ExplainWorkerWait(workers, contentType: "", "")
                 ?? "";
         }
@@ -210,6 +212,7 @@ internal sealed class KeyBacklogReader(Replica node)
         BlockReason.KeyRate => BacklogLimit.KeyRate,
         BlockReason.KeyOrder => BacklogLimit.KeyOrder,
         BlockReason.KeyBlocked => BacklogLimit.KeyBlocked,
+        BlockReason.KeyPaused => BacklogLimit.KeyPaused,
         _ => BacklogLimit.Unspecified,
     };
 

@@ -12,9 +12,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
     private const long PlaceholderApplicationId = 1;
 
     public static QueueView? FindQueue(Replica node, string ns, string name) => node.Host.Read(engine =>
-        engine.Namespaces.TryGetNumber(ns, out var number) && engine.Queues.TryGetNumber(number, name, out var queue)
-            ? engine.Queues.GetView(queue)
-            : (QueueView?)null);
+        QueueIdResolver.Find(engine, ns, name) is { } queue ? engine.Queues.GetView(queue) : (QueueView?)null);
 
     /// <summary>Turns ordering on, and returns null if the queue then has it. Requires a read barrier.</summary>
     public async Task<ApiError?> ApplyOrderingAsync(string name, Ordering ordering)

@@ -48,6 +48,7 @@ internal sealed partial class QueueEndpoint
                 .CountBy(static alert => alert.Key.Namespace)
                 .ToDictionary();
             var abandoned = node.Runtime.CountAbandonedSessions();
+            var level = node.Host.Read(static engine => engine.FeatureLevel);
             foreach (var name in names.Take(NamespacesPerPage))
             {
                 // Read one namespace per lock acquisition, because summing its failed jobs can scan a million queues.
@@ -57,6 +58,13 @@ internal sealed partial class QueueEndpoint
                     var number = node.Host.Read(
                         engine => engine.Namespaces.TryGetNumber(name, out var found) ? found : 0);
                     message.Workers = Math.Max(0, message.Workers - abandoned.GetValueOrDefault(number));
+                    message.KeyOverrides = node.Host.Read(engine => engine.Keys.CountOverrides(name));
+                    if (level < FeatureLevels.Version1)
+                    {
+                        // A client that sends the limits back must not set a quota that needs a higher level.
+                        message.Limits.KeyOverrides = 0;
+                    }
+
                     response.Namespaces.Add(message);
                 }
 

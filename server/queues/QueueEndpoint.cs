@@ -84,12 +84,6 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 QueueRequests.ToPutQueueCommand(ns, request), ns, request.Name, context);
         });
 
-    public override Task<PutQueueResponse> PauseQueue(PauseQueueRequest request, ServerCallContext context) =>
-        SetPausedAsync(request, isPaused: true, context);
-
-    public override Task<PutQueueResponse> ResumeQueue(PauseQueueRequest request, ServerCallContext context) =>
-        SetPausedAsync(request, isPaused: false, context);
-
     public override Task<Forecast> GetForecast(GetForecastRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
@@ -153,17 +147,6 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 RequestDefaults.NamespaceOrDefault(request.Namespace), request, epoch);
             response.Revision = index;
             return response;
-        });
-
-    private Task<PutQueueResponse> SetPausedAsync(
-        PauseQueueRequest request, bool isPaused, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() =>
-        {
-            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            ThrowIf(FieldValidator.ValidateName("name", request.Name)
-                ?? FieldValidator.ValidateNote("note", request.Note));
-            var pause = new PauseQueue(ns, request.Name, isPaused) { Note = isPaused ? request.Note : "" };
-            return ProposeQueueChangeAsync(pause, ns, request.Name, context);
         });
 
     // Hides queues that a restricted caller cannot lease from. Also clears the last error, which may come from another

@@ -25,12 +25,13 @@ internal sealed class QueueForecast(Replica node)
                 .Select(queue => (
                     Queue: queue,
                     Space: engine.Namespaces.GetName(queue.NamespaceNumber),
+                    ResumeMs: PauseMapper.GetLastEndMs(engine.Keys.GetQueuePauses(queue.Number)),
                     engine.Queues.GetStats(PeriodOwner.Queue, queue.Number).MeanRunUs)).ToArray())
                 .Where(each => maySee(each.Space))
                 .Select(each => EstimateBacklog(
                     each.Queue, each.Space,
                     workerCounts.GetValueOrDefault(each.Queue.Number).AcceptingSlotCount,
-                    each.MeanRunUs)));
+                    each.MeanRunUs, each.ResumeMs)));
             await Task.Yield();
         }
 
@@ -39,9 +40,12 @@ internal sealed class QueueForecast(Replica node)
             .ThenByDescending(static backlog => backlog.Jobs).Take(MaxQueuesReturned);
     }
 
-    private static QueueBacklog EstimateBacklog(QueueView queue, string ns, long slots, long runUs)
+    private QueueBacklog EstimateBacklog(QueueView queue, string ns, long slots, long runUs, long resumeMs)
     {
-        var estimate = new DrainTimeEstimator(queue, slots, runUs);
+        // A pause with an end only delays the backlog.
+        var isIndefinite = resumeMs == PauseMapper.NoEndMs;
+        var delayMs = isIndefinite ? 0 : Math.Max(0, resumeMs - node.Runtime.NowMs);
+        var estimate = new DrainTimeEstimator(queue with { IsPaused = isIndefinite }, slots, runUs);
         var jobs = queue.ScheduledCount + queue.ReadyCount;
         return new QueueBacklog
         {
@@ -51,7 +55,7 @@ internal sealed class QueueForecast(Replica node)
             Slots = estimate.EffectiveConcurrency,
             TypicalDuration = DrainTimeEstimator.ToTypicalDuration(runUs),
             DrainTime = estimate.EstimateDrainTime(jobs) is { } time
-                ? Times.ToDuration((long)time.TotalMilliseconds)
+                ? Times.ToDuration(delayMs + (long)time.TotalMilliseconds)
                 : null,
         };
     }

@@ -68,19 +68,19 @@ internal sealed class QueuePageReader(Replica node)
                 message.Running = Math.Clamp(queue.LeasedCount - notRunning, 0, counts.RunningHandlerCount);
                 message.UnsupportedTypes.Add(unsupportedTypes[queue.Number]);
                 var keys = new ThrottledKeys();
-                if (queue.ReadyCount > 0 && (queue.Ordering != KeyOrdering.None
+                if (queue.ReadyCount > 0 && (queue.Ordering != KeyOrdering.None || state.HasKeySettings
                     || queue.Limits.PerKey is { MaxConcurrency: > 0 } or { Rate.IsSet: true }))
                 {
                     throttled ??= await _keyBacklogReader.ReadThrottledKeysAsync(number);
                     keys = throttled.GetValueOrDefault(queue.Number, keys);
-                    keys.ReconcileWithQueueCounters(in queue);
+                    keys.ReconcileWithQueueCounters(in queue, state.HasKeySettings);
                     keys.MostBackloggedKeyNames =
                         includeKeyNames ? await _keyBacklogReader.ReadKeyNamesAsync(keys.MostBackloggedKeys) : [];
                     message.Throttled = keys.ReadyJobCount;
                 }
 
-                message.WaitReason =
-                    new QueueWaitReason(ns, queue.Name, times).Explain(in queue, state.Blocker, counts, keys);
+                message.WaitReason = new QueueWaitReason(ns, queue.Name, times, state.Pauses)
+                    .Explain(in queue, state.Blocker, counts, keys);
                 message.LastError = queue.LastFailedRunSeq == 0 ? "" : await ReadLastErrorAsync(queue.LastFailedRunSeq);
                 response.Queues.Add(message);
                 bytes += message.CalculateSize();
@@ -98,7 +98,9 @@ internal sealed class QueuePageReader(Replica node)
         queue,
         engine.Queues.GetStats(PeriodOwner.Queue, queue.Number),
         engine.Queues.GetOldestReadyDueMs(queue.Number),
-        engine.Queues.GetRunBlocker(0, queue.Number));
+        engine.Queues.GetRunBlocker(0, queue.Number),
+        engine.Keys.GetQueuePauses(queue.Number),
+        engine.Keys.List(queue.Number, afterKey: "", count: 1).Count > 0);
 
     private async Task<string> ReadLastErrorAsync(long run)
     {
@@ -143,6 +145,8 @@ internal sealed class QueuePageReader(Replica node)
             ConsecutiveFailures = queue.ConsecutiveFailures,
             Paused = queue.IsPaused,
             PauseNote = queue.PauseNote,
+            Pauses = { PauseMapper.ToMessages(state.Pauses, key: "", epochUnixMs) },
+            MaxHandlerPause = queue.MaxHandlerPauseMs == 0 ? null : Times.ToDuration(queue.MaxHandlerPauseMs),
             Retry = PolicyMapper.ToRetryMessage(queue.DefaultPolicy),
             RetryWindow = Times.ToDuration(PolicyMapper.ComputeRetryWindowMs(queue.EffectivePolicy)),
             RunTimeout = PolicyMapper.ToRunTimeoutDuration(queue.EffectivePolicy.RunTimeoutMs),
@@ -163,5 +167,6 @@ internal sealed class QueuePageReader(Replica node)
 
     /// <summary>A point-in-time view of a queue.</summary>
     private readonly record struct QueueSnapshot(
-        QueueView Queue, StatsView Stats, long OldestReadyDueMs, BlockedRun Blocker);
+        QueueView Queue, StatsView Stats, long OldestReadyDueMs, BlockedRun Blocker, PauseView[] Pauses,
+        bool HasKeySettings);
 }

@@ -19,6 +19,7 @@ internal static class QueueRequests
             History = PolicyMapper.ToRetentionPolicy(request.Retention),
             AgingMs = request.Aging is null ? 0 : Times.ToMsRoundedUp(request.Aging),
             Ordering = ToKeyOrdering(request.Ordering),
+            MaxHandlerPauseMs = request.MaxHandlerPause is null ? 0 : Times.ToMsRoundedUp(request.MaxHandlerPause),
             ResetsDeclared = request.ResetDeclaredLimits,
         };
     }
@@ -32,5 +33,6 @@ internal static class QueueRequests
         | PolicyValidator.ValidateQueueLimits("limits", request.Limits)
         | PolicyValidator.ValidateRetention("retention", request.Retention)
         | PolicyValidator.ValidateAging("aging", request.Aging)
+        | PolicyValidator.ValidateMaxHandlerPause("max_handler_pause", request.MaxHandlerPause)
         | PolicyValidator.ValidateEnum("ordering", request.Ordering);
 }

@@ -81,8 +81,10 @@ internal sealed class SpikeForecast(Replica node)
         var (view, ns, runUs) = node.Host.Read(engine => (
             engine.Queues.GetView(queue), engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue)),
             engine.Queues.GetStats(PeriodOwner.Queue, queue).MeanRunUs));
+        var resumeMs = PauseMapper.GetLastEndMs(node.Host.Read(engine => engine.Keys.GetQueuePauses(queue)));
         var estimate = new DrainTimeEstimator(
-            view, _workerCountsByQueue.GetValueOrDefault(queue).AcceptingSlotCount, runUs);
+            view with { IsPaused = resumeMs == PauseMapper.NoEndMs },
+            _workerCountsByQueue.GetValueOrDefault(queue).AcceptingSlotCount, runUs);
         var spike = new Spike
         {
             Namespace = ns,
@@ -94,7 +96,8 @@ internal sealed class SpikeForecast(Replica node)
         {
             var drainedAtMs = _estimatedDrainAtMsByQueue.TryGetValue(queue, out var known)
                 ? known
-                : node.Runtime.NowMs + (long)estimate.EstimateDrainTime(view.ReadyCount)!.Value.TotalMilliseconds;
+                : Math.Max(node.Runtime.NowMs, resumeMs)
+                    + (long)estimate.EstimateDrainTime(view.ReadyCount)!.Value.TotalMilliseconds;
             var startMs = Math.Max(dueMs, drainedAtMs);
             _estimatedDrainAtMsByQueue[queue] = startMs + (long)all.TotalMilliseconds;
             spike.LastStart = Times.ToTimestamp(epochUnixMs, startMs + (long)untilLast.TotalMilliseconds);

@@ -318,6 +318,11 @@ internal static class ApiErrors
         + "schedctl cluster status.",
         ("member", members));
 
+    /// <param name="why">A sentence with the required level and the cluster's level.</param>
+    public static ApiError FeatureNotEnabled(string why, int requiredLevel) => new(
+        StatusCode.FailedPrecondition, ErrorReason.FeatureNotEnabled,
+        $"{why} Upgrade all nodes, then run: schedctl cluster finalize.", ("feature_level", $"{requiredLevel}"));
+
     public static ApiError CannotResumeDevRestore() => new(
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         "This backup was opened with --dev for inspection, so no jobs run here. To restore it, run: "

@@ -59,6 +59,14 @@ internal static class AuthErrors
         + $"{ShellCommand.Quote(ns)} --queue {ShellCommand.Quote(queue)}.",
         ("role", "work"), ("namespace", ns), ("queue", queue));
 
+    public static ApiError KeysNotPermitted(string name, string ns, string queue) => new(
+        StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+        $"The token '{name}' cannot manage the keys of queue '{queue}' in namespace '{ns}', because it cannot lease "
+        + "that queue's jobs. An administrator can create one that can: schedctl token create "
+        + $"{ShellCommand.Quote(name)} --role app --namespace {ShellCommand.Quote(ns)} "
+        + $"--queue {ShellCommand.Quote(queue)}.",
+        ("role", "app"), ("namespace", ns), ("queue", queue));
+
     public static ApiError ScheduleSetNotOwned(string set) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"The schedules of '{set}' belong to an operator, or to an application with a different token. Give this "

@@ -24,6 +24,7 @@ internal sealed partial class ErrorTranslator(
         NotLeaderException => ApiErrors.NoLeader(),
         CommitUnknownException => ApiErrors.CommitUnknown(),
         OverloadedException overloaded => ApiErrors.Overloaded(overloaded.Message),
+        FeatureNotEnabledException feature => ApiErrors.FeatureNotEnabled(feature.Message, feature.RequiredLevel),
         RequestSkippedException => ApiErrors.RequestSkipped(""),
         CorruptStateException => ApiErrors.NodeStopping(),
         CorruptRecordException corrupt => ApiErrors.RecordCorrupt(corrupt.Message),

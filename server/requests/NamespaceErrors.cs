@@ -34,12 +34,15 @@ internal sealed class NamespaceErrors(string ns, Func<NamespaceLimits> readLimit
             $"versions of keys and schedules (each expires after a day; a job quota allows {Limits.VersionQuotaPerJob} "
                 + "per job)",
             Quotas.MaxRetainedKeyVersions),
+        ResultCode.KeyOverrideQuotaExceeded => QuotaExceeded(
+            "key_overrides", $"keys with an override or a pause (the cluster allows {Limits.MaxKeySettings:N0})",
+            Quotas.KeyOverrides),
         _ => ApiErrors.FromResultCode(code, what),
     };
 
     private ApiError QuotaExceeded(string limit, string what, long number) => new(
         StatusCode.ResourceExhausted, ErrorReason.QuotaExceeded,
         $"Namespace '{ns}' has reached its limit of {number:N0} {what}. To raise it, run: schedctl "
-        + $"namespace put {ns} --max-{limit} NUMBER.",
+        + $"namespace put {ns} --max-{limit.Replace('_', '-')} NUMBER.",
         ("limit", limit), ("namespace", ns));
 }

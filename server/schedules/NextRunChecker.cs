@@ -91,19 +91,33 @@ internal sealed class NextRunChecker(
 
     private CheckResult CheckQueue(long? nextMs)
     {
-        if (_queue.IsPaused)
+        var key = schedule.Spec.Job.Key;
+        var (queuePauses, keyPauses) = node.Host.Read(engine =>
+            (engine.Keys.GetQueuePauses(view.QueueNumber), engine.Keys.Get(view.QueueNumber, key).Pauses));
+        if (FindPauseAt(nextMs, queuePauses) is { } queuePause)
         {
             return CreatePausedResult(
-                $"Queue {_queue.Name}", _queue.PauseNote,
-                ShellCommand.For(_queue.Name, schedule.Namespace, "queue resume"));
+                $"Queue {_queue.Name}", queuePause.Note,
+                PauseMapper.FormatResumeCommand(schedule.Namespace, _queue.Name, key: "", queuePause.Source));
         }
 
-        var key = schedule.Spec.Job.Key;
+        if (key.Length > 0 && FindPauseAt(nextMs, keyPauses) is { } keyPause)
+        {
+            return CreatePausedResult(
+                $"Key '{key}' in queue {_queue.Name}", keyPause.Note,
+                PauseMapper.FormatResumeCommand(schedule.Namespace, _queue.Name, key, keyPause.Source));
+        }
+
         if (node.Host.Read(engine => engine.Queues.IsKeyBlocked(view.QueueNumber, Encoding.UTF8.GetBytes(key))))
         {
             return CreateFailResult(
                 $"A dead or unknown job blocks key '{key}' in ordered queue {_queue.Name}.",
                 ShellCommand.Of(schedule.Namespace, "job list --blocking", ("--queue", _queue.Name), ("--key", key)));
+        }
+
+        if (_queue.IsPaused)
+        {
+            return CreatePassResult($"Queue {_queue.Name} is paused, but resumes before the next run.");
         }
 
         if (_queue.ReadyCount == 0 || CreateDrainEstimator().EstimateDrainTime(_queue.ReadyCount) is not { } time
@@ -116,6 +130,10 @@ internal sealed class NextRunChecker(
         return CreateWarningResult(FormattableString.Invariant(
             $"{_queue.ReadyCount:N0} jobs in queue {_queue.Name} are ahead and need about {duration}."));
     }
+
+    // A pause that ends before the next run does not hold that run back.
+    private static PauseView? FindPauseAt(long? nextMs, IEnumerable<PauseView> pauses) =>
+        pauses.Where(pause => pause.UntilMs > (nextMs ?? 0)).Cast<PauseView?>().FirstOrDefault();
 
     private DrainTimeEstimator CreateDrainEstimator() => new(
         _queue, _workers.Sum(static worker => (long)worker.Slots),

@@ -73,9 +73,12 @@ internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups g
             if (!_queueInfoById.TryGetValue(view.QueueNumber, out var queue))
             {
                 var found = engine.Queues.GetView(view.QueueNumber);
+
+                // The timeline ignores a pause that ends within its window, such as a handler's.
+                var isPaused = engine.Keys.GetQueuePauses(view.QueueNumber).Any(pause => pause.UntilMs >= toMs);
                 _queueInfoById[view.QueueNumber] = queue = (
                     engine.Queues.GetStats(PeriodOwner.Queue, view.QueueNumber).MeanRunUs / 1_000,
-                    found.IsPaused ? FormatPauseReason($"queue {found.Name}", found.PauseNote) : "");
+                    isPaused ? FormatPauseReason($"queue {found.Name}", found.PauseNote) : "");
                 if (found.Limits.WholeQueue.MaxConcurrency > 0)
                 {
                     _planner.SetQueueConcurrency(view.QueueNumber, found.Limits.WholeQueue.MaxConcurrency);

@@ -60,6 +60,9 @@ internal sealed partial class WorkerConnection(
     private bool _isWelcomeQueued;
     private bool _isClosed;
 
+    // An increase that is not committed can be lost, and a worker may resend its acks to the next leader.
+    private int CommittedFeatureLevel => node.Host.Read(static engine => engine.FeatureLevel);
+
     public async Task ServeAsync()
     {
         _session = await OpenSessionAsync();
@@ -198,6 +201,7 @@ internal sealed partial class WorkerConnection(
                 TtlMs = session.TtlMs,
                 Resumed = session.IsResumed,
                 LostTokens = { session.LostLeaseTokens },
+                FeatureLevel = CommittedFeatureLevel,
             },
         };
         _outgoingMessages.Enqueue((output => output.Write(welcome), 0));
@@ -405,7 +409,8 @@ internal sealed partial class WorkerConnection(
     private async Task HandleKeepAliveAsync(SessionConnection session, KeepAlive keepAlive, long bytes)
     {
         await session.KeepAliveAsync();
-        EnqueueMessage(new ServerMessage { KeepAlive = new KeepAliveAck { Sequence = keepAlive.Sequence } }, bytes);
+        var ack = new KeepAliveAck { Sequence = keepAlive.Sequence, FeatureLevel = CommittedFeatureLevel };
+        EnqueueMessage(new ServerMessage { KeepAlive = ack }, bytes);
     }
 
     private static async Task HandleReleaseAsync(SessionConnection session, Release release)

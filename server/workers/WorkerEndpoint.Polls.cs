@@ -181,13 +181,19 @@ internal sealed partial class WorkerEndpoint
                 (item.Kind, item.DelayMs) =
                     (AckKind.AckSnooze, Times.ToMsOrMinusOne(request.Snooze));
                 break;
+            case AckLeaseRequest.AckOneofCase.RateLimited:
+                var limited = request.RateLimited;
+                item.Kind = limited.WholeQueue ? AckKind.AckQueueRateLimited : AckKind.AckKeyRateLimited;
+                item.DelayMs = limited.RetryAfter is { } delay ? Times.ToMsOrMinusOne(delay) : 0;
+                item.Error = limited.Message;
+                break;
             case AckLeaseRequest.AckOneofCase.UnsupportedType when request.UnsupportedType:
                 item.Kind = AckKind.AckUnsupportedType;
                 break;
             default:
                 throw ApiErrors.InvalidField(
                     "ack",
-                    "set one of heartbeat, success, retry, fail, snooze, release or unsupported_type: "
+                    "set one of heartbeat, success, retry, fail, snooze, rate_limited, release or unsupported_type: "
                     + "{\"success\": null}.")
                     .ToException();
         }

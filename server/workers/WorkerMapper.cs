@@ -140,7 +140,7 @@ internal static class WorkerMapper
             return ApiErrors.InvalidField("ack.items.run_ms", "it must not be negative.");
         }
 
-        return item.DelayMs is < 0 or > MaxAckDelayMs
+        return item.DelayMs is < 0 or > MaxAckDelayMs && !IsRateLimited(item)
             ? ApiErrors.InvalidField("ack.items.delay_ms", "it must be between 0 and 30 days.")
             : null;
     }
@@ -184,7 +184,9 @@ internal static class WorkerMapper
             items[i] = new AckItem(
                 run, new FencingToken(item.FencingToken), (AckType)item.Kind, EncodeResultOrError(item))
             {
-                DelayMs = item.DelayMs,
+                DelayMs = IsRateLimited(item)
+                    ? Math.Clamp(item.DelayMs, Limits.MinHandlerPauseMs, Limits.MaxHandlerPauseMs)
+                    : item.DelayMs,
                 Session = session ?? 0,
                 RunMs = (int)Math.Min(item.RunMs, int.MaxValue),
             };
@@ -207,6 +209,11 @@ internal static class WorkerMapper
                 new RejectedAck { FencingToken = rejected.Token.Value, Reason = ApiErrors.GetReasonName(reason) });
         }
 
+        result.Rejected.Add(outcome.NotEnabledTokens.Select(static token => new RejectedAck
+        {
+            FencingToken = token.Value,
+            Reason = ApiErrors.GetReasonName(ErrorReason.FeatureNotEnabled),
+        }));
         return new ServerMessage { Acked = result };
     }
 
@@ -225,6 +232,10 @@ internal static class WorkerMapper
 
         return new ServerMessage { Notices = message };
     }
+
+    // The delay of such an ack comes from another service, so it is clamped instead of rejected.
+    private static bool IsRateLimited(V1.AckItem item) =>
+        item.Kind is AckKind.AckKeyRateLimited or AckKind.AckQueueRateLimited;
 
     // An oversized result is truncated instead of rejected, because the job has already succeeded.
     private static ReadOnlyMemory<byte> EncodeResultOrError(V1.AckItem item) => item.Kind == AckKind.AckSuccess

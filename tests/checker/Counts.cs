@@ -82,6 +82,11 @@ internal sealed class Counts
     /// <summary>The number of first leases of jobs that have a key in an ordered queue.</summary>
     public int OrderedLeases { get; set; }
 
+    /// <summary>The number of changes to overrides and to pauses with a source or an end.</summary>
+    public int KeyChanges { get; set; }
+
+    public int RateLimitedAcks { get; set; }
+
     /// <summary>The number of schedule occurrences that reached an outcome.</summary>
     public int Occurrences { get; set; }
 
@@ -159,6 +164,8 @@ internal sealed class Counts
         ("superseded", static counts => counts.Superseded, 100),
         ("single_starts", static counts => counts.SingleStarts, 100),
         ("ordered_leases", static counts => counts.OrderedLeases, 20),
+        ("key_changes", static counts => counts.KeyChanges, 100),
+        ("rate_limited_acks", static counts => counts.RateLimitedAcks, 20),
         ("occurrences", static counts => counts.Occurrences, 500),
         ("delayed_runs", static counts => counts.DelayedRuns, 20),
         ("merged_occurrences", static counts => counts.MergedOccurrences, 20),

@@ -31,6 +31,12 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
     public int Callers { get; init; }
 
     public int JobsPerCaller { get; init; }
+
+    public int MaxConcurrency { get; init; }
+
+    public int RatePerMinute { get; init; }
+
+    public int Weight { get; init; }
 }
 
 /// <summary>Translates requests into calls of the client.</summary>
@@ -92,6 +98,12 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         "reschedule" => await DoneAsync(jobs.RescheduleAsync(request.Id, Parse(request.Delay))),
         "batch" => await BatchAsync(request),
         "waitBatch" => new { (await client.Batches.WaitAsync(request.Name)).Succeeded },
+        "setKeyOverride" => await DoneAsync(jobs.Keys.SetOverrideAsync(Client, request.Name, LimitsOf(request))),
+        "removeKeyOverride" => await DoneAsync(jobs.Keys.RemoveOverrideAsync(Client, request.Name)),
+        "pauseKey" => await DoneAsync(jobs.Keys.PauseAsync(Client, request.Name, Parse(request.Delay))),
+        "resumeKey" => await DoneAsync(jobs.Keys.ResumeAsync(Client, request.Name)),
+        "getKey" => Describe(await jobs.Keys.GetAsync(Client, request.Name)),
+        "listKeys" => new { Results = await jobs.Keys.ListAsync(Client).Select(static each => each.Key).ToListAsync() },
         "open" => new { Opened = gates[request.Name].TrySetResult() },
         "load" => await DoneAsync(Task.WhenAll(
             Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
@@ -213,6 +225,13 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         Then = order.OnSuccess is null ? [] : [MessageOf(order.OnSuccess)],
     };
 
+    private static KeyLimits LimitsOf(Request request) => new()
+    {
+        MaxConcurrency = request.MaxConcurrency,
+        Rate = new RateLimit { Count = request.RatePerMinute, Period = TimeSpan.FromMinutes(1) },
+        Weight = request.Weight,
+    };
+
     private static IReturns<Reply> MessageOf(JobOrder order) => (IReturns<Reply>)order.Payload.Deserialize(
         order.Type switch
         {
@@ -221,6 +240,7 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
             "hold" => typeof(Hold),
             "hang" => typeof(Hang),
             "flaky" => typeof(Flaky),
+            "limited" => typeof(Limited),
             "tuned" => typeof(Tuned),
             _ => throw new ArgumentException($"Unknown job type '{order.Type}'.", nameof(order)),
         },
@@ -230,6 +250,12 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         TimeSpan.FromSeconds(int.Parse(seconds.TrimEnd('s'), CultureInfo.InvariantCulture));
 
     private static object Describe(JobInfo job) => new { State = NameOf(job.State), job.Error };
+
+    private static object Describe(KeySettings key) => new
+    {
+        Value = key.EffectiveLimits.Weight,
+        Results = key.Pauses.Select(static pause => pause.Source.ToString().ToUpperInvariant()),
+    };
 
     private static string NameOf(JobState state) => state.ToString().ToUpperInvariant();
 

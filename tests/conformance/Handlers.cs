@@ -19,6 +19,8 @@ internal sealed record Hang(string Gate) : IReturns<Reply>;
 [Job(Attempts = 3, RetryDelays = "10ms")]
 internal sealed record Flaky(int Failures, bool Permanent) : IReturns<Reply>;
 
+internal sealed record Limited : IReturns<Reply>;
+
 [Job(Queue = "tuned", Attempts = 4, RetryDelays = "5s 1m", RunTimeout = "2m")]
 internal sealed record Tuned : IReturns<Reply>;
 
@@ -31,7 +33,8 @@ internal sealed class Gates
 }
 
 internal sealed class Handlers(Gates gates)
-    : IJob<Add, Reply>, IJob<Twice, Reply>, IJob<Hold, Reply>, IJob<Hang, Reply>, IJob<Flaky, Reply>
+    : IJob<Add, Reply>, IJob<Twice, Reply>, IJob<Hold, Reply>, IJob<Hang, Reply>, IJob<Flaky, Reply>,
+        IJob<Limited, Reply>
 {
     public Task<Reply> RunAsync(Add message, JobContext job, CancellationToken cancellationToken) =>
         Task.FromResult(Begin(job, message.A + message.B));
@@ -74,6 +77,9 @@ internal sealed class Handlers(Gates gates)
         Exception error = message.Permanent ? new JobFailedException(text) : new InvalidOperationException(text);
         throw error;
     }
+
+    public Task<Reply> RunAsync(Limited message, JobContext job, CancellationToken cancellationToken) =>
+        throw new JobRateLimitedException(TimeSpan.FromMinutes(30));
 
     public static Reply Begin(JobContext job, int value)
     {

@@ -22,6 +22,7 @@ var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scrip
     .Add<Handlers, Hold, Reply>()
     .Add<Handlers, Hang, Reply>()
     .Add<Handlers, Flaky, Reply>()
+    .Add<Handlers, Limited, Reply>()
     .Add<Tick>();
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Services.AddSingleton<Gates>().AddSingleton<Driver>().AddSingleton<Database>()

@@ -32,6 +32,7 @@ internal sealed class ScriptedHandler : IJob<Scripted>, IJobObserver
             {
                 "Fail" => new JobFailedException("Never."),
                 "Snooze" => new JobSnoozeException(TimeSpan.FromSeconds(1), "Too early."),
+                "RateLimited" => new JobRateLimitedException(TimeSpan.FromSeconds(2)),
                 _ => new InvalidOperationException("Not now."),
             };
         }

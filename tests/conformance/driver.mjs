@@ -6,7 +6,7 @@ import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BasicTracerProvider } from "@opentelemetry/sdk-trace-base";
-import { Fail, JobFailedError, Sched, SchedError, Snooze, SubmitManyError } from "schedclient";
+import { Fail, JobFailedError, RateLimited, Sched, SchedError, Snooze, SubmitManyError } from "schedclient";
 
 const CLIENT = "node";
 const TUNING = { retry: { maxAttempts: 4, delays: ["5s", "1m"] }, runTimeout: "2m" };
@@ -55,12 +55,20 @@ const definitions = {
     if (job.attempt <= failures) throw new (permanent ? Fail : Error)(`boom-${job.attempt}`);
     return reply;
   }),
+  limited: sched.job("limited", { queue }, () => {
+    throw new RateLimited("30m");
+  }),
   scripted: sched.job("scripted", { queue }, async ({ steps }, job) => {
     const { outcome, ms } = steps[Number(job.fencingToken % 101n) % steps.length];
     console.log(`start ${job.fencingToken} ${Date.now()} ${job.attempt} ${job.queue} ${job.id}`);
     await setTimeout(ms);
     console.log(`end ${job.fencingToken} ${Date.now()} ${outcome}`);
-    const error = { Fail: new Fail("Never."), Snooze: new Snooze("1s"), Retry: new Error("Not now.") }[outcome];
+    const error = {
+      Fail: new Fail("Never."),
+      Snooze: new Snooze("1s"),
+      RateLimited: new RateLimited("2s"),
+      Retry: new Error("Not now."),
+    }[outcome];
     if (error) throw error;
   }),
   tuned: sched.job("tuned", { queue: "tuned", ...TUNING }),
@@ -155,6 +163,20 @@ const operations = {
     await batch.close();
   },
   waitBatch: async ({ name }) => ({ succeeded: (await (await sched.batch(name)).wait()).finished.SUCCEEDED }),
+  setKeyOverride: ({ name, maxConcurrency, ratePerMinute: count, weight }) =>
+    sched.keys.setOverride(queue, name, { maxConcurrency, rate: { count, period: "1m" }, weight }),
+  removeKeyOverride: ({ name }) => sched.keys.removeOverride(queue, name),
+  pauseKey: ({ name, delay }) => sched.keys.pause(queue, name, { duration: delay }),
+  resumeKey: ({ name }) => sched.keys.resume(queue, name),
+  async getKey({ name }) {
+    const { effectiveLimits, pauses } = await sched.keys.get(queue, name);
+    return { value: effectiveLimits.weight, results: pauses.map((pause) => pause.source) };
+  },
+  async listKeys() {
+    const results = [];
+    for await (const { key } of sched.keys.list(queue)) results.push(key);
+    return { results };
+  },
   open: ({ name }) => gateOf(name).open(),
   async load({ callers, jobsPerCaller }) {
     await Promise.all(Array.from({ length: callers }, () => submitInTurn(jobsPerCaller)));

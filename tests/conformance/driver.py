@@ -14,7 +14,7 @@ from dataclasses import asdict, dataclass
 from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider
 
-from schedclient import AsyncSched, Fail, JobFailedError, SchedError, Snooze, SubmitManyError, current_job
+from schedclient import AsyncSched, Fail, JobFailedError, RateLimited, SchedError, Snooze, SubmitManyError, current_job
 
 CLIENT = "python"
 KINDS = {False: "new", True: "duplicate"}
@@ -83,6 +83,11 @@ async def flaky(failures: int, permanent: bool) -> Reply:
     return reply
 
 
+@sched.job(queue=CLIENT)
+def limited() -> Reply:
+    raise RateLimited("30m")
+
+
 @sched.job(queue="tuned", **TUNING)
 def tuned() -> Reply:
     return begin(0)
@@ -101,11 +106,16 @@ def scripted(steps: list[dict]) -> None:
     time.sleep(step["ms"] / 1000)
     write(f"end {job.fencing_token} {time.time() * 1000} {step['outcome']}")
     if step["outcome"] != "Success":
-        raise {"Fail": Fail("Never."), "Snooze": Snooze("1s"), "Retry": RuntimeError("Not now.")}[step["outcome"]]
+        raise {
+            "Fail": Fail("Never."),
+            "Snooze": Snooze("1s"),
+            "RateLimited": RateLimited("2s"),
+            "Retry": RuntimeError("Not now."),
+        }[step["outcome"]]
 
 
 sched.schedule("python-tick", tick.prepare(), cron="0 4 1 1 *", time_zone="Europe/Berlin")
-DEFINITIONS = {each.type: each for each in (add, twice, hold, hang, flaky, tuned)}
+DEFINITIONS = {each.type: each for each in (add, twice, hold, hang, flaky, limited, tuned)}
 
 
 def definition_of(job):
@@ -198,6 +208,20 @@ async def run(request):
             await batch.close()
         case {"op": "waitBatch", "name": name}:
             return {"succeeded": (await sched.batch(name).wait()).counts["SUCCEEDED"]}
+        case {"op": "setKeyOverride", "name": name, "maxConcurrency": concurrency, "weight": weight}:
+            rate = {"count": request["ratePerMinute"], "period": "1m"}
+            await sched.keys.set_override(CLIENT, name, max_concurrency=concurrency, rate=rate, weight=weight)
+        case {"op": "removeKeyOverride", "name": name}:
+            await sched.keys.remove_override(CLIENT, name)
+        case {"op": "pauseKey", "name": name, "delay": delay}:
+            await sched.keys.pause(CLIENT, name, duration=delay)
+        case {"op": "resumeKey", "name": name}:
+            await sched.keys.resume(CLIENT, name)
+        case {"op": "getKey", "name": name}:
+            key = await sched.keys.get(CLIENT, name)
+            return {"value": key.effective_limits["weight"], "results": [pause.source for pause in key.pauses]}
+        case {"op": "listKeys"}:
+            return {"results": [each.key async for each in sched.keys.list(CLIENT)]}
         case {"op": "open", "name": name}:
             gates[name].set()
             thread_gates[name].set()

@@ -49,5 +49,5 @@ internal sealed class Credit
     /// </summary>
     public static bool NeedsSlot(ModelRun run) =>
         run.IsAtMostOnce || run.Policy.MaxAttempts == 1
-        || run.Queue.Limits.WholeQueue.Rate.IsSet || run.Queue.Limits.PerKey.Rate.IsSet;
+        || run.Queue.Limits.WholeQueue.Rate.IsSet || run.Queue.LimitOf(run.Key).Rate.IsSet;
 }

@@ -9,6 +9,7 @@ internal sealed class EffectsReader(Effects effects)
     private int _notices;
     private int _closed;
     private int _recalled;
+    private int _recalledKeys;
 
     public LeaseBlock NextBlock()
     {
@@ -42,6 +43,13 @@ internal sealed class EffectsReader(Effects effects)
         _recalled++;
     }
 
+    public void ExpectKeyRecalled(uint? queue)
+    {
+        Expect(_recalledKeys < effects.PausedKeys.Count, "A paused key's leases are not recalled.");
+        var recalled = effects.PausedKeys[_recalledKeys++].Queue;
+        Expect(recalled == (queue ?? recalled), "A key of another queue is recalled.");
+    }
+
     /// <summary>
     /// Checks the follow-up jobs triggered by runs that finished in this entry. If a run finished twice, only the last
     /// outcome counts.
@@ -72,6 +80,7 @@ internal sealed class EffectsReader(Effects effects)
         Expect(_notices == effects.LeaseNotices.Count, "There are notices that nothing asked for.");
         Expect(_closed == effects.ClosedSessions.Count, "There are closed sessions that nothing ended.");
         Expect(_recalled == effects.PausedQueues.Count, "Leases are recalled that nobody wants back.");
+        Expect(_recalledKeys == effects.PausedKeys.Count, "A key is recalled that did not become paused.");
     }
 
     private static void Expect(bool condition, string otherwise)

@@ -9,6 +9,25 @@ namespace Sched.Tests.Model;
 /// <param name="HasDeadPayload">Returns whether a finished run's payload is retained.</param>
 /// <param name="FindSchedule">Returns a schedule by its sequence number; null if it no longer exists.</param>
 /// <param name="ListAudit">See <see cref="ClusterQueries.ListAuditEvents"/>.</param>
+/// <param name="FindPauses">
+/// Returns the pauses of a namespace, queue and fairness key. The empty key is the whole queue.
+/// </param>
 public readonly record struct EngineFacts(
     long ClockMs, long WheelTimeMs, long NextDueMs, Func<long, RunState> FindState, Func<long, bool> HasDeadPayload,
-    Func<long, ScheduleView?> FindSchedule, Func<string, long, int, IReadOnlyList<AuditRow>> ListAudit);
+    Func<long, ScheduleView?> FindSchedule, Func<string, long, int, IReadOnlyList<AuditRow>> ListAudit,
+    Func<string, string, string, PauseView[]> FindPauses)
+{
+    public static EngineFacts Of(JobEngine engine)
+    {
+        ArgumentNullException.ThrowIfNull(engine);
+        return new EngineFacts(
+            engine.Clock.NowMs, engine.Clock.WheelTimeMs, engine.DueRunQueries.NextDueMs,
+            seq => engine.Runs.Find(seq)?.State ?? RunState.None, engine.History.HasDeadPayload, engine.Schedules.Find,
+            engine.Cluster.ListAuditEvents, (ns, queue, key) => ListPauses(engine, ns, queue, key));
+    }
+
+    private static PauseView[] ListPauses(JobEngine engine, string ns, string queue, string key) =>
+        engine.Namespaces.TryGetNumber(ns, out var space) && engine.Queues.TryGetNumber(space, queue, out var number)
+            ? key.Length == 0 ? engine.Keys.GetQueuePauses(number) : engine.Keys.Get(number, key).Pauses
+            : [];
+}

@@ -19,6 +19,7 @@ public sealed class ReferenceModel
     private readonly AdvanceRules _advances;
     private readonly RewindRules _rewinds;
     private readonly CalendarRules _calendars;
+    private readonly KeySettingsRules _keySettings;
     private readonly BuildRules _builds;
     private readonly TokenRules _tokens = new();
     private readonly AlertRules _alerts = new();
@@ -44,6 +45,7 @@ public sealed class ReferenceModel
         _rewinds = new RewindRules(_state);
         _builds = new BuildRules(_state);
         _calendars = new CalendarRules(_state);
+        _keySettings = new KeySettingsRules(_state);
         _sessions = new SessionRules(_state);
         _grants = new GrantRules(_state);
         _acks = new AckRules(_state);
@@ -161,6 +163,22 @@ public sealed class ReferenceModel
             case PutSchedules or ChangeSchedules or PlanOccurrences or InstallTimeZoneData:
                 _schedules.Check(command, result, effects, _records, facts.FindSchedule);
                 break;
+            case SetKeyOverride set:
+                _keySettings.Check(set, result);
+                break;
+            case SetPause pause:
+                _keySettings.Check(pause, result, effects);
+                break;
+            default:
+                DispatchWorkerCommand(command, result, effects, in facts);
+                break;
+        }
+    }
+
+    private void DispatchWorkerCommand(Command command, Result result, EffectsReader effects, in EngineFacts facts)
+    {
+        switch (command)
+        {
             case OpenSession open:
                 _sessions.Check(open, result);
                 break;
@@ -171,7 +189,7 @@ public sealed class ReferenceModel
                 _grants.Check(grant, result, effects);
                 break;
             case AckRuns ack:
-                _acks.Check(ack, result);
+                _acks.Check(ack, result, effects);
                 break;
             case ReleaseRuns release:
                 _acks.Check(release, result);

@@ -13,17 +13,16 @@ internal static class NextVersion
 {
     public const string AssemblyFile = "Sched.Engine.dll";
 
-    private const string Level = "Initial + 1";
+    private const string Latest = "public static int MaxSupported => Version1;";
+    private const string WithLevel = "public const int Next = Version1 + 1; public static int MaxSupported => Next;";
+    private const string WithoutLevel = $"public const int Next = Initial; {Latest}";
 
     /// <summary>The root directory of the checkout.</summary>
     public static string Root { get; } = FindRoot(AppContext.BaseDirectory);
 
     private static readonly Edit[] Edits =
     [
-        new(
-            "engine/core/FeatureLevels.cs",
-            "public static int MaxSupported => Initial;",
-            $"public const int Next = {Level}; public static int MaxSupported => Next;"),
+        new("engine/core/FeatureLevels.cs", Latest, WithLevel),
         new(
             "engine/core/runs/RunTransitions.Return.cs",
             "row.Seq, row.AttemptCount, policy);",
@@ -55,7 +54,8 @@ internal static class NextVersion
         }
 
         var levels = Path.Combine(Root, Edits[0].Path);
-        changed[levels] = changed[levels].Replace(Level, hasLevel ? Level : "Initial", StringComparison.Ordinal);
+        changed[levels] =
+            changed[levels].Replace(WithLevel, hasLevel ? WithLevel : WithoutLevel, StringComparison.Ordinal);
         return Compile(changed);
     }
 

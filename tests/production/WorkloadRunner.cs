@@ -14,9 +14,10 @@ internal sealed class WorkloadRunner : IDisposable
 
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMinutes(2);
 
-    // Slow handlers would prolong every check, and the namespace already has quotas.
+    // Slow handlers would prolong every check, and the namespace already has quotas. Key settings need a feature level
+    // that a cluster does not have before its upgrade.
     private static readonly Feature[] Features =
-        [.. Enum.GetValues<Feature>().Except([Feature.SlowHandlers, Feature.Quotas])];
+        [.. Enum.GetValues<Feature>().Except([Feature.SlowHandlers, Feature.Quotas, Feature.KeySettings])];
 
     // The workload is not thread-safe.
     private readonly TaskFactory _tasks = new(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);

@@ -260,6 +260,11 @@ internal sealed partial class World : IDisposable
             new ClientActor(this, NewProcess("operator", 0)).KeepResumed();
         }
 
+        if (_isBootstrapped && _isHealed && Options.HasKeySettings)
+        {
+            new ClientActor(this, NewProcess("key-operator", 0)).KeepKeysReset();
+        }
+
         if (_isBootstrapped && _isHealed && Options.IsOrdered)
         {
             new ClientActor(this, NewProcess("unblocker", 0)).KeepUnblocked();

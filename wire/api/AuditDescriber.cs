@@ -1,4 +1,5 @@
 using System.Globalization;
+using Google.Protobuf.Collections;
 
 namespace Sched.V1;
 
@@ -9,14 +10,19 @@ public static class AuditDescriber
     {
         var name = change.Names.Count > 0 ? change.Names[0] : "";
         var path = $"{change.Namespace}/{name}";
+        var key = $"the key {change.Names.ElementAtOrDefault(1)} in the queue {path}";
         return change.Action switch
         {
             AuditAction.CreateNamespace => $"created the namespace {change.Namespace}{Settings(change)}",
             AuditAction.ChangeNamespace => $"changed the namespace {change.Namespace}{Settings(change)}",
             AuditAction.CreateQueue => $"created the queue {path}{Settings(change)}",
             AuditAction.ChangeQueue => $"changed the queue {path}{Settings(change)}",
-            AuditAction.PauseQueue => $"paused the queue {path}{Note(change.After.GetValueOrDefault("note", ""))}",
-            AuditAction.ResumeQueue => $"resumed the queue {path}",
+            AuditAction.PauseQueue => $"paused the queue {path}{PauseDetails(change)}",
+            AuditAction.ResumeQueue => $"resumed the queue {path}{PauseSourceOf(change.Before)}",
+            AuditAction.PutKeyOverride => $"set the override of {key}{Settings(change)}",
+            AuditAction.DeleteKeyOverride => $"removed the override of {key}",
+            AuditAction.PauseKey => $"paused {key}{PauseDetails(change)}",
+            AuditAction.ResumeKey => $"resumed {key}{PauseSourceOf(change.Before)}",
             AuditAction.CancelJobs => $"cancelled {Jobs(change)}",
             AuditAction.RequeueJobs => $"requeued {Jobs(change)}",
             AuditAction.RescheduleJobs => $"rescheduled {Jobs(change)}",
@@ -55,7 +61,21 @@ public static class AuditDescriber
         };
     }
 
-    private static string Note(string note) => note.Length == 0 ? "" : $": {note}";
+    // A pause has the settings SOURCE_pause, with its length, and SOURCE_note. An operator's note on a queue is "note".
+    private static string PauseDetails(AuditEvent change)
+    {
+        var (length, note) = (FindBySuffix(change.After, "_pause"), FindBySuffix(change.After, "note"));
+        return (length is null or "indefinite" ? "" : $" for {length}") + PauseSourceOf(change.After)
+            + (note is null or "" ? "" : $": {note}");
+    }
+
+    private static string PauseSourceOf(MapField<string, string> settings) =>
+        settings.ContainsKey("application_pause") ? " (application's pause)"
+        : settings.ContainsKey("handler_pause") ? " (handler's pause)"
+        : "";
+
+    private static string? FindBySuffix(MapField<string, string> settings, string suffix) =>
+        settings.FirstOrDefault(setting => setting.Key.EndsWith(suffix, StringComparison.Ordinal)).Value;
 
     private static string Jobs(AuditEvent change) =>
         string.Create(CultureInfo.InvariantCulture, $"{change.Jobs} job{(change.Jobs == 1 ? "" : "s")} of ")

@@ -20,7 +20,11 @@ public static class ShellCommand
     /// </summary>
     public static string For(
         string name, string ns, string verb, params IEnumerable<(string Name, string Value)> options) =>
-        $"{Of(ns, verb, options)} {(name.StartsWith('-') ? "-- " : "")}{Quote(name)}";
+        $"{Of(ns, verb, options)} {Arguments([name])}";
+
+    /// <summary>Formats a command's last arguments, after <c>--</c> if any starts with a hyphen.</summary>
+    public static string Arguments(IReadOnlyList<string> names) =>
+        (names.Any(static name => name.StartsWith('-')) ? "-- " : "") + string.Join(' ', names.Select(Quote));
 
     /// <summary>Formats an option. A value that starts with a hyphen is attached with <c>=</c>.</summary>
     public static string Option((string Name, string Value) option) =>

@@ -29,6 +29,9 @@ internal sealed partial class HttpJobHandler(
     /// <summary>The worker's own headers, such as credentials. Only sent to explicitly allowed URLs.</summary>
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
+    /// <summary>Whether a 429 response with Retry-After pauses the job's queue instead of its fairness key.</summary>
+    public bool PausesWholeQueue { get; init; }
+
     public async ValueTask<JobResult> HandleAsync(JobContext job, CancellationToken cancelled)
     {
         if (job.ContentType != HttpJob.ContentType)
@@ -175,8 +178,10 @@ internal sealed partial class HttpJobHandler(
         return answer.StatusCode switch
         {
             HttpStatusCode.Conflict or HttpStatusCode.Gone => JobResult.Fail(why),
-            HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable when after is { } pause =>
-                JobResult.Snooze(TimeSpan.FromTicks(Math.Clamp(pause.Ticks, MinSnooze.Ticks, MaxSnooze.Ticks)), why),
+            HttpStatusCode.TooManyRequests when after is { } pause =>
+                JobResult.RateLimited(pause, wholeQueue: PausesWholeQueue, reason: why),
+            HttpStatusCode.ServiceUnavailable when after is { } delay =>
+                JobResult.Snooze(TimeSpan.FromTicks(Math.Clamp(delay.Ticks, MinSnooze.Ticks, MaxSnooze.Ticks)), why),
 
             // Do not retry a redirect: many sites answer a successful POST with a redirect, so the work may already be
             // done.

@@ -44,6 +44,11 @@ internal sealed class WorkerHttpCommand
         HelpName = "FILE",
     };
 
+    private readonly Option<bool> _pauseQueue = new("--pause-queue-on-429")
+    {
+        Description = "After a 429 response with Retry-After, pause the job's whole queue instead of its fairness key.",
+    };
+
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var options = new WorkerHttpCommand();
@@ -51,7 +56,7 @@ internal sealed class WorkerHttpCommand
         var command = new Command("http", "Runs jobs that send an HTTP request.")
         {
             options._allow, options._queues, options._slots, options._timeout, options._signWith,
-            options._headers,
+            options._headers, options._pauseQueue,
         };
         command.SetAction(globals, environment, (context, _, stop) => options.RunAsync(context, stop));
         return command;
@@ -65,6 +70,7 @@ internal sealed class WorkerHttpCommand
             KeyIn(context), context.Environment.Time)
         {
             Headers = HeadersIn(context),
+            PausesWholeQueue = parsed.GetValue(_pauseQueue),
         };
         var queues = parsed.GetValue(_queues);
         await new JobWorker(

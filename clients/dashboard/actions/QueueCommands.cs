@@ -1,9 +1,10 @@
+using Google.Protobuf.WellKnownTypes;
 using Microsoft.AspNetCore.Http;
 using Sched.Sdk;
 
 namespace Sched.Dashboard;
 
-/// <summary>Handles the queue actions.</summary>
+/// <summary>Handles the actions on queues and their fairness keys.</summary>
 internal static class QueueCommands
 {
     public static async Task<string> OfListAsync(PageContext view, IFormCollection form)
@@ -21,6 +22,30 @@ internal static class QueueCommands
 
         await DoAsync(view, form, view.Request.Name);
         return view.Links.Queue(view.Request.Name);
+    }
+
+    public static async Task<string> OfKeyAsync(PageContext view, IFormCollection form)
+    {
+        var (queue, key) = (view.Word("queue"), view.Request.Name);
+        if (form["do"] == "pause")
+        {
+            await view.Queues.PauseKeyAsync(new V1.PauseKeyRequest
+            {
+                Namespace = view.SpaceName,
+                Queue = queue,
+                Key = key,
+                Note = form["note"].ToString(),
+                Duration = DurationOf(form),
+                Source = V1.PauseSource.Operator,
+            });
+        }
+        else if (form["do"] == "resume")
+        {
+            await view.Queues.ResumeKeyAsync(
+                new() { Namespace = view.SpaceName, Queue = queue, Key = key, Source = SourceOf(form) });
+        }
+
+        return view.Links.Key(queue, key);
     }
 
     // Saves the queue's policy and returns the URL to redirect to. If a field is invalid, that URL reopens the form
@@ -45,10 +70,35 @@ internal static class QueueCommands
             $"There is no queue '{name}'. Check the name, or create it: "
                 + ShellCommand.For(name, view.SpaceName, "queue put"));
 
-    private static Task DoAsync(PageContext view, IFormCollection form, string name) => form["do"].ToString() switch
+    private static async Task DoAsync(PageContext view, IFormCollection form, string name)
     {
-        "pause" => view.Client.Admin.PauseQueueAsync(name, form["note"].ToString()),
-        "resume" => view.Client.Admin.ResumeQueueAsync(name),
-        _ => Task.CompletedTask,
-    };
+        ArgumentException.ThrowIfNullOrEmpty(name);
+
+        // The operator's source is the default. It is omitted because older nodes reject the field.
+        var source = SourceOf(form);
+        var request = new V1.PauseQueueRequest
+        {
+            Namespace = view.SpaceName,
+            Name = name,
+            Note = form["note"].ToString(),
+            Duration = DurationOf(form),
+            Source = source == V1.PauseSource.Operator ? V1.PauseSource.Unspecified : source,
+        };
+        if (form["do"] == "pause")
+        {
+            await view.Queues.PauseQueueAsync(request);
+        }
+        else if (form["do"] == "resume")
+        {
+            await view.Queues.ResumeQueueAsync(request);
+        }
+    }
+
+    private static V1.PauseSource SourceOf(IFormCollection form) =>
+        System.Enum.TryParse<V1.PauseSource>(form["source"].ToString(), ignoreCase: true, out var source)
+            ? source
+            : V1.PauseSource.Operator;
+
+    // Null for a pause without an end.
+    private static Duration? DurationOf(IFormCollection form) => InputParser.Span(form["for"].ToString())?.ToDuration();
 }

@@ -16,7 +16,7 @@ public sealed class QueueForm
     private static readonly TimeSpan Year = TimeSpan.FromDays(366);
 
     private static readonly string[] Rare =
-        ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging"];
+        ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging", "handlerpause"];
 
     private readonly QueuePolicy _present;
 
@@ -43,6 +43,7 @@ public sealed class QueueForm
             SucceededRetention = fields.Span("keep", _present.SucceededRetention, Hour, Year),
             FailedRetention = fields.Span("keepfailed", _present.FailedRetention, Hour, Year),
             Aging = fields.Span("aging", _present.Aging, Second, Week),
+            MaxHandlerPause = fields.Span("handlerpause", _present.MaxHandlerPause, Second, Week),
             Ordering = fields.Choice("ordering", _present.Ordering),
         };
     }

@@ -110,7 +110,7 @@ public sealed class JobTimeline
             }
 
             var uses = attempt.Outcome is not (AttemptOutcome.Snoozed or AttemptOutcome.Released
-                or AttemptOutcome.WorkerLostBeforeStart);
+                or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited);
             var what = $"{(uses ? $"Attempt {number--}" : "A start")} {WordOf(attempt.Outcome)}";
             yield return Failed(
                 start, $"{what} after {DurationFormat.Short(end - start)}, on {attempt.Worker}",
@@ -178,6 +178,7 @@ public sealed class JobTimeline
     private static string WordOf(AttemptOutcome end) => end switch
     {
         AttemptOutcome.Snoozed => "was snoozed",
+        AttemptOutcome.RateLimited => "was rate limited",
         AttemptOutcome.Released => "was released",
         AttemptOutcome.Unsupported => "found no handler",
         AttemptOutcome.TimedOut => "timed out",

@@ -43,6 +43,11 @@ public static class QueueProperties
             yield return ("Max attempts", $"{NumberText.Count(retry.MaxAttempts)}{time}");
         }
 
+        if (queue.Policy.MaxHandlerPause is { } pause)
+        {
+            yield return ("Max handler pause", DurationFormat.Short(pause));
+        }
+
         yield return ("Run timeout", SpanOf(queue.RunTimeout, "none"));
         yield return ("Succeeded retention", SpanOf(queue.SucceededRetention, "1 day"));
         yield return ("Failed retention", SpanOf(queue.FailedRetention, "14 days"));
@@ -59,6 +64,19 @@ public static class QueueProperties
         ];
         return string.Join(
             ", ", parts.Where(static part => part.Limit is not null).Select(static part => part.Limit + part.Unit));
+    }
+
+    /// <summary>A fairness key's effective limits and weight, and which of them its override sets.</summary>
+    public static IEnumerable<(string Name, string Text, bool IsOverride)> Of(V1.KeySettings key)
+    {
+        var (limits, own) = (key.EffectiveLimits ?? new V1.KeyLimits(), key.Override ?? new V1.KeyLimits());
+        var concurrency = limits.MaxConcurrency > 0 ? NumberText.Count(limits.MaxConcurrency) : "no limit";
+        var rate = limits.Rate is { } known
+            ? RateOf(new() { Count = known.Count, Period = known.Period?.ToTimeSpan() ?? TimeSpan.FromSeconds(1) })
+            : null;
+        yield return ("Rate limit", rate ?? "no limit", own.Rate is not null);
+        yield return ("Max concurrency", concurrency, own.MaxConcurrency > 0);
+        yield return ("Weight", NumberText.Count(Math.Max(1, limits.Weight)), own.Weight > 0);
     }
 
     public static string TextOf(QueueOrdering ordering) => ordering switch

@@ -12,7 +12,7 @@ public sealed record QueueStatus(string Shape, string Color, string Text)
     /// <summary>The sort order, worst first.</summary>
     public int Rank => Color switch { "bad" => 0, "late" => 1, _ => Shape.Length > 0 ? 2 : 3 };
 
-    public static QueueStatus Of(QueueInfo queue, IEnumerable<V1.Alert> alerts)
+    public static QueueStatus Of(QueueInfo queue, IEnumerable<V1.Alert> alerts, Clock clock)
     {
         if (alerts.FirstOrDefault(alert => IsOf(queue, alert)) is { } found)
         {
@@ -21,8 +21,7 @@ public sealed record QueueStatus(string Shape, string Color, string Text)
 
         if (queue.IsPaused)
         {
-            var note = queue.PauseNote;
-            return new QueueStatus("pause", "", note.Length == 0 ? "Paused." : $"Paused: “{note}”");
+            return new QueueStatus("pause", "", Pauses.Summary(V1.PauseDescriber.PausesOf(queue.Proto), clock));
         }
 
         var failures = FailureCounts.Of(queue) with { Retrying = 0 };

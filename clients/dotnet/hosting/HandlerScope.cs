@@ -11,6 +11,7 @@ internal sealed partial class HandlerScope(
     SchedOptions settings,
     OutboxVersionCheck versions,
     JobOutputLogger jobOutputLogger,
+    TimeProvider time,
     ILogger<HandlerScope> log)
 {
     // An error quotes its payload, so submitters can cause any number of different errors.
@@ -64,6 +65,10 @@ internal sealed partial class HandlerScope(
         catch (JobSnoozeException snoozed)
         {
             return JobResult.Snooze(snoozed.After, snoozed.Message);
+        }
+        catch (JobRateLimitedException limited)
+        {
+            return limited.ToResult(time.GetUtcNow());
         }
         catch (UnreadableMessageException error)
         {

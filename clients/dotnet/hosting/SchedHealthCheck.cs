@@ -18,7 +18,7 @@ internal sealed class SchedHealthCheck(SchedClient client, JobCatalog catalog, S
             var own = catalog.QueuesWith(settings.Queue).Union(settings.Queues.Keys).ToHashSet(StringComparer.Ordinal);
             var queues = await client.Admin.ListQueuesAsync(cancellationToken);
             var faults = queues
-                .Where(queue => queue.IsPaused && own.Contains(queue.Name))
+                .Where(queue => IsPausedByRequest(queue) && own.Contains(queue.Name))
                 .Select(static queue => $"Queue '{queue.Name}' is paused.")
                 .ToList();
             faults.AddRange(settings.GetOrderedQueues()
@@ -49,4 +49,8 @@ internal sealed class SchedHealthCheck(SchedClient client, JobCatalog catalog, S
             return new HealthCheckResult(context.Registration.FailureStatus, error.Message);
         }
     }
+
+    // A handler's pause ends by itself, and shows that the application works.
+    private static bool IsPausedByRequest(QueueInfo queue) =>
+        queue.IsPaused && queue.Pauses is not [{ Source: PauseSource.Handler }];
 }

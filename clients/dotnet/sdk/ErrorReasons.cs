@@ -215,4 +215,7 @@ public static class ErrorReasons
 
     /// <summary>The node does not know a field or an enum value. It may be older than the client.</summary>
     public const string UnknownField = "UNKNOWN_FIELD";
+
+    /// <summary>The request needs a higher feature level than the cluster has. Finalize the upgrade.</summary>
+    public const string FeatureNotEnabled = "FEATURE_NOT_ENABLED";
 }

@@ -6,6 +6,9 @@ namespace Sched.Sdk;
 
 public sealed partial class SchedClient
 {
+    // Kinds up to this value are reserved for later versions of the SDK. Any higher first byte is corrupt.
+    private const byte MaxOperationKind = 63;
+
     // The first byte of a prepared operation. The rest is the protobuf message.
     private enum OperationKind : byte
     {
@@ -16,6 +19,10 @@ public sealed partial class SchedClient
         OpenBatch = 5,
         AddToBatch = 6,
         CloseBatch = 7,
+        PutKeyOverride = 8,
+        DeleteKeyOverride = 9,
+        PauseKey = 10,
+        ResumeKey = 11,
     }
 
     /// <summary>
@@ -79,7 +86,8 @@ public sealed partial class SchedClient
     /// <summary>
     /// Sends prepared operations concurrently; only their versions order them. Each is accepted or rejected
     /// individually. An operation that has nothing to do succeeds: it was superseded, its schedule is already deleted,
-    /// or it is a job with <see cref="UniqueConflict.Reject"/> whose unique key is in use.
+    /// or it is a job with <see cref="UniqueConflict.Reject"/> whose unique key is in use. An operation of a kind that
+    /// only a newer SDK knows fails with <see cref="ErrorCode.Unimplemented"/>.
     /// </summary>
     /// <param name="operations">The operations.</param>
     /// <param name="cancellationToken">Cancels the request. Some of the operations may still be applied.</param>
@@ -92,9 +100,9 @@ public sealed partial class SchedClient
         {
             var parsed = operations.Select(TryParse).ToArray();
             var submitting = SendAllAsync([.. parsed.OfType<V1.JobSpec>()], cancellationToken);
-            var others = new Queue<SchedException?>(await Task.WhenAll(parsed
-                .Where(static each => each is not V1.JobSpec)
-                .Select(each => TryApplyAsync(each, cancellationToken))));
+            var others = new Queue<SchedException?>(await Task.WhenAll(operations.Zip(parsed)
+                .Where(static each => each.Second is not V1.JobSpec)
+                .Select(each => TryApplyAsync(each.First, each.Second, cancellationToken))));
             var jobs = new Queue<SubmitResult>(await submitting);
             return [.. parsed.Select(each => each is V1.JobSpec job ? ErrorOf(job, jobs.Dequeue()) : others.Dequeue())];
         });
@@ -142,6 +150,10 @@ public sealed partial class SchedClient
         OperationKind.OpenBatch => V1.OpenBatchRequest.Parser.ParseFrom(bytes),
         OperationKind.AddToBatch => V1.SubmitJobsRequest.Parser.ParseFrom(bytes),
         OperationKind.CloseBatch => V1.CloseBatchRequest.Parser.ParseFrom(bytes),
+        OperationKind.PutKeyOverride => V1.PutKeyOverrideRequest.Parser.ParseFrom(bytes),
+        OperationKind.DeleteKeyOverride => V1.DeleteKeyOverrideRequest.Parser.ParseFrom(bytes),
+        OperationKind.PauseKey => V1.PauseKeyRequest.Parser.ParseFrom(bytes),
+        OperationKind.ResumeKey => V1.ResumeKeyRequest.Parser.ParseFrom(bytes),
         _ => null,
     };
 
@@ -174,6 +186,18 @@ public sealed partial class SchedClient
             case V1.ChangeSchedulesRequest delete:
                 delete.Versions.Add(version);
                 break;
+            case V1.PutKeyOverrideRequest putOverride:
+                putOverride.Version = version;
+                break;
+            case V1.DeleteKeyOverrideRequest deleteOverride:
+                deleteOverride.Version = version;
+                break;
+            case V1.PauseKeyRequest pause:
+                pause.Version = version;
+                break;
+            case V1.ResumeKeyRequest resume:
+                resume.Version = version;
+                break;
         }
 
         return message;
@@ -186,11 +210,23 @@ public sealed partial class SchedClient
             ? null
             : result.Error;
 
-    private async Task<SchedException?> TryApplyAsync(IMessage? operation, CancellationToken cancellationToken)
+    private static SchedException NewUnreadableError(PreparedOperation operation) =>
+        operation.Bytes.Span is [> 0 and <= MaxOperationKind and var kind, ..] && !Enum.IsDefined((OperationKind)kind)
+            ? new SchedException(
+                ErrorCode.Unimplemented,
+                ErrorReasons.NotSupported,
+                $"The stored operation is of kind {kind}, which requires a newer SDK. Upgrade this application.")
+            : new SchedException(
+                ErrorCode.InvalidArgument,
+                ErrorReasons.InvalidField,
+                "The stored operation is corrupt, or does not come from SchedClient.");
+
+    private async Task<SchedException?> TryApplyAsync(
+        PreparedOperation operation, IMessage? message, CancellationToken cancellationToken)
     {
         try
         {
-            return operation switch
+            return message switch
             {
                 V1.CancelByUniqueKeyRequest cancel => await ApplyAsync(cancel, cancellationToken),
                 V1.PutSchedule put => await ApplyAsync(put, cancellationToken),
@@ -198,10 +234,11 @@ public sealed partial class SchedClient
                 V1.OpenBatchRequest open => await ApplyAsync(open, cancellationToken),
                 V1.SubmitJobsRequest add => await ApplyAsync(add, cancellationToken),
                 V1.CloseBatchRequest close => await ApplyAsync(close, cancellationToken),
-                _ => new SchedException(
-                    ErrorCode.InvalidArgument,
-                    ErrorReasons.InvalidField,
-                    "The stored operation is corrupt, or was not prepared by SchedClient."),
+                V1.PutKeyOverrideRequest putOverride => await ApplyAsync(putOverride, cancellationToken),
+                V1.DeleteKeyOverrideRequest deleteOverride => await ApplyAsync(deleteOverride, cancellationToken),
+                V1.PauseKeyRequest pause => await ApplyAsync(pause, cancellationToken),
+                V1.ResumeKeyRequest resume => await ApplyAsync(resume, cancellationToken),
+                _ => NewUnreadableError(operation),
             };
         }
         catch (SchedException error)

@@ -50,6 +50,7 @@ public sealed partial class SchedClient : IDisposable
         Schedules = new ScheduleClient(core, namespaceName);
         Calendars = new CalendarClient(core, namespaceName);
         Admin = new SchedAdmin(core, namespaceName);
+        Keys = new KeyClient(core, namespaceName, PauseSource.Application);
         BulkOperations = new BulkOperationClient(core, namespaceName);
         Batches = new BatchClient(core, namespaceName);
     }
@@ -68,6 +69,9 @@ public sealed partial class SchedClient : IDisposable
 
     /// <summary>Manages queues and reports the cluster's status.</summary>
     public SchedAdmin Admin { get; }
+
+    /// <summary>Manages the limits, weight and pause of individual fairness keys.</summary>
+    public KeyClient Keys { get; }
 
     /// <summary>
     /// A call invoker for RPCs that the SDK does not wrap, such as operator RPCs: <c>new

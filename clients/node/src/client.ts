@@ -4,6 +4,7 @@ import { type DefinitionServices, JobDefinition } from "./definition.js";
 import { hasReason } from "./errors.js";
 import { JobHandle } from "./handle.js";
 import type { Serialized } from "./json.js";
+import { Keys } from "./keys.js";
 import { guarded, type Logger } from "./logger.js";
 import type { RunMiddleware, SubmitMiddleware } from "./middleware.js";
 import { type BatchOptions, batchOptions, type JobOptions } from "./options.js";
@@ -69,6 +70,8 @@ const schedOptions = fields({
 export class Sched {
   /** The calendars of non-business days that schedules share. */
   readonly calendars: Calendars;
+  /** The limits, weights and pauses of single fairness keys. */
+  readonly keys: Keys;
   readonly #transport: Transport;
   readonly #services: DefinitionServices;
   readonly #name: string | undefined;
@@ -101,6 +104,7 @@ export class Sched {
       declareSchedule: (schedule) => this.#declare("schedule", this.#schedules, schedule),
     };
     this.calendars = new Calendars(this.#transport);
+    this.keys = new Keys(this.#transport);
     this.#name = name;
     this.#logger = guarded(logger);
   }

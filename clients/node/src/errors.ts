@@ -1,8 +1,9 @@
 import { inspect, types } from "node:util";
 import type { JobHandle, JobState } from "./handle.js";
-import { type Duration, duration } from "./validation.js";
+import { type Duration, duration, fields, flag, milliseconds, type Optional, type Schema, text } from "./validation.js";
 import type { WireError } from "./wire.js";
 
+export const INVALID_ARGUMENT = 3;
 const RESOURCE_EXHAUSTED = 8;
 export const UNAVAILABLE = 14;
 
@@ -83,6 +84,40 @@ export class Snooze extends Error {
   constructor(delay: Duration) {
     super("The job was snoozed.");
     this.delay = duration(delay, "The delay of Snooze");
+  }
+}
+
+export type RateLimitedOptions = Optional<{
+  /** Pauses the queue instead of the key. Default: false. */
+  wholeQueue: boolean;
+  /** Appears in the job's history. */
+  reason: string;
+}>;
+
+const rateLimitedOptions = fields({ wholeQueue: flag, reason: text } satisfies Schema<RateLimitedOptions>);
+
+/**
+ * Throw this from a handler to pause the job's fairness key, because a service has limited its rate. The job keeps its
+ * place, and the first 100 times use no attempt. A job without a key is snoozed instead, and a job with a single
+ * attempt fails. Below the cluster's feature level 2, the job is snoozed and nothing is paused.
+ */
+export class RateLimited extends Error {
+  override readonly name = "RateLimited";
+  readonly retryAfterMs: number;
+  readonly wholeQueue: boolean;
+  readonly reason: string;
+
+  /**
+   * @param retryAfter The length of the pause, or its end. A number is in milliseconds, unlike a `Retry-After` header.
+   * The cluster clamps the length to between 1 s and the queue's `max_handler_pause` (default: 1 h).
+   */
+  constructor(retryAfter: Duration | Date, options: RateLimitedOptions = {}) {
+    super("The job was rate limited.");
+    const { wholeQueue = false, reason = "" } = rateLimitedOptions(options, "options");
+    const delay = retryAfter instanceof Date ? Math.max(0, retryAfter.getTime() - Date.now()) : retryAfter;
+    this.retryAfterMs = Math.round(milliseconds(delay, "The delay of RateLimited"));
+    this.wholeQueue = wholeQueue;
+    this.reason = reason;
   }
 }
 

@@ -1,6 +1,7 @@
 import { JobFailedError } from "./errors.js";
 import { decodeResult } from "./json.js";
 import { type DueOptions, dueOptions } from "./options.js";
+import { type Pause, pausesOf } from "./pause.js";
 import type { Transport } from "./transport.js";
 import { fields, flag, nonEmptyText } from "./validation.js";
 import { waitUntil, watchUntil } from "./waiting.js";
@@ -30,6 +31,10 @@ export interface JobInfo {
   waitReason: string | undefined;
   /** For a ready job in an ordered queue, the ID of the job that is first in line for its key. */
   behind: string | undefined;
+  /** The pauses of a waiting job's key and queue. */
+  pauses: Pause[];
+  /** Whether a limit in its key's override holds a ready job back. */
+  heldByOverride: boolean;
   /** The ID of the follow-up job, once it has been submitted. */
   followedBy: string | undefined;
 }
@@ -135,6 +140,8 @@ export class JobHandle<Result = unknown> {
       error: job.error,
       waitReason: job.wait_reason,
       behind: job.behind,
+      pauses: pausesOf(job),
+      heldByOverride: job.held_by_override ?? false,
       followedBy: job.followed_by,
     };
   }

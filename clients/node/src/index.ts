@@ -7,6 +7,8 @@ export {
   JobAbortedError,
   JobFailedError,
   LostSlotsError,
+  RateLimited,
+  type RateLimitedOptions,
   ResultError,
   SchedError,
   Snooze,
@@ -15,6 +17,7 @@ export {
 } from "./errors.js";
 export type { JobHandle, JobInfo, JobState, WaitOptions } from "./handle.js";
 export type { Serialized } from "./json.js";
+export type { KeyLimits, KeySettings, Keys, PauseOptions } from "./keys.js";
 export type { Logger } from "./logger.js";
 export type { JobRequest, RunMiddleware, SubmitMiddleware } from "./middleware.js";
 export type {
@@ -28,6 +31,7 @@ export type {
   SubmitOptions,
   UniqueKey,
 } from "./options.js";
+export type { Pause, PauseSource } from "./pause.js";
 export type { QueueOptions, RateLimit } from "./queue-options.js";
 export type { ScheduleOptions } from "./schedule-options.js";
 export type { TriggerOptions } from "./trigger.js";

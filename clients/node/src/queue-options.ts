@@ -25,7 +25,7 @@ export type QueueOptions = Optional<{
   runWorker: boolean;
 }>;
 
-const rateLimit = message({ count: positiveInteger, period: duration, burst: positiveInteger });
+export const rateLimit = message({ count: positiveInteger, period: duration, burst: positiveInteger });
 
 const queueOptions = message({
   ordering: (value, path) =>

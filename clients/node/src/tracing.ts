@@ -1,7 +1,7 @@
 // Creates the same spans as the .NET SDK, if the application has installed @opentelemetry/api.
 import { createRequire } from "node:module";
 import type * as OpenTelemetry from "@opentelemetry/api";
-import { messageOf, Snooze } from "./errors.js";
+import { messageOf, RateLimited, Snooze } from "./errors.js";
 import type { WireJobSpec, WireLease } from "./wire.js";
 
 // The cluster's limits on a job's headers.
@@ -42,7 +42,7 @@ async function endAfter<T>(span: OpenTelemetry.Span, operation: () => Promise<T>
   try {
     return await operation();
   } catch (error) {
-    if (api && !(error instanceof Snooze))
+    if (api && !(error instanceof Snooze || error instanceof RateLimited))
       span.setStatus({ code: api.SpanStatusCode.ERROR, message: messageOf(error) });
     throw error;
   } finally {

@@ -2,6 +2,8 @@
 import type { BatchState } from "./batch.js";
 import type { Weekday } from "./calendars.js";
 import type { JobState } from "./handle.js";
+import type { PauseSource } from "./pause.js";
+import type { RateLimit } from "./queue-options.js";
 
 export interface WireError {
   code: number;
@@ -49,6 +51,8 @@ export interface WireJob extends WireResult {
   error?: string;
   wait_reason?: string;
   behind?: string;
+  pauses?: WirePause[];
+  held_by_override?: boolean;
   followed_by?: string;
 }
 
@@ -73,6 +77,32 @@ export interface WireCalendar {
   last_date?: string;
   schedule_count?: number;
   schedules?: string[];
+}
+
+export interface WirePause {
+  source: PauseSource;
+  until?: string;
+  note?: string;
+  key?: string;
+}
+
+export interface WireKeyLimits {
+  max_concurrency?: number;
+  rate?: RateLimit;
+  weight?: number;
+}
+
+export interface WireKeySettings {
+  queue: string;
+  key: string;
+  override?: WireKeyLimits;
+  effective_limits?: WireKeyLimits;
+  pauses?: WirePause[];
+}
+
+export interface WireKeyPage {
+  keys: WireKeySettings[];
+  next_page_token?: string;
 }
 
 export interface WireLease {
@@ -104,6 +134,7 @@ export type WireAck =
   | { retry: string }
   | { fail: string }
   | { snooze: string }
+  | { rate_limited: { retry_after: string; whole_queue: boolean; message: string } }
   | { release: true }
   | { unsupported_type: true };
 

@@ -17,7 +17,7 @@ import aiohttp
 from aiohttp import web
 from yarl import URL
 
-from schedclient import AsyncSched
+from schedclient import AsyncSched, SchedError
 
 T = TypeVar("T")
 
@@ -78,7 +78,7 @@ class Request:
     authorization: str
 
 
-Fault = Literal["lose request", "lose response", "cut stream"]
+Fault = Literal["lose request", "lose response", "cut stream"] | SchedError
 
 
 class Proxy:
@@ -115,6 +115,8 @@ class Proxy:
         self.requests.append(request)
         if (fault := self.fault(request)) == "lose request":
             return web.Response(status=503)
+        if isinstance(fault, SchedError):
+            return web.json_response({"code": fault.code, "reason": fault.reason, "message": str(fault)}, status=400)
         target = URL(self._target + incoming.raw_path, encoded=True)
         async with self._session.request(incoming.method, target, data=data or None) as response:
             if fault == "lose response":

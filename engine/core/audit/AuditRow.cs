@@ -81,6 +81,10 @@ public enum AuditAction : byte
     PutCalendar = 37,
     DeleteCalendar = 38,
     TriggerSchedule = 39,
+    PutKeyOverride = 40,
+    DeleteKeyOverride = 41,
+    PauseKey = 42,
+    ResumeKey = 43,
 }
 
 /// <summary>Records an audit event for a change outside the engine, such as a membership change.</summary>

@@ -33,6 +33,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
         new("max_jobs", FormatUnlessDefault(NamespaceLimits.Default.Jobs, ns.Quotas.Jobs)),
         new("max_bytes", FormatUnlessDefault(NamespaceLimits.Default.PayloadBytes, ns.Quotas.PayloadBytes)),
         new("max_submits", FormatUnlessDefault(NamespaceLimits.Default.SubmitsPerSecond, ns.Quotas.SubmitsPerSecond)),
+        new("max_key_overrides", FormatUnlessDefault(NamespaceLimits.Default.KeyOverrides, ns.Quotas.KeyOverrides)),
     ];
 
     public AuditSetting[]? CaptureQueue(string spaceName, string name)
@@ -46,7 +47,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
         var (retry, limits) = (queue.DefaultPolicy, queue.Limits);
         return
         [
-            new("paused", queue.IsPaused ? FormatValue(true) : ""),
+            new("paused", queue.IsPausedByOperator ? FormatValue(true) : ""),
             new("note", queue.PauseNote),
             new("max_attempts", FormatUnlessZero(retry.MaxAttempts)),
             new("backoff", FormatDuration(retry.BackoffMs)),
@@ -65,6 +66,26 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
             new("failed_retention", FormatDuration(queue.Retention.FailedHours * RetentionPolicy.HourMs)),
             new("aging", FormatDuration(queue.PriorityAgingMs)),
             new("ordering", queue.Ordering == KeyOrdering.None ? "" : FormatEnum(queue.Ordering)),
+            new("max_handler_pause", FormatDuration(queue.MaxHandlerPauseMs)),
+            .. queues.KeySettings.Get(queue, "").Pauses.SelectMany(CapturePause),
+        ];
+    }
+
+    /// <summary>Never null, so that removing a setting that does not exist is not audited.</summary>
+    public AuditSetting[] CaptureKey(string spaceName, string name, string key)
+    {
+        if (!queues.TryFindNamespace(spaceName, out var ns) || !ns.QueueNumbersByName.TryGetValue(name, out var number))
+        {
+            return [];
+        }
+
+        var row = queues.KeySettings.Get(queues[number], key);
+        return
+        [
+            new("max_concurrency", FormatUnlessZero(row.Override.Limit.MaxConcurrency)),
+            new("rate", FormatValue(row.Override.Limit.Rate)),
+            new("weight", FormatUnlessZero(row.Override.Weight)),
+            .. row.Pauses.SelectMany(CapturePause),
         ];
     }
 
@@ -73,6 +94,16 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
         new("change", FormatEnum(operation.StartCommand.Change.Kind)),
         new("to", operation.StartCommand.Change.Queue),
         new("state", FormatEnum(operation.State)),
+    ];
+
+    private AuditSetting[] CapturePause(PauseView pause) =>
+    [
+        new(
+            $"{FormatEnum(pause.Source)}_pause",
+            pause.UntilMs == long.MaxValue
+                ? "indefinite"
+                : FormatDuration(Math.Max(1, pause.UntilMs - entry.RequestTimeMs))),
+        new($"{FormatEnum(pause.Source)}_note", pause.Note),
     ];
 
     private static string FormatValue(Rate rate) => rate.IsSet

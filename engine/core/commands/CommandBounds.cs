@@ -72,7 +72,21 @@ internal static class CommandBounds
             Jobs: >= 0 and <= Limits.MaxLiveJobs,
             PayloadBytes: >= 0 and <= Limits.MaxPayloadBytesPerNamespace,
             SubmitsPerSecond: >= 0 and <= Limits.MaxJobsPerRatePeriod,
+            KeyOverrides: >= 0 and <= Limits.MaxKeySettings,
         };
+
+    public static bool IsValid(SetKeyOverride set) =>
+        set is { Key.Length: > 0 and <= Limits.MaxNameChars, Version: >= 0 }
+        && set.Override.Weight is >= 0 and <= Limits.MaxKeyWeight
+        && IsValid(set.Override.Limit);
+
+    public static bool IsValid(SetPause set) =>
+        set is { Key.Length: <= Limits.MaxNameChars, Version: >= 0 }
+        && Enum.IsDefined(set.Source)
+        && IsValidNote(set.Note);
+
+    public static bool IsValidMaxHandlerPause(long ms) =>
+        ms is 0 or (>= Limits.MinHandlerPauseMs and <= Limits.MaxHandlerPauseMs);
 
     public static bool IsValid(in RetentionPolicy retention) =>
         retention is

@@ -46,6 +46,8 @@ public sealed record PutNamespace(string Name, bool? CreateQueues) : Command
 
     public NamespaceLimits Limits { get; init; }
 
+    public override int MinFeatureLevel => Limits.KeyOverrides == 0 ? FeatureLevels.Initial : FeatureLevels.Version1;
+
     internal override Result Apply(JobEngine engine) => engine.QueueCommands.Put(this);
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureNamespace(Name);
@@ -76,6 +78,11 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
 
     /// <summary>Whether an operator's command also removes the declared limits. Otherwise omitted ones stay.</summary>
     public bool ResetsDeclared { get; init; }
+
+    /// <summary>The longest pause that a rate-limited ack can cause, in ms; 0 for the default.</summary>
+    public long MaxHandlerPauseMs { get; init; }
+
+    public override int MinFeatureLevel => MaxHandlerPauseMs == 0 ? FeatureLevels.Initial : FeatureLevels.Version1;
 
     internal override Result Apply(JobEngine engine) => engine.QueueCommands.Put(this);
 
@@ -130,7 +137,10 @@ public sealed record DeleteNamespace(string Name) : Command
         new(AuditAction.DeleteNamespace, Name, []);
 }
 
-/// <summary>Pauses or resumes a queue. A paused queue accepts jobs but does not lease them.</summary>
+/// <summary>
+/// Starts the operator's pause of a queue, without an end, or ends that pause. A paused queue accepts jobs but does not
+/// lease them. See also <see cref="SetPause"/>.
+/// </summary>
 public sealed record PauseQueue(string Namespace, string Name, bool IsPaused) : Command
 {
     /// <summary>A human-readable reason for the pause. Empty keeps the existing note.</summary>
@@ -291,7 +301,7 @@ public readonly record struct RunRef(long Seq, FencingToken Token);
 /// </param>
 public readonly record struct AckItem(long Seq, FencingToken Token, AckType AckType, ReadOnlyMemory<byte> Detail)
 {
-    /// <summary>The snooze duration or retry delay, in ms; 0 uses the run's backoff.</summary>
+    /// <summary>The snooze, pause or retry delay, in ms. A retry with 0 uses the run's backoff.</summary>
     public long DelayMs { get; init; }
 
     /// <summary>Handler duration in ms; 0 if not reported. Workers report it for schedule runs.</summary>

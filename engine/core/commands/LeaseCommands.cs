@@ -60,6 +60,10 @@ public sealed record AckRuns(
     /// <summary>Whether the bitmap marks the run at this block position as succeeded.</summary>
     internal bool HasSucceeded(int position) => ((Bitmap.Span[position / 8] >> (position % 8)) & 1) != 0;
 
+    public override int MinFeatureLevel => Array.Exists(Items, static item => item.AckType.IsRateLimited())
+        ? FeatureLevels.Version1
+        : FeatureLevels.Initial;
+
     public override int CountItems() => Items.Length;
 
     // Only the first part has the bitmap of successful runs.

@@ -177,4 +177,10 @@ public enum ResultCode : byte
 
     /// <summary>The namespace has reached <see cref="Limits.MaxScheduleSetsPerNamespace"/>.</summary>
     TooManySets = 62,
+
+    /// <summary>
+    /// The namespace has reached <see cref="NamespaceLimits.KeyOverrides"/>, or the cluster has reached
+    /// <see cref="Limits.MaxKeySettings"/>.
+    /// </summary>
+    KeyOverrideQuotaExceeded = 63,
 }

@@ -53,6 +53,9 @@ public sealed class Effects
     /// </summary>
     public List<uint> PausedQueues { get; } = [];
 
+    /// <summary>The fairness keys that were paused. Workers must release their runs that have not started.</summary>
+    public List<(uint Queue, long KeyHash)> PausedKeys { get; } = [];
+
     /// <summary>Follow-ups that must be submitted.</summary>
     public List<FollowUp> FollowUpsToSubmit { get; } = [];
 
@@ -79,6 +82,7 @@ public sealed class Effects
         LeaseNotices.Clear();
         ClosedSessions.Clear();
         PausedQueues.Clear();
+        PausedKeys.Clear();
         FollowUpsToSubmit.Clear();
         NeedsSchedulePlanning = HasStartedBulkOperation = false;
     }

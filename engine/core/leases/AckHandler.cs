@@ -168,6 +168,11 @@ internal sealed class AckHandler(
             queues.RecordRunTime(queues[runs[slot].QueueId], _meanRunTimeUs);
             transitions.FinishRun(slot, RunState.Succeeded, item.Detail, runMs: item.RunMs);
         }
+        else if (item.AckType.IsRateLimited())
+        {
+            var key = item.AckType == AckType.KeyRateLimited ? lookup.GetJobRecord(item.Seq).Spec.Key : default;
+            transitions.ReturnRateLimitedRun(slot, in item, key.Span);
+        }
         else if (runs[slot].IsCancelling || item.AckType == AckType.Cancel)
         {
             transitions.FinishRun(slot, RunState.Cancelled, item.Detail, runMs: item.RunMs);

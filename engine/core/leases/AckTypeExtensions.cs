@@ -9,6 +9,9 @@ internal static class AckTypeExtensions
         public bool IsInDoubt => outcome is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
     }
 
+    public static bool IsRateLimited(this AckType ackType) =>
+        ackType is AckType.KeyRateLimited or AckType.QueueRateLimited;
+
     /// <summary>The state in which the ack finishes a run; null if the ack asks for another lease.</summary>
     public static RunState? ToFinalState(this AckType ackType) => ackType switch
     {
@@ -29,6 +32,7 @@ internal static class AckTypeExtensions
             AckType.Retry => AttemptOutcome.Failed,
             AckType.Snooze => AttemptOutcome.Snoozed,
             AckType.UnsupportedType => AttemptOutcome.Unsupported,
+            AckType.KeyRateLimited or AckType.QueueRateLimited => AttemptOutcome.RateLimited,
             _ => AttemptOutcome.None,
         };
         return outcome != AttemptOutcome.None;

@@ -88,7 +88,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
             var ticket = next.Ticket;
             var policy = queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain);
             if ((_grantedRuns.Count > 0 && policy.RunTimeoutMs != runTimeoutMs)
-                || !HasSlotOrCanPrefetch(session, queue, policy, in credit)
+                || !HasSlotOrCanPrefetch(session, queue, ticket.Seq, policy, in credit)
                 || !credit.TryChargeRun(1L << ticket.SizeBytesLog2))
             {
                 break;
@@ -112,13 +112,14 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
 
     /// <summary>
     /// Whether the worker may receive this run now. Most runs can be prefetched, but two kinds need a free slot:
-    /// runs with one attempt, which could not be retried if the worker were lost before starting them, and runs in a
-    /// rate-limited queue, which must start when they are granted.
+    /// runs with one attempt, which could not be retried if the worker were lost before starting them, and runs with a
+    /// rate limit, which must start when they are granted.
     /// </summary>
-    private static bool HasSlotOrCanPrefetch(
-        SessionState session, QueueState queue, RunPolicy policy, in RemainingCredit credit)
+    private bool HasSlotOrCanPrefetch(
+        SessionState session, QueueState queue, long seq, RunPolicy policy, in RemainingCredit credit)
     {
-        if (credit.FreeWorkerSlots > 0 || !(policy.EffectiveMaxAttempts == 1 || queue.Limits.HasRateLimit))
+        if (credit.FreeWorkerSlots > 0
+            || !(policy.EffectiveMaxAttempts == 1 || queue.Limits.HasRateLimit || ready.HasRateOverride(queue, seq)))
         {
             return true;
         }

@@ -72,7 +72,7 @@ public sealed class QueueQueries
 
     /// <summary>
     /// Returns the due time of the queue's oldest ready run, or 0 if there is none. Ignores runs that are blocked by a
-    /// per-key limit.
+    /// per-key limit or pause.
     /// </summary>
     public long GetOldestReadyDueMs(uint queue) => _readyRuns.GetOldestReadyMs(_queues[queue]);
 
@@ -102,7 +102,8 @@ public sealed class QueueQueries
     public BlockedRun GetRunBlocker(long seq, uint queue) => _readyRuns.GetBlockReason(_queues[queue], seq);
 
     /// <summary>Which queue setting blocks the ready runs of a fairness key from being leased.</summary>
-    public BlockedRun GetKeyBlocker(in KeyView key) => _readyRuns.GetKeyBlockReason(_queues[key.QueueId], key.KeyHash);
+    public BlockedRun GetKeyBlocker(in KeyBacklogView key) =>
+        _readyRuns.GetKeyBlockReason(_queues[key.QueueId], key.KeyHash);
 
     /// <summary>Whether a dead or unknown run blocks its key in an ordered queue.</summary>
     public bool IsRunBlockingKey(long seq) => _readyRuns.IsBlockingKey(seq);
@@ -116,15 +117,15 @@ public sealed class QueueQueries
     /// <param name="maxKeys">How many keys to examine, including those of other namespaces.</param>
     /// <param name="into">Receives the keys.</param>
     /// <returns>The position to continue at; -1 at the end.</returns>
-    public int ListFairnessKeys(uint ns, int from, int maxKeys, List<KeyView> into) =>
+    public int ListFairnessKeys(uint ns, int from, int maxKeys, List<KeyBacklogView> into) =>
         _readyRuns.ListFairnessKeys(ns, from, maxKeys, into);
 
     /// <summary>Finds a fairness key that has ready or leased runs in a queue.</summary>
-    public KeyView? FindFairnessKey(uint queue, ReadOnlySpan<byte> name) =>
+    public KeyBacklogView? FindFairnessKey(uint queue, ReadOnlySpan<byte> name) =>
         _readyRuns.FindKeyView(_queues[queue], name);
 
     /// <summary>Finds the oldest ready run of a fairness key. Checks only the front of each subqueue.</summary>
-    public OldestKeyRun FindOldestRunOfKey(in KeyView key) =>
+    public OldestKeyRun FindOldestRunOfKey(in KeyBacklogView key) =>
         _readyRuns.FindOldestRunOfKey(_queues[key.QueueId], key.KeyHash);
 
     /// <inheritdoc cref="ReadyRuns.GetKeyHash"/>

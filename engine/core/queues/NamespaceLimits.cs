@@ -11,12 +11,16 @@ namespace Sched.Engine;
 /// power of two, because tickets store only a size class.
 /// </param>
 /// <param name="SubmitsPerSecond">Maximum jobs submitted per second.</param>
+/// <param name="KeyOverrides">
+/// Maximum number of keys with an override, or with a pause by an operator or an application.
+/// </param>
 public readonly record struct NamespaceLimits(
-    long Queues = 0, long Schedules = 0, long Jobs = 0, long PayloadBytes = 0, long SubmitsPerSecond = 0)
+    long Queues = 0, long Schedules = 0, long Jobs = 0, long PayloadBytes = 0, long SubmitsPerSecond = 0,
+    long KeyOverrides = 0)
 {
     public static NamespaceLimits Default { get; } = new(
         Limits.DefaultQueueQuota, Limits.DefaultScheduleQuota, Limits.MaxLiveJobs,
-        Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod);
+        Limits.MaxPayloadBytesPerNamespace, Limits.MaxJobsPerRatePeriod, Limits.DefaultKeyOverrideQuota);
 
     /// <summary>The maximum number of retained versions of unique keys and schedule names.</summary>
     public long MaxRetainedKeyVersions =>
@@ -34,5 +38,11 @@ public readonly record struct NamespaceLimits(
         Schedules == 0 ? current.Schedules : Schedules,
         Jobs == 0 ? current.Jobs : Jobs,
         PayloadBytes == 0 ? current.PayloadBytes : PayloadBytes,
-        SubmitsPerSecond == 0 ? current.SubmitsPerSecond : SubmitsPerSecond);
+        SubmitsPerSecond == 0 ? current.SubmitsPerSecond : SubmitsPerSecond,
+        KeyOverrides == 0 ? current.KeyOverrides : KeyOverrides);
+
+    /// <summary>Serializes the quotas of the first feature level. The others keep their values.</summary>
+    internal NamespaceLimits Serialize(ref SnapshotFields fields) => new(
+        fields.Serialize(Queues), fields.Serialize(Schedules), fields.Serialize(Jobs), fields.Serialize(PayloadBytes),
+        fields.Serialize(SubmitsPerSecond), KeyOverrides);
 }

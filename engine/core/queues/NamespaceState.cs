@@ -56,6 +56,14 @@ internal sealed class NamespaceState(uint number, string name)
     /// <summary>The number of retained versions. <see cref="VersionTable"/> recounts it from a snapshot.</summary>
     public long RetainedVersionCount { get; set; }
 
+    /// <summary>
+    /// The number of keys that count toward <see cref="NamespaceLimits.KeyOverrides"/>. Like
+    /// <see cref="HandlerPausedKeyCount"/>, <see cref="KeySettingsTable"/> recounts it from a snapshot.
+    /// </summary>
+    public long KeyOverrideCount { get; set; }
+
+    public long HandlerPausedKeyCount { get; set; }
+
     public long LiveJobCount { get; private set; }
 
     /// <summary>
@@ -142,7 +150,7 @@ internal sealed class NamespaceState(uint number, string name)
         IsDeleted = fields.Serialize(IsDeleted);
         AutoCreatesQueues = fields.Serialize(AutoCreatesQueues);
         MinScheduleIntervalMs = fields.Serialize(MinScheduleIntervalMs);
-        _limits = fields.Serialize(_limits);
+        _limits = _limits.Serialize(ref fields);
         _submitRate = _limits.SubmitRate;
         _submitRateLimiter = fields.Serialize(_submitRateLimiter);
         SessionCount = fields.Serialize(SessionCount);
@@ -158,6 +166,9 @@ internal sealed class NamespaceState(uint number, string name)
         _reservedJobCount = fields.Serialize(_reservedJobCount);
         _reservedBytes = fields.Serialize(_reservedBytes);
     }
+
+    public void SerializeKeyOverrideQuota(ref SnapshotFields fields) =>
+        _limits = _limits with { KeyOverrides = fields.Serialize(_limits.KeyOverrides) };
 
     private bool IsWithinSubmitRate(long nowMs) => _submitRateLimiter.CanAcquire(in _submitRate, nowMs);
 

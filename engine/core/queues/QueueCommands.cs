@@ -42,7 +42,7 @@ internal sealed class QueueCommands(
         }
 
         if (!CommandBounds.IsValid(put.Defaults) || !CommandBounds.IsValid(put.Limits)
-            || !CommandBounds.IsValid(put.History)
+            || !CommandBounds.IsValid(put.History) || !CommandBounds.IsValidMaxHandlerPause(put.MaxHandlerPauseMs)
             || put.AgingMs is < 0 or > Limits.MaxPriorityAgingMs || !Enum.IsDefined(put.Ordering))
         {
             return Result.FromCode(ResultCode.OutOfBounds);
@@ -80,6 +80,7 @@ internal sealed class QueueCommands(
             : queue.DeclaredLimitKinds & ~put.Limits.ConfiguredLimitKinds;
         queue.DefaultPolicy = put.Defaults with { Delivery = Delivery.AtLeastOnce };
         (queue.PriorityAgingMs, queue.Ordering) = (put.AgingMs, put.Ordering);
+        queue.MaxHandlerPauseMs = put.MaxHandlerPauseMs;
         queues.SetRetention(queue, put.History);
         ready.SetQueueLimits(queue, put.Limits.WithLimitsFrom(queue.DeclaredLimitKinds, queue.Limits));
         return Result.FromCode(ResultCode.Done);
@@ -184,6 +185,7 @@ internal sealed class QueueCommands(
         }
 
         ready.SetQueueLimits(queue, default);
+        ready.RemoveKeySettings(queue);
         queues.Delete(queue);
         return ResultCode.Done;
     }
@@ -206,15 +208,10 @@ internal sealed class QueueCommands(
         }
 
         var queue = queues[number];
-        var wasGrantable = queue.LeasableCount > 0;
-        if (pause.IsPaused && !queue.IsPaused)
-        {
-            entry.Effects.PausedQueues.Add(queue.Number);
-        }
-
-        queue.IsPaused = pause.IsPaused;
-        queue.PauseNote = !pause.IsPaused ? "" : pause.Note.Length > 0 ? pause.Note : queue.PauseNote;
-        ready.NotifyIfGrantable(queue, wasGrantable);
+        var change = pause.IsPaused
+            ? new PauseView(PauseSource.Operator, long.MaxValue, pause.Note.Length > 0 ? pause.Note : queue.PauseNote)
+            : PauseView.None(PauseSource.Operator);
+        ready.SetPause(queue, queues.KeySettings.Get(queue, ""), change);
         return Result.FromCode(ResultCode.Done);
     }
 }

@@ -7,6 +7,9 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
 {
     private QueueSettings _settings = QueueSettings.Empty;
 
+    // By priority; null until a key with a weight has ready runs.
+    private WeightedBand?[]? _weightedBands;
+
     public uint Number { get; } = number;
     public uint NamespaceNumber { get; } = namespaceNumber;
     public string Name { get; } = name;
@@ -61,11 +64,22 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
 
     public const long PurgedMarker = -1;
 
-    /// <summary>An operator has paused the queue, so no runs are leased.</summary>
-    public ref bool IsPaused => ref _settings.IsPaused;
+    /// <summary>Whether any source has paused the queue, so that no runs are leased.</summary>
+    public bool IsPaused => IsPausedByOperator || KeySettings is { IsQueuePaused: true };
 
-    /// <summary>A human-readable reason for the pause; empty if not paused.</summary>
+    public ref bool IsPausedByOperator => ref _settings.IsPaused;
+
+    /// <summary>A human-readable reason for the operator's pause; empty if there is no such pause.</summary>
     public ref string PauseNote => ref _settings.PauseNote;
+
+    /// <summary>See <see cref="PutQueue.MaxHandlerPauseMs"/>.</summary>
+    public long MaxHandlerPauseMs { get; set; }
+
+    public long EffectiveMaxHandlerPauseMs =>
+        MaxHandlerPauseMs > 0 ? MaxHandlerPauseMs : Engine.Limits.DefaultMaxHandlerPauseMs;
+
+    /// <summary>The overrides and pauses; null if there are none. <see cref="KeySettingsTable"/> sets it.</summary>
+    public QueueKeySettings? KeySettings { get; set; }
 
     /// <summary>
     /// Read-only access to the queue's row. Prefer it for reads, because the writable properties trigger copy-on-write
@@ -80,7 +94,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     public ref long ExpiredCount => ref WritableRow.ExpiredCount;
 
     /// <summary>
-    /// The number of ready runs that cannot be leased because of their fairness key's limit or order.
+    /// The number of ready runs that cannot be leased because of their fairness key's limit, order or pause.
     /// </summary>
     public ref long KeyThrottledRunCount => ref WritableRow.KeyThrottledRunCount;
 
@@ -176,6 +190,22 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     // Queue IDs are 1-based and slots are 0-based. Rows are never removed, so the mapping is fixed.
     private ref QueueRow WritableRow => ref rows[(int)Number - 1];
 
+    /// <summary>The settings of the runs with this key hash, which a collision may have replaced by the next.</summary>
+    public KeySettingsRow GetKeySettings(long keyHash) => KeySettings is { } settings && keyHash != 0
+        ? settings.Find(keyHash) ?? settings.Find(JobIds.GetPreviousKeyHash(keyHash)) ?? KeySettingsRow.Empty
+        : KeySettingsRow.Empty;
+
+    public RunLimit GetKeyLimit(long keyHash) =>
+        KeySettings is null ? Limits.PerKey : GetKeySettings(keyHash).Override.GetEffectiveLimit(Limits.PerKey);
+
+    /// <summary>False only if no priority has a weighted band.</summary>
+    public bool MayHaveWeightedBands => _weightedBands is not null;
+
+    public WeightedBand? FindWeightedBand(int priority) => _weightedBands?[priority];
+
+    public void SetWeightedBand(int priority, WeightedBand? band) =>
+        (_weightedBands ??= new WeightedBand?[Engine.Limits.PriorityCount])[priority] = band;
+
     public ref PriorityBand GetOrCreateBand(int priority, PagedTable<SubqueueRow> subqueues)
     {
         ref var band = ref this[priority];
@@ -255,23 +285,6 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
         }
     }
 
-    /// <summary>
-    /// Frees all tickets of a queue that has no ready runs. Any tickets still in such a queue are stale, left behind by
-    /// runs that finished or moved.
-    /// </summary>
-    public void DropStaleTickets(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
-    {
-        Invariant.Holds(ReadyCount == 0);
-        Invariant.Holds(KeyThrottledRunCount == 0);
-        foreach (ref var band in WritableRow.BandsByPriority[..])
-        {
-            if (band.IsCreated)
-            {
-                band.ClearTickets(subqueues, pool);
-            }
-        }
-    }
-
     public QueueView ToView()
     {
         ref readonly var row = ref ReadOnlyRow;
@@ -296,6 +309,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
             BlockedKeyCount = row.BlockedKeyCount,
             IsPaused = IsPaused,
             PauseNote = PauseNote,
+            MaxHandlerPauseMs = MaxHandlerPauseMs,
             IsDeleted = PurgeAtMs != 0,
             ScheduleCount = row.ScheduleCount,
             PendingFollowUpCount = row.PendingFollowUpCount,

@@ -17,6 +17,26 @@ internal sealed partial class QueueTable : ISnapshotPart
         _dueCountsByMinute.SerializeFields(ref fields);
         _queueStats.SerializeFields(ref fields);
         _namespaceStats.SerializeFields(ref fields);
+        if (entry.FeatureLevel >= FeatureLevels.Version1)
+        {
+            SerializeKeySettings(ref fields);
+        }
+    }
+
+    private void SerializeKeySettings(ref SnapshotFields fields)
+    {
+        foreach (var ns in _namespaces)
+        {
+            ns.SerializeKeyOverrideQuota(ref fields);
+        }
+
+        fields.SerializeDeferred(
+            _queues.Where(static queue => queue.MaxHandlerPauseMs > 0)
+                .Select(static queue => (queue.Number, queue.MaxHandlerPauseMs)),
+            (Number: 0U, MaxHandlerPauseMs: 0L),
+            static (ref fields, item) => (fields.Serialize(item.Number), fields.Serialize(item.MaxHandlerPauseMs)),
+            item => this[item.Number].MaxHandlerPauseMs = item.MaxHandlerPauseMs);
+        KeySettings.SerializeFields(ref fields);
     }
 
     private NamespaceState SerializeNamespace(ref SnapshotFields fields, NamespaceState ns)

@@ -19,7 +19,12 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
     /// <summary>The versions of the namespaces' unique keys and schedule names.</summary>
     public VersionTable KeyVersions => field ??= new VersionTable(entry, this);
 
+    public KeySettingsTable KeySettings => field ??= new KeySettingsTable(entry, this);
+
     public int Count => _queues.Count;
+
+    /// <summary>All queues by number, including deleted queues.</summary>
+    public IReadOnlyList<QueueState> All => _queues;
 
     public long LongestRetentionMs => _longestRetentionHours * RetentionPolicy.HourMs;
 

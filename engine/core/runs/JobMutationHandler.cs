@@ -70,6 +70,7 @@ internal sealed partial class JobMutationHandler(
         {
             transitions.DequeueRun(slot);
             transitions.ClearFailure(slot);
+            runs.RateLimitedRuns.Remove(seq);
             ref var changed = ref runs.EditRow(slot);
             changed.AttemptCount = changed.UnchargedReleaseCount = changed.UnsupportedAckCount = 0;
 

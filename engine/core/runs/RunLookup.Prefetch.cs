@@ -4,7 +4,7 @@ namespace Sched.Engine;
 
 /// <summary>
 /// Collects the records that a log entry's commands will need, so that they can be read from the store in batches. Time
-/// advances, lease grants and the first ack of a lease need no records.
+/// advances, lease grants and the first ack of a lease need no records, unless the ack pauses a key.
 /// </summary>
 internal sealed partial class RunLookup
 {
@@ -109,6 +109,12 @@ internal sealed partial class RunLookup
         {
             RequestOutcome(item.Seq);
             RequestAttemptRecord(in item);
+
+            // Only the job's record has the name of the key to pause.
+            if (item.AckType == AckType.KeyRateLimited && runs.IsLive(item.Seq))
+            {
+                reads.RequestRun(item.Seq);
+            }
         }
 
         var seqs = leases.CopyBlockRunSeqs(ack, stackalloc long[Limits.MaxRunsPerGrant]);

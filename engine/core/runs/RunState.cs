@@ -37,6 +37,12 @@ public enum AckType : byte
 
     /// <summary>The job is no longer needed.</summary>
     Cancel = 6,
+
+    /// <summary>Pause the job's key for the delay, and return the job without counting this attempt.</summary>
+    KeyRateLimited = 7,
+
+    /// <summary>Like <see cref="KeyRateLimited"/>, but pause the job's queue.</summary>
+    QueueRateLimited = 8,
 }
 
 /// <summary>How a lease ended without finishing its run. The values are persisted.</summary>
@@ -58,4 +64,7 @@ public enum AttemptOutcome : byte
 
     /// <summary>The lease passed its deadline although the worker was alive.</summary>
     TimedOut = 7,
+
+    /// <summary>The handler reported a rate limit.</summary>
+    RateLimited = 8,
 }

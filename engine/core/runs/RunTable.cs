@@ -22,6 +22,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         _applyContext = entry;
         TimingWheel = new TimingWheel(pool, LiveSeqs);
         StartDeadlines = new StartDeadlines(entry, pool, this);
+        RateLimitedRuns = new RateLimitedRuns(entry);
     }
 
     public SeqBits LiveSeqs { get; } = new();
@@ -30,6 +31,8 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     public TimingWheel TimingWheel { get; }
 
     public StartDeadlines StartDeadlines { get; }
+
+    public RateLimitedRuns RateLimitedRuns { get; }
 
     public PagedTable<RunOptionsRow> OptionRows { get; } = new();
 
@@ -171,6 +174,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         Invariant.Holds(!LiveSeqs[row.Seq]);
         Invariant.Holds(row.LeaseBlockSlot < 0);
         Invariant.Holds(row.FailureId == 0);
+        RateLimitedRuns.Remove(row.Seq);
         _slotBySeq.Remove(row.Seq);
         _rows.Remove(slot);
         _slotAwaitingHash = -1;
@@ -300,6 +304,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         _slotBySeq.Dispose();
         OptionRows.Dispose();
         _optionSlotBySeq.Dispose();
+        RateLimitedRuns.Dispose();
     }
 
     public void SerializeFields(ref SnapshotFields fields)
@@ -314,5 +319,9 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         fields.Serialize(TimingWheel);
         StartDeadlines.SerializeFields(ref fields);
         KeyTakeovers.SerializeFields(ref fields);
+        if (_applyContext.FeatureLevel >= FeatureLevels.Version1)
+        {
+            RateLimitedRuns.SerializeFields(ref fields);
+        }
     }
 }

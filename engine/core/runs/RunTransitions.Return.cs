@@ -86,7 +86,7 @@ internal sealed partial class RunTransitions
             queues.RecordFailure(queues[row.QueueId], row.Seq);
             queues[row.QueueId].LiveFailedCount += runs.MarkFailed(slot) ? 1 : 0;
         }
-        else if (outcome == AttemptOutcome.Snoozed)
+        else if (outcome is AttemptOutcome.Snoozed or AttemptOutcome.RateLimited)
         {
             ClearFailure(slot);
         }

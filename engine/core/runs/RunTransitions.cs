@@ -103,6 +103,7 @@ internal sealed partial class RunTransitions(
         if (runs[slot].QueueId != queue)
         {
             ready.ReleaseKeyHead(runs[slot].Seq, isForced: true);
+            runs.RateLimitedRuns.ChangeQueue(runs[slot].Seq, queue);
             runs.EditRow(slot).QueueId = queue;
         }
     }

@@ -13,6 +13,8 @@ namespace Sched.Engine;
 /// </summary>
 internal ref struct SnapshotFields
 {
+    private const int ItemsPerEncodedPart = 4_096;
+
     private readonly SnapshotPieces? _output;
     private readonly List<IPinned> _pinnedTables = [];
     private SnapshotInput _input;
@@ -165,6 +167,31 @@ internal ref struct SnapshotFields
         _output.Add(() => encoded.Value.Length, writer => writer.Write(encoded.Value.Span));
     }
 
+    /// <summary>
+    /// Serializes an immutable collection of any size. It is neither copied nor encoded until the snapshot is written
+    /// out, and then in parts.
+    /// </summary>
+    /// <param name="items">The items to write; null when reading.</param>
+    public void SerializeImmutable<T>(
+        IReadOnlyCollection<T>? items, T placeholder, ItemSerializer<T> serialize, Action<T> add)
+    {
+        if (IsReading)
+        {
+            SerializeLargeList([], placeholder, serialize, add);
+            return;
+        }
+
+        Serialize(items!.Count);
+        var length = new Lazy<long>(() => EncodeInParts(items, serialize).Sum(static part => part.Length));
+        _output.Add(() => length.Value, writer =>
+        {
+            foreach (var part in EncodeInParts(items, serialize))
+            {
+                part.WriteTo(writer);
+            }
+        });
+    }
+
     /// <summary>Serializes a table: the row count, then each slot and its row.</summary>
     /// <param name="table">The table, which is pinned when a snapshot is taken.</param>
     /// <param name="onRowRead">Called with the slot of each row that was read.</param>
@@ -246,6 +273,19 @@ internal ref struct SnapshotFields
         pieces.WriteTo(output);
         return output.WrittenMemory;
     }
+
+    private static IEnumerable<SnapshotPieces> EncodeInParts<T>(IEnumerable<T> items, ItemSerializer<T> serialize) =>
+        items.Chunk(ItemsPerEncodedPart).Select(part =>
+        {
+            var pieces = new SnapshotPieces();
+            var fields = new SnapshotFields(pieces, []);
+            foreach (var item in part)
+            {
+                serialize(ref fields, item);
+            }
+
+            return pieces;
+        });
 }
 
 /// <summary>Serializes an item's fields and returns the resulting item.</summary>

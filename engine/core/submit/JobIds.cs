@@ -36,6 +36,7 @@ public static class JobIds
     private const byte SeriesHashTag = 4;
     private const byte KeyVersionHashTag = 5;
     private const byte ScheduleVersionHashTag = 6;
+    private const byte KeySettingVersionHashTag = 7;
 
     // The longest prefix of a hashed name: a namespace, a kind and an owner.
     private const int MaxHashPrefixBytes = 4 + 1 + 8;
@@ -148,6 +149,21 @@ public static class JobIds
     {
         Span<byte> prefix = stackalloc byte[4];
         BinaryPrimitives.WriteUInt32LittleEndian(prefix, queue);
+        return (long)(HashWithPrefix(key, prefix, name).Low >> 1) | 1;
+    }
+
+    /// <summary>The hash that a key's runs get if a key of another queue has this hash.</summary>
+    internal static long GetNextKeyHash(long keyHash) => (keyHash + 2) & long.MaxValue;
+
+    internal static long GetPreviousKeyHash(long keyHash) => (keyHash - 2) & long.MaxValue;
+
+    /// <summary>A positive number that identifies the version of one kind of setting of a fairness key.</summary>
+    internal static long HashKeySettingName(HashKey key, uint namespaceNumber, byte kind, ReadOnlySpan<byte> name)
+    {
+        Span<byte> prefix = stackalloc byte[6];
+        BinaryPrimitives.WriteUInt32LittleEndian(prefix, namespaceNumber);
+        prefix[4] = KeySettingVersionHashTag;
+        prefix[5] = kind;
         return (long)(HashWithPrefix(key, prefix, name).Low >> 1) | 1;
     }
 

@@ -11,6 +11,7 @@ internal sealed class TimeAdvanceHandler(
     RunTable runs,
     RunHistory history,
     ClockRewinder clockRewinder,
+    KeySettingsTable keySettings,
     DueTicketHandler dueHandler,
     ITimedPart[] parts,
     Action[] cleanups)
@@ -86,6 +87,7 @@ internal sealed class TimeAdvanceHandler(
         entry.RewindClock(rewind.ByMs, runs.LastSeq, history.LastOutcomeNumber);
         clockRewinder.BeginScan(rewind.ByMs, endedEra);
         history.BeginRewindSegment();
+        keySettings.CapHandlerPauses();
         clockRewinder.ContinueScan();
         return Result.FromCode(ResultCode.Done, entry.ClockMs);
     }

@@ -20,6 +20,12 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     public VersionStamp CreateScheduleStamp(NamespaceState ns, ReadOnlySpan<byte> name, long version, long owner) =>
         CreateStamp(ns, isSchedule: true, name, version, owner);
 
+    /// <summary>The version of a fairness key's override or pause. All callers share it.</summary>
+    public VersionStamp CreateKeySettingStamp(NamespaceState ns, byte kind, ReadOnlySpan<byte> name, long version) =>
+        version == 0
+            ? default
+            : new VersionStamp(JobIds.HashKeySettingName(entry.HashKey, ns.Number, kind, name), version);
+
     public bool IsSuperseded(in VersionStamp stamp) =>
         _slotByNameHash.TryGetSlot(stamp.NameHash, out var slot) && _rows.GetReadOnly(slot).Version >= stamp.Version;
 

@@ -5,8 +5,8 @@ namespace Sched.Leader;
 
 /// <summary>
 /// Sends leases and lease notices to a worker over one connection. The payloads of several lease blocks are read
-/// concurrently, and each block is sent as soon as it is read. A notice is held back until all earlier leases have been
-/// sent, because it may refer to one of them.
+/// concurrently, and each block is sent as soon as it is read. A notice or a recall is held back until all earlier
+/// leases have been sent, because it may refer to one of them.
 /// </summary>
 /// <param name="sink">The connection.</param>
 /// <param name="payloads">Reads the leased jobs' payloads.</param>
@@ -15,7 +15,7 @@ namespace Sched.Leader;
 internal sealed partial class WorkerSendQueue(
     IWorkerSink sink, PayloadSource payloads, Func<LeaseView[], Task> snooze, ILogger logger)
 {
-    private readonly Queue<(LeaseNotice[] Notices, long Blocks)> _pendingNotices = new();
+    private readonly Queue<(Action Send, long Blocks)> _pendingNotices = new();
 
     // Sequence numbers of the blocks whose payloads are being read. Only notices queued before the oldest of these
     // blocks may be sent.
@@ -39,13 +39,7 @@ internal sealed partial class WorkerSendQueue(
     public void Enqueue(LeaseView[] leases) => Enqueue(FencingToken.None, leases);
 
     /// <summary>Tells the worker to release its unstarted jobs from these queues.</summary>
-    public void SendRecall(IReadOnlyList<string> queues)
-    {
-        if (!_isClosed)
-        {
-            sink.SendRecall(queues);
-        }
-    }
+    public void SendRecall(IReadOnlyList<string> queues) => SendAfterEarlierLeases(() => sink.SendRecall(queues));
 
     public void SendDrain()
     {
@@ -55,11 +49,7 @@ internal sealed partial class WorkerSendQueue(
         }
     }
 
-    public void Enqueue(LeaseNotice[] notices)
-    {
-        _pendingNotices.Enqueue((notices, _lastBlockNumber));
-        SendReadyNotices();
-    }
+    public void Enqueue(LeaseNotice[] notices) => SendAfterEarlierLeases(() => sink.SendLeaseNotices(notices));
 
     /// <summary>Closes the connection and sends the worker the reason.</summary>
     public void CloseWithReason(string reason)
@@ -112,6 +102,12 @@ internal sealed partial class WorkerSendQueue(
         SendReadyNotices();
     }
 
+    private void SendAfterEarlierLeases(Action send)
+    {
+        _pendingNotices.Enqueue((send, _lastBlockNumber));
+        SendReadyNotices();
+    }
+
     private void SendReadyNotices()
     {
         var readUpTo = _loadingBlockNumbers.Count == 0 ? _lastBlockNumber : _loadingBlockNumbers.Min - 1;
@@ -120,7 +116,7 @@ internal sealed partial class WorkerSendQueue(
             _pendingNotices.Dequeue();
             try
             {
-                sink.SendLeaseNotices(next.Notices);
+                next.Send();
             }
             catch (Exception error)
             {

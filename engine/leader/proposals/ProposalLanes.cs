@@ -107,6 +107,14 @@ internal sealed partial class ProposalLanes : IDisposable
             throw new NotLeaderException();
         }
 
+        // The term's feature level is known only after its first command was applied.
+        if (command.MinFeatureLevel > (_isServing ? _featureLevel : FeatureLevels.Initial))
+        {
+            throw _isServing
+                ? new FeatureNotEnabledException(command.MinFeatureLevel, _featureLevel)
+                : new NotLeaderException();
+        }
+
         if (!_clock.HasAgreedTime)
         {
             // The members' clocks are otherwise compared only every two seconds.
@@ -234,7 +242,7 @@ internal sealed partial class ProposalLanes : IDisposable
             : (baseMs + delayMs, false);
     }
 
-    // Lengthens a snooze or a requested retry delay by the time that the coming jump will skip.
+    // Lengthens a snooze, a pause or a requested retry delay by the time that the coming jump will skip.
     private static AckItem ExtendAckDelay(AckItem item, long lagMs)
     {
         var delayMs = item.AckType == AckType.Snooze ? Math.Max(item.DelayMs, Limits.MinSnoozeMs) : item.DelayMs;

@@ -5,6 +5,9 @@ namespace Sched.Leader;
 /// <summary>The response to a block of acks. Every fencing token not listed here was accepted.</summary>
 public sealed record AckOutcome(IReadOnlyList<RejectedToken> RejectedTokens)
 {
+    /// <summary>The acks that need a higher feature level. They were not proposed, so their leases continue.</summary>
+    public IReadOnlyList<FencingToken> NotEnabledTokens { get; init; } = [];
+
     internal static AckOutcome FromResult(AckRuns ack, Result result)
     {
         var rejected = new List<RejectedToken>();

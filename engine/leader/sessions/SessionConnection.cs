@@ -80,8 +80,18 @@ public sealed class SessionConnection
     {
         ThrowIfReplaced();
         var ack = new AckRuns(_session.Number, first, count, bitmap, items) { MeanRunUs = meanRunUs };
+        FencingToken[] notEnabled = [];
+        var level = _tracker.FeatureLevel;
+        if (ack.MinFeatureLevel > level)
+        {
+            // One ack that needs a higher feature level must not fail the other acks.
+            var byEnabled = items.ToLookup(item => (ack with { Items = [item] }).MinFeatureLevel <= level);
+            ack = ack with { Items = [.. byEnabled[true]] };
+            notEnabled = [.. byEnabled[false].Select(static item => item.Token)];
+        }
+
         var applied = await _tracker.ProposeAsync(ack);
-        var outcome = AckOutcome.FromResult(ack, applied.Result);
+        var outcome = AckOutcome.FromResult(ack, applied.Result) with { NotEnabledTokens = notEnabled };
         _session.RecordAck(ack, applied.ClockMs);
         return outcome;
     }

@@ -29,6 +29,9 @@ internal sealed partial class SessionTracker
             LostLeaseTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
         };
         RedeliverMissedLeases(session.Connection, leases, hello.HeldTokens);
+
+        // The worker may have missed a recall while it was disconnected.
+        RecallPausedLeases(session, leases);
         if (session.IsDrained)
         {
             session.Connection.SendQueue.SendDrain();

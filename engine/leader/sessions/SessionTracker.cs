@@ -60,6 +60,9 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     /// <summary>The current cluster time, in ms since the cluster epoch.</summary>
     public long NowMs => _clock.NowMs();
 
+    /// <inheritdoc cref="ProposalLanes.FeatureLevel"/>
+    public int FeatureLevel => _proposalLanes.FeatureLevel;
+
     /// <summary>Called after a lease's progress has changed.</summary>
     public Action<FencingToken>? ProgressReported { get; set; }
 
@@ -135,11 +138,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             FindSendQueue(group.Key, applied.Index)?.Enqueue([.. group]);
         }
 
-        foreach (var queue in applied.Effects.PausedQueues)
-        {
-            RecallUnstartedJobs(queue);
-        }
-
+        RecallAfterPauses(applied.Effects);
         foreach (var number in applied.Effects.ClosedSessions)
         {
             RemoveClosedSession(number);
@@ -337,15 +336,6 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         _sessions.GetValueOrDefault(number)?.Connection is { } connection && index > connection.OpenedAtLogIndex
             ? connection.SendQueue
             : null;
-
-    private void RecallUnstartedJobs(uint queue)
-    {
-        string[] names = [_engineHost.Read(engine => engine.Queues.GetView(queue).Name)];
-        foreach (var session in _sessions.Values.Where(session => session.QueueIds.Contains(queue)))
-        {
-            session.Connection?.SendQueue.SendRecall(names);
-        }
-    }
 
     private void RemoveClosedSession(uint number)
     {

@@ -7,6 +7,7 @@ internal enum HandlerOutcome
     Retry,
     Fail,
     Snooze,
+    RateLimited,
 
     /// <summary>The handler was asked to stop, and stopped.</summary>
     Stopped,

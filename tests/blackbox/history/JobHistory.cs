@@ -15,6 +15,9 @@ internal sealed record Submission(Call Call, int Index)
 /// <summary>The part of a history that concerns one job ID.</summary>
 internal sealed class JobHistory(string id)
 {
+    /// <summary>GetJob returns this many leases.</summary>
+    public const int LeasesShown = 16;
+
     public string Id => id;
 
     public List<Submission> Submissions { get; } = [];
@@ -71,6 +74,14 @@ internal sealed class JobHistory(string id)
     /// <summary>The highest fencing token that a worker or a read has seen.</summary>
     public long LastToken => Runs.Select(static run => run.Token).Append(Final is { } job ? LastTokenOf(job) : 0).Max();
 
+    /// <summary>Whether the last read shows every lease.</summary>
+    public bool HasFullHistory => Final?.History.Count < LeasesShown;
+
+    /// <summary>The fencing tokens that the last read shows, including those of leases that never started.</summary>
+    public IEnumerable<long> Tokens => Final is { } job
+        ? job.History.Select(static lease => lease.FencingToken).Append(job.FencingToken).Where(static each => each > 0)
+        : [];
+
     /// <summary>The job that a read found. After a job's retention, its batch keeps only its outcome.</summary>
     public static Job? FoundBy(Call read) => read.Response is Job { Spec.Queue.Length: > 0 } job ? job : null;
 
@@ -86,6 +97,7 @@ internal sealed class JobHistory(string id)
     {
         HandlerOutcome.Retry or HandlerOutcome.Snooze =>
             Spec.RunTimeout is null && RecordOf(run) is AttemptOutcome.Failed or AttemptOutcome.Snoozed,
+        HandlerOutcome.RateLimited => RecordOf(run) == AttemptOutcome.RateLimited,
 
         // A late success can follow the loss of the lease, which finishes a job that has no attempt left.
         HandlerOutcome.Success => Final is { State: JobState.Succeeded } job && job.FencingToken == run.Token

@@ -5,9 +5,6 @@ namespace Sched.Tests.BlackBox;
 /// <summary>A job starts again only if that is allowed, and never silently.</summary>
 internal static class RerunRules
 {
-    // GetJob returns this many leases.
-    private const int LeasesShown = 16;
-
     // How long the report that a handler has started may take to reach the leader.
     private static readonly TimeSpan MaxReportTime = TimeSpan.FromSeconds(1);
 
@@ -48,9 +45,10 @@ internal static class RerunRules
 
     private static bool IsRecorded(HandlerRun run, JobHistory job) => job.RecordOf(run) switch
     {
-        null => job.Final!.History.Count == LeasesShown && run.Token < job.Final.History[^1].FencingToken,
+        null => !job.HasFullHistory && run.Token < job.Final!.History[^1].FencingToken,
         AttemptOutcome.Unsupported => false,
         AttemptOutcome.Snoozed => run.Outcome == HandlerOutcome.Snooze,
+        AttemptOutcome.RateLimited => run.Outcome == HandlerOutcome.RateLimited,
         AttemptOutcome.Released => run.Outcome != HandlerOutcome.Success || job.Final!.MayHaveRunTwice
             || job.Runs[^1] == run,
         _ => true,

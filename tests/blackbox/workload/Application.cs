@@ -23,7 +23,8 @@ internal sealed class Application
     public Application(int seed, IEnumerable<Feature>? features = null)
     {
         Random = new Random(seed);
-        features ??= Enum.GetValues<Feature>().Where(feature => OneIn(feature == Feature.Quotas ? 5 : 2));
+        features ??= Enum.GetValues<Feature>().Where(feature =>
+            feature == Feature.KeySettings ? seed % 2 == 0 : OneIn(feature == Feature.Quotas ? 5 : 2));
         _features = [.. features];
     }
 

@@ -33,4 +33,7 @@ internal enum Feature
     SchedulePauses,
     ScheduleDeletes,
     Pings,
+
+    /// <summary>Overrides, pauses and rate-limited acks. Requires feature level 2.</summary>
+    KeySettings,
 }

@@ -59,6 +59,9 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
     private static string StateOf(Job job) =>
         $"{job.Spec.Id} became {job.State} in attempt {job.Attempts} with token {job.FencingToken}";
 
+    // In a queue without ordering, a throttled job waits only for a limit or a pause that will end.
+    private static long BlockedOf(Queue queue) => queue.Name == Queues.Plain ? 0 : queue.Throttled;
+
     private bool IsDueSoon(Job job) =>
         job.State == JobState.Scheduled && job.DueAt.ToDateTimeOffset() < app.History.Now() + SettleTimeout;
 
@@ -76,7 +79,7 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
         }
 
         var scheduled = new JobFilter { States = { JobState.Scheduled } };
-        return queues.FirstOrDefault(static queue => queue.Leased > 0 || queue.Ready > queue.Throttled) is { } busy
+        return queues.FirstOrDefault(static queue => queue.Leased > 0 || queue.Ready > BlockedOf(queue)) is { } busy
                 ? $"The queue '{busy.Name}' has {busy.Ready} ready and {busy.Leased} leased jobs."
             : app.History.Now() - app.History.LastHandlerEnd() < app.QuietTime ? "Handlers are running."
             : app.Outboxes is [var outbox, ..] && !await outbox.IsDrainedAsync() ? "The outbox is not empty."

@@ -17,6 +17,8 @@ internal sealed record Script(ScriptStep[] Steps)
 
     public static TimeSpan SnoozeTime { get; } = TimeSpan.FromSeconds(1);
 
+    public static TimeSpan RateLimitTime { get; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Returns what the handler with this payload and token does.</summary>
     public static (HandlerOutcome Outcome, TimeSpan Duration) Choose(ReadOnlySpan<byte> payload, long token)
     {

@@ -9,6 +9,7 @@ internal sealed class Workload
     private readonly JobGenerator _generator;
     private readonly JobActor _jobs;
     private readonly ScheduleActor[] _schedules;
+    private readonly KeyActor? _keys;
     private readonly FinalReader _reader;
     private PingActor? _pings;
 
@@ -17,6 +18,7 @@ internal sealed class Workload
         (_app, _generator) = (app, new JobGenerator(app));
         _jobs = new JobActor(app, _generator);
         _schedules = app.Has(Feature.Schedules) ? [new(app, _generator, "first"), new(app, _generator, "second")] : [];
+        _keys = app.Has(Feature.KeySettings) ? new KeyActor(app, _generator) : null;
         _pings = app.Ping is { } ping && app.Has(Feature.Pings) ? new PingActor(app, _generator, ping) : null;
         _reader = new FinalReader(
             app,
@@ -35,11 +37,16 @@ internal sealed class Workload
             new PutNamespaceRequest { Name = _app.Namespace, Limits = limits });
         foreach (var queue in Queues.Shared.Append(Queues.Outbox).Append(PingActor.Queue))
         {
+            var hasKeySettings = _keys is not null && queue == Queues.Plain;
             await _app.RequireAsync<PutQueueResponse>(new PutQueueRequest
             {
                 Name = queue,
                 Retry = new RetryPolicy { MaxAttempts = Queues.MaxAttempts, Delays = { JobGenerator.Ms(200) } },
                 Ordering = Queues.OrderingOf(queue),
+                Limits = hasKeySettings ? new() { MaxConcurrencyPerKey = KeyActor.MaxConcurrencyPerKey } : null,
+
+                // This also bounds a pause that began while the clocks were ahead.
+                MaxHandlerPause = hasKeySettings ? JobGenerator.Ms((long)Script.RateLimitTime.TotalMilliseconds) : null,
             });
         }
     }
@@ -56,6 +63,7 @@ internal sealed class Workload
         [
             _jobs.RunAsync(), _jobs.RunAsync(), _jobs.ReadAsync(), _jobs.RepairAsync(), _jobs.SubmitLargeCallsAsync(),
             .. _schedules.Select(static schedule => schedule.RunAsync()),
+            _keys?.RunAsync() ?? Task.CompletedTask,
             _pings?.RunAsync() ?? Task.CompletedTask,
             _app.Outboxes.Count > 0 ? new OutboxActor(_app, _generator).RunAsync() : Task.CompletedTask,
         ]);

@@ -63,6 +63,9 @@ internal sealed class FactReader(Counts counts)
                 case GrantLeases:
                     Add(facts, results[i], granted);
                     break;
+                case SetKeyOverride or SetPause when results[i].Code == ResultCode.Done:
+                    counts.KeyChanges++;
+                    break;
                 case DeleteNamespace delete when results[i].Code == ResultCode.Done:
                     facts.Add(new NamespaceDeleted(delete.Name));
                     break;

@@ -77,13 +77,9 @@ internal sealed class ReferenceReplica : IDisposable
 
     private void Check(in EntryHeader header, Command[] commands, Result[] results)
     {
-        var facts = new EngineFacts(
-            _engine.Clock.NowMs, _engine.Clock.WheelTimeMs, _engine.DueRunQueries.NextDueMs,
-            seq => _engine.Runs.Find(seq)?.State ?? RunState.None, _engine.History.HasDeadPayload,
-            _engine.Schedules.Find, _engine.Cluster.ListAuditEvents);
         try
         {
-            _check.Check(header, commands, results, _effects, facts);
+            _check.Check(header, commands, results, _effects, EngineFacts.Of(_engine));
         }
         catch (ModelMismatchException fault)
         {

@@ -1,3 +1,4 @@
+using Sched.Engine;
 using Sched.Tests.Checker.History;
 
 namespace Sched.Tests.Checker.Rules;
@@ -61,11 +62,16 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
     public void Check(AckAccepted taken)
     {
         var lease = jobs.FindLease(taken.Token);
-        var isInLog = lease?.Run.Job.Name == taken.Job && lease.HasTaken(taken.AckType);
+        var isInLog = lease?.Run.Job.Name == taken.Job && HasTaken(lease, taken.AckType);
         Rule.Hold("P3", isInLog, $"{taken}, and the log does not say so.");
         Rule.Hold("P3", !lease!.IsAnswered, $"{taken} a second time.");
         lease.IsAnswered = true;
     }
+
+    // A worker does not report a rate limit's scope, or that it sent a snooze because the feature level was too low.
+    private static bool HasTaken(LeaseFacts lease, AckType type) => lease.HasTaken(type)
+        || (type == AckType.KeyRateLimited
+            && (lease.HasTaken(AckType.QueueRateLimited) || lease.HasTaken(AckType.Snooze)));
 
     // Returns how far cluster time may still be ahead of true time. After the clocks are corrected, cluster time runs
     // at half speed or slower until true time has caught up with it.

@@ -43,6 +43,7 @@ internal sealed class LeaseRules(JobTable jobs, Counts counts)
         Rule.Hold("P2", isTold, $"{run} was given back as if it had not started.");
         lease!.IsOver = true;
         lease.Take(given.AckType);
+        counts.RateLimitedAcks += given.AckType is AckType.KeyRateLimited or AckType.QueueRateLimited ? 1 : 0;
         if (given.AckType == AckType.Success)
         {
             var isFirst = run!.SuccessToken == 0 || run.SuccessToken == given.Token;

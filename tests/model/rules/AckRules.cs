@@ -10,14 +10,15 @@ internal sealed class AckRules(ModelState state)
 {
     private readonly ReturnTransitions _moves = new(state);
     private readonly QuarantineRules _quarantines = new(state);
+    private readonly KeySettingsRules _keySettings = new(state);
     private long _runUs;
 
-    public void Check(AckRuns ack, Result result)
+    public void Check(AckRuns ack, Result result, EffectsReader effects)
     {
         Expect.Code(result, ResultCode.Done);
         _runUs = Math.Clamp(ack.MeanRunUs, 0, 1_000L * (long)TimeSpan.FromDays(7).TotalMilliseconds);
-        CheckBitmap(ack, result.RejectedAcks);
-        CheckItems(ack.Items.Select(item => item.Seq), result, i => Ack(ack.Session, ack.Items[i]));
+        CheckBitmap(ack, result.RejectedAcks, effects);
+        CheckItems(ack.Items.Select(item => item.Seq), result, i => Ack(ack.Session, ack.Items[i], effects));
     }
 
     public void Check(ReleaseRuns release, Result result)
@@ -38,7 +39,7 @@ internal sealed class AckRules(ModelState state)
         }
     }
 
-    private void CheckBitmap(AckRuns ack, ItemResult[] rejected)
+    private void CheckBitmap(AckRuns ack, ItemResult[] rejected, EffectsReader effects)
     {
         var isKnown = state.Blocks.TryGetValue(ack.FirstToken, out var block) && block.IsKnown;
         var isMatching = isKnown && block!.Runs.Length == ack.Count;
@@ -52,7 +53,7 @@ internal sealed class AckRules(ModelState state)
 
             var token = new FencingToken(ack.FirstToken.Value + bit);
             var code = isMatching
-                ? Ack(ack.Session, new AckItem(block!.Runs[bit].Seq, token, AckType.Success, default))
+                ? Ack(ack.Session, new AckItem(block!.Runs[bit].Seq, token, AckType.Success, default), effects)
                 : ResultCode.LeaseLost;
             if (code != ResultCode.Done)
             {
@@ -88,9 +89,10 @@ internal sealed class AckRules(ModelState state)
         && run.History.Any(lease => lease.Token == item.Token
             && (lease.Outcome, item.AckType) is (AttemptOutcome.Failed, AckType.Retry)
                 or (AttemptOutcome.Snoozed, AckType.Snooze) or (AttemptOutcome.Unsupported, AckType.UnsupportedType)
+                or (AttemptOutcome.RateLimited, AckType.KeyRateLimited or AckType.QueueRateLimited)
             && MaySpeak(lease.Session, ackingSession, item.Session == 0 ? ackingSession : item.Session));
 
-    private ResultCode Ack(uint ackingSession, AckItem item)
+    private ResultCode Ack(uint ackingSession, AckItem item, EffectsReader effects)
     {
         if (FindByToken(item.Seq, item.Token) is not { } run)
         {
@@ -113,7 +115,7 @@ internal sealed class AckRules(ModelState state)
                 return ResultCode.LeaseLost;
             case RunState.Leased:
                 run.AckType = item.AckType;
-                AckLeased(run, item);
+                AckLeased(run, item, effects);
                 return ResultCode.Done;
             default:
                 AckLate(run, item);
@@ -121,7 +123,7 @@ internal sealed class AckRules(ModelState state)
         }
     }
 
-    private void AckLeased(ModelRun run, AckItem item)
+    private void AckLeased(ModelRun run, AckItem item, EffectsReader effects)
     {
         switch (item.AckType)
         {
@@ -130,6 +132,9 @@ internal sealed class AckRules(ModelState state)
                 run.Queue.Work.Note(ModelWork.RunTime, state.ClockMs, _runUs);
                 _quarantines.NoteSuccess(run);
                 state.Finish(run, RunState.Succeeded, detail: item.Detail, runMs: item.RunMs);
+                break;
+            case AckType.KeyRateLimited or AckType.QueueRateLimited:
+                AckRateLimited(run, item, effects);
                 break;
             case AckType.Cancel:
             case var _ when run.IsCancelling:
@@ -145,6 +150,27 @@ internal sealed class AckRules(ModelState state)
             default:
                 Fail(run, item, _quarantines.NoteFailure(run));
                 break;
+        }
+    }
+
+    // The pause applies even if the run finishes.
+    private void AckRateLimited(ModelRun run, AckItem item, EffectsReader effects)
+    {
+        var delayMs = Math.Clamp(item.DelayMs, 1_000, run.Queue.EffectiveMaxHandlerPauseMs);
+        var isWholeQueue = item.AckType == AckType.QueueRateLimited;
+        var isPaused = isWholeQueue || run.Key.Length > 0;
+        if (isPaused)
+        {
+            _keySettings.PauseForHandler(run.Queue, isWholeQueue ? "" : run.Key, delayMs, effects);
+        }
+
+        if (run.IsCancelling)
+        {
+            state.Finish(run, RunState.Cancelled, detail: item.Detail, runMs: item.RunMs);
+        }
+        else
+        {
+            _moves.ReturnRateLimited(run, item, delayMs, isPaused);
         }
     }
 

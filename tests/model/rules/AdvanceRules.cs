@@ -8,6 +8,7 @@ namespace Sched.Tests.Model;
 internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedules, BulkRules bulk)
 {
     private readonly ReturnTransitions _moves = new(state);
+    private readonly KeySettingsRules _keySettings = new(state);
 
     // The most work units that one timer in the timing wheel can cost over its lifetime: up to three moves between
     // tiers, firing, being granted or dropped, and expiring its run (16 units).
@@ -46,6 +47,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
         schedules.Advance(reached, isDone, effects, facts.FindSchedule);
         ExpireLateStarts(reached, isDone, facts.FindState);
         EndOverdueLeases(reached, isDone, effects, facts.FindState);
+        _keySettings.EndPauses(reached, isDone, facts.FindPauses);
         bulk.Expire();
         state.Changes.Forget(state.ClockMs - state.SteppedMs);
         if (state.ClockMs - state.ZoneParts.AtMs > Limits.TimeZoneUploadTimeoutMs)

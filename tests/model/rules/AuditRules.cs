@@ -26,6 +26,8 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
             : "none",
         PutQueue put => OfQueue(put.Namespace, put.Name),
         PauseQueue pause => OfQueue(pause.Namespace, pause.Name),
+        SetKeyOverride set => OfKey(set.Namespace, set.Queue, set.Key),
+        SetPause pause => OfKey(pause.Namespace, pause.Queue, pause.Key),
         StartBulkOperation start => bulk.Describe(start.Namespace, start.Id),
         StopBulkOperation stop => bulk.Describe(stop.Namespace, stop.Id),
         InstallTimeZoneData => $"{state.Zones.Count}",
@@ -130,9 +132,13 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
 
     private string OfQueue(string space, string name) =>
         state.Namespaces.GetValueOrDefault(space)?.Queues.GetValueOrDefault(name) is { } queue
-            ? $"{queue.IsPaused} {queue.Note} {queue.Limits} {_rules.GetValueOrDefault((space, name), NoRules)} "
-                + $"{queue.Order.Ordering} {string.Join(',', queue.Declared.Keys.Order())}"
+            ? $"{OfKey(space, name, "")} {queue.Limits} {_rules.GetValueOrDefault((space, name), NoRules)} "
+                + $"{queue.Order.Ordering} {string.Join(',', queue.Declared.Keys.Order())} {queue.MaxHandlerPauseMs}"
             : "none";
+
+    private string OfKey(string space, string name, string key) =>
+        (state.Namespaces.GetValueOrDefault(space)?.Queues.GetValueOrDefault(name)?.SettingsOf(key) ?? new())
+        .ToString();
 
     private static string NoRules => $"{RunPolicy.Unset} {default(RetentionPolicy)} 0";
 

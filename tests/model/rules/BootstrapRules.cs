@@ -92,6 +92,7 @@ internal sealed class BootstrapRules(ModelState state)
             Jobs: >= 0 and <= 1_000_000_000,
             PayloadBytes: >= 0 and <= 1L << 46,
             SubmitsPerSecond: >= 0 and <= 1_000_000,
+            KeyOverrides: >= 0 and <= 1_000_000,
         };
 
     private void Put(PutQueue put, Result result)
@@ -99,6 +100,12 @@ internal sealed class BootstrapRules(ModelState state)
         if (!state.Namespaces.TryGetValue(put.Namespace, out var space))
         {
             Expect.Code(result, ResultCode.NamespaceNotFound);
+            return;
+        }
+
+        if (put.MaxHandlerPauseMs is not (0 or (>= 1_000 and <= 7 * 86_400_000)))
+        {
+            Expect.Code(result, ResultCode.OutOfBounds);
             return;
         }
 
@@ -194,6 +201,7 @@ internal sealed class BootstrapRules(ModelState state)
         state.LongestHistoryHours = Math.Max(
             state.LongestHistoryHours, Math.Max(put.History.SucceededHours, put.History.FailedHours));
         queue.AgingMs = put.AgingMs;
+        queue.MaxHandlerPauseMs = put.MaxHandlerPauseMs;
         queue.SetOrdering(put.Ordering);
     }
 
@@ -268,12 +276,14 @@ internal sealed class BootstrapRules(ModelState state)
         }
 
         Expect.Code(result, ResultCode.Done);
-        if (pause.IsPaused && !queue.IsPaused)
+        if (pause.IsPaused)
         {
-            effects.ExpectRecalled(queue.Number);
+            var note = pause.Note.Length > 0 ? pause.Note : queue.Note;
+            KeySettingsRules.Pause(queue, "", new PauseView(PauseSource.Operator, long.MaxValue, note), effects);
         }
-
-        queue.IsPaused = pause.IsPaused;
-        queue.Note = pause.IsPaused && pause.Note.Length == 0 ? queue.Note : pause.IsPaused ? pause.Note : "";
+        else
+        {
+            queue.SettingsOf("").Pauses.Remove(PauseSource.Operator);
+        }
     }
 }

@@ -69,7 +69,7 @@ internal sealed class ChangeRules(ModelState state)
         if (run.HasFailed)
         {
             run.HasFailed = false;
-            run.Attempts = run.FreeReturns = run.UnsupportedReturns = 0;
+            run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.RateLimitedReturns = 0;
             PutAt(run, dueMs, isDelay: true);
         }
 
@@ -193,7 +193,7 @@ internal sealed class ChangeRules(ModelState state)
             || run.End is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
         state.Owed.Remove((run.Seq, FollowUpKind.OnDead));
         run.Batch?.AwaitsFollowUpOf.Remove(run);
-        run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.Vanishes = 0;
+        run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.RateLimitedReturns = run.Vanishes = 0;
         run.Token = FencingToken.None;
         run.AckType = AckType.None;
         run.MayHaveStarted = true;

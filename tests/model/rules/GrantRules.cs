@@ -130,6 +130,7 @@ internal sealed class GrantRules(ModelState state)
     {
         var queue = run.Queue;
         var isOverLimit = queue.IsPaused
+            || queue.SettingsOf(run.Key).IsPaused
             || !queue.Limits.WholeQueue.HasCapacityFor(queue.Count(RunState.Leased))
             || !queue.Rate.TryTake(state.SteadyMs)
             || (run.Key.Length > 0 && !HasCapacity(queue, run.Key));
@@ -142,7 +143,7 @@ internal sealed class GrantRules(ModelState state)
 
     private bool HasCapacity(ModelQueue queue, string key)
     {
-        var limit = queue.Limits.PerKey;
+        var limit = queue.LimitOf(key);
         var leased = state.Sessions.Values.SelectMany(static session => session.Leased);
         if (limit.MaxConcurrency > 0
             && leased.Count(run => run.Queue == queue && run.Key == key) >= limit.MaxConcurrency)

@@ -104,10 +104,43 @@ internal sealed class ReturnTransitions(ModelState state)
         ExpireIfTooLate(run);
     }
 
+    /// <summary>
+    /// Returns a rate-limited run. If its key or queue was paused, it is ready immediately; otherwise it waits for the
+    /// delay. The first 100 returns use no attempt, unless the run has only one.
+    /// </summary>
+    public void ReturnRateLimited(ModelRun run, AckItem item, long delayMs, bool isPaused)
+    {
+        var isFree = ++run.RateLimitedReturns <= 100 && !run.IsAtMostOnce && run.Policy.MaxAttempts > 1;
+        if (!(isFree || run.HasAttemptsLeft) || IsTooOld(run, delayMs))
+        {
+            state.Finish(run, RunState.Dead, AttemptOutcome.RateLimited, item.Detail, runMs: item.RunMs);
+            return;
+        }
+
+        state.EndAttempt(run, AttemptOutcome.RateLimited, item.Detail);
+        run.MayHaveStarted = true;
+        run.Token = FencingToken.None;
+        run.AckType = AckType.None;
+        run.Attempts -= isFree ? 1 : 0;
+        if (isPaused)
+        {
+            Return(run);
+        }
+        else
+        {
+            Wait(run, delayMs);
+        }
+    }
+
     private void ReturnFree(ModelRun run, int freeReturns)
     {
         run.Attempts--;
         run.FreeReturns = freeReturns;
+        Return(run);
+    }
+
+    private void Return(ModelRun run)
+    {
         run.DelayEra = -1;
         run.FirstDueMs = Math.Min(run.FirstDueMs, state.ClockMs);
         state.MakeReady(run, state.ClockMs, isReturned: true);

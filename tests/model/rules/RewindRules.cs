@@ -8,6 +8,8 @@ namespace Sched.Tests.Model;
 /// </summary>
 internal sealed class RewindRules(ModelState state)
 {
+    private readonly KeySettingsRules _keySettings = new(state);
+
     public void Check(RewindTime back, Result result)
     {
         if (back.Number != state.Rewinds || back.ByMs <= 0 || back.ByMs > state.ClockMs)
@@ -31,6 +33,7 @@ internal sealed class RewindRules(ModelState state)
         state.TermStartMs -= back.ByMs;
         state.WheelTimeMs = Math.Min(state.WheelTimeMs, state.ClockMs);
         state.PutOffDeadlines(-back.ByMs);
+        _keySettings.CapHandlerPauses();
         Expect.Number(result.ReturnValue, state.ClockMs, "The clock");
         foreach (var run in state.Runs.Values.Where(static run => run.IsWaiting).ToList())
         {

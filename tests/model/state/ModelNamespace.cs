@@ -22,8 +22,12 @@ internal sealed class ModelNamespace(string name)
     public ModelWork Work { get; } = new();
     public ModelVersions Versions { get; } = new();
 
-    public NamespaceLimits Limits { get; private set; } =
-        new(Queues: 10_000, Schedules: 100_000, Jobs: 1_000_000_000, PayloadBytes: 1L << 46, SubmitsPerSecond: 0);
+    public NamespaceLimits Limits { get; private set; } = new(
+        Queues: 10_000, Schedules: 100_000, Jobs: 1_000_000_000, PayloadBytes: 1L << 46, SubmitsPerSecond: 0,
+        KeyOverrides: 100_000);
+
+    public int KeyOverrideCount =>
+        Queues.Values.Sum(static queue => queue.Settings.Count(each => each.Key.Length > 0 && each.Value.UsesQuota));
 
     /// <summary>The token bucket that enforces the namespace's limit on submits per second.</summary>
     public ModelRate Submits { get; private set; } = new(default, 0);

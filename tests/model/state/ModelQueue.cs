@@ -21,7 +21,8 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
     public RetentionPolicy History { get; set; }
 
     /// <summary>
-    /// True if this queue has ever had per-key limits or ordering. The model then cannot predict its next run.
+    /// True if this queue has ever had per-key limits, ordering, or a key with an override or a pause. The model then
+    /// cannot predict its next run.
     /// </summary>
     public bool HasHeldKeys { get; private set; }
 
@@ -31,8 +32,19 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
     /// <summary>The application that has declared each limit, by the limit's number.</summary>
     public Dictionary<int, long> Declared { get; } = [];
 
-    public bool IsPaused { get; set; }
-    public string Note { get; set; } = "";
+    /// <summary>The settings of each fairness key that has ever had any. The empty key is the whole queue.</summary>
+    public SortedDictionary<string, ModelKeySettings> Settings { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>0 for the default.</summary>
+    public long MaxHandlerPauseMs { get; set; }
+
+    public long EffectiveMaxHandlerPauseMs => MaxHandlerPauseMs > 0 ? MaxHandlerPauseMs : 3_600_000;
+
+    public bool IsPaused => Settings.GetValueOrDefault("") is { IsPaused: true };
+
+    /// <summary>The note of the operator's pause.</summary>
+    public string Note => SettingsOf("").Pauses.TryGetValue(PauseSource.Operator, out var pause) ? pause.Note : "";
+
     public bool IsDeleted { get; set; }
     public bool IsNamespaceDeleted => space.IsDeleted;
 
@@ -78,8 +90,41 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
 
     public void SetLimits(QueueLimits limits)
     {
+        if (limits.PerKey.Rate != Limits.PerKey.Rate)
+        {
+            KeyRates.Clear();
+        }
+
         Limits = limits;
         HasHeldKeys |= limits.PerKey != default;
+    }
+
+    public ModelKeySettings SettingsOf(string key) => Settings.GetValueOrDefault(key) ?? new ModelKeySettings();
+
+    /// <summary>Like <see cref="SettingsOf"/>, but for adding a setting.</summary>
+    public ModelKeySettings EditSettings(string key)
+    {
+        HasHeldKeys |= key.Length > 0;
+        return Settings[key] = SettingsOf(key);
+    }
+
+    public void SetOverride(string key, KeyOverride keyOverride)
+    {
+        var rate = LimitOf(key).Rate;
+        EditSettings(key).Override = keyOverride;
+        if (LimitOf(key).Rate != rate)
+        {
+            KeyRates.Remove(key);
+        }
+    }
+
+    /// <summary>Each limit that a key's override sets replaces the queue's per-key limit.</summary>
+    public RunLimit LimitOf(string key)
+    {
+        var own = SettingsOf(key).Override.Limit;
+        return new RunLimit(
+            own.MaxConcurrency > 0 ? own.MaxConcurrency : Limits.PerKey.MaxConcurrency,
+            own.Rate.IsSet ? own.Rate : Limits.PerKey.Rate);
     }
 
     public long Count(RunState state) => _counts.GetValueOrDefault(state);

@@ -106,6 +106,7 @@ internal sealed class ModelRun
     public int Attempts { get; set; }
     public int FreeReturns { get; set; }
     public int UnsupportedReturns { get; set; }
+    public int RateLimitedReturns { get; set; }
 
     /// <summary>Number of workers that were lost while holding this run.</summary>
     public int Vanishes { get; set; }

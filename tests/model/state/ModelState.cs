@@ -371,7 +371,8 @@ internal sealed partial class ModelState
         }
 
         HasFailures |= failures.Contains(end);
-        run.HasFailed = failures.Contains(end) || (run.HasFailed && end != AttemptOutcome.Snoozed);
+        run.HasFailed = failures.Contains(end)
+            || (run.HasFailed && end is not (AttemptOutcome.Snoozed or AttemptOutcome.RateLimited));
         run.HasLostLease |= end is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
         run.Vanishes += end == AttemptOutcome.WorkerLost ? 1 : 0;
         run.FailedMs = failures.Contains(end) ? ClockMs : run.FailedMs;

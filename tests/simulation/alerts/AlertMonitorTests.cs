@@ -1,5 +1,6 @@
 using System.Text;
 using Sched.Engine;
+using Sched.Tests.Simulation.Leader;
 using Xunit;
 
 namespace Sched.Tests.Simulation.Alerts;
@@ -165,6 +166,48 @@ public sealed class AlertMonitorTests : IDisposable
             "test", new CancelJobs("default", [new JobRef("first"u8.ToArray())], Force: false)));
         _cluster.Leader.Rest(15 * Minute);
         Assert.Empty(_cluster.Open);
+    }
+
+    [Fact]
+    public void A_job_that_is_rate_limited_more_than_100_times_fires_an_alert()
+    {
+        _outage = "429 from the partner";
+        Start("sync", TimeSpan.FromSeconds(5), AckType.KeyRateLimited);
+        _cluster.Leader.Run(() => _cluster.Leader.SubmitAsync("default", "sync", jobs: 1, key: "acme"));
+
+        _cluster.Leader.Rest(9 * Minute);
+        Assert.Empty(_cluster.Opened);
+        _cluster.Leader.Rest(3 * Minute);
+
+        var alert = Assert.Single(_cluster.Opened, static alert => alert.Key.Kind == "RATE_LIMIT_PERSISTS");
+        Assert.Equal("sync", alert.Key.SubjectName);
+        Assert.Contains("'acme'", alert.Cause, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(PauseSource.Operator, "QUEUE_PAUSED")]
+    [InlineData(PauseSource.Application, "QUEUE_PAUSED")]
+    [InlineData(PauseSource.Handler, "SCHEDULE_LATE")]
+    public void A_handlers_pause_is_not_reported_as_a_paused_queue(PauseSource source, string kind)
+    {
+        var leader = _cluster.Leader;
+        var worker = new HoldingWorker(leader, "mail");
+        var put = new PutQueue("default", "mail", RunPolicy.Unset) { MaxHandlerPauseMs = Limits.MaxHandlerPauseMs };
+        Propose(put);
+        leader.Run(() => leader.SubmitAsync("default", "mail", jobs: 1));
+        leader.Run(() => worker.ConnectAsync(slots: 1));
+        var (lease, delayMs) = (worker.Leases[0], TimeSpan.MillisecondsPerDay);
+        var ack = new AckItem(lease.Run.Seq, lease.Token, AckType.QueueRateLimited, default) { DelayMs = delayMs };
+        Command pause = source == PauseSource.Handler
+            ? new AckRuns(worker.Session.SessionNumber, FencingToken.None, 0, default, [ack])
+            : new SetPause("default", "mail", "", source, long.MaxValue);
+        Propose(pause);
+        leader.Run(worker.Session.CloseSessionAsync);
+        leader.Run(() => leader.PutSchedulesAsync("mail", schedules: 1));
+
+        leader.Rest(TimeSpan.FromHours(3));
+
+        Assert.Equal(kind, Assert.Single(_cluster.Opened).Key.Kind);
     }
 
     [Fact]

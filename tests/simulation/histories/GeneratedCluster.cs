@@ -65,7 +65,9 @@ internal sealed class GeneratedCluster : IDisposable
     {
         using var cluster = new GeneratedCluster(seed);
         cluster.Commit([
-            new Genesis(1_767_225_600_000, new HashKey(1, (ulong)seed), new Guid(1, 2, 3, new byte[8]), 1),
+            new Genesis(
+                1_767_225_600_000, new HashKey(1, (ulong)seed), new Guid(1, 2, 3, new byte[8]),
+                FeatureLevels.MaxSupported),
             new NewTerm(),
             .. Queues.Select(static queue => new PutQueue(Space, queue, new RunPolicy(3, 10, 100))),
         ]);

@@ -20,7 +20,7 @@ public sealed class WorkerSendQueueTests : IDisposable
     {
         var time = new VirtualTime(new DateTimeOffset(2026, 3, 1, 11, 0, 0, TimeSpan.Zero));
         Apply(
-            clockMs: 1, new Genesis(0, new HashKey(1, 2), Guid.NewGuid(), 1),
+            clockMs: 1, new Genesis(0, new HashKey(1, 2), Guid.NewGuid(), FeatureLevels.MaxSupported),
             new PutQueue(JobEngine.DefaultNamespace, "mail", RunPolicy.Default));
         var source = new PayloadSource(
             _host, _reader, new LeaderClock(time), time, new LeaderOptions(),
@@ -53,6 +53,15 @@ public sealed class WorkerSendQueueTests : IDisposable
         Assert.Equal(["block 2"], _sent);
         _reader.Answer(1);
         Assert.Equal(["block 2", "block 1", "notice 1", "notice 2"], _sent);
+    }
+
+    [Fact]
+    public void A_recall_waits_for_earlier_leases()
+    {
+        _outbox.Enqueue(Block(1));
+        _outbox.SendRecall(["mail"]);
+        _reader.Answer(1);
+        Assert.Equal(["block 1", "recall mail"], _sent);
     }
 
     [Fact]

@@ -91,6 +91,7 @@ internal sealed partial class ClientActor
             BackoffMax = TimeSpan.FromMilliseconds(_world.Options.BackoffMsMax),
         },
         Limits = _world.Options.HasLimits ? Limits : null,
+        MaxHandlerPause = _world.Options.HasShortHandlerPauses ? MaxHandlerPause : null,
         Ordering = !_world.Options.IsOrdered ? QueueOrdering.None
             : queue == BlockingQueue ? QueueOrdering.Block
             : QueueOrdering.Continue,
@@ -121,6 +122,8 @@ internal sealed partial class ClientActor
                 OperationKind.RunSchedule => RunScheduleAsync(operation.Job),
                 OperationKind.Tenant => new ClientActor(_world, _process, $"tenant-{operation.Job}").LiveAsync(),
                 OperationKind.Pause => PauseAsync(World.Queues[operation.Job % World.Queues.Length]),
+                OperationKind.ChangeKey => ChangeKeyAsync(operation.Job),
+                OperationKind.FinalizeUpgrade => TryFinalizeAsync(),
                 OperationKind.Requeue or OperationKind.Reschedule or OperationKind.Move => ChangeAsync(operation),
                 _ => CancelAsync(_world.Jobs.IdOf(operation.Job), operation.Kind == OperationKind.CancelByForce),
             });

@@ -313,6 +313,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
             DiskStatus = new UnlimitedDisk(_diskState),
             MemberClocks = new MemberClocks(_replica, _peers, _reports),
             BulkStepSource = new BulkSearch(_replica),
+            Bootstrap = _world.Options.StartsAtInitialLevel ? new InitialLevelBootstrap() : null,
         },
         _world.Loggers(Process.Name).CreateLogger("shell"));
 
@@ -356,6 +357,15 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         public bool IsFull => false;
 
         public bool NeedsCheckpoint => false;
+    }
+
+    private sealed class InitialLevelBootstrap : IClusterBootstrap
+    {
+        public Guid ClusterId => Group;
+
+        public int FeatureLevel => Engine.FeatureLevels.Initial;
+
+        public Engine.CreateToken? CreateFirstToken() => null;
     }
 
     private sealed record NodeState(byte[] Snapshot, ListStore Store, int Length);

@@ -72,7 +72,7 @@ internal sealed class WorkerActor : IWorkerActor, IJobObserver
         {
             _world.Rejected(job.ExecutionId, _process.Name);
         }
-        else if (ack == JobResultKind.Retry)
+        else if (ack is JobResultKind.Retry or JobResultKind.RateLimited)
         {
             _world.Retried(job.ExecutionId);
         }
@@ -110,6 +110,7 @@ internal sealed class WorkerActor : IWorkerActor, IJobObserver
         JobResultKind.Retry => AckType.Retry,
         JobResultKind.Fail => AckType.Fail,
         JobResultKind.Snooze => AckType.Snooze,
+        JobResultKind.RateLimited => AckType.KeyRateLimited,
         JobResultKind.UnsupportedType => AckType.UnsupportedType,
         _ => AckType.None,
     };
@@ -157,7 +158,26 @@ internal sealed class WorkerActor : IWorkerActor, IJobObserver
             : (draw -= options.FailsPerMille) < 0 ? JobResult.Fail("Never.")
             : (draw -= options.ReleasesPerMille) < 0 ? JobResult.Release("Not here.")
             : (draw -= options.SnoozesPerMille) < 0 ? JobResult.Snooze(TimeSpan.FromSeconds(1), "Too early.")
+            : DrawRateLimit(job, stop.IsCancellationRequested) is { } limited ? limited
             : random.Happens(1, 10) ? JobResult.Success("a result"u8)
             : JobResult.Success();
+    }
+
+    // Some delays are below the minimum or above the queue's maximum. A handler that ignored a request to stop reports
+    // a rate limit more often, because its lease may be stale. Nobody resumes a tenant's queue.
+    private JobResult? DrawRateLimit(JobContext job, bool wasStopped)
+    {
+        if (!_world.Options.HasKeySettings || _space != "default")
+        {
+            return null;
+        }
+
+        var random = new SeededRandom(_world.Options.Seed, $"rate limit {job.FencingToken}");
+        var isLong = _world.Options.HasShortHandlerPauses && random.Happens(1, 3);
+        var delay = TimeSpan.FromMilliseconds(isLong ? 1_800_000 : random.Between(1, 2_000));
+        var perMille = wasStopped ? 500 : job.Key.Length > 0 ? 30 : 5;
+        return random.Happens(1, 1_000) ? JobResult.RateLimited(delay, wholeQueue: true)
+            : random.Happens(perMille, 1_000) ? JobResult.RateLimited(delay)
+            : null;
     }
 }

@@ -104,6 +104,11 @@ internal sealed class PollingWorker(World world, Process process, History histor
             HandlerOutcome.Success => new() { Lease = job.Lease, Success = ByteString.Empty },
             HandlerOutcome.Fail => new() { Lease = job.Lease, Fail = "Never." },
             HandlerOutcome.Snooze => new() { Lease = job.Lease, Snooze = Duration.FromTimeSpan(Script.SnoozeTime) },
+            HandlerOutcome.RateLimited => new()
+            {
+                Lease = job.Lease,
+                RateLimited = new() { RetryAfter = Duration.FromTimeSpan(Script.RateLimitTime) },
+            },
             HandlerOutcome.Stopped when _stop.IsCancellationRequested => new() { Lease = job.Lease, Release = true },
             _ => new AckLeaseRequest { Lease = job.Lease, Retry = "Not now." },
         });

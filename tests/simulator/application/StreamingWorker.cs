@@ -52,6 +52,7 @@ internal sealed class StreamingWorker(World world, Process process, History hist
             HandlerOutcome.Retry => JobResult.Retry("Not now."),
             HandlerOutcome.Fail => JobResult.Fail("Never."),
             HandlerOutcome.Snooze => JobResult.Snooze(Script.SnoozeTime),
+            HandlerOutcome.RateLimited => JobResult.RateLimited(Script.RateLimitTime),
             _ => throw new OperationCanceledException(stop),
         };
     }

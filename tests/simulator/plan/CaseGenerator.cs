@@ -33,6 +33,7 @@ internal sealed class CaseGenerator(ulong seed)
     private readonly SeededRandom _bulk = new(seed, "bulk");
     private readonly SeededRandom _keys = new(seed, "unique keys");
     private readonly SeededRandom _calendars = new(seed, "calendars");
+    private readonly SeededRandom _keySettings = new(seed, "key settings");
 
     public Case Draw()
     {
@@ -98,6 +99,10 @@ internal sealed class CaseGenerator(ulong seed)
 
         // Disable schedules if the case suspends the machines, because they would miss a million occurrences.
         options = options with { HasTenants = _hasTenants, HasSchedules = options.HasSchedules && !_isSleepy };
+
+        // Half of the cases have key settings, and a quarter of those get the feature level for them only later.
+        var share = _keySettings.Below(8);
+        options = options with { HasKeySettings = share < 4, StartsAtInitialLevel = share == 0 };
         return _isSpike ? AsSpike(options) : options;
     }
 
@@ -109,6 +114,7 @@ internal sealed class CaseGenerator(ulong seed)
         LongHandlers = 0,
         HasLimits = false,
         IsOrdered = false,
+        HasKeySettings = false,
         OddDuesPerMille = 10,
         RetriesPerMille = Math.Min(options.RetriesPerMille, 10),
         ReleasesPerMille = Math.Min(options.ReleasesPerMille, 10),
@@ -292,7 +298,26 @@ internal sealed class CaseGenerator(ulong seed)
             .. _hasTenants ? DrawTenants(options) : [],
             .. _keys.Happens(1, 2) ? DrawKeyOperations(options) : [],
             .. options.HasSchedules && _calendars.Happens(1, 2) ? DrawCalendarOperations(options) : [],
+            .. options.HasKeySettings ? DrawKeyChanges(options) : [],
+            .. options.StartsAtInitialLevel ? DrawUpgrades(options) : [],
         ];
+    }
+
+    private IEnumerable<Operation> DrawKeyChanges(Options options)
+    {
+        var number = 0;
+        for (var at = 200; at < options.SafetyMs; at += (int)_keySettings.Between(1, 1_500))
+        {
+            yield return new Operation(at, _keySettings.Below(options.Clients) + 1, OperationKind.ChangeKey, ++number);
+        }
+    }
+
+    private IEnumerable<Operation> DrawUpgrades(Options options)
+    {
+        for (var at = options.SafetyMs / 3; at < options.SafetyMs; at += (int)_keySettings.Between(1_000, 5_000))
+        {
+            yield return new Operation(at, 1, OperationKind.FinalizeUpgrade, 0);
+        }
     }
 
     // Delivers each versioned operation up to three times and up to three seconds late, as competing outbox relays do.

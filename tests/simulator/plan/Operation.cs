@@ -64,6 +64,12 @@ internal enum OperationKind
     PutMovingSchedule,
 
     PauseMovingSchedule,
+
+    /// <summary>Changes an override, a pause or their quota. <see cref="Operation.Job"/> selects the change.</summary>
+    ChangeKey,
+
+    /// <summary>Raises the feature level, if all members are reachable.</summary>
+    FinalizeUpgrade,
 }
 
 /// <summary>A planned client operation.</summary>

@@ -37,6 +37,7 @@ internal sealed record Options
         + (SafetyMs * (HuntsPerMille > 0 ? 3 : HasSchedules ? 2 : 1))
         + ClientTimeoutMs
         + (HasTenants ? 60_000 : 0)
+        + (HasKeySettings ? 30_000 + SafetyMs : 0)
         + (2 * ((AttemptsMax * BackoffMsMax) + TtlMs + (RulesPerMille > 0 ? 60_000 : 0)));
 
     public int TtlMs { get; init; } = 3_000;
@@ -95,6 +96,16 @@ internal sealed record Options
 
     /// <summary>If true, both queues have strict order per key, and a dead job blocks its key in one of them.</summary>
     public bool IsOrdered { get; init; }
+
+    /// <summary>If true, keys get overrides, keys and queues are paused, and handlers report rate limits.</summary>
+    public bool HasKeySettings { get; init; }
+
+    /// <summary>If true, the cluster starts at feature level 1, and an operator tries to raise the level.</summary>
+    public bool StartsAtInitialLevel { get; init; }
+
+    /// <summary>Whether the queues limit handlers' pauses to two seconds, which level 1 does not allow.</summary>
+    [JsonIgnore]
+    public bool HasShortHandlerPauses => HasKeySettings && !StartsAtInitialLevel;
 
     /// <summary>If true, the black-box workload and checker replace the operations and the history checker.</summary>
     public bool IsBlackBox { get; init; }

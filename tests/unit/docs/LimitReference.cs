@@ -44,6 +44,11 @@ internal static class LimitReference
             nameof(MaxJobsPerRatePeriod), nameof(MaxRatePeriodMs), nameof(MaxQueuesPerSession),
             nameof(MaxLeasesPerSession), nameof(DefaultSessionTtlMs), nameof(MinSessionTtlMs), nameof(MaxSessionTtlMs),
             nameof(DefaultPollSessionTtlMs), nameof(MinPollSessionTtlMs), nameof(MaxPollSessionTtlMs))),
+        ("Key overrides and pauses", InEngine(
+            nameof(MaxKeyWeight), nameof(DefaultKeyOverrideQuota), nameof(MaxKeySettings), nameof(MaxPauseMs),
+            nameof(MinHandlerPauseMs), nameof(DefaultMaxHandlerPauseMs), nameof(MaxHandlerPauseMs),
+            nameof(MaxFreeRateLimitedReturns), nameof(MaxHandlerPausedKeysPerNamespace),
+            nameof(MaxHandlerPausedKeys))),
         ("Schedules", [
             .. In(typeof(ScheduleRequestConverter), nameof(ScheduleRequestConverter.MaxNameChars)),
             .. In(

@@ -13,6 +13,7 @@ internal static class EntryTarget
     public static FuzzTarget Target { get; } = new("entry", Read,
     [
         ("all-commands", ProposedEntry.Of(Samples.Commands).Write()),
+        ("extended-commands", ProposedEntry.Of(Samples.ExtendedCommands).Write()),
         ("two-callers", Samples.Entry.Write()),
         ("empty", new ProposedEntry(1, 0, 1, []).Write()),
     ]);

@@ -26,7 +26,7 @@ internal sealed class FuzzedEngine : IDisposable
     {
         Host = new EngineHost(new InMemoryJobStore());
         Host.EntryApplied += applied => _results.AddRange(applied.Results);
-        Apply(new Genesis(0, new HashKey(1, 2), new Guid(1, 2, 3, new byte[8]), 1));
+        Apply(new Genesis(0, new HashKey(1, 2), new Guid(1, 2, 3, new byte[8]), FeatureLevels.MaxSupported));
         var job = new NewJob { Spec = new JobSpec { Priority = 3, Body = "hello"u8.ToArray() } };
         Apply(new SubmitJobs(JobEngine.DefaultNamespace, ["mail"], [.. Enumerable.Repeat(job, Jobs)]));
     }

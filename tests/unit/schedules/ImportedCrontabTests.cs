@@ -95,7 +95,7 @@ public sealed class ImportedCrontabTests : IDisposable
     private void Put(V1.ScheduleSpec[] schedules)
     {
         var epochMs = Start.ToUnixTimeMilliseconds();
-        Apply(0, new Genesis(epochMs, default, Guid.Empty, 1));
+        Apply(0, new Genesis(epochMs, default, Guid.Empty, FeatureLevels.MaxSupported));
         var requests = new ScheduleRequestConverter(
             epochMs, JobEngine.DefaultNamespace, Sched.Calendar.ZoneData.Embedded, AnyCaller.Anna);
         var specs = schedules.Select(schedule =>

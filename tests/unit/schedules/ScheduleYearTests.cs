@@ -37,7 +37,7 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
         var samples = Samples(new Random(20_261_217), IsLong ? 1_000 : 100, untilMs);
         var store = new InMemoryJobStore();
         using var engine = new JobEngine(store);
-        Apply(engine, 0, new Genesis(Start.ToUnixTimeMilliseconds(), default, Guid.Empty, 1));
+        Apply(engine, 0, new Genesis(Start.ToUnixTimeMilliseconds(), default, Guid.Empty, FeatureLevels.MaxSupported));
         var put = Apply(engine, 0, new PutSchedules(
             JobEngine.DefaultNamespace, ["q"], [.. samples.Index().Select(NewSchedule)]));
         var leader = new Planner(engine, samples, [.. put.Items.Select(static schedule => schedule.RunSeq)]);

@@ -2,7 +2,7 @@ using Sched.Engine;
 
 namespace Sched.Wire.Format;
 
-/// <summary>The tags and layouts of the commands for queues and namespaces.</summary>
+/// <summary>The tags and layouts of the commands for queues, their keys and namespaces.</summary>
 internal static class QueueLayouts
 {
     private static readonly PutSetting BlankSetting = new("", default);
@@ -20,6 +20,9 @@ internal static class QueueLayouts
                 fields.SerializeVarint(put.Limits.Jobs),
                 fields.SerializeVarint(put.Limits.PayloadBytes),
                 fields.SerializeVarint(put.Limits.SubmitsPerSecond)),
+        }).Extend<PutNamespace>(48, static put => put.Limits.KeyOverrides != 0, static (ref fields, put) => put with
+        {
+            Limits = put.Limits with { KeyOverrides = fields.SerializeVarint(put.Limits.KeyOverrides) },
         }),
         CommandLayout.FromFields(4, new PutQueue("", "", RunPolicy.Unset), static (ref fields, put) => put with
         {
@@ -34,6 +37,9 @@ internal static class QueueLayouts
             Application = fields.SerializeFixed(put.Application),
             ResetsDeclared = fields.Serialize(put.ResetsDeclared),
             Ordering = fields.SerializeEnum(put.Ordering),
+        }).Extend<PutQueue>(47, static put => put.MaxHandlerPauseMs != 0, static (ref fields, put) => put with
+        {
+            MaxHandlerPauseMs = fields.SerializeVarint(put.MaxHandlerPauseMs),
         }),
         CommandLayout.FromFields(13, new PauseQueue("", "", false), static (ref fields, pause) => pause with
         {
@@ -53,6 +59,25 @@ internal static class QueueLayouts
             Tokens = fields.SerializeVarints(delete.Tokens),
             Setting = fields.SerializeOptional(delete.Setting, BlankSetting, ClusterLayouts.SerializeSetting),
             EndsBatches = fields.Serialize(delete.EndsBatches),
+        }),
+        CommandLayout.FromFields(45, new SetKeyOverride("", "", "", default), static (ref fields, set) => set with
+        {
+            Namespace = fields.Serialize(set.Namespace),
+            Queue = fields.Serialize(set.Queue),
+            Key = fields.Serialize(set.Key),
+            Override = new KeyOverride(
+                SerializeLimit(ref fields, set.Override.Limit), fields.SerializeVarint(set.Override.Weight)),
+            Version = fields.SerializeVarint(set.Version),
+        }),
+        CommandLayout.FromFields(46, new SetPause("", "", "", default, 0), static (ref fields, pause) => pause with
+        {
+            Namespace = fields.Serialize(pause.Namespace),
+            Queue = fields.Serialize(pause.Queue),
+            Key = fields.Serialize(pause.Key),
+            Source = fields.SerializeEnum(pause.Source),
+            UntilMs = fields.SerializeFixed(pause.UntilMs),
+            Note = fields.Serialize(pause.Note),
+            Version = fields.SerializeVarint(pause.Version),
         }),
     ];
 

@@ -11,6 +11,12 @@ namespace Sched.Hosting;
 public interface IJobClient : IJobWriter
 {
     /// <summary>
+    /// Manages the limits, weight and pause of individual fairness keys. To change them in a database transaction, use
+    /// <see cref="IOutboxWriter"/>.
+    /// </summary>
+    KeyClient Keys { get; }
+
+    /// <summary>
     /// Returns a writer that stores operations in your database transaction. After the commit, they take effect even if
     /// the process exits or the cluster is temporarily unreachable. A rollback discards them. For a <c>DbContext</c>,
     /// use the package Sched.EntityFrameworkCore.

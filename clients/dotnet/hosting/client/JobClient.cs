@@ -9,6 +9,8 @@ namespace Sched.Hosting;
 internal sealed class JobClient(
     SchedClient client, SchedOptions settings, JobFactory factory, Outbox outbox, DevNode devNode) : IJobClient
 {
+    public KeyClient Keys => client.Keys;
+
     public async Task<JobHandle> EnqueueAsync<T>(T message, JobOptions? options, CancellationToken cancellationToken) =>
         new(client, await SubmitAsync(factory.For(typeof(T), message, options), cancellationToken));
 

@@ -1,13 +1,15 @@
 using System.Runtime.CompilerServices;
+using Sched.Sdk;
 
 namespace Sched.Hosting;
 
 /// <summary>
 /// Stores operations in a database transaction; see <see cref="IJobClient.In(System.Data.Common.DbTransaction)"/>.
-/// Operations on one unique key or schedule take effect in the order in which their transactions commit. For that, each
-/// locks a version row until the transaction ends. A worker with the outbox cancels a unique key's job instead of
-/// running it if a later operation on it has been committed. In an ordered queue, the jobs of one fairness key are
-/// submitted in commit order, unless their transactions overlap.
+/// Operations on one unique key, schedule, key override or key pause take effect in the order in which their
+/// transactions commit. For that, each locks a version row until the transaction ends. A worker with the outbox cancels
+/// a unique key's job instead of running it if a later operation on it has been committed. In an ordered queue, the
+/// jobs of one fairness key are submitted in commit order, unless their transactions overlap. Jobs are not ordered
+/// relative to overrides and pauses, which wait in the outbox while the cluster is below feature level 2.
 /// <para>
 /// The methods throw <see cref="InvalidOperationException"/> if the transaction has ended or its database is not in
 /// <see cref="SchedOptions.Outbox"/>, and <see cref="System.Transactions.TransactionAbortedException"/> if its scope
@@ -51,6 +53,51 @@ public interface IOutboxWriter : IJobWriter
         BatchOptions? options,
         Func<T, JobOptions?> jobOptions,
         CancellationToken cancellationToken = default);
+
+    /// <summary>Stores a fairness key's override; see <see cref="KeyClient.SetOverrideAsync"/>.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="limits">The complete override, with at least one property set.</param>
+    /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
+    Task SetKeyOverrideAsync(string queue, string key, KeyLimits limits, CancellationToken cancellationToken = default);
+
+    /// <summary>Stores the removal of a fairness key's override, if it has one.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
+    Task RemoveKeyOverrideAsync(string queue, string key, CancellationToken cancellationToken = default);
+
+    /// <summary>Stores the application's pause of a fairness key; see <see cref="KeyClient"/>.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="until">When the key resumes, within 366 days. A past time ends the pause. Default: no end.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
+    Task PauseKeyAsync(
+        string queue,
+        string key,
+        DateTimeOffset? until = null,
+        string? note = null,
+        CancellationToken cancellationToken = default);
+
+    /// <summary>Stores a pause of a fairness key that ends after a duration, measured from this call.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="duration">The length of the pause, 1 s to 366 days.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
+    Task PauseKeyAsync(
+        string queue,
+        string key,
+        TimeSpan duration,
+        string? note = null,
+        CancellationToken cancellationToken = default);
+
+    /// <summary>Stores the end of the application's pause of a fairness key, if there is one.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="cancellationToken">Cancels the call. Roll the transaction back afterwards.</param>
+    Task ResumeKeyAsync(string queue, string key, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Stores operations from <see cref="IJobClient.RecordTo"/>. It locks their unique keys and schedules in a fixed

@@ -106,6 +106,39 @@ public sealed class JobRecorder
     /// <inheritdoc cref="IJobWriter.DeleteScheduleAsync" path="/*[not(@name='cancellationToken')]"/>
     public void DeleteSchedule(string name) => _add(_outbox.NewDelete(name));
 
+    /// <summary>Records a fairness key's override; see <see cref="KeyClient.SetOverrideAsync"/>.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="limits">The complete override, with at least one property set.</param>
+    public void SetKeyOverride(string queue, string key, KeyLimits limits) =>
+        _add(_outbox.NewSetOverride(queue, key, limits));
+
+    /// <summary>Records the removal of a fairness key's override, if it has one.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    public void RemoveKeyOverride(string queue, string key) => _add(_outbox.NewRemoveOverride(queue, key));
+
+    /// <summary>Records the application's pause of a fairness key; see <see cref="KeyClient"/>.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="until">When the key resumes, within 366 days. A past time ends the pause. Default: no end.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    public void PauseKey(string queue, string key, DateTimeOffset? until = null, string? note = null) =>
+        _add(_outbox.NewPause(queue, key, until, note));
+
+    /// <summary>Records a pause of a fairness key that ends after a duration, measured from this call.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="duration">The length of the pause, 1 s to 366 days.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    public void PauseKey(string queue, string key, TimeSpan duration, string? note = null) =>
+        _add(_outbox.NewPause(queue, key, duration, note));
+
+    /// <summary>Records the end of the application's pause of a fairness key, if there is one.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    public void ResumeKey(string queue, string key) => _add(_outbox.NewResume(queue, key));
+
     private OutboxOperation Add(JobRequest job)
     {
         var operation = _outbox.NewSubmit(job);

@@ -93,6 +93,28 @@ internal sealed class Outbox(
             IsCancel = true,
         };
 
+    public OutboxOperation NewSetOverride(string queue, string key, KeyLimits limits) =>
+        NewKeyChange("override", queue, key, SchedClient.PrepareSetKeyOverride(queue, key, limits));
+
+    public OutboxOperation NewRemoveOverride(string queue, string key) =>
+        NewKeyChange("override", queue, key, SchedClient.PrepareRemoveKeyOverride(queue, key));
+
+    public OutboxOperation NewPause(string queue, string key, DateTimeOffset? until, string? note)
+    {
+        OutboxTimesValidator.ValidatePauseEnd(until, time.GetUtcNow());
+        return NewKeyChange("pause", queue, key, SchedClient.PreparePauseKey(queue, key, until, note));
+    }
+
+    /// <summary>Stores the pause's end time, so that time spent in the outbox does not extend the pause.</summary>
+    public OutboxOperation NewPause(string queue, string key, TimeSpan duration, string? note)
+    {
+        OutboxTimesValidator.ValidatePauseDuration(duration);
+        return NewPause(queue, key, time.GetUtcNow() + duration, note);
+    }
+
+    public OutboxOperation NewResume(string queue, string key) =>
+        NewKeyChange("pause", queue, key, SchedClient.PrepareResumeKey(queue, key));
+
     /// <summary>Adds operations to a database transaction.</summary>
     public Task WriteAsync(
         DbTransaction transaction,
@@ -233,6 +255,10 @@ internal sealed class Outbox(
             yield return CountFromNow(job) with { Id = job.Id ?? BatchJobIds.Format(ids.CreateId(job)) };
         }
     }
+
+    // A change replaces the whole setting, so it supersedes all earlier changes of that setting, even a removal.
+    private OutboxOperation NewKeyChange(string setting, string queue, string key, PreparedOperation prepared) =>
+        new($"key-{setting} {queue} {key} {NewId()}", prepared, HashOf(setting, $"{queue}\0{key}"));
 
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
 

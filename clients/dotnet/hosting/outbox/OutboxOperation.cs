@@ -13,7 +13,7 @@ public sealed class OutboxOperation
 
     internal PreparedOperation Prepared { get; }
 
-    /// <summary>Identifies the unique key or schedule whose operations are ordered; null if unordered.</summary>
+    /// <summary>Identifies the unique key, schedule, override or pause that is versioned; otherwise null.</summary>
     internal string? KeyHash { get; }
 
     /// <summary>Identifies the job's queue and fairness key, or the operation's batch; otherwise null.</summary>

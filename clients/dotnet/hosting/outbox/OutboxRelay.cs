@@ -103,7 +103,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             _hasBegun = true;
             (count, after, delay) = (count + page.Settled, page.LastPosition, page.Delay ?? delay);
         }
-        while (page.HasMore && (delay is null ? page.Settled < OutboxSql.MaxRowsPerRead : IsOutOfCapacity(delay)));
+        while (page.HasMore && (delay is null ? page.Settled < OutboxSql.MaxRowsPerRead : DelaysOnlyItsRow(delay)));
 
         return (count, delay);
     }
@@ -148,7 +148,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             sent - delays.Count,
             mustCommit ? after : rows[^1].Position,
             mustCommit || rows.Count == OutboxSql.MaxRowsPerRead,
-            delays.Find(static error => !IsOutOfCapacity(error)) ?? delays.FirstOrDefault());
+            delays.Find(static error => !DelaysOnlyItsRow(error)) ?? delays.FirstOrDefault());
     }
 
     private async Task BeginAsync(OutboxTable table, CancellationToken cancellationToken)
@@ -214,13 +214,17 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         ErrorReasons.MessageTooLarge => true,
         ErrorReasons.QuotaExceeded or ErrorReasons.LimitReached =>
             error.Metadata.GetValueOrDefault("limit") is "queues" or "policies",
-        _ => error.Code is not (ErrorCode.Unavailable or ErrorCode.ResourceExhausted or ErrorCode.Internal
-            or ErrorCode.Unauthenticated),
+        _ => !NeedsUpgrade(error) && error.Code is not (ErrorCode.Unavailable or ErrorCode.ResourceExhausted
+            or ErrorCode.Internal or ErrorCode.Unauthenticated),
     };
 
-    /// <summary>Whether the cluster has no room for this operation, but may accept others.</summary>
-    private static bool IsOutOfCapacity(SchedException? error) => error?.Reason
+    /// <summary>Whether this operation must wait for capacity or an upgrade, while others may be accepted.</summary>
+    private static bool DelaysOnlyItsRow(SchedException error) => NeedsUpgrade(error) || error.Reason
         is ErrorReasons.QuotaExceeded or ErrorReasons.LimitReached or ErrorReasons.DiskFull or ErrorReasons.MemoryFull;
+
+    /// <summary>Whether the cluster, or this instance of the application, is too old for the operation.</summary>
+    private static bool NeedsUpgrade(SchedException error) =>
+        error.Reason is ErrorReasons.FeatureNotEnabled or ErrorReasons.NotSupported;
 
     private async Task<(int Count, bool HasFailed)> TryRelayAsync()
     {
@@ -230,7 +234,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             // them.
             var (count, delay) = await SweepAsync(CancellationToken.None);
             Report(delay?.Message);
-            return (count, delay is not null && !IsOutOfCapacity(delay));
+            return (count, delay is not null && !DelaysOnlyItsRow(delay));
         }
         catch (Exception error)
         {

@@ -4,8 +4,8 @@ using Sched.Sdk;
 namespace Sched.Hosting;
 
 /// <summary>
-/// Rejects the due times and schedule times that the cluster would reject after the commit. <see cref="SchedClient"/>
-/// validates the other fields, but has no calendar.
+/// Rejects the due times, pause ends and schedule times that the cluster would reject after the commit.
+/// <see cref="SchedClient"/> validates the other fields, but has no calendar.
 /// </summary>
 internal static class OutboxTimesValidator
 {
@@ -13,6 +13,9 @@ internal static class OutboxTimesValidator
 
     // The cluster counts this range from its creation, so it can also reject slightly earlier times.
     private static readonly TimeSpan MaxTimeUntilDue = TimeSpan.FromMilliseconds((1L << 40) - 2);
+
+    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromDays(366);
 
     /// <summary>Validates the due times of a job and its follow-ups.</summary>
     public static void ValidateDue(JobRequest? job, DateTimeOffset now)
@@ -33,6 +36,22 @@ internal static class OutboxTimesValidator
 
         ValidateDue(job.OnSuccess, now);
         ValidateDue(job.OnDead, now);
+    }
+
+    public static void ValidatePauseEnd(DateTimeOffset? until, DateTimeOffset now)
+    {
+        if (until - now > MaxPause)
+        {
+            throw NewPauseError("until", "it must be at most 366 days from now. For a pause without an end, omit it.");
+        }
+    }
+
+    public static void ValidatePauseDuration(TimeSpan duration)
+    {
+        if (duration < MinPause || duration > MaxPause)
+        {
+            throw NewPauseError("duration", "it must be 1 s to 366 days.");
+        }
     }
 
     /// <summary>Compiles a schedule's times, with the embedded time zone data and without its calendar.</summary>
@@ -60,6 +79,12 @@ internal static class OutboxTimesValidator
 
     private static SchedException NewError(string reason, string field, string problem) =>
         new(ErrorCode.InvalidArgument, reason, $"The schedule's '{field}' is not valid: {problem}")
+        {
+            Fields = [new FieldViolation(field, problem)],
+        };
+
+    private static SchedException NewPauseError(string field, string problem) =>
+        new(ErrorCode.InvalidArgument, ErrorReasons.InvalidField, $"The pause's '{field}' is not valid: {problem}")
         {
             Fields = [new FieldViolation(field, problem)],
         };

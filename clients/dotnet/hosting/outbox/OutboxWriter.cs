@@ -45,6 +45,23 @@ internal sealed class OutboxWriter(
     public Task DeleteScheduleAsync(string name, CancellationToken cancellationToken) =>
         RunAsync(recorder => recorder.DeleteSchedule(name), cancellationToken);
 
+    public Task SetKeyOverrideAsync(string queue, string key, KeyLimits limits, CancellationToken cancellationToken) =>
+        RunAsync(recorder => recorder.SetKeyOverride(queue, key, limits), cancellationToken);
+
+    public Task RemoveKeyOverrideAsync(string queue, string key, CancellationToken cancellationToken) =>
+        RunAsync(recorder => recorder.RemoveKeyOverride(queue, key), cancellationToken);
+
+    public Task PauseKeyAsync(
+        string queue, string key, DateTimeOffset? until, string? note, CancellationToken cancellationToken) =>
+        RunAsync(recorder => recorder.PauseKey(queue, key, until, note), cancellationToken);
+
+    public Task PauseKeyAsync(
+        string queue, string key, TimeSpan duration, string? note, CancellationToken cancellationToken) =>
+        RunAsync(recorder => recorder.PauseKey(queue, key, duration, note), cancellationToken);
+
+    public Task ResumeKeyAsync(string queue, string key, CancellationToken cancellationToken) =>
+        RunAsync(recorder => recorder.ResumeKey(queue, key), cancellationToken);
+
     public Task WriteAsync(IReadOnlyList<OutboxOperation> operations, CancellationToken cancellationToken) =>
         write(operations, true, cancellationToken);
 

@@ -18,8 +18,8 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     public long Ready => Proto.Ready;
 
     /// <summary>
-    /// The number of ready jobs whose fairness key has reached its concurrency or rate limit, or has an earlier job in
-    /// an ordered queue. They are included in <see cref="Ready"/>.
+    /// The number of ready jobs whose fairness key is paused, has reached its concurrency or rate limit, or has an
+    /// earlier job in an ordered queue. They are included in <see cref="Ready"/>.
     /// </summary>
     public long Throttled => Proto.Throttled;
 
@@ -93,6 +93,9 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     /// <summary>The number of keys that a dead or unknown job blocks; see <see cref="QueueOrdering.Block"/>.</summary>
     public int BlockedKeys => Proto.BlockedKeys;
 
+    /// <summary>See <see cref="QueuePolicy.MaxHandlerPause"/>; null for the default.</summary>
+    public TimeSpan? MaxHandlerPause => Proto.MaxHandlerPause?.ToTimeSpan();
+
     /// <summary>
     /// The queue's policy, which you can modify and pass to PutQueueAsync. It omits <see cref="DeclaredLimits"/>, so
     /// that they stay the application's.
@@ -106,10 +109,14 @@ public sealed class QueueInfo(V1.Queue message, long revision)
         FailedRetention = FailedRetention,
         Aging = Aging,
         Ordering = Ordering,
+        MaxHandlerPause = MaxHandlerPause,
     };
 
-    /// <summary>True if the queue is paused: it accepts jobs but does not dispatch them.</summary>
+    /// <summary>True if any source has paused the queue: it accepts jobs but does not dispatch them.</summary>
     public bool IsPaused => Proto.Paused;
+
+    /// <summary>The pauses of the whole queue, at most one per source. Older nodes do not report them.</summary>
+    public IReadOnlyList<PauseInfo> Pauses => Messages.ToPauses(Proto.Pauses);
 
     /// <summary>Why the queue is paused; empty if no note was given.</summary>
     public string PauseNote => Proto.PauseNote;

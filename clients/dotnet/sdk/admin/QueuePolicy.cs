@@ -46,4 +46,10 @@ public sealed record QueuePolicy
     /// while a key is blocked. Default: <see cref="QueueOrdering.None"/>.
     /// </summary>
     public QueueOrdering Ordering { get; init; }
+
+    /// <summary>
+    /// The longest pause that a handler can cause by reporting a rate limit, 1 s to 7 days. Setting it requires feature
+    /// level 2. Default: 1 hour.
+    /// </summary>
+    public TimeSpan? MaxHandlerPause { get; init; }
 }

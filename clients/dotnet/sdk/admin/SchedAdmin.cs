@@ -73,30 +73,121 @@ public sealed class SchedAdmin
     /// <param name="cancellationToken">Cancels the request. The pause may take effect anyway.</param>
     /// <returns>The cluster revision that includes the change.</returns>
     /// <exception cref="SchedException"><see cref="ErrorReasons.QueueNotFound"/>.</exception>
-    public Task<long> PauseQueueAsync(string name, string note = "", CancellationToken cancellationToken = default)
+    public Task<long> PauseQueueAsync(string name, string note = "", CancellationToken cancellationToken = default) =>
+        PauseQueueAsync(name, until: null, note, PauseSource.Operator, cancellationToken);
+
+    /// <summary>Pauses a queue until a time, replacing the previous pause of the same source. Idempotent.</summary>
+    /// <param name="name">The queue's name.</param>
+    /// <param name="until">When the queue resumes. A past time ends the pause. Null: no end.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    /// <param name="source">Whose pause it is: the operator's (default) or the application's.</param>
+    /// <param name="cancellationToken">Cancels the request. The pause may take effect anyway.</param>
+    /// <returns>The cluster revision that includes the change.</returns>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.QueueNotFound"/>; <see cref="ErrorReasons.FeatureNotEnabled"/>.
+    /// </exception>
+    public Task<long> PauseQueueAsync(
+        string name,
+        DateTimeOffset? until,
+        string note = "",
+        PauseSource source = PauseSource.Operator,
+        CancellationToken cancellationToken = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        var request = new V1.PauseQueueRequest { Namespace = _namespace, Name = name, Note = note };
-        return _core.CallAsync(
-            (invoker, options) => new V1Queues(invoker).PauseQueueAsync(request, options),
-            static response => response.Revision,
-            cancellationToken);
+        var request = Messages.ToPauseQueue(_namespace, name, source, note);
+        request.Until = until is { } end ? Messages.ToTimestamp(end) : null;
+        return SendPauseAsync(request, cancellationToken);
     }
 
-    /// <summary>Resumes a paused queue. Idempotent.</summary>
+    /// <summary>Pauses a queue for a duration, replacing the previous pause of the same source.</summary>
+    /// <param name="name">The queue's name.</param>
+    /// <param name="duration">The length of the pause, 1 s to 366 days.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    /// <param name="source">Whose pause it is: the operator's (default) or the application's.</param>
+    /// <param name="cancellationToken">Cancels the request. The pause may take effect anyway.</param>
+    /// <returns>The cluster revision that includes the change.</returns>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.QueueNotFound"/>; <see cref="ErrorReasons.FeatureNotEnabled"/>.
+    /// </exception>
+    public Task<long> PauseQueueAsync(
+        string name,
+        TimeSpan duration,
+        string note = "",
+        PauseSource source = PauseSource.Operator,
+        CancellationToken cancellationToken = default)
+    {
+        var request = Messages.ToPauseQueue(_namespace, name, source, note);
+        request.Duration = Messages.ToDuration(duration);
+        return SendPauseAsync(request, cancellationToken);
+    }
+
+    /// <summary>Ends the operator's pause of a queue. The pauses of other sources continue. Idempotent.</summary>
     /// <param name="name">The queue's name.</param>
     /// <param name="cancellationToken">Cancels the request. The queue may still be resumed.</param>
     /// <returns>The cluster revision that includes the change.</returns>
     /// <exception cref="SchedException"><see cref="ErrorReasons.QueueNotFound"/>.</exception>
-    public Task<long> ResumeQueueAsync(string name, CancellationToken cancellationToken = default)
+    public Task<long> ResumeQueueAsync(string name, CancellationToken cancellationToken = default) =>
+        ResumeQueueAsync(name, PauseSource.Operator, cancellationToken);
+
+    /// <summary>Ends one source's pause of a queue. Idempotent.</summary>
+    /// <param name="name">The queue's name.</param>
+    /// <param name="source">Whose pause to end.</param>
+    /// <param name="cancellationToken">Cancels the request. The queue may still be resumed.</param>
+    /// <returns>The cluster revision that includes the change.</returns>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.QueueNotFound"/>.</exception>
+    public Task<long> ResumeQueueAsync(string name, PauseSource source, CancellationToken cancellationToken = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        var request = new V1.PauseQueueRequest { Namespace = _namespace, Name = name };
+        var request = Messages.ToPauseQueue(_namespace, name, source, note: "");
         return _core.CallAsync(
             (invoker, options) => new V1Queues(invoker).ResumeQueueAsync(request, options),
             static response => response.Revision,
             cancellationToken);
     }
+
+    /// <summary>
+    /// Pauses a fairness key as an operator, so that an application cannot resume it. Otherwise it works like the pause
+    /// of <see cref="KeyClient"/>.
+    /// </summary>
+    /// <param name="queue">The queue's name. The queue is created if necessary.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="until">When the key resumes. A past time ends the pause. Default: no end.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    /// <param name="cancellationToken">Cancels the request. The pause may take effect anyway.</param>
+    /// <returns>The key after the change.</returns>
+    public Task<KeySettings> PauseKeyAsync(
+        string queue,
+        string key,
+        DateTimeOffset? until = null,
+        string? note = null,
+        CancellationToken cancellationToken = default) =>
+        KeysAs(PauseSource.Operator).PauseAsync(queue, key, until, note, cancellationToken);
+
+    /// <summary>Pauses a fairness key as an operator, for a duration.</summary>
+    /// <param name="queue">The queue's name. The queue is created if necessary.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="duration">The length of the pause, 1 s to 366 days.</param>
+    /// <param name="note">The reason for pausing, up to 200 characters.</param>
+    /// <param name="cancellationToken">Cancels the request. The pause may take effect anyway.</param>
+    /// <returns>The key after the change.</returns>
+    public Task<KeySettings> PauseKeyAsync(
+        string queue,
+        string key,
+        TimeSpan duration,
+        string? note = null,
+        CancellationToken cancellationToken = default) =>
+        KeysAs(PauseSource.Operator).PauseAsync(queue, key, duration, note, cancellationToken);
+
+    /// <summary>Ends one source's pause of a fairness key, if there is one.</summary>
+    /// <param name="queue">The queue's name.</param>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="source">Whose pause to end. Default: the operator's.</param>
+    /// <param name="cancellationToken">Cancels the request. The key may still be resumed.</param>
+    /// <returns>The key after the change, with its remaining pauses.</returns>
+    public Task<KeySettings> ResumeKeyAsync(
+        string queue,
+        string key,
+        PauseSource source = PauseSource.Operator,
+        CancellationToken cancellationToken = default) =>
+        KeysAs(source).ResumeAsync(queue, key, cancellationToken);
 
     /// <summary>Returns the cluster's leader and the number of reachable nodes.</summary>
     /// <param name="cancellationToken">Cancels the request.</param>
@@ -155,4 +246,12 @@ public sealed class SchedAdmin
             (invoker, options) => new V1Queues(invoker).PutQueueAsync(request, options),
             static response => response.Revision,
             cancellationToken);
+
+    private Task<long> SendPauseAsync(V1.PauseQueueRequest request, CancellationToken cancellationToken) =>
+        _core.CallAsync(
+            (invoker, options) => new V1Queues(invoker).PauseQueueAsync(request, options),
+            static response => response.Revision,
+            cancellationToken);
+
+    private KeyClient KeysAs(PauseSource source) => new(_core, _namespace, source);
 }

@@ -55,4 +55,7 @@ public enum AttemptOutcome
 
     /// <summary>The handler exceeded the run timeout.</summary>
     TimedOut = 7,
+
+    /// <summary>The handler reported a rate limit. A job's first 100 such reports do not count as attempts.</summary>
+    RateLimited = 8,
 }

@@ -53,7 +53,7 @@ public sealed class JobInfo(V1.Job message)
     public string UniqueKey => Proto.Spec.Unique?.Key ?? "";
 
     /// <summary>
-    /// The number of attempts used, including the current attempt. Snoozes and releases do not count.
+    /// The number of attempts used, including the current attempt. Snoozes, releases and rate limits do not count.
     /// </summary>
     public int Attempts => Proto.Attempts;
 
@@ -167,6 +167,12 @@ public sealed class JobInfo(V1.Job message)
     /// ahead of it. Not set in list results.
     /// </summary>
     public string Behind => Proto.Behind;
+
+    /// <summary>The pauses of a waiting job's fairness key and queue. Not set in list results.</summary>
+    public IReadOnlyList<PauseInfo> Pauses => Messages.ToPauses(Proto.Pauses);
+
+    /// <summary>True if a limit in its key's override holds back this ready job. Not set in list results.</summary>
+    public bool IsHeldByOverride => Proto.HeldByOverride;
 
     /// <summary>
     /// The name of the API token that submitted the job. Empty for schedule runs, if no token was used, or if the token

@@ -3,8 +3,9 @@ namespace Sched.Sdk;
 /// <summary>An operation that was not sent yet; see <see cref="SchedClient.PrepareSubmit"/>.</summary>
 /// <param name="Bytes">The serialized operation.</param>
 /// <param name="Version">
-/// Orders the operations on one unique key or schedule name: the cluster ignores an operation whose version is not
-/// higher than the last. A job with a version needs <see cref="UniqueConflict.Latest"/>. Default: 0, unordered.
+/// Orders the operations on one unique key, schedule name, key override or key pause: the cluster ignores an operation
+/// whose version is not higher than the last. A job with a version needs <see cref="UniqueConflict.Latest"/>. Default:
+/// 0, unordered.
 /// </param>
 public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version = 0)
 {

@@ -41,6 +41,11 @@ public sealed class JobResult
     /// <summary>The delay before the job runs again. Zero: use the job's retry policy.</summary>
     internal TimeSpan Delay { get; private init; }
 
+    /// <summary>The end of a rate limit. The worker converts it to <see cref="Delay"/>, with its clock.</summary>
+    internal DateTimeOffset? Until { get; private init; }
+
+    internal bool PausesQueue { get; private init; }
+
     internal bool IsPlainSuccess => Kind == JobResultKind.Success && Output.Length == 0;
 
     /// <summary>The job has succeeded.</summary>
@@ -89,6 +94,32 @@ public sealed class JobResult
     /// <param name="reason">A human-readable reason, truncated to 5 KiB. Default: empty.</param>
     public static JobResult Snooze(TimeSpan after, string reason = "") =>
         new(JobResultKind.Snooze, reason) { Delay = Within(MinSnooze, after) };
+
+    /// <summary>
+    /// Reports that a service has limited the handler's rate, for example with HTTP 429. The job's fairness key or
+    /// queue is paused, and the job keeps its place. Its first 100 such reports do not count as attempts. A job with a
+    /// single attempt or <see cref="Delivery.AtMostOnce"/> causes the pause, but becomes dead.
+    /// <para>
+    /// The job is snoozed instead, and nothing is paused, if it has no key to pause or the cluster is below feature
+    /// level 2.
+    /// </para>
+    /// </summary>
+    /// <param name="retryAfter">
+    /// The length of the pause, clamped to between 1 s and <see cref="QueuePolicy.MaxHandlerPause"/>.
+    /// </param>
+    /// <param name="wholeQueue">Whether to pause the queue instead of the key. Default: false.</param>
+    /// <param name="reason">A human-readable reason, truncated to 5 KiB. Default: empty.</param>
+    public static JobResult RateLimited(TimeSpan retryAfter, bool wholeQueue = false, string reason = "") =>
+        new(JobResultKind.RateLimited, reason) { Delay = Within(MinSnooze, retryAfter), PausesQueue = wholeQueue };
+
+    /// <summary>
+    /// Reports a rate limit that ends at a given time; see <see cref="RateLimited(TimeSpan, bool, string)"/>.
+    /// </summary>
+    /// <param name="until">The end of the pause, on the worker's clock. The resulting length is clamped.</param>
+    /// <param name="wholeQueue">Whether to pause the queue instead of the key. Default: false.</param>
+    /// <param name="reason">A human-readable reason, truncated to 5 KiB. Default: empty.</param>
+    public static JobResult RateLimited(DateTimeOffset until, bool wholeQueue = false, string reason = "") =>
+        new(JobResultKind.RateLimited, reason) { Until = until, PausesQueue = wholeQueue };
 
     /// <summary>
     /// Reports that this worker cannot run the job and that the handler did nothing. The job is redelivered after 1 s

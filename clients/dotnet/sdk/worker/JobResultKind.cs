@@ -25,4 +25,7 @@ public enum JobResultKind
 
     /// <summary>The job is no longer needed. It is cancelled.</summary>
     Cancel,
+
+    /// <summary>The job waits while its fairness key or queue is paused. This does not count as an attempt.</summary>
+    RateLimited,
 }

@@ -1,5 +1,14 @@
 import { format } from "node:util";
-import { describeError, Fail, JobAbortedError, JobFailedError, messageOf, Snooze, type StopReason } from "../errors.js";
+import {
+  describeError,
+  Fail,
+  JobAbortedError,
+  JobFailedError,
+  messageOf,
+  RateLimited,
+  Snooze,
+  type StopReason,
+} from "../errors.js";
 import type { JobState } from "../handle.js";
 import { decodePayload, decodeResult, encodeResult } from "../json.js";
 import { runWithMiddleware } from "../middleware.js";
@@ -9,9 +18,8 @@ import type { WireAck, WireLease } from "../wire.js";
 import type { Handler, JobContext } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
-import { Lease } from "./lease.js";
+import { Lease, type LeaseServices } from "./lease.js";
 import { JobOutput } from "./output.js";
-import type { WorkerServices } from "./settings.js";
 import { probeThreadPool } from "./thread-pool.js";
 
 // More than the cluster stores of a result or an error, so that it still detects the truncation.
@@ -21,7 +29,7 @@ const NOTE_CHARACTERS = 256;
 // A heartbeat reports a run timeout as a cancellation, and the cluster's timer starts slightly before the worker's.
 const TIMEOUT_SKEW_MS = 1_000;
 
-export interface AttemptServices extends WorkerServices {
+export interface AttemptServices extends LeaseServices {
   thread: KeepAliveThread;
   deadlockDetector: DeadlockDetector;
   /** Whether the worker has been told to stop. A drain does not count, because it interrupts nothing. */
@@ -133,6 +141,11 @@ export class Attempt {
       return { success: result && truncate(result) };
     } catch (error) {
       if (error instanceof Snooze) return { snooze: error.delay };
+      if (error instanceof RateLimited) {
+        const pause = { retry_after: `${error.retryAfterMs}ms`, whole_queue: error.wholeQueue };
+        return { rate_limited: { ...pause, message: truncate(error.reason) } };
+      }
+
       if (error instanceof Fail) {
         return { fail: truncate((typeof error.message === "string" && error.message) || describeError(error)) };
       }

@@ -2,7 +2,7 @@ import type { JobDefinition } from "../definition.js";
 
 /**
  * Runs a job. The returned value is the job's result: JSON of up to 4 KiB. A handler that throws is retried, unless
- * it throws `Fail` or `Snooze`.
+ * it throws `Fail`, `Snooze` or `RateLimited`.
  */
 export type Handler<Payload, Result> = (payload: Payload, job: JobContext) => Result | PromiseLike<Result>;
 

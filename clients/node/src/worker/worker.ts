@@ -7,6 +7,7 @@ import { DeadlockDetector } from "./deadlock-detector.js";
 import { KeepAliveThread } from "./keep-alive-thread.js";
 import { Poller } from "./poller.js";
 import type { WorkerServices } from "./settings.js";
+import { SnoozeFallback } from "./snooze-fallback.js";
 import { killProcessIfExitHangs } from "./thread-pool.js";
 
 /** Runs jobs until it is stopped or drained. See `Sched.startWorker`. */
@@ -29,6 +30,7 @@ export class Worker {
       ...services,
       thread,
       deadlockDetector: new DeadlockDetector(services),
+      snoozeFallback: new SnoozeFallback(services.logger),
       isStopping: () => this.#shutdownTimer !== undefined,
       onLostSlot: this.#loseSlot.bind(this),
     };
@@ -45,7 +47,7 @@ export class Worker {
 
   /**
    * Takes no more jobs, and aborts the signals of running jobs after `shutdownTimeout`. From now on, a job whose
-   * handler throws anything but `Fail` or `Snooze` is released. Returns `done`.
+   * handler throws anything but `Fail`, `Snooze` or `RateLimited` is released. Returns `done`.
    */
   stop(): Promise<void> {
     this.#stopping.abort();

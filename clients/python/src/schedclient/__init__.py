@@ -8,9 +8,19 @@ from ._batches import AsyncBatch, Batch
 from ._calendars import AsyncCalendars, CalendarInfo, CalendarOptions, CalendarResult, Calendars
 from ._clients import AsyncSched, Sched
 from ._definitions import AsyncJobDefinition, JobDefinition
-from ._errors import Fail, JobCancelledError, JobFailedError, ResultError, SchedError, Snooze, SubmitManyError
+from ._errors import (
+    Fail,
+    JobCancelledError,
+    JobFailedError,
+    RateLimited,
+    ResultError,
+    SchedError,
+    Snooze,
+    SubmitManyError,
+)
 from ._handles import AsyncJobHandle, JobHandle
-from ._models import BatchInfo, BatchState, JobInfo, JobState, Progress
+from ._keys import AsyncKeys, KeyLimits, Keys, KeySettings
+from ._models import BatchInfo, BatchState, JobInfo, JobState, Pause, PauseSource, Progress
 from ._options import (
     DefinitionOptions,
     Duration,
@@ -31,6 +41,7 @@ __all__ = [
     "AsyncCalendars",
     "AsyncJobDefinition",
     "AsyncJobHandle",
+    "AsyncKeys",
     "AsyncSched",
     "Batch",
     "BatchInfo",
@@ -50,10 +61,16 @@ __all__ = [
     "JobInfo",
     "JobOptions",
     "JobState",
+    "KeyLimits",
+    "KeySettings",
+    "Keys",
+    "Pause",
+    "PauseSource",
     "PreparedJob",
     "Progress",
     "QueueOptions",
     "RateLimit",
+    "RateLimited",
     "ResultError",
     "RetryPolicy",
     "Sched",

@@ -14,6 +14,7 @@ from ._codec import UNTYPED, FunctionCodec
 from ._core import Core, Handler, SubmitMiddleware, with_unique_key
 from ._definitions import AsyncJobDefinition, JobDefinition
 from ._handles import AsyncJobHandle, JobHandle
+from ._keys import AsyncKeys, Keys
 from ._models import JobInfo, Json
 from ._options import (
     DefinitionOptions,
@@ -185,6 +186,11 @@ class Sched(_Client):
         """The calendars of non-business days that schedules share."""
         return Calendars(self._core)
 
+    @property
+    def keys(self) -> Keys:
+        """The limits, weights and pauses of single fairness keys."""
+        return Keys(self._core)
+
     @overload
     def job(self, function: Callable[P, Coroutine[Any, Any, R]], /) -> JobDefinition[P, R, Coroutine[Any, Any, R]]: ...
     @overload
@@ -256,6 +262,11 @@ class AsyncSched(_Client):
     def calendars(self) -> AsyncCalendars:
         """The calendars of non-business days that schedules share."""
         return AsyncCalendars(self._core)
+
+    @property
+    def keys(self) -> AsyncKeys:
+        """The limits, weights and pauses of single fairness keys."""
+        return AsyncKeys(self._core)
 
     @overload
     def job(

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
-from datetime import timedelta
-from typing import TYPE_CHECKING, Any
+from datetime import UTC, datetime, timedelta
+from typing import Any
 
-if TYPE_CHECKING:
-    from ._models import JobInfo
+from ._models import JobInfo, parse_seconds
 
 UNKNOWN, INVALID_ARGUMENT, DEADLINE_EXCEEDED, PERMISSION_DENIED, RESOURCE_EXHAUSTED = 2, 3, 4, 7, 8
 INTERNAL, UNAVAILABLE = 13, 14
@@ -88,6 +88,37 @@ class Snooze(Exception):
     def __init__(self, delay: timedelta | str) -> None:
         super().__init__(delay)
         self.delay = delay
+
+
+class RateLimited(Exception):
+    """Raise this in a handler to pause the job's fairness key, because a service has limited its rate.
+
+    The job keeps its place, and the first 100 times use no attempt. A job without a key is snoozed instead, and a job
+    with a single attempt fails. Below the cluster's feature level 2, the job is snoozed and nothing is paused.
+
+    Args:
+        retry_after: The length of the pause, such as ``"30s"``, or its end. The cluster clamps the length to between
+            1 s and the queue's ``max_handler_pause`` (default: 1 h).
+        whole_queue: Pauses the queue instead of the key.
+        reason: Appears in the job's history.
+    """
+
+    def __init__(self, retry_after: timedelta | datetime | str, *, whole_queue: bool = False, reason: str = "") -> None:
+        super().__init__(retry_after)
+        self.retry_after = max(_to_timedelta(retry_after), timedelta(0))
+        self.whole_queue = whole_queue
+        self.reason = reason
+
+
+def _to_timedelta(retry_after: object) -> timedelta:
+    if isinstance(retry_after, timedelta):
+        return retry_after
+    if isinstance(retry_after, datetime) and retry_after.utcoffset() is not None:
+        return retry_after - datetime.now(UTC)
+    if isinstance(retry_after, str) and re.fullmatch(r"(\d+(\.\d+)?(ms|[smhd]))+", retry_after):
+        return timedelta(seconds=parse_seconds(retry_after))
+    forms = "a timedelta, a duration such as '30s', or a datetime with a time zone"
+    raise ValueError(f"'retry_after' is {retry_after!r}, but must be {forms}.")
 
 
 def error_from_json(error: Mapping[str, Any]) -> SchedError:

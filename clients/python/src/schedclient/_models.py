@@ -1,5 +1,6 @@
 """Snapshots of jobs and batches."""
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -7,6 +8,8 @@ from enum import StrEnum
 from typing import Any, Self
 
 Json = dict[str, Any]
+
+_UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
 
 class JobState(StrEnum):
@@ -31,6 +34,24 @@ class BatchState(StrEnum):
     CANCELLED = "BATCH_CANCELLED"
 
 
+class PauseSource(StrEnum):
+    """Who paused a key or a queue. Each source has its own pause, which no other source shortens or ends."""
+
+    OPERATOR = "OPERATOR"
+    APPLICATION = "APPLICATION"
+    HANDLER = "HANDLER"
+
+
+@dataclass(frozen=True, slots=True)
+class Pause:
+    """A pause that is in effect. ``until`` is None if it has no end, and ``key`` is None if it pauses a whole queue."""
+
+    source: PauseSource
+    until: datetime | None
+    note: str
+    key: str | None
+
+
 @dataclass(frozen=True, slots=True)
 class Progress:
     """A handler's latest progress report. ``percent`` is from 0 to 100."""
@@ -44,6 +65,8 @@ class JobInfo:
     """A job at one point in time. ``raw`` has every field of the HTTP API's response.
 
     For a ready job in an ordered queue, ``behind`` is the ID of the job that is first in line for its key.
+    ``pauses`` has the pauses of a waiting job's key and queue. ``held_by_override`` is true if a limit in its key's
+    override holds a ready job back.
     """
 
     id: str
@@ -55,6 +78,8 @@ class JobInfo:
     progress: Progress | None
     error: str
     behind: str | None
+    pauses: tuple[Pause, ...]
+    held_by_override: bool
     raw: Mapping[str, Any] = field(repr=False)
 
     @property
@@ -75,6 +100,8 @@ class JobInfo:
             progress=None if progress is None else Progress(progress.get("percent", 0), progress.get("note", "")),
             error=job.get("error", ""),
             behind=job.get("behind") or None,
+            pauses=parse_pauses(job),
+            held_by_override=job.get("held_by_override", False),
             raw=job,
         )
 
@@ -111,3 +138,15 @@ class BatchInfo:
 
 def parse_time(text: str | None) -> datetime | None:
     return datetime.fromisoformat(text) if text else None
+
+
+def parse_seconds(duration: str) -> float:
+    """Converts a duration in a response, such as ``1m30s``, to seconds."""
+    return sum(float(count) * _UNIT_SECONDS[unit] for count, unit in re.findall(r"([\d.]+)(ms|[smhd])", duration))
+
+
+def parse_pauses(message: Json) -> tuple[Pause, ...]:
+    return tuple(
+        Pause(PauseSource(each["source"]), parse_time(each.get("until")), each.get("note", ""), each.get("key"))
+        for each in message.get("pauses", ())
+    )

@@ -21,8 +21,8 @@ internal struct FairnessKeyRow : IRow
     public int FirstSubqueueSlot;
 
     /// <summary>
-    /// True if the key has reached its concurrency or rate limit, in which case its subqueues are excluded from the
-    /// round-robin.
+    /// True if the key is paused or has reached its concurrency or rate limit, in which case its subqueues are excluded
+    /// from the round-robin.
     /// </summary>
     public bool IsThrottled;
 

@@ -10,7 +10,7 @@ internal sealed partial class ReadyRuns
     private const int MaxTicketsPerKeyScan = 16_384;
 
     /// <inheritdoc cref="QueueQueries.ListFairnessKeys"/>
-    public int ListFairnessKeys(uint ns, int from, int maxKeys, List<KeyView> into)
+    public int ListFairnessKeys(uint ns, int from, int maxKeys, List<KeyBacklogView> into)
     {
         var slot = _keyRows.FindNextUsedSlot(from);
         for (var i = 0; i < maxKeys && slot >= 0; i++, slot = _keyRows.FindNextUsedSlot(slot + 1))
@@ -25,7 +25,7 @@ internal sealed partial class ReadyRuns
         return slot;
     }
 
-    public KeyView? FindKeyView(QueueState queue, ReadOnlySpan<byte> name) =>
+    public KeyBacklogView? FindKeyView(QueueState queue, ReadOnlySpan<byte> name) =>
         queue.ReadOnlyRow.ReadyCount + queue.ReadOnlyRow.LeasedCount > 0
         && TryFindKey(queue, JobIds.ComputeKeyHash(entry.HashKey, queue.Number, name), out var key)
         && CountReadyRunsOfKey(in key) + key.LeasedCount > 0
@@ -100,10 +100,10 @@ internal sealed partial class ReadyRuns
 
     // The limits are evaluated here, because a key is marked as throttled only when a grant reaches it. That does not
     // happen while all workers are busy.
-    private KeyView CreateKeyView(QueueState queue, in FairnessKeyRow key) =>
+    private KeyBacklogView CreateKeyView(QueueState queue, in FairnessKeyRow key) =>
         new(
             key.QueueId, key.KeyHash, CountReadyRunsOfKey(in key), key.LeasedCount,
-            GetBlockReason(queue.Limits.PerKey, in key).Reason);
+            GetBlockReason(queue, in key).Reason);
 
     private long CountReadyRunsOfKey(in FairnessKeyRow key) =>
         key.ReadyCount + PeekOrderedKey(key.KeyHash).WaitingCount;
@@ -114,8 +114,8 @@ internal sealed partial class ReadyRuns
 /// <param name="KeyHash">The key's hash. The key's name is stored only in its jobs.</param>
 /// <param name="ReadyCount">The number of ready runs.</param>
 /// <param name="LeasedCount">The number of leased runs.</param>
-/// <param name="ReachedLimit">The per-key limit that the key has reached, if any.</param>
-public readonly record struct KeyView(
+/// <param name="ReachedLimit">The key's pause, or the per-key limit that it has reached, if any.</param>
+public readonly record struct KeyBacklogView(
     uint QueueId, long KeyHash, long ReadyCount, long LeasedCount, BlockReason ReachedLimit);
 
 /// <summary>The run at the head of a fairness key's backlog.</summary>

@@ -40,12 +40,17 @@ internal sealed partial class ReadyRuns
             };
         }
 
-        return TryFindKey(queue, keyHash, out var key) ? GetBlockReason(limits.PerKey, in key) : default;
+        return TryFindKey(queue, keyHash, out var key) ? GetBlockReason(queue, in key) : default;
     }
 
     private static BlockedRun GetBlockReason(in OrderedKeyRow order) => order.IsBlocked
         ? new BlockedRun(BlockReason.KeyBlocked) { BlockingRunSeq = order.HeadSeq }
         : new BlockedRun(BlockReason.KeyOrder) { BlockingRunSeq = order.LeasableSeq };
+
+    private BlockedRun GetBlockReason(QueueState queue, in FairnessKeyRow key) =>
+        queue.GetKeySettings(key.KeyHash).IsPaused
+            ? new BlockedRun(BlockReason.KeyPaused)
+            : GetBlockReason(queue.GetKeyLimit(key.KeyHash), in key);
 
     private BlockedRun GetBlockReason(RunLimit limit, in FairnessKeyRow key) =>
         key.ReadyCount == 0 && PeekOrderedKey(key.KeyHash) is { WaitingCount: > 0 } order ? GetBlockReason(in order)
@@ -70,7 +75,7 @@ internal sealed partial class ReadyRuns
                 return true;
             }
 
-            keyHash = (keyHash + 2) & long.MaxValue;
+            keyHash = JobIds.GetNextKeyHash(keyHash);
         }
 
         return false;
@@ -98,6 +103,8 @@ public enum BlockReason
 
     /// <summary>The queue is ordered, and an earlier run of the key is dead or unknown.</summary>
     KeyBlocked,
+
+    KeyPaused,
 }
 
 /// <summary>Details of why a ready run cannot be leased.</summary>

@@ -46,7 +46,8 @@ internal sealed partial class ReadyRuns
             {
                 var queue = queues[_keyRows.GetReadOnly(key).QueueId];
                 var wasGrantable = queue.LeasableCount > 0;
-                _keyRows[key].LeaseRateLimiter.ChangeRate(queue.Limits.PerKey.Rate, entry.SteadyMs);
+                var limit = queue.GetKeyLimit(_keyRows[key].KeyHash);
+                _keyRows[key].LeaseRateLimiter.ChangeRate(limit.Rate, entry.SteadyMs);
                 RecheckKeyThrottle(queue, key);
                 NotifyIfGrantable(queue, wasGrantable);
             }

@@ -32,7 +32,7 @@ internal sealed partial class ReadyRuns
             if (band.IsCreated)
             {
                 _subqueues.GetReadOnly(band.RequeuedSubqueueSlot).Tickets.AddFirst(runs.LiveSeqs, ref window);
-                AddNextRunsToWindow(in band, LookaheadTurns * queue.RunsPerFairnessTurn, ref window);
+                AddBandToWindow(queue, priority, seqs.Length - window.Count, ref window);
             }
         }
 
@@ -52,14 +52,7 @@ internal sealed partial class ReadyRuns
             }
 
             oldestMs = Math.Min(oldestMs, GetFirstReadyMs(band.RequeuedSubqueueSlot));
-            var subqueue = band.CurrentSubqueueSlot;
-            for (var i = 0; i < MaxSubqueuesPerScan && subqueue >= 0; i++)
-            {
-                oldestMs = Math.Min(oldestMs, GetFirstReadyMs(subqueue));
-                subqueue = _subqueues.GetReadOnly(subqueue).NextInRing == band.CurrentSubqueueSlot
-                    ? -1
-                    : _subqueues.GetReadOnly(subqueue).NextInRing;
-            }
+            oldestMs = Math.Min(oldestMs, GetOldestHeadMs(queue, priority, dropsStaleTickets: false));
         }
 
         for (var subqueue = queue.ReadOnlyRow.FirstSkippedSubqueueSlot;
@@ -128,15 +121,20 @@ internal sealed partial class ReadyRuns
         return count;
     }
 
-    private void AddNextRunsToWindow(in PriorityBand band, int maxRuns, ref RunWindow window)
+    // Each ring gets its share of the window, because the rings are served in parallel.
+    private void AddBandToWindow(QueueState queue, int priority, int runsLeft, ref RunWindow window)
     {
-        var subqueue = band.CurrentSubqueueSlot;
-        while (subqueue >= 0 && !window.IsFull)
+        var maxRunsPerKey = LookaheadTurns * queue.RunsPerFairnessTurn;
+        for (var index = 0; index < CountRings(queue, priority); index++)
         {
-            ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
-            var isAlone = row.NextInRing == subqueue;
-            row.Tickets.AddFirst(runs.LiveSeqs, ref window, isAlone ? int.MaxValue : maxRuns);
-            subqueue = row.NextInRing == band.CurrentSubqueueSlot ? -1 : row.NextInRing;
+            var ring = GetRing(queue, priority, index);
+            var endCount = window.Count + (queue.FindWeightedBand(priority)?.GetShare(index, runsLeft) ?? runsLeft);
+            for (var subqueue = ring.CurrentSlot; subqueue >= 0 && !window.IsFull && window.Count < endCount;
+                subqueue = ring.GetNext(_subqueues, subqueue))
+            {
+                var maxRuns = Math.Min(endCount - window.Count, ring.Count == 1 ? int.MaxValue : maxRunsPerKey);
+                _subqueues.GetReadOnly(subqueue).Tickets.AddFirst(runs.LiveSeqs, ref window, maxRuns);
+            }
         }
     }
 }

@@ -15,9 +15,48 @@ internal sealed partial class ReadyRuns : ISnapshotPart
             queue => _queuesWithNewLimits.Add(queue));
         fields.Serialize(_subqueues, pool);
         fields.Serialize(_orderedKeys, pool, IndexOrderedKey);
+        if (entry.FeatureLevel >= FeatureLevels.Version1)
+        {
+            fields.SerializeLargeList(
+                [.. ListWeightedBands()],
+                new BandOfQueue(0, 0, new WeightedBand()),
+                SerializeWeightedBand,
+                item => queues[item.QueueId].SetWeightedBand(item.Priority, item.Band));
+        }
+
         if (fields.IsReading)
         {
             RestoreThrottleTimers();
+            RecountRings();
+        }
+    }
+
+    private IEnumerable<BandOfQueue> ListWeightedBands() =>
+        from queue in queues.All
+        where queue.MayHaveWeightedBands
+        from priority in Enumerable.Range(0, Limits.PriorityCount)
+        where queue.FindWeightedBand(priority) is not null
+        select new BandOfQueue(queue.Number, priority, queue.FindWeightedBand(priority)!);
+
+    private static BandOfQueue SerializeWeightedBand(ref SnapshotFields fields, BandOfQueue item)
+    {
+        var (queue, priority) = (fields.Serialize(item.QueueId), fields.Serialize(item.Priority));
+        var band = fields.IsReading ? new WeightedBand() : item.Band;
+        band.SerializeFields(ref fields);
+        return new BandOfQueue(queue, priority, band);
+    }
+
+    private void RecountRings()
+    {
+        foreach (var queue in queues.All)
+        {
+            for (var priority = 0; priority < Limits.PriorityCount; priority++)
+            {
+                if (queue[priority].IsCreated)
+                {
+                    queue[priority].Ring.Recount(_subqueues);
+                }
+            }
         }
     }
 
@@ -41,4 +80,6 @@ internal sealed partial class ReadyRuns : ISnapshotPart
             }
         }
     }
+
+    private readonly record struct BandOfQueue(uint QueueId, int Priority, WeightedBand Band);
 }

@@ -30,7 +30,13 @@ internal sealed partial class ReadyRuns : ITimedPart
         {
             ref var row = ref _keyRows[key];
             row.LeasedCount++;
-            row.LeaseRateLimiter.ConsumePermits(queue.Limits.PerKey.Rate, entry.SteadyMs);
+            row.LeaseRateLimiter.ConsumePermits(queue.GetKeyLimit(row.KeyHash).Rate, entry.SteadyMs);
+
+            // A key at its limit is otherwise throttled at its next turn, and would add to its ring's rate until then.
+            if (queue.KeySettings is { HasWeights: true })
+            {
+                ThrottleKeyIfAtLimit(queue, key);
+            }
         }
     }
 
@@ -114,27 +120,30 @@ internal sealed partial class ReadyRuns : ITimedPart
             return true;
         }
 
-        if (!_keyRows[key].IsThrottled && !IsKeyWithinLimits(queue, in _keyRows[key]))
-        {
-            ThrottleKey(queue, key);
-        }
-
+        ThrottleKeyIfAtLimit(queue, key);
         return !_keyRows[key].IsThrottled;
     }
 
-    private bool IsKeyWithinLimits(QueueState queue, in FairnessKeyRow key) =>
-        queue.Limits.PerKey.HasCapacityFor(key.LeasedCount)
-        && key.LeaseRateLimiter.CanAcquire(queue.Limits.PerKey.Rate, entry.SteadyMs);
+    private bool CanKeyLease(QueueState queue, in FairnessKeyRow key) =>
+        queue.GetKeySettings(key.KeyHash) is { IsPaused: false } settings
+        && IsKeyWithinLimit(settings.Override.GetEffectiveLimit(queue.Limits.PerKey), in key);
 
-    private void ThrottleKey(QueueState queue, int key)
+    private bool IsKeyWithinLimit(in RunLimit limit, in FairnessKeyRow key) =>
+        limit.HasCapacityFor(key.LeasedCount) && key.LeaseRateLimiter.CanAcquire(limit.Rate, entry.SteadyMs);
+
+    private void ThrottleKeyIfAtLimit(QueueState queue, int key)
     {
         ref var row = ref _keyRows[key];
-        Invariant.Holds(!row.IsThrottled);
+        if (row.IsThrottled || CanKeyLease(queue, in row))
+        {
+            return;
+        }
+
         row.IsThrottled = true;
         queue.KeyThrottledRunCount += row.ReadyCount;
         for (var subqueue = row.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
         {
-            queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues).RemoveFromRoundRobin(_subqueues, subqueue);
+            RemoveFromRoundRobin(queue, subqueue);
         }
 
         ScheduleRateRecheck(queue, ref row);
@@ -144,7 +153,7 @@ internal sealed partial class ReadyRuns : ITimedPart
     private void RecheckKeyThrottle(QueueState queue, int key)
     {
         ref var row = ref _keyRows[key];
-        if (row.IsThrottled && IsKeyWithinLimits(queue, in row))
+        if (row.IsThrottled && CanKeyLease(queue, in row))
         {
             row.IsThrottled = false;
             queue.KeyThrottledRunCount -= row.ReadyCount;
@@ -152,8 +161,7 @@ internal sealed partial class ReadyRuns : ITimedPart
             {
                 if (_subqueues[subqueue].Tickets.Count > 0)
                 {
-                    queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues)
-                        .AddToRoundRobin(_subqueues, subqueue);
+                    AddToRoundRobin(queue, subqueue);
                 }
             }
         }
@@ -165,12 +173,13 @@ internal sealed partial class ReadyRuns : ITimedPart
         RemoveKeyIfIdle(queue, key);
     }
 
-    // Only rate limits need a timer: a key at its concurrency limit is checked when a lease ends.
+    // Only rate limits need a timer: a key is also checked when a lease or a pause ends.
     private void ScheduleRateRecheck(QueueState queue, ref FairnessKeyRow key)
     {
-        if (queue.Limits.PerKey.HasCapacityFor(key.LeasedCount))
+        var limit = queue.GetKeyLimit(key.KeyHash);
+        if (limit.HasCapacityFor(key.LeasedCount) && !queue.GetKeySettings(key.KeyHash).IsPaused)
         {
-            SetKeyTimer(ref key, key.LeaseRateLimiter.GetNextAllowedMs(queue.Limits.PerKey.Rate));
+            SetKeyTimer(ref key, key.LeaseRateLimiter.GetNextAllowedMs(limit.Rate));
         }
     }
 
@@ -215,7 +224,7 @@ internal sealed partial class ReadyRuns : ITimedPart
         {
             var subqueue = row.FirstSubqueueSlot;
             row.FirstSubqueueSlot = _subqueues[subqueue].NextSlotOfKey;
-            queue.GetOrCreateBand(_subqueues[subqueue].Priority, _subqueues).RemoveFromRoundRobin(_subqueues, subqueue);
+            RemoveFromRoundRobin(queue, subqueue);
             _subqueues[subqueue].Tickets.Clear(pool);
             _subqueues.Remove(subqueue);
         }
@@ -225,7 +234,7 @@ internal sealed partial class ReadyRuns : ITimedPart
             return;
         }
 
-        if (queue.Limits.PerKey.Rate.IsSet && row.LeaseRateLimiter.BucketFullAtMs > entry.SteadyMs)
+        if (queue.GetKeyLimit(row.KeyHash).Rate.IsSet && row.LeaseRateLimiter.BucketFullAtMs > entry.SteadyMs)
         {
             SetKeyTimer(ref row, row.LeaseRateLimiter.BucketFullAtMs);
             return;

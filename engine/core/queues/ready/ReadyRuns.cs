@@ -44,13 +44,13 @@ internal sealed partial class ReadyRuns(
         }
 
         ref var band = ref queue.GetOrCreateBand(ticket.Priority, _subqueues);
-        if (isReturned)
+        if (!isReturned)
+        {
+            AppendToSubqueue(queue, key, in ticket);
+        }
+        else if (!TryReturnToFrontOfKey(queue, key, in ticket))
         {
             _subqueues[band.RequeuedSubqueueSlot].Tickets.Append(pool, in ticket);
-        }
-        else
-        {
-            AppendToSubqueue(ref band, key, in ticket);
         }
 
         NotifyIfGrantable(queue, wasGrantable);
@@ -76,7 +76,7 @@ internal sealed partial class ReadyRuns(
         ref var band = ref queue.GetOrCreateBand(priority, _subqueues);
         CompactIfWasteful(band.UnkeyedSubqueueSlot, queue.ReadyCount);
         _subqueues[band.UnkeyedSubqueueSlot].Tickets.TakeAll(tickets);
-        band.AddToRoundRobin(_subqueues, band.UnkeyedSubqueueSlot);
+        AddToRoundRobin(queue, band.UnkeyedSubqueueSlot);
         NotifyIfGrantable(queue, wasGrantable);
     }
 
@@ -99,8 +99,7 @@ internal sealed partial class ReadyRuns(
             return;
         }
 
-        ref var band = ref queue.GetOrCreateBand(ticket.Priority, _subqueues);
-        AppendToSubqueue(ref band, ticket.IsPlain ? NoKey : GetOrAddKeySlot(queue, ticket.Seq), in ticket);
+        AppendToSubqueue(queue, ticket.IsPlain ? NoKey : GetOrAddKeySlot(queue, ticket.Seq), in ticket);
     }
 
     /// <summary>
@@ -119,7 +118,7 @@ internal sealed partial class ReadyRuns(
 
         if (queue.ReadyCount == 0)
         {
-            queue.DropStaleTickets(_subqueues, pool);
+            DropStaleTickets(queue);
             DropSkippedSubqueues(queue);
         }
     }
@@ -154,11 +153,17 @@ internal sealed partial class ReadyRuns(
                 return existingSlot;
             }
 
-            keyHash = runs.OptionRows[optionSlot].Options.FairnessKeyHash = (keyHash + 2) & long.MaxValue;
+            keyHash = runs.OptionRows[optionSlot].Options.FairnessKeyHash = JobIds.GetNextKeyHash(keyHash);
         }
 
         var key = _keyRows.Add();
-        _keyRows[key] = new FairnessKeyRow { KeyHash = keyHash, QueueId = queue.Number, FirstSubqueueSlot = -1 };
+        _keyRows[key] = new FairnessKeyRow
+        {
+            KeyHash = keyHash,
+            QueueId = queue.Number,
+            FirstSubqueueSlot = -1,
+            IsThrottled = queue.GetKeySettings(keyHash).IsPaused,
+        };
         _keySlotByHash.Add(keyHash, key);
         return key;
     }
@@ -177,10 +182,10 @@ internal sealed partial class ReadyRuns(
         var stepMs = queue.PriorityAgingMs > 0 ? queue.PriorityAgingMs : Ticket.MaxDue + 1;
         for (var priority = 0; priority < Limits.PriorityCount && priority * stepMs < bestRank; priority++)
         {
-            if (queue[priority].IsCreated && TryFindNextRun(queue, ref queue[priority], out var candidate))
+            if (queue[priority].IsCreated && TryFindNextRunInBand(queue, priority, out var candidate))
             {
                 var readyMs = queue.PriorityAgingMs > 0
-                    ? GetOldestDueMsInBand(in queue[priority], in candidate)
+                    ? Math.Min(candidate.Ticket.Due, GetOldestHeadMs(queue, priority, dropsStaleTickets: true))
                     : candidate.Ticket.Due;
                 if (readyMs + (priority * stepMs) < bestRank)
                 {
@@ -198,10 +203,9 @@ internal sealed partial class ReadyRuns(
     {
         Invariant.Holds(_subqueues[next.SubqueueSlot].Tickets.First() == next.Ticket);
         _subqueues[next.SubqueueSlot].Tickets.RemoveFirst(pool);
-        ref var band = ref queue[next.Ticket.Priority];
-        if (next.SubqueueSlot != band.RequeuedSubqueueSlot)
+        if (next.SubqueueSlot != queue[next.Ticket.Priority].RequeuedSubqueueSlot)
         {
-            band.ChargeRunToTurn(_subqueues, queue.RunsPerFairnessTurn);
+            ChargeRunToTurn(queue, next.Ticket.Priority, next.SubqueueSlot);
         }
     }
 
@@ -225,30 +229,33 @@ internal sealed partial class ReadyRuns(
         runs.TimingWheel.Insert(changed.Ticket);
     }
 
-    private void AppendToSubqueue(ref PriorityBand band, int key, in Ticket ticket)
+    private void AppendToSubqueue(QueueState queue, int key, in Ticket ticket)
     {
+        ref var band = ref queue.GetOrCreateBand(ticket.Priority, _subqueues);
         var subqueue = key == NoKey ? band.UnkeyedSubqueueSlot : GetOrAddSubqueue(key, ticket.Priority);
         _subqueues[subqueue].Tickets.Append(pool, in ticket);
         if (key == NoKey || !_keyRows[key].IsThrottled)
         {
-            band.AddToRoundRobin(_subqueues, subqueue);
+            AddToRoundRobin(queue, subqueue);
         }
     }
 
-    /// <summary>The earliest ready time among the subqueue heads.</summary>
-    private long GetOldestDueMsInBand(in PriorityBand band, in NextRun next)
+    /// <summary>
+    /// Frees all tickets of a queue that has no ready runs. Any tickets still in such a queue are stale, left behind by
+    /// runs that finished or moved.
+    /// </summary>
+    private void DropStaleTickets(QueueState queue)
     {
-        var oldestMs = next.Ticket.Due;
-        var subqueue = band.CurrentSubqueueSlot;
-        for (var i = 0; i < MaxSubqueuesPerScan && subqueue >= 0; i++)
+        Invariant.Holds(queue.KeyThrottledRunCount == 0);
+        foreach (ref readonly var band in queue.ReadOnlyRow.BandsByPriority[..])
         {
-            oldestMs = TryPeekValidTicket(subqueue, out var head) ? Math.Min(oldestMs, head.Due) : oldestMs;
-            subqueue = _subqueues[subqueue].NextInRing == band.CurrentSubqueueSlot
-                ? -1
-                : _subqueues[subqueue].NextInRing;
+            if (band.IsCreated)
+            {
+                _subqueues[band.RequeuedSubqueueSlot].Tickets.Clear(pool);
+                _subqueues[band.UnkeyedSubqueueSlot].Tickets.Clear(pool);
+                RemoveFromRoundRobin(queue, band.UnkeyedSubqueueSlot);
+            }
         }
-
-        return oldestMs;
     }
 
     private int GetOrAddSubqueue(int key, int priority)
@@ -267,8 +274,9 @@ internal sealed partial class ReadyRuns(
         return _keyRows[key].FirstSubqueueSlot = added;
     }
 
-    private bool TryFindNextRun(QueueState queue, ref PriorityBand band, out NextRun next)
+    private bool TryFindNextRunInBand(QueueState queue, int priority, out NextRun next)
     {
+        ref var band = ref queue[priority];
         while (TryPeekValidTicket(band.RequeuedSubqueueSlot, out var head))
         {
             var key = head.IsPlain ? NoKey : GetOrAddKeySlot(queue, head.Seq);
@@ -281,12 +289,14 @@ internal sealed partial class ReadyRuns(
             // The key is throttled, so the run waits in its key's subqueue.
             _subqueues[band.RequeuedSubqueueSlot].Tickets.RemoveFirst(pool);
             entry.SpendWorkUnits(1);
-            AppendToSubqueue(ref band, key, in head);
+            if (!TryReturnToFrontOfKey(queue, key, in head))
+            {
+                AppendToSubqueue(queue, key, in head);
+            }
         }
 
-        while (entry.WorkUnitsLeft > 0 && band.CurrentSubqueueSlot >= 0)
+        while (entry.WorkUnitsLeft > 0 && GetCurrentSubqueue(queue, priority) is >= 0 and var subqueue)
         {
-            var subqueue = band.CurrentSubqueueSlot;
             if (!TryPassKeyLimits(queue, _subqueues[subqueue].KeySlot))
             {
                 entry.SpendWorkUnits(1);
@@ -298,7 +308,7 @@ internal sealed partial class ReadyRuns(
             }
             else if (_subqueues[subqueue].Tickets.Count == 0)
             {
-                band.RemoveFromRoundRobin(_subqueues, subqueue);
+                RemoveFromRoundRobin(queue, subqueue);
             }
         }
 

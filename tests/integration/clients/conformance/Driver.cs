@@ -30,7 +30,9 @@ internal sealed record DriverResponse
 
     public bool Duplicate { get; init; }
 
-    /// <summary>For each job of <c>submitMany</c>, its ID or the reason for its rejection.</summary>
+    /// <summary>
+    /// For each job of <c>submitMany</c>, its ID or the reason for its rejection. Other requests list names here.
+    /// </summary>
     public string[] Results { get; init; } = [];
 
     public int Value { get; init; }

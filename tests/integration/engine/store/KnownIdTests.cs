@@ -23,7 +23,7 @@ public sealed class KnownIdTests : IDisposable
     public KnownIdTests()
     {
         (_shortens, _keeps) = (new Replica($"{_directory.Path}/a"), new Replica($"{_directory.Path}/b"));
-        Do(new Genesis(0, new HashKey(1, 2), Guid.Empty, 1));
+        Do(new Genesis(0, new HashKey(1, 2), Guid.Empty, FeatureLevels.MaxSupported));
         Do(new OpenSession(new SessionId(1, 1), "default", ["q"], Limits.MaxSessionTtlMs, "w"));
     }
 

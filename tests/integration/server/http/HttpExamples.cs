@@ -85,6 +85,17 @@ internal static class HttpExamples
         ("ApplyScheduleSet", """{"namespace": "shop", "set": "app", "build": "b1"}"""),
         ("PauseQueue", """{"namespace": "shop", "name": "other", "note": "for a test"}"""),
         ("ResumeQueue", """{"namespace": "shop", "name": "other"}"""),
+        ("PutKeyOverride", """
+            {"namespace": "shop", "queue": "other", "key": "acme/ü ?", "max_concurrency": 5, "weight": 3,
+             "rate": {"count": 10, "period": "1m"}, "version": 2}
+            """),
+        ("PauseKey", """
+            {"namespace": "shop", "queue": "other", "key": "acme/ü ?", "note": "for a test", "source": "APPLICATION"}
+            """),
+        ("GetKey", """{"namespace": "shop", "queue": "other", "key": "acme/ü ?"}"""),
+        ("ListKeys", """{"namespace": "shop", "queue": "other", "page_size": 2}"""),
+        ("ResumeKey", """{"namespace": "shop", "queue": "other", "key": "acme/ü ?", "source": "APPLICATION"}"""),
+        ("DeleteKeyOverride", """{"namespace": "shop", "queue": "other", "key": "acme/ü ?", "version": 1}"""),
         ("DeclareQueueOrdering", """{"namespace": "shop", "queues": [{"name": "hooks", "ordering": "BLOCK"}]}"""),
         ("GetQueueOrdering", """{"namespace": "shop", "name": "other"}"""),
         ("GetStats", """{"namespace": "shop", "period": "1h"}"""),

@@ -148,7 +148,8 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
         await Runtime.ProposeAsync("test", new PutNamespace(name, CreateQueues: true));
 
     /// <summary>Submits jobs with the same delay. Returns their sequence numbers.</summary>
-    public async Task<long[]> SubmitAsync(string space, string queue, int jobs, int delayMs = 0, string type = "")
+    public async Task<long[]> SubmitAsync(
+        string space, string queue, int jobs, int delayMs = 0, string type = "", string key = "")
     {
         var specs = new NewJob[jobs];
         var body = BodyOf(type);
@@ -160,7 +161,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
                 Id = id,
                 DueMs = delayMs,
                 DueIsDelay = true,
-                Spec = new JobSpec { Priority = 3, Body = body },
+                Spec = new JobSpec { Priority = 3, Body = body, Key = Encoding.UTF8.GetBytes(key) },
             };
         }
 

@@ -19,6 +19,7 @@ public sealed class HttpJobResponseTests : IDisposable
     private readonly List<string> _heard = [];
     private readonly Dictionary<string, string> _jobHeaders = [];
     private (string Name, string Value)[] _headers = [];
+    private bool _pausesWholeQueue;
 
     public HttpJobResponseTests()
     {
@@ -45,6 +46,22 @@ public sealed class HttpJobResponseTests : IDisposable
 
         Assert.Equal(JobResultKind.Fail, result.Kind);
         Golden.Check(result.Error.Replace(Site, "SITE/", StringComparison.Ordinal), data);
+    }
+
+    [Theory]
+    [InlineData("429 Slow down\r\nRetry-After: 7200", false, JobResultKind.RateLimited, 7_200)]
+    [InlineData("429 Slow down\r\nRetry-After: 30", true, JobResultKind.RateLimited, 30)]
+    [InlineData("429 Slow down", true, JobResultKind.Retry, 0)]
+    [InlineData("503 Busy\r\nRetry-After: 7200", true, JobResultKind.Snooze, 3_600)]
+    public async Task Only_a_429_with_Retry_After_pauses_and_the_queue_only_on_request(
+        string head, bool pausesWholeQueue, JobResultKind kind, int seconds)
+    {
+        _pausesWholeQueue = pausesWholeQueue;
+
+        var result = await CallAsync("", $"HTTP/1.1 {head}\r\nContent-Length: 0\r\n\r\n");
+
+        Assert.Equal((kind, TimeSpan.FromSeconds(seconds)), (result.Kind, result.Delay));
+        Assert.Equal(pausesWholeQueue && kind == JobResultKind.RateLimited, result.PausesQueue);
     }
 
     [Fact]
@@ -115,6 +132,7 @@ public sealed class HttpJobResponseTests : IDisposable
             new UrlAllowList([Site]), TimeSpan.FromSeconds(30), signingKey: null, TimeProvider.System)
         {
             Headers = _headers,
+            PausesWholeQueue = _pausesWholeQueue,
         };
         var payload = new HttpJob(new Uri($"{Site}report"), "POST", body).ToPayload();
         var lease = new Lease { Id = "a", ContentType = HttpJob.ContentType, Payload = ByteString.CopyFrom(payload) };

@@ -116,7 +116,8 @@ public sealed partial class WorkerTests
         stream.Send(others);
         Assert.Equal([1], stream.Next(Kind.Started).Started.Tokens);
         stream.Send(new ServerMessage { Recall = new Recall { Queues = { "q", "third" } } });
-        Assert.Equal(2, stream.Next(Kind.Release).Release.Items.Single().FencingToken);
+        var release = stream.Next(Kind.Release).Release;
+        Assert.Equal((2L, true), (release.Items.Single().FencingToken, release.Prefetched));
         gate.SetResult();
         Assert.Equal([11], stream.Next(Kind.Started).Started.Tokens);
 

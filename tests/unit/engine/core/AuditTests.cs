@@ -64,6 +64,7 @@ public sealed class AuditTests
             rules with { History = new RetentionPolicy(5, 0) },
             rules with { History = new RetentionPolicy(0, 5) },
             rules with { AgingMs = 5_000 },
+            rules with { AgingMs = 5_000, MaxHandlerPauseMs = 5_000 },
             rules,
         ];
         using var cluster = new NearLimitEngine();
@@ -76,6 +77,39 @@ public sealed class AuditTests
         Assert.Equal(1 + changes.Length, rows.Count);
         Assert.Contains(new AuditSetting("retry_delays", "1s 1m"), rows.SelectMany(static row => row.NewSettings));
         Assert.Contains(new AuditSetting("key_rate", "1/1s burst 2"), rows.SelectMany(static row => row.OldSettings));
+    }
+
+    [Fact]
+    public void Changes_of_overrides_and_pauses_are_audited_but_repeats_and_handler_pauses_are_not()
+    {
+        using var cluster = new KeyedEngine();
+        cluster.Submit("a");
+        cluster.RateLimit(cluster.Lease(1)[0], 5_000);
+        for (var i = 0; i < 2; i++)
+        {
+            cluster.Override("a", concurrency: 2, weight: 3);
+            cluster.Pause("a", PauseSource.Application, cluster.ClockMs + 60_000);
+        }
+
+        for (var i = 0; i < 2; i++)
+        {
+            cluster.Override("a");
+            cluster.Resume("a", PauseSource.Application);
+        }
+
+        cluster.Pause("", PauseSource.Application);
+        cluster.Resume("", PauseSource.Application);
+
+        AuditRow[] rows = [.. cluster.Engine.Cluster.ListAuditEvents("default", long.MaxValue, 100).Reverse()];
+        Assert.Equal(
+            [
+                AuditAction.PutKeyOverride, AuditAction.PauseKey, AuditAction.DeleteKeyOverride, AuditAction.ResumeKey,
+                AuditAction.PauseQueue, AuditAction.ResumeQueue,
+            ],
+            rows.Select(static row => row.Action));
+        Assert.Equal(["q", "a"], rows[0].ObjectNames);
+        Assert.Equal([new AuditSetting("max_concurrency", "2"), new AuditSetting("weight", "3")], rows[0].NewSettings);
+        Assert.Equal([new AuditSetting("application_pause", "1m")], rows[1].NewSettings);
     }
 
     [Fact]

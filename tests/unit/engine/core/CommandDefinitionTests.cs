@@ -27,6 +27,8 @@ public sealed class CommandDefinitionTests
         [typeof(PutNamespace)] = [HasSettings],
         [typeof(PutQueue)] = [HasSettings],
         [typeof(PauseQueue)] = [HasSettings],
+        [typeof(SetKeyOverride)] = [HasSettings],
+        [typeof(SetPause)] = [HasSettings],
         [typeof(DeleteQueue)] = [ExpandsLeases],
         [typeof(DeleteNamespace)] = [ExpandsLeases],
         [typeof(SubmitJobs)] = [Splits, Prefetches],

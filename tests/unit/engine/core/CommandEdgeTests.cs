@@ -80,6 +80,16 @@ public sealed class CommandEdgeTests
             [new AckItem(2, Token, AckType.Retry, default) { DelayMs = 1, Session = 1 }]),
         ["snooze"] = new AckRuns(
             1, default, 0, default, [new AckItem(2, Token, AckType.Snooze, default) { DelayMs = 1 }]),
+        ["key rate limited"] = new AckRuns(
+            1, default, 0, default, [new AckItem(2, Token, AckType.KeyRateLimited, default) { DelayMs = 1 }]),
+        ["queue rate limited"] = new AckRuns(
+            1, default, 0, default, [new AckItem(4, Token.Plus(2), AckType.QueueRateLimited, default)]),
+        ["override"] = new SetKeyOverride("default", "q", "eu", new KeyOverride(new(9, new Rate(9, 99, 3)), 5))
+        {
+            Version = 5,
+        },
+        ["key pause"] = new SetPause("default", "q", "eu", PauseSource.Application, NowMs + 1) { Version = 5 },
+        ["queue pause"] = new SetPause("default", "q", "", PauseSource.Operator, NowMs + 1),
         ["release"] = new ReleaseRuns(1, [new RunRef(2, Token)]) { Started = [Token] },
         ["new schedule"] = Put(new ScheduleSpec { Name = "new"u8.ToArray(), BackfillAfterMs = 5 }),
         ["schedule"] = Put(new ScheduleSpec { Name = "s"u8.ToArray() }),

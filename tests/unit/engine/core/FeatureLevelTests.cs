@@ -32,6 +32,16 @@ public sealed class FeatureLevelTests
     public void Replaying_a_release_log_gives_the_recorded_digests(string release) =>
         RecordedLog.Replay(PathOf(release));
 
+    // A rolled-back node must be able to load the checkpoints that this build has written at the old level.
+    [Theory, MemberData(nameof(Releases))]
+    public void Replaying_a_release_log_gives_the_recorded_snapshots(string release) =>
+        Assert.Equal(File.ReadAllLines(SnapshotsPathOf(release)), RecordedLog.HashSnapshots(PathOf(release)));
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void A_restarted_node_stays_equal_when_a_release_log_continues_at_the_latest_level() =>
+        RecordedLog.ReplayWithUpgrade(Newest);
+
     [Fact]
     [Trait("Category", "Slow")]
     public void A_change_takes_effect_from_its_feature_level()
@@ -84,9 +94,12 @@ public sealed class FeatureLevelTests
 
     private static string PathOf(string release) => Repository.Absolute($"{Dir}/{release}.log");
 
+    private static string SnapshotsPathOf(string release) => Repository.Absolute($"{Dir}/{release}.snapshots");
+
     private static string Record(string release)
     {
         RecordedLog.Write(PathOf(release));
+        File.WriteAllLines(SnapshotsPathOf(release), RecordedLog.HashSnapshots(PathOf(release)));
         return release;
     }
 }

@@ -25,6 +25,13 @@ public sealed partial class LimitTests
     private static readonly Dictionary<string, Func<long, bool>> RequestRows = new()
     {
         [nameof(Limits.PriorityCount)] = n => Takes(new NewJob { Priority = (int)n - 1 }),
+        [nameof(Limits.MaxKeyWeight)] = n => PolicyValidator.ValidateKeyLimits("", new() { Weight = (int)n }) is null,
+        [nameof(Limits.MaxPauseMs)] = n =>
+            Sched.Server.Queues.PauseRequests.Validate("", null, Times.ToDuration(n), default) is null,
+        [nameof(Limits.MinHandlerPauseMs)] = n =>
+            PolicyValidator.ValidateMaxHandlerPause("", Times.ToDuration(n)) is null,
+        [nameof(Limits.MaxHandlerPauseMs)] = n =>
+            PolicyValidator.ValidateMaxHandlerPause("", Times.ToDuration(n)) is null,
         [nameof(Limits.MaxPayloadBytes)] = n => Takes(new NewJob { Payload = Bytes(n) }),
         [nameof(Limits.MaxFollowUpMetadataBytes)] = n =>
         {

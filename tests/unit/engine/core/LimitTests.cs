@@ -377,6 +377,8 @@ public sealed partial class LimitTests
         [nameof(Limits.DefaultInitialBackoffMs)] = Backoff,
         [nameof(Limits.DefaultMaxBackoffMs)] = Backoff,
         [nameof(Limits.DefaultQueueQuota)] = nameof(Limits.MaxQueues),
+        [nameof(Limits.DefaultKeyOverrideQuota)] = nameof(Limits.MaxKeySettings),
+        [nameof(Limits.DefaultMaxHandlerPauseMs)] = nameof(Limits.MaxHandlerPauseMs),
         [nameof(Limits.DefaultScheduleQuota)] = nameof(Limits.MaxSchedules),
         [nameof(Limits.DefaultCatchUpOccurrences)] = nameof(Limits.MaxCatchUpOccurrences),
         [nameof(Limits.DefaultMinScheduleIntervalMs)] = nameof(Limits.MaxScheduleIntervalFloorMs),
@@ -407,7 +409,8 @@ public sealed partial class LimitTests
 
         var isDefault = Defaults.TryGetValue(name, out var row);
         row ??= name;
-        var takes = EngineRows.GetValueOrDefault(row) ?? RequestRows.GetValueOrDefault(row);
+        var takes = EngineRows.GetValueOrDefault(row) ?? RequestRows.GetValueOrDefault(row)
+            ?? KeyRows.GetValueOrDefault(row);
         Assert.True(takes is not null, $"Limits.{name} has no row here.");
         Assert.True(takes(limit), $"{limit} is rejected.");
         var beyond = name.StartsWith("Min", StringComparison.Ordinal) ? limit - 1 : limit + 1;

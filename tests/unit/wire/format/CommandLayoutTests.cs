@@ -39,6 +39,35 @@ public sealed class CommandLayoutTests
         Assert.All(CommandLayouts.All, layout => Assert.InRange<int>(layout.Tag, 1, RestrictionsLayout.TagBit - 1));
     }
 
+    // With too low a level, the leader would propose a command that stops the nodes of an older version.
+    [Fact]
+    public void A_command_requires_level_2_exactly_if_version_0_1_cannot_read_it()
+    {
+        const int MaxInitialTag = 44;
+        var generated = FormatGenerators.EachCommand.SelectMany(generator => generator.Sample(20, 5));
+
+        Assert.All(Samples.Commands.Concat(Samples.ExtendedCommands).Concat(generated), command =>
+        {
+            var isNew = CommandLayouts.Of(command).Tag > MaxInitialTag
+                || (command is AckRuns ack && ack.Items.Any(item => item.AckType >= AckType.KeyRateLimited));
+            Assert.Equal(isNew ? FeatureLevels.Version1 : FeatureLevels.Initial, command.MinFeatureLevel);
+        });
+    }
+
+    [Fact]
+    public void An_extended_layout_with_unset_fields_is_rejected()
+    {
+        var extended = CommandLayouts.Of(Samples.PutQueue with { MaxHandlerPauseMs = 1 });
+        var buffer = new ByteBuffer(16);
+        extended.Write(buffer, Samples.PutQueue);
+
+        Assert.Throws<FormatException>(() =>
+        {
+            var input = new ByteReader(buffer.Written, "Command");
+            CommandLayouts.Read(extended.Tag, ref input);
+        });
+    }
+
     [Fact]
     public void Empty_lists_and_strings_round_trip()
     {

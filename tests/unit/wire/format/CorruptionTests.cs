@@ -9,7 +9,7 @@ namespace Sched.Tests.Format;
 [Properties(Arbitrary = [typeof(FormatGenerators)], MaxTest = 1_000)]
 public sealed class CorruptionTests
 {
-    private static byte[] WholeEntry => ProposedEntry.Of(Samples.Commands).Write();
+    private static byte[] WholeEntry => ProposedEntry.Of([.. Samples.Commands, .. Samples.ExtendedCommands]).Write();
 
     [Fact]
     public void An_entry_with_any_bit_flipped_is_rejected() => Assert.All(

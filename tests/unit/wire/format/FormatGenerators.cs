@@ -249,13 +249,15 @@ public static class FormatGenerators
         Gen.Constant((Command)new NewTerm()),
         from name in Text from isLeft in Bool from create in Bool from intervalMs in Long
         from queues in Long from schedules in Long from jobs in Long from bytes in Long from submits in Long
+        from overrides in LongOrZero
             select (Command)new PutNamespace(name, isLeft ? null : create)
             {
                 ScheduleIntervalMs = intervalMs,
-                Limits = new NamespaceLimits(queues, schedules, jobs, bytes, submits),
+                Limits = new NamespaceLimits(queues, schedules, jobs, bytes, submits, overrides),
             },
         from space in Text from name in Text from policy in Policy from limits in Limit.Two()
         from hours in Int.Two() from agingMs in Long from application in Long from resets in Bool
+        from pauseMs in LongOrZero
             select (Command)new PutQueue(space, name, policy)
             {
                 Limits = new QueueLimits(limits.Item1, limits.Item2),
@@ -264,6 +266,19 @@ public static class FormatGenerators
                 Ordering = (KeyOrdering)((uint)hours.Item1 % 3),
                 Application = application,
                 ResetsDeclared = resets,
+                MaxHandlerPauseMs = pauseMs,
+            },
+        from names in Text.Three() from limit in Limit from weight in Int from version in LongOrZero
+            select (Command)new SetKeyOverride(names.Item1, names.Item2, names.Item3, new KeyOverride(limit, weight))
+            {
+                Version = version,
+            },
+        from names in Text.Four() from source in Gen.Elements(Enum.GetValues<PauseSource>()) from until in Long
+            from version in LongOrZero
+            select (Command)new SetPause(names.Item1, names.Item2, names.Item3, source, until)
+            {
+                Note = names.Item4,
+                Version = version,
             },
         SubmitJobs,
         from space in Text from queue in Text from jobs in Block select (Command)new SubmitBlock(space, queue, jobs),

@@ -133,22 +133,35 @@ public sealed class GoldenTests
         },
         { nameof(SilenceAlert), "23 0473686f70 0d51554555455f4641494c494e47 046d61696c 01" },
         { nameof(AckNotifications), "25 02 03 ac02" },
+        { nameof(SetKeyOverride), "2d 0473686f70 046d61696c 026575 02 0a e807 03 05 ac02" },
+        { nameof(SetPause), "2e 0473686f70 046d61696c 026575 02 0504030201000000 03776879 ac02" },
+    };
+
+    public static TheoryData<string, string> ExtendedCommands => new()
+    {
+        { nameof(PutNamespace), "30 0473686f70 01 fa01 02 03 ac02 9003 05 ac02" },
+        {
+            nameof(PutQueue),
+            """
+            2f 0473686f70 046d61696c 05 e807 80dddb01 00 a0f736 00 00 64 00 00 00 02 0a e807 03 01 18 c0cf24
+            0900000000000000 00 02 8827
+            """
+        },
+        {
+            nameof(AckRuns),
+            """
+            0b 09000000 0000000000000000 00 00 02 4d f103000000000000 47 03343239 8827 4e f203000000000000 08 00
+            """
+        },
     };
 
     [Theory, MemberData(nameof(Commands))]
-    public void The_bytes_of_a_command_never_change(string name, string hex)
-    {
-        var command = Samples.Commands.Single(sample => sample.GetType().Name == name);
-        var buffer = new ByteBuffer(16);
-        buffer.WriteByte(CommandLayouts.Of(command).Tag);
-        CommandLayouts.Of(command).Write(buffer, command);
-        Assert.Equal(Plain(hex), Convert.ToHexStringLower(buffer.Written.Span));
+    public void The_bytes_of_a_command_never_change(string name, string hex) =>
+        CheckBytes(Samples.Commands.Single(sample => sample.GetType().Name == name), hex);
 
-        var input = new ByteReader(Convert.FromHexString(Plain(hex)), "Golden");
-        var read = CommandLayouts.Read(input.ReadByte("tag"), ref input);
-        input.ExpectEnd();
-        Assert.True(StructuralComparer.Are(command, read));
-    }
+    [Theory, MemberData(nameof(ExtendedCommands))]
+    public void The_bytes_of_an_extended_command_never_change(string name, string hex) =>
+        CheckBytes(Samples.ExtendedCommands.Single(sample => sample.GetType().Name == name), hex);
 
     [Fact]
     public void Each_command_has_a_golden() =>
@@ -194,6 +207,19 @@ public sealed class GoldenTests
         Assert.Equal(0xE3069283u, Crc32C.Of("123456789"u8));
         Assert.Equal(0x8A9136AAu, Crc32C.Of(new byte[32]));
         Assert.Equal(0xE3069283u, Crc32C.Append(Crc32C.Of("1234"u8), "56789"u8));
+    }
+
+    private static void CheckBytes(Command command, string hex)
+    {
+        var buffer = new ByteBuffer(16);
+        buffer.WriteByte(CommandLayouts.Of(command).Tag);
+        CommandLayouts.Of(command).Write(buffer, command);
+        Assert.Equal(Plain(hex), Convert.ToHexStringLower(buffer.Written.Span));
+
+        var input = new ByteReader(Convert.FromHexString(Plain(hex)), "Golden");
+        var read = CommandLayouts.Read(input.ReadByte("tag"), ref input);
+        input.ExpectEnd();
+        Assert.True(StructuralComparer.Are(command, read));
     }
 
     private static string Plain(string hex) => string.Concat(hex.Where(char.IsAsciiHexDigit));

@@ -30,6 +30,12 @@ internal static class Samples
 
     public static PauseQueue PauseQueue => new("shop", "mail", IsPaused: true) { Note = "why" };
 
+    public static SetKeyOverride SetKeyOverride =>
+        new("shop", "mail", "eu", new KeyOverride(new RunLimit(2, new Rate(10, 1_000, 3)), 5)) { Version = 300 };
+
+    public static SetPause SetPause =>
+        new("shop", "mail", "eu", PauseSource.Application, 0x0102030405) { Note = "why", Version = 300 };
+
     public static RequeueJobs RequeueJobs => new("shop", [new JobRef("order-1"u8.ToArray())], AllowDuplicateRun: true);
 
     public static RescheduleJobs RescheduleJobs =>
@@ -246,5 +252,18 @@ internal static class Samples
         },
         ChangeAlerts, new SilenceAlert(AlertKey, IsSilenced: true),
         new AckNotifications([3, 300]),
+        SetKeyOverride, SetPause,
+    ];
+
+    /// <summary>Commands of feature level 1 with the fields and values that level 2 adds.</summary>
+    public static Command[] ExtendedCommands =>
+    [
+        PutNamespace with { Limits = PutNamespace.Limits with { KeyOverrides = 300 } },
+        PutQueue with { MaxHandlerPauseMs = 5_000 },
+        new AckRuns(9, default, 0, default,
+        [
+            new AckItem(77, new FencingToken(1_009), AckType.KeyRateLimited, "429"u8.ToArray()) { DelayMs = 5_000 },
+            new AckItem(78, new FencingToken(1_010), AckType.QueueRateLimited, default),
+        ]),
     ];
 }

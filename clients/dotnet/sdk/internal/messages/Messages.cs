@@ -22,6 +22,7 @@ internal static partial class Messages
         Aging = ToDuration(rules.Aging),
         Ordering = ToOrdering(rules.Ordering),
         ResetDeclaredLimits = rules.ResetDeclaredLimits,
+        MaxHandlerPause = ToDuration(rules.MaxHandlerPause),
     };
 
     public static V1.DeclareQueueOrderingRequest? ToOrderingDeclaration(SchedClientOptions options) =>

@@ -19,7 +19,11 @@ internal sealed partial class LeaseTracker
             return;
         }
 
-        if (result.Kind != JobResultKind.Release)
+        if (result.Kind == JobResultKind.RateLimited)
+        {
+            ReportRateLimit(job, result);
+        }
+        else if (result.Kind != JobResultKind.Release)
         {
             Report(job, result);
         }
@@ -67,6 +71,7 @@ internal sealed partial class LeaseTracker
             Log.Rejected(options.Logger, lost.Count, lost[0].Context.Id, lost[0].Token, rejected[lost[0].Token]);
         }
 
+        ReturnWithheld();
         return isKnown;
     }
 

@@ -65,7 +65,7 @@ internal sealed partial class LeaseTracker
         _givenBackStarted.Clear();
     }
 
-    /// <summary>Releases the unstarted jobs of paused queues.</summary>
+    /// <summary>Releases the unstarted jobs of queues that are paused or have a paused key.</summary>
     public void Recall(IReadOnlyCollection<string> queues) =>
         GiveBackWaiting(job => queues.Contains(job.Context.Queue), ReturnPrefetched);
 

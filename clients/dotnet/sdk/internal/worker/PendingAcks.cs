@@ -175,6 +175,8 @@ internal sealed class PendingAcks
             JobResultKind.Fail => V1.AckKind.AckFail,
             JobResultKind.Cancel => V1.AckKind.AckCancel,
             JobResultKind.Snooze => V1.AckKind.AckSnooze,
+            JobResultKind.RateLimited when job.Result.PausesQueue => V1.AckKind.AckQueueRateLimited,
+            JobResultKind.RateLimited => V1.AckKind.AckKeyRateLimited,
             JobResultKind.UnsupportedType => V1.AckKind.AckUnsupportedType,
             _ => V1.AckKind.AckRetry,
         },

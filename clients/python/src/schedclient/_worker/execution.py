@@ -12,7 +12,7 @@ from typing import Any
 from .. import _tracing
 from .._codec import UNSTORED_RESULT, encode_request, escape_surrogates, read_payload, to_json
 from .._core import Handler
-from .._errors import Fail, Snooze
+from .._errors import Fail, RateLimited, Snooze
 from .._models import Json
 from .context import CURRENT_JOB, RunMiddleware
 from .lease import Lease
@@ -124,11 +124,14 @@ class Execution:
         """Never raises, because the slot would stay in use."""
         try:
             # A task group wraps the exceptions of its tasks.
-            while isinstance(error, BaseExceptionGroup) and error.split((Fail, Snooze))[1] is None:
+            while isinstance(error, BaseExceptionGroup) and error.split((Fail, Snooze, RateLimited))[1] is None:
                 error = error.exceptions[0]
             if isinstance(error, Snooze):
                 encode_request(error.delay)
                 return {"snooze": error.delay}
+            if isinstance(error, RateLimited):
+                pause = {"retry_after": error.retry_after, "whole_queue": error.whole_queue}
+                return {"rate_limited": {**pause, "message": _shorten(error.reason)}}
             if isinstance(error, SystemExit) and not error.code:
                 return {"success": None}
             _tracing.record_failure(error)

@@ -8,10 +8,11 @@ from dataclasses import asdict
 
 from .._codec import UNSTORED_RESULT
 from .._errors import INVALID_ARGUMENT, SchedError
-from .._models import Json
+from .._models import Json, parse_seconds
 from .._transport import Transport, back_off
 from .context import JobContext, StopReason
-from .settings import WorkerSettings, log, parse_seconds
+from .settings import WorkerSettings, log
+from .snooze_fallback import SnoozeFallback
 
 # The job was reassigned or has finished.
 LOST_REASONS = ("LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED")
@@ -107,7 +108,7 @@ class Lease:
             is_timeout = self._deadline is not None and time.monotonic() > self._deadline - 0.5
             self.stop(StopReason.RUN_TIMEOUT if is_timeout else StopReason.CANCELLED)
 
-    async def acknowledge(self, ack: Json, stopping: asyncio.Event) -> None:
+    async def acknowledge(self, ack: Json, stopping: asyncio.Event, fallback: SnoozeFallback) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
         await self._send_output()
         if self.is_left_to_expire:
@@ -121,6 +122,9 @@ class Lease:
             except SchedError as error:
                 if error.reason == "ALREADY_ACKED":
                     return
+                if snooze := fallback.replace(ack, error):
+                    ack = snooze
+                    continue
                 log.warning("The ack for job %s was not accepted: %s", self.context.id, error)
                 if error.reason in LOST_REASONS or (stopping.is_set() and time.monotonic() > give_up_at):
                     return

@@ -13,9 +13,9 @@ from typing import Any
 from .._codec import encode_request
 from .._core import Core
 from .._errors import SchedError
-from .._models import Json
+from .._models import Json, parse_seconds
 from .._options import PreparedJob, QueueOptions, ScheduleOptions, check_continuation, check_options
-from .settings import log, parse_seconds
+from .settings import log
 
 # The delays after a failed request. After a response, the cluster sets the delay.
 TRANSIENT_ERROR_SECONDS = 10.0

@@ -1,7 +1,6 @@
 """The options and timing constants of a worker."""
 
 import logging
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TypedDict
@@ -13,13 +12,6 @@ POLL_SECONDS = 2
 
 # The exit code of a worker that has lost too many slots (EX_SOFTWARE).
 LOST_SLOTS_EXIT_CODE = 70
-
-_UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
-
-
-def parse_seconds(duration: str) -> float:
-    """Converts a duration in a response, such as ``1m30s``, to seconds."""
-    return sum(float(count) * _UNIT_SECONDS[unit] for count, unit in re.findall(r"([\d.]+)(ms|[smhd])", duration))
 
 
 class WorkerOptions(TypedDict, total=False):

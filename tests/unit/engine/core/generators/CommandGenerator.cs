@@ -25,10 +25,12 @@ internal sealed class CommandGenerator
     private readonly ScheduleCommands _schedules;
     private readonly BatchCommands _batches;
     private readonly KeyCommands? _keys;
+    private readonly OverrideCommands? _overrides;
     private readonly bool _isAboutBatches;
     private readonly bool _isAboutOrder;
     private readonly int _queues;
     private readonly int _pace;
+    private int _entriesBeforeUpgrade;
 
     public CommandGenerator(int seed, ModelState state)
     {
@@ -46,7 +48,14 @@ internal sealed class CommandGenerator
         _keys = seed % 3 == 1 ? new KeyCommands(new Random(~seed)) : null;
         _queues = _random.Next(1, 5);
         _pace = _random.Next(3);
+        _overrides = seed % 5 < 2 && !_isAboutBatches ? new OverrideCommands(new Random(seed + 1), _queues) : null;
+        _entriesBeforeUpgrade = seed % 5 == 1 ? 40 : 0;
     }
+
+    /// <summary>The feature level of the entry that was generated last. Some seeds start at the first level.</summary>
+    public int FeatureLevel => _entriesBeforeUpgrade > 0 ? FeatureLevels.Initial : FeatureLevels.MaxSupported;
+
+    private Genesis Genesis => ModelCheckedEngine.Genesis with { Level = FeatureLevel };
 
     /// <summary>Whether this seed replaces most ordinary submits with batch commands.</summary>
     public static bool IsAboutBatches(int seed) => seed % 3 == 2;
@@ -57,8 +66,8 @@ internal sealed class CommandGenerator
     /// </summary>
     public Command[] Bootstrap() =>
         _random.Next(10) == 0
-            ? [new NewTerm(), ModelCheckedEngine.Genesis, new NewTerm()]
-            : [ModelCheckedEngine.Genesis, new PutNamespace("closed", CreateQueues: false), .. OrderedQueues()];
+            ? [new NewTerm(), Genesis, new NewTerm()]
+            : [Genesis, new PutNamespace("closed", CreateQueues: false), .. OrderedQueues()];
 
     public long NextClockMs() => _state.ClockMs + _random.Next(100) switch
     {
@@ -72,8 +81,13 @@ internal sealed class CommandGenerator
         _ => _random.Next(10) == 0 ? 15 * 24 * 3_600_000L : 31_000,
     };
 
-    public Command[] Next(long clockMs) =>
-        [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => NextVaried(Math.Max(clockMs, _state.ClockMs)))];
+    public Command[] Next(long clockMs)
+    {
+        var nowMs = Math.Max(clockMs, _state.ClockMs);
+        Command[] commands = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => NextVaried(nowMs))];
+        _entriesBeforeUpgrade--;
+        return FeatureLevel >= FeatureLevels.Version1 ? _overrides?.Vary(commands, nowMs) ?? commands : commands;
+    }
 
     private Command NextVaried(long clockMs) => _keys?.Vary(NextCommand(clockMs), clockMs) ?? NextCommand(clockMs);
 

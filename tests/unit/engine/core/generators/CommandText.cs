@@ -49,7 +49,7 @@ internal static class CommandText
         $"{step.Schedule} of {step.Revision} after {step.AfterMs}, {step.Skipped}, {Join(step.Occurrences)}, "
         + $"last {step.IsLast}, for {step.ReplacedFireTimeMs}";
 
-    private static string Of(AckItem item) => $"run {item.Seq} token {item.Token} {item.AckType}";
+    private static string Of(AckItem item) => $"run {item.Seq} token {item.Token} {item.AckType} {item.DelayMs}";
 
     private static string Join<T>(IEnumerable<T> items) => $"[{string.Join(" | ", items)}]";
 

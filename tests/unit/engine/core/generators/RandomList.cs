@@ -56,11 +56,13 @@ internal sealed class RandomList(int seed, Action<ModelCheckedEngine>? observe =
     {
         var generator = new CommandGenerator(seed, _engine.State);
         var commandsLeft = new Random(seed).Next(300, 1_000);
+        _engine.FeatureLevel = generator.FeatureLevel;
         Apply(0, generator.Bootstrap());
         while (commandsLeft > 0)
         {
             var clockMs = Math.Max(0, generator.NextClockMs());
             var commands = generator.Next(clockMs);
+            _engine.FeatureLevel = generator.FeatureLevel;
             commandsLeft -= commands.Length;
             Apply(clockMs, commands);
         }

@@ -19,7 +19,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
     public void Run()
     {
         ExpireSessions();
-        ResumeQueues();
+        EndIndefinitePauses();
         var sessions = OpenSessions();
         while (engine.State.Runs.Values.Any(run => run.IsLive))
         {
@@ -40,15 +40,22 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
         }
     }
 
-    private void ResumeQueues()
+    // The other pauses must end by themselves.
+    private void EndIndefinitePauses()
     {
-        foreach (var queue in engine.State.Queues.Where(queue => queue.IsPaused).ToList())
+        var resumes =
+            from queue in engine.State.Queues
+            from settings in queue.Settings
+            from pause in settings.Value.Pauses.Values
+            where pause.UntilMs == long.MaxValue
+            select new SetPause(queue.Namespace, queue.Name, settings.Key, pause.Source, UntilMs: 0);
+        foreach (var resume in resumes.ToList())
         {
-            Step(ClockMs, new PauseQueue(queue.Namespace, queue.Name, IsPaused: false));
+            Step(ClockMs, resume);
         }
     }
 
-    // Removes all queue limits, because once the cluster time reaches its maximum, a rate limit would never refill.
+    // Removes all limits, because once the cluster time reaches its maximum, a rate limit would never refill.
     private void LiftLimits()
     {
         foreach (var queue in engine.State.Queues.Where(queue => queue.Limits != default).ToList())
@@ -58,6 +65,16 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
                 ResetsDeclared = true,
                 Ordering = queue.Order.Ordering,
             });
+        }
+
+        var removals =
+            from queue in engine.State.Queues
+            from settings in queue.Settings
+            where settings.Value.Override.Limit != default
+            select new SetKeyOverride(queue.Namespace, queue.Name, settings.Key, default);
+        foreach (var removal in removals.ToList())
+        {
+            Step(ClockMs, removal);
         }
     }
 

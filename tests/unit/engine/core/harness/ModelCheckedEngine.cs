@@ -40,8 +40,12 @@ internal sealed class ModelCheckedEngine : IDisposable
     /// <summary>Number of jobs that the engine has accepted.</summary>
     public long Submitted { get; private set; }
 
-    public static Genesis Genesis { get; } =
-        new(1_767_225_600_000, new HashKey(0x0123456789abcdef, 0xfedcba9876543210), new Guid(1, 2, 3, new byte[8]), 1);
+    /// <summary>The feature level in the header of each new entry.</summary>
+    public int FeatureLevel { get; set; } = FeatureLevels.MaxSupported;
+
+    public static Genesis Genesis { get; } = new(
+        1_767_225_600_000, new HashKey(0x0123456789abcdef, 0xfedcba9876543210), new Guid(1, 2, 3, new byte[8]),
+        FeatureLevels.MaxSupported);
 
     /// <summary>Applies an entry and checks it against the reference model.</summary>
     public Result[] Apply(long clockMs, params Command[] commands) => Apply(NextEntry(clockMs, commands));
@@ -57,10 +61,7 @@ internal sealed class ModelCheckedEngine : IDisposable
         Submitted += entry.Commands.Zip(results)
             .Where(pair => pair.First is SubmitJobs or SubmitBlock)
             .Sum(pair => pair.Second.Items.Count(item => item.Code == ResultCode.Done));
-        var facts = new EngineFacts(
-            Engine.Clock.NowMs, Engine.Clock.WheelTimeMs, Engine.DueRunQueries.NextDueMs, FindState,
-            Engine.History.HasDeadPayload, Engine.Schedules.Find, Engine.Cluster.ListAuditEvents);
-        _check.Check(entry.Header, entry.Commands, results, Effects, facts);
+        _check.Check(entry.Header, entry.Commands, results, Effects, EngineFacts.Of(Engine));
         LookAtCut();
         if (_applied % EntriesPerForget == 0)
         {
@@ -77,7 +78,7 @@ internal sealed class ModelCheckedEngine : IDisposable
     public Entry NextEntry(long clockMs, Command[] commands)
     {
         _term += commands.Any(command => command is NewTerm) ? 1 : 0;
-        var header = new EntryHeader(++_index, _term, clockMs, 1) { ClockRewindCount = (byte)State.Rewinds };
+        var header = new EntryHeader(++_index, _term, clockMs, FeatureLevel) { ClockRewindCount = (byte)State.Rewinds };
         return new Entry(header, commands);
     }
 

@@ -64,6 +64,21 @@ internal sealed class NearLimitEngine : IDisposable
         set => Part<LeaseTable>("_leases").LastSessionNumber = value;
     }
 
+    public long HandlerPausedKeysInNamespace
+    {
+        set => Queues.GetNamespace(1).HandlerPausedKeyCount = value;
+    }
+
+    public long HandlerPausedKeysInCluster
+    {
+        set => SetHidden(Queues.KeySettings, "_handlerPausedKeyCount", value);
+    }
+
+    public long KeySettingsInCluster
+    {
+        set => SetHidden(Queues.KeySettings, "_quotaKeyCount", value);
+    }
+
     /// <summary>Pads the queue list to the given count with references to the first queue.</summary>
     public void FillQueues(int count)
     {
@@ -217,6 +232,9 @@ internal sealed class NearLimitEngine : IDisposable
 
     private static void SetCount<T>(PagedTable<T> rows, int count)
         where T : unmanaged => rows.GetType().GetProperty(nameof(rows.Count))!.SetValue(rows, count);
+
+    private static void SetHidden(object owner, string name, long value) =>
+        owner.GetType().GetField(name, BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(owner, value);
 
     private static T Hidden<T>(object owner, string name) =>
         (T)owner.GetType().GetField(name, BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(owner)!;

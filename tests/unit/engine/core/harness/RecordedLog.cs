@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
+using System.Security.Cryptography;
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Tests.Model;
@@ -83,11 +84,30 @@ internal static class RecordedLog
         Assert.InRange(commands, MinCommands, int.MaxValue);
     }
 
+    /// <summary>Returns the hash of a snapshot taken halfway through each recorded command sequence.</summary>
+    public static string[] HashSnapshots(string path) => [.. Read(path).Select(static list =>
+    {
+        using var host = new EngineHost(new InMemoryJobStore());
+        for (var i = 0; i < list.Length / 2; i++)
+        {
+            Apply(host, i + 1, list[i].Bytes);
+        }
+
+        using var snapshot = new MemoryStream();
+        host.WriteSnapshot(snapshot);
+        return Convert.ToHexStringLower(SHA256.HashData(snapshot.ToArray()));
+    })];
+
+    /// <summary>Like <see cref="ReplayWithUpgrade"/>, but the latest level must change a result.</summary>
+    public static void RaiseLevel(string path) =>
+        Assert.True(ReplayWithUpgrade(path) > 0, "No list meets a rule of the new level.");
+
     /// <summary>
     /// Replays each recorded command sequence on two engines and raises the feature level halfway through. One engine
     /// restarts repeatedly, and the two must stay identical.
     /// </summary>
-    public static void RaiseLevel(string path)
+    /// <returns>The number of sequences whose final digest differs from the recorded digest.</returns>
+    public static int ReplayWithUpgrade(string path)
     {
         var changed = 0;
         foreach (var list in Read(path))
@@ -113,7 +133,7 @@ internal static class RecordedLog
             changed += DigestOf(steady) == list[^1].Digest ? 0 : 1;
         }
 
-        Assert.True(changed > 0, "No list meets a rule of the new level.");
+        return changed;
     }
 
     /// <summary>Writes a checkpoint at the latest feature level.</summary>

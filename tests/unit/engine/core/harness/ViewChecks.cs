@@ -20,6 +20,12 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             CheckQueue(queue, forgotten);
         }
 
+        foreach (var space in state.Namespaces.Values)
+        {
+            var count = engine.Keys.CountOverrides(space.Name);
+            Require(count == space.KeyOverrideCount, $"{space.Name} counts {count} key overrides.");
+        }
+
         foreach (var schedule in state.Schedules.Values)
         {
             CheckSchedule(schedule);
@@ -134,9 +140,32 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && view.UnknownOutcomeCount == queue.Count(RunState.Unknown) - forgotten[(queue, RunState.Unknown)].Count()
             && view.ConsecutiveFailures == queue.ConsecutiveFailures
             && (view.LastFailedRunSeq > 0) == (queue.ConsecutiveFailures > 0)
+            && view.IsPaused == queue.IsPaused
+            && view.MaxHandlerPauseMs == queue.MaxHandlerPauseMs
             && view.PauseNote == queue.Note;
         Require(view.BlockedKeyCount == queue.Order.Blocking.Count(), $"{queue} has other blocked keys than {view}.");
         Require(isAsCounted, $"{queue} is counted as {view}.");
+        CheckKeySettings(queue, number);
+    }
+
+    private void CheckKeySettings(ModelQueue queue, uint number)
+    {
+        var pauses = engine.Keys.GetQueuePauses(number);
+        Require(
+            pauses.SequenceEqual(queue.SettingsOf("").Pauses.Values),
+            $"{queue} has the pauses [{string.Join(", ", pauses)}], not {queue.SettingsOf("")}.");
+        var views = engine.Keys.List(number, "", int.MaxValue);
+        var keys = queue.Settings.Where(static each => each.Key.Length > 0 && !each.Value.IsEmpty);
+        Require(
+            views.Select(static view => view.Key).SequenceEqual(keys.Select(static each => each.Key)),
+            $"{queue} lists other keys than [{string.Join(", ", keys)}].");
+        foreach (var view in views)
+        {
+            var settings = queue.SettingsOf(view.Key);
+            var isAsKnown = view.Override == settings.Override && view.Pauses.SequenceEqual(settings.Pauses.Values)
+                && view.EffectiveLimit == queue.LimitOf(view.Key);
+            Require(isAsKnown, $"The engine shows {view}, but it is {settings}.");
+        }
     }
 
     private void CheckSchedule(ModelSchedule schedule)

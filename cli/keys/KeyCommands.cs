@@ -1,0 +1,152 @@
+using System.CommandLine;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Sched.Cli.Queues;
+using Sched.V1;
+
+namespace Sched.Cli.Keys;
+
+/// <summary><c>key list|get|set|unset|pause|resume</c>.</summary>
+internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environment)
+{
+    private const int MaxCount = 1_000_000;
+    private const int MaxWeight = 100;
+    private const int KeysPerPage = 1_000;
+
+    private delegate Task KeyAction(CommandContext context, string queue, string key, CancellationToken stop);
+
+    public static Command New(GlobalOptions globals, CliEnvironment environment)
+    {
+        var keys = new KeyCommands(globals, environment);
+        return new Command("key", "Overrides the limits of one fairness key, such as a tenant, or pauses it.")
+        {
+            keys.NewList(), keys.NewGet(), keys.NewSet(), keys.NewUnset(), keys.NewPause(), keys.NewResume(),
+        };
+    }
+
+    private Command NewList()
+    {
+        var queue = NewQueue();
+        var command = new Command("list", "Lists a queue's keys that have an override or a pause.") { queue };
+        command.SetAction(globals, environment, async (context, parsed, stop) =>
+            KeyOutput.Print(context.Printer, await context.ListAsync(
+                new ListKeysRequest
+                {
+                    Namespace = context.RequestedNamespace,
+                    Queue = parsed.GetValue(queue)!,
+                    PageSize = KeysPerPage,
+                },
+                request => context.Queues.ListKeysAsync(request, cancellationToken: stop),
+                static page => page.Keys,
+                stop)));
+        return command;
+    }
+
+    private Command NewGet() => NewForKey(
+        new Command("get", "Shows a key's effective limits, override and pauses."),
+        static async (context, queue, key, stop) =>
+        {
+            var request = new GetKeyRequest { Namespace = context.RequestedNamespace, Queue = queue, Key = key };
+            var settings = await context.CallAsync(context.Queues.GetKeyAsync(request, cancellationToken: stop));
+            KeyOutput.Describe(context.Printer, settings);
+        });
+
+    private Command NewSet()
+    {
+        var concurrency = CheckedOption.Number(
+            "--max-concurrency",
+            "N",
+            "Maximum number of the key's jobs running concurrently. Default: the queue's --key-max-concurrency.",
+            1,
+            MaxCount);
+        var rate = CheckedOption.Rate("--rate", "The key's rate limit. Default: the queue's --key-rate.");
+        var burst = CheckedOption.Burst();
+        var weight = CheckedOption.Number(
+            "--weight", "N", "The key's share of starts relative to other keys, 1 to 100. Default: 1.", 1, MaxWeight);
+        return NewForKey(
+            new Command("set", "Gives a key its own limits and weight. Replaces the key's whole override.")
+            {
+                concurrency, rate, burst, weight,
+            },
+            async (context, queue, key, stop) =>
+            {
+                var limits = new KeyLimits
+                {
+                    MaxConcurrency = context.Parsed.GetValue(concurrency) ?? 0,
+                    Rate = CheckedOption.ReadRate(context.Parsed, rate, burst) is { } limit
+                        ? new Rate { Count = limit.Count, Period = limit.Period.ToDuration(), Burst = limit.Burst }
+                        : null,
+                    Weight = context.Parsed.GetValue(weight) ?? 0,
+                };
+                if (limits is { MaxConcurrency: 0, Rate: null, Weight: 0 })
+                {
+                    throw new UsageException(
+                        "Specify --max-concurrency, --rate or --weight. To remove an override, use 'key unset'.");
+                }
+
+                var request = new PutKeyOverrideRequest
+                {
+                    Namespace = context.RequestedNamespace,
+                    Queue = queue,
+                    Key = key,
+                    Limits = limits,
+                };
+                await ChangeAsync(context, context.Queues.PutKeyOverrideAsync(request, cancellationToken: stop));
+            });
+    }
+
+    private Command NewUnset() => NewForKey(
+        new Command("unset", "Removes a key's override, so that the queue's per-key limits apply."),
+        static (context, queue, key, stop) => ChangeAsync(context, context.Queues.DeleteKeyOverrideAsync(
+            new DeleteKeyOverrideRequest { Namespace = context.RequestedNamespace, Queue = queue, Key = key },
+            cancellationToken: stop)));
+
+    private Command NewPause()
+    {
+        var options = new PauseOptions();
+        var command = new Command("pause", "Pauses a key. It still accepts jobs, and keeps their order.");
+        command.AddOptions(options.All);
+        return NewForKey(command, (context, queue, key, stop) => ChangeAsync(
+            context, context.Queues.PauseKeyAsync(options.ReadForKey(context, queue, key), cancellationToken: stop)));
+    }
+
+    private Command NewResume()
+    {
+        var source = PauseOptions.NewResumeSource();
+        return NewForKey(
+            new Command("resume", "Ends one pause of a key, and lists the pauses that remain.") { source },
+            async (context, queue, key, stop) =>
+            {
+                var request = new ResumeKeyRequest
+                {
+                    Namespace = context.RequestedNamespace,
+                    Queue = queue,
+                    Key = key,
+                    Source = context.Parsed.GetValue(source) ?? PauseSource.Operator,
+                };
+                var now = await ChangeAsync(context, context.Queues.ResumeKeyAsync(request, cancellationToken: stop));
+                PauseText.PrintRemaining(context, queue, now.Pauses);
+            });
+    }
+
+    private Command NewForKey(Command command, KeyAction action)
+    {
+        var (queue, key) = (NewQueue(), new Argument<string>("key") { Description = "The fairness key." });
+        command.Arguments.Add(queue);
+        command.Arguments.Add(key);
+        command.SetAction(globals, environment, (context, parsed, stop) =>
+            action(context, parsed.GetValue(queue)!, parsed.GetValue(key)!, stop));
+        return command;
+    }
+
+    private static Argument<string> NewQueue() => new("queue") { Description = "The queue's name." };
+
+    // Prints and returns the key's settings after the change.
+    private static async Task<KeySettings> ChangeAsync(
+        CommandContext context, AsyncUnaryCall<ChangeKeyResponse> call)
+    {
+        var settings = (await context.CallAsync(call)).Settings ?? new KeySettings();
+        KeyOutput.Describe(context.Printer, settings);
+        return settings;
+    }
+}

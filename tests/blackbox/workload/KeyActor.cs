@@ -1,0 +1,90 @@
+using Google.Protobuf.WellKnownTypes;
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>
+/// Gives new keys overrides, pauses and rate-limited jobs. A delayed copy of a request can arrive at any time, so each
+/// setting is written only once, a pause ends at an absolute time, and a resume has a higher version than its pause.
+/// </summary>
+internal sealed class KeyActor(Application app, JobGenerator generator)
+{
+    /// <summary>The queue's default, which the overrides replace in both directions.</summary>
+    public const int MaxConcurrencyPerKey = 3;
+
+    private const int HandlerMs = 150;
+
+    private static readonly PauseSource[] Sources = [PauseSource.Operator, PauseSource.Application];
+
+    // The sources that have not paused the whole queue yet.
+    private readonly Queue<PauseSource> _queueSources = new(Sources);
+
+    public async Task RunAsync()
+    {
+        for (; app.IsBusy; await app.PauseAsync(200, 2_000))
+        {
+            if (app.OneIn(4) && _queueSources.TryDequeue(out var source))
+            {
+                await app.RequireAsync<PutQueueResponse>(
+                    new PauseQueueRequest { Name = Queues.Plain, Source = source, Until = Soon() });
+            }
+
+            await UseKeyAsync(app.NewName("tenant-"));
+        }
+    }
+
+    private async Task UseKeyAsync(string key)
+    {
+        if (!app.OneIn(4))
+        {
+            await app.RequireAsync<ChangeKeyResponse>(
+                new PutKeyOverrideRequest { Queue = Queues.Plain, Key = key, Limits = NewLimits() });
+        }
+
+        await SubmitAsync(key, app.Random.Next(4));
+        PauseKeyRequest[] pauses = [.. Sources.Where(_ => app.OneIn(2)).Select(source => NewPause(key, source))];
+        foreach (var pause in pauses)
+        {
+            await app.RequireAsync<ChangeKeyResponse>(pause);
+        }
+
+        await SubmitAsync(key, app.Random.Next(2, 6));
+        foreach (var pause in pauses.Where(static pause => pause.Until is null))
+        {
+            await app.PauseAsync(100, 1_000);
+            await app.RequireAsync<ChangeKeyResponse>(
+                new ResumeKeyRequest { Queue = Queues.Plain, Key = key, Source = pause.Source, Version = 2 });
+        }
+
+        await app.PauseAsync(100, 1_000);
+        await app.CallAsync(new GetKeyRequest { Queue = Queues.Plain, Key = key });
+    }
+
+    private KeyLimits NewLimits() => new()
+    {
+        MaxConcurrency = app.Pick(0, 1, 1, 1, 2, MaxConcurrencyPerKey + 1),
+        Rate = app.OneIn(4) ? new Rate { Count = 2, Period = JobGenerator.Ms(1_000), Burst = 1 } : null,
+        Weight = app.Pick(1, 2, 100),
+    };
+
+    private PauseKeyRequest NewPause(string key, PauseSource source) => app.OneIn(2)
+        ? new PauseKeyRequest { Queue = Queues.Plain, Key = key, Source = source, Version = 1 }
+        : new PauseKeyRequest { Queue = Queues.Plain, Key = key, Source = source, Until = Soon() };
+
+    private Timestamp Soon() =>
+        Timestamp.FromDateTimeOffset(app.History.Now().AddMilliseconds(app.Random.Next(1_000, 3_000)));
+
+    // One call for each job, so that the history shows their order.
+    private async Task SubmitAsync(string key, int count)
+    {
+        var success = new ScriptStep(nameof(HandlerOutcome.Success), HandlerMs);
+        var limited = new ScriptStep(nameof(HandlerOutcome.RateLimited), HandlerMs);
+        for (var i = 0; i < count; i++)
+        {
+            var job = generator.NewBasic(Queues.Plain);
+            (job.Id, job.Key) = (app.NewName("job-"), key);
+            job.Payload = new Script(app.OneIn(4) ? [limited, success] : [success]).ToPayload();
+            await app.CallAsync(new SubmitJobsRequest { Jobs = { job } });
+        }
+    }
+}

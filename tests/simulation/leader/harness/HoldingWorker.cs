@@ -1,0 +1,37 @@
+using Sched.Engine;
+using Sched.Leader;
+using Xunit;
+
+namespace Sched.Tests.Simulation.Leader;
+
+/// <summary>A worker that keeps its leases without starting them, and records the recalls.</summary>
+internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWorkerSink
+{
+    public SessionConnection Session { get; private set; } = null!;
+
+    public List<LeaseView> Leases { get; } = [];
+
+    public List<string> RecalledQueues { get; } = [];
+
+    /// <summary>Opens the worker's session, or resumes it, and waits for the leases.</summary>
+    public async Task ConnectAsync(int slots)
+    {
+        var hello = new WorkerHello(
+            JobEngine.DefaultNamespace, [queue], "holding", "1", Limits.MaxSessionTtlMs, Session?.SessionIdText ?? "",
+            [.. Leases.Select(static lease => lease.Token.Value)], []);
+        Session = await leader.Runtime.OpenWorkerSessionAsync("test", hello, this);
+        Session.SetCredit(slots, prefetch: 0, bytes: 1 << 20);
+        await leader.PauseAsync(TimeSpan.FromSeconds(2));
+    }
+
+    public void SendLeases(DeliveredBlock block) => Leases.AddRange(block.Runs.Select(static run => run.Lease));
+
+    public void SendRecall(IReadOnlyList<string> queues) => RecalledQueues.AddRange(queues);
+
+    public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => Assert.Fail("No job was cancelled.");
+
+    public void SendDrain() => Assert.Fail("No worker is drained.");
+
+    public void OnClosed(string reason) =>
+        Assert.Contains(reason, new[] { DisconnectReason.NotLeader, DisconnectReason.WorkerShutdown });
+}

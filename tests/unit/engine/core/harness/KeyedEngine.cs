@@ -1,0 +1,155 @@
+using System.Text;
+using Sched.Engine;
+using Sched.Tests.Model;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>
+/// An engine with a worker for queue <c>q</c>, for tests of overrides and pauses. A twin applies the same entries and
+/// is restored from a snapshot after each of them. Both must keep the same digest and snapshot bytes.
+/// </summary>
+internal sealed class KeyedEngine : IDisposable
+{
+    public const string Namespace = "default";
+    public const uint Queue = 1;
+
+    private readonly InMemoryJobStore _twinStore = new();
+    private JobEngine? _twin;
+    private int _featureLevel;
+    private long _term = 1;
+    private uint _session;
+
+    /// <param name="hasTwin">False for tests with many entries or a large state.</param>
+    public KeyedEngine(int featureLevel = FeatureLevels.Version1, bool hasTwin = true)
+    {
+        (_featureLevel, _twin) = (featureLevel, hasTwin ? new JobEngine(_twinStore) : null);
+        Apply(ModelCheckedEngine.Genesis with { Level = featureLevel });
+        StartSession();
+    }
+
+    public JobEngine Engine { get; } = new(new InMemoryJobStore());
+
+    public Effects Effects { get; } = new();
+
+    public long ClockMs { get; private set; } = 1_000;
+
+    public QueueView QueueView => Engine.Queues.GetView(Queue);
+
+    public static NewJob Job(string key) => new()
+    {
+        DueIsDelay = true,
+        Spec = new JobSpec { Key = Encoding.UTF8.GetBytes(key), Priority = Limits.DefaultPriority },
+    };
+
+    /// <summary>Refers to a job that was submitted without an ID.</summary>
+    public static JobRef[] Ids(long seq) => [new JobRef(JobIds.FormatFromSeq(seq))];
+
+    public Result Apply(Command command)
+    {
+        _term += command is NewTerm ? 1 : 0;
+        var header = new EntryHeader(Engine.LastAppliedIndex + 1, _term, ClockMs, _featureLevel)
+        {
+            ClockRewindCount = (byte)Engine.Clock.RewindCount,
+        };
+        var results = new Result[1];
+        Engine.Apply(in header, [command], results, Effects);
+        ClockMs = Engine.Clock.NowMs;
+        if (_twin is not null)
+        {
+            _twin.Apply(in header, [command], new Result[1], new Effects());
+            var snapshot = SnapshotBytes.Of(_twin);
+            Assert.Equal(Engine.Digest, _twin.Digest);
+            Assert.Null(SnapshotBytes.Of(Engine).FirstDifference(snapshot));
+            _twin.Dispose();
+            _twin = snapshot.Restore(_twinStore);
+        }
+
+        return results[0];
+    }
+
+    public void RaiseFeatureLevel() => _featureLevel = FeatureLevels.Version1;
+
+    /// <summary>Submits one job per key. The empty key is a job without a key.</summary>
+    public void Submit(params string[] keys) => Submit(Array.ConvertAll(keys, Job));
+
+    public void Submit(params NewJob[] jobs) => Assert.All(
+        Apply(new SubmitJobs(Namespace, ["q"], jobs)).Items, static item => Assert.Equal(ResultCode.Done, item.Code));
+
+    public void SetQueue(QueueLimits limits = default, KeyOrdering ordering = default, long maxHandlerPauseMs = 0) =>
+        Assert.Equal(ResultCode.Done, Apply(new PutQueue(Namespace, "q", RunPolicy.Unset)
+        {
+            Limits = limits,
+            Ordering = ordering,
+            MaxHandlerPauseMs = maxHandlerPauseMs,
+        }).Code);
+
+    /// <summary>Replaces a key's override, or removes it if no field is given.</summary>
+    public ResultCode Override(string key, int concurrency = 0, Rate rate = default, int weight = 0) =>
+        Apply(new SetKeyOverride(Namespace, "q", key, new KeyOverride(new RunLimit(concurrency, rate), weight))).Code;
+
+    public ResultCode Pause(string key, PauseSource source = PauseSource.Operator, long untilMs = long.MaxValue) =>
+        Apply(new SetPause(Namespace, "q", key, source, untilMs)).Code;
+
+    public ResultCode Resume(string key, PauseSource source = PauseSource.Operator) => Pause(key, source, 0);
+
+    /// <summary>Leases up to this many more runs, and prefetches up to that many more.</summary>
+    public RunRef[] Lease(int count, int prefetch = 0)
+    {
+        var slots = Engine.Sessions.Find(_session)!.LeasedCount + count;
+        Apply(new GrantLeases(_session, slots, slots + prefetch, long.MaxValue));
+        return
+        [
+            .. Effects.GrantedLeases.SelectMany(static block =>
+                block.Runs.Select((run, i) => new RunRef(run.Seq, block.FirstToken.Plus(i)))),
+        ];
+    }
+
+    public long[] LeaseSeqs(int count = 100, int prefetch = 0) =>
+        Array.ConvertAll(Lease(count, prefetch), static run => run.Seq);
+
+    public ItemResult[] Ack(AckType type, params RunRef[] runs) =>
+        SendAcks(Array.ConvertAll(runs, run => new AckItem(run.Seq, run.Token, type, default)));
+
+    public ItemResult RateLimit(RunRef run, long delayMs, AckType type = AckType.KeyRateLimited) =>
+        SendAcks([new AckItem(run.Seq, run.Token, type, default) { DelayMs = delayMs }])[0];
+
+    /// <summary>Releases runs as a worker does after a recall.</summary>
+    public void Release(params RunRef[] runs) => Apply(new ReleaseRuns(_session, runs) { IsPrefetched = true });
+
+    public void ReplaceSession()
+    {
+        Apply(new ExpireSession(_session, []));
+        StartSession();
+    }
+
+    public void Advance(long ms)
+    {
+        ClockMs += ms;
+        while (Apply(new AdvanceTime(ClockMs)).Code == ResultCode.Partial) { }
+    }
+
+    /// <summary>Continues as a cluster that was restored from a backup and resumed this much later.</summary>
+    public void RestoreBackup(long afterMs)
+    {
+        var (id, unixMs) = (new Guid(4, 5, 6, new byte[8]), ModelCheckedEngine.Genesis.EpochUnixMs);
+        Engine.RestoreAsNewCluster(id, unixMs, isPaused: true);
+        _twin?.RestoreAsNewCluster(id, unixMs, isPaused: true);
+        Apply(new ResumeCluster(ClockMs + afterMs));
+        ReplaceSession();
+        Advance(0);
+    }
+
+    public void Dispose()
+    {
+        Engine.Dispose();
+        _twin?.Dispose();
+    }
+
+    // Each run takes a whole time slice, so that a key's turn stays one run.
+    private ItemResult[] SendAcks(AckItem[] items) => Apply(
+        new AckRuns(_session, default, 0, default, items) { MeanRunUs = Limits.FairnessTimeSliceMs * 1_000 }).Items;
+
+    private void StartSession() => _session = (uint)Apply(
+        new OpenSession(new SessionId(1, _session + 1), Namespace, ["q"], Limits.DefaultSessionTtlMs, "w")).ReturnValue;
+}

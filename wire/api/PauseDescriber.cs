@@ -1,0 +1,30 @@
+namespace Sched.V1;
+
+/// <summary>Describes pauses for <c>schedctl</c> and the dashboard.</summary>
+public static class PauseDescriber
+{
+    /// <summary>Says who paused and until when: <c>by an operator until 09:51</c>.</summary>
+    public static string Of(Pause pause, Func<DateTimeOffset, string> formatTime)
+    {
+        var source = pause.Source switch
+        {
+            PauseSource.Application => "an application",
+            PauseSource.Handler => "a rate-limited handler",
+            _ => "an operator",
+        };
+        return pause.Until is { } until ? $"by {source} until {formatTime(until.ToDateTimeOffset())}" : $"by {source}";
+    }
+
+    /// <summary>The source as <c>schedctl --source</c> takes it.</summary>
+    public static string WordOf(PauseSource source) => source switch
+    {
+        PauseSource.Application => "application",
+        PauseSource.Handler => "handler",
+        _ => "operator",
+    };
+
+    /// <summary>A queue's pauses. A node that lists none knows only the operator's pause without an end.</summary>
+    public static IReadOnlyList<Pause> PausesOf(Queue queue) => queue is { Paused: true, Pauses.Count: 0 }
+        ? [new Pause { Source = PauseSource.Operator, Note = queue.PauseNote }]
+        : queue.Pauses;
+}
