@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Sched.V1;
 
@@ -45,19 +46,34 @@ internal sealed class KeyActor(Application app, JobGenerator generator)
         PauseKeyRequest[] pauses = [.. Sources.Where(_ => app.OneIn(2)).Select(source => NewPause(key, source))];
         foreach (var pause in pauses)
         {
-            await app.RequireAsync<ChangeKeyResponse>(pause);
+            await ChangeAsync(pause);
         }
 
         await SubmitAsync(key, app.Random.Next(2, 6));
         foreach (var pause in pauses.Where(static pause => pause.Until is null))
         {
             await app.PauseAsync(100, 1_000);
-            await app.RequireAsync<ChangeKeyResponse>(
+            await ChangeAsync(
                 new ResumeKeyRequest { Queue = Queues.Plain, Key = key, Source = pause.Source, Version = 2 });
         }
 
         await app.PauseAsync(100, 1_000);
         await app.CallAsync(new GetKeyRequest { Queue = Queues.Plain, Key = key });
+    }
+
+    // A new version counts toward the namespace's submission rate.
+    private async Task ChangeAsync(IMessage request)
+    {
+        Call call;
+        while ((call = await app.RetryAsync(request)).Reply.Rejection == Sdk.ErrorReasons.QuotaExceeded)
+        {
+            await app.PauseAsync(200, 500);
+        }
+
+        if (call.Response is null)
+        {
+            throw new InvalidOperationException($"Unexpected rejection: {call.Describe()}");
+        }
     }
 
     private KeyLimits NewLimits() => new()
