@@ -13,7 +13,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray test-guarantees check sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  bench-dashboard bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
+  bench-dashboard bench-keys bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
 # only, so that nodes and tests do not inherit them. The numbers are hexadecimal.
@@ -191,6 +191,10 @@ bench-clients: build node-client
 # Measure one tenant's start latency during another tenant's spike.
 bench-tenants: build
 	@$(OUTPUT)/ClusterBench/release/cluster-bench tenants
+
+# Check the weights and limits of 100,000 keys. ARGS="--part shares|limits" selects one part.
+bench-keys: build
+	@$(OUTPUT)/ClusterBench/release/cluster-bench keys $(ARGS)
 
 # Measure every dashboard view with a million jobs. ARGS="--jobs N --keys N --schedules N" changes the sizes.
 bench-dashboard: build

@@ -27,6 +27,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl job submit --type report --id report-2031-07 --due 2031-07-01T06:00:00Z
               schedctl job submit --type bill --unique-key order-17 --delivery at-most-once --on-dead tell-accounting
               schedctl job submit --type sync --retry-delays 1s,10s,1m --run-timeout 10m --start-deadline 1h
+              schedctl job submit --type publish --after render-17 --after-batch images-17
               schedctl job submit --from jobs.jsonl
               seq 1000 | sed 's/.*/{"type":"t","payload":"&"}/' | schedctl job submit --from -
 
@@ -36,6 +37,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
                "start_deadline":"1h",
                "retry":{"max_attempts":9,"backoff":"2s","backoff_max":"10m","delays":["1s","1m"],"max_age":"1d"},
                "on_success":"TYPE","on_dead":{"type":"t","queue":"q","payload":"text","content_type":"text/plain"},
+               "after":{"jobs":["b"],"batches":["c"],"on_failure":"CANCEL"},
                "unique":{"key":"order-17","scope":"WHILE_PENDING","on_conflict":"RETURN_EXISTING"}}
               You can use "delay":"30s" instead of "due", and "payload_base64" instead of "payload".
               Lines with an ID can be resubmitted safely.
@@ -62,6 +64,13 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
 
             For long output, the first and last 64 KiB are kept.
             """,
+        ["job save"] = """
+              schedctl job save 4200 --step import || exit
+              jq -c . cursor.json | schedctl job save - || exit
+
+            Later attempts find the state in $SCHED_STATE_FILE, and the step in $SCHED_STEP. The work since the last
+            save runs again. The worker makes the save, so this command needs no API token.
+            """,
         ["schedule log"] = """
               schedctl schedule log backup
               schedctl schedule log table orders --follow                  # find the schedule by keywords
@@ -87,6 +96,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl job requeue --failed --queue mail --spread-over 10m #  evenly within ten minutes
               schedctl job requeue --failed --since 1h --dry-run           # shows only the job count and a sample
               schedctl job requeue report-2031-07 report-2031-08
+              schedctl job requeue import-17 --start-over                  # without its saved state
 
             Jobs that are waiting for a retry also run immediately. Ctrl-C stops the operation.
             """,
@@ -184,6 +194,9 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               TRACEPARENT, TRACESTATE
                                    the W3C trace context of the job, if it has one
               SCHED_RESULT_FILE    path of a file for the job's result, up to 4 KiB
+              SCHED_STATE_FILE     path of a file with the state that an earlier attempt saved; it is empty if none did
+              SCHED_STEP           the step that was saved with that state
+              SCHED_STATE_SOCKET   used by 'schedctl job save'
               SCHED_BATCH          the batch to which the job can add jobs, if it is in a batch or a schedule run
               SCHED_SCHEDULE, SCHED_SCHEDULED_FIRE_TIME, SCHED_TIME_ZONE
                                    if a schedule started the job: its name, and the scheduled fire time

@@ -27,6 +27,9 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
 
     public string Directory => directory;
 
+    /// <summary>The number of the round, which counts down from <c>--rounds</c> to 1.</summary>
+    public int Round { get; private init; }
+
     /// <summary>Whether printed results include the build that was measured.</summary>
     private bool ShowsBuild { get; init; }
 
@@ -51,7 +54,11 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
             {
                 isWell &= await TemporaryDirectory.UseAsync("sched-", async directory =>
                 {
-                    using var harness = new HarnessRun(schedd, directory, options) { ShowsBuild = builds.Count > 1 };
+                    using var harness = new HarnessRun(schedd, directory, options)
+                    {
+                        Round = round,
+                        ShowsBuild = builds.Count > 1,
+                    };
                     return await kind.RunAsync(harness, cancellation);
                 });
             }

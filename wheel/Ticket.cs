@@ -29,10 +29,21 @@ public enum DueTimeBase : byte
     Now = 2,
 }
 
+/// <summary>Marks a returned run that keeps its place. The values are part of the snapshot format.</summary>
+public enum ReturnMark : byte
+{
+    None = 0,
+
+    /// <summary>The ticket is at the front of its list, and must be sorted before the list is served.</summary>
+    Unsorted = 1,
+
+    Sorted = 2,
+}
+
 /// <summary>
 /// A timer packed into 16 bytes, with these fields and bit widths: <c>seq 48 | priority 3, size class 5, kind 3, plain
-/// 1, spare 2, basis 2 | due 40 | queue 24</c>. A hundred million timers must fit in memory, so there is no object or
-/// pointer per timer. A job's ticket waits first in the timing wheel and then in its queue's ready list.
+/// 1, return mark 2, basis 2 | due 40 | queue 24</c>. A hundred million timers must fit in memory, so there is no
+/// object or pointer per timer. A job's ticket waits first in the timing wheel and then in its queue's ready list.
 /// </summary>
 public readonly record struct Ticket(ulong High, ulong Low)
 {
@@ -59,6 +70,8 @@ public readonly record struct Ticket(ulong High, ulong Low)
     /// True if the run has no options of its own: it uses the queue's policy and has no key or deadline.
     /// </summary>
     public bool IsPlain => (High & 16) != 0;
+
+    public ReturnMark ReturnMark => (ReturnMark)((High >> 2) & 3);
 
     public DueTimeBase Basis => (DueTimeBase)(High & 3);
 
@@ -97,4 +110,6 @@ public readonly record struct Ticket(ulong High, ulong Low)
     }
 
     public Ticket With(DueTimeBase basis) => new((High & ~3UL) | (ulong)basis, Low);
+
+    public Ticket With(ReturnMark mark) => new((High & ~12UL) | ((ulong)mark << 2), Low);
 }

@@ -16,6 +16,7 @@ internal static class BenchCommand
         ["idle"] = new(IdleNodes.MeasureAsync, "--minutes"),
         ["fleet"] = new(IdleFleet.MeasureAsync, "--workers", "--secs"),
         ["tenants"] = new(TenantIsolationBenchmark.MeasureAsync, "--jobs", "--ready"),
+        ["keys"] = new(KeyLoad.MeasureAsync, "--keys", "--overrides", "--starts", "--part"),
         ["hold"] = new(ScheduleFootprintBenchmark.MeasureAsync, "--schedules"),
         ["dashboard"] = new(DashboardBenchmark.MeasureAsync, "--jobs", "--keys", "--schedules"),
         ["year"] = new(YearSoakTest.MeasureAsync, "--days"),

@@ -3,7 +3,7 @@ using Sched.Sdk;
 
 namespace Sched.ClusterBench;
 
-/// <summary>In-process workers with no-op handlers.</summary>
+/// <summary>In-process workers. By default, their handlers do nothing.</summary>
 internal sealed record DueWorkers
 {
     public static readonly string[] OptionNames = ["--lead-secs", "--workers", "--slots", "--prefetch", "--limit-secs"];
@@ -23,6 +23,8 @@ internal sealed record DueWorkers
     /// <summary>How long to wait for jobs to finish after the last due time.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(2);
 
+    public JobHandler Handler { get; init; } = static (_, _) => ValueTask.FromResult(JobResult.Success());
+
     public static DueWorkers From(Arguments options, int leadSecs) => new()
     {
         Lead = TimeSpan.FromSeconds(options.Number("--lead-secs", leadSecs, 1, 3_600)),
@@ -33,7 +35,7 @@ internal sealed record DueWorkers
     };
 
     public IEnumerable<JobWorker> Create(
-        string[] endpoints, string namespaceName, string queue, IJobObserver observer) =>
+        string[] endpoints, string namespaceName, string queue, IJobObserver? observer = null) =>
         Enumerable.Range(1, Workers).Select(number => new JobWorker(
             new JobWorkerOptions
             {
@@ -45,5 +47,5 @@ internal sealed record DueWorkers
                 Prefetch = Prefetch,
                 Observer = observer,
             },
-            static (_, _) => ValueTask.FromResult(JobResult.Success())));
+            Handler));
 }

@@ -148,6 +148,7 @@ internal static class BatchCommands
                     : ""),
                 ("estimated end", TimeText.Show(batch.EstimatedFinishAt)),
                 ("waits for", batch.WaitReason),
+                ("awaited by", string.Join('\n', batch.AwaitedBy)),
                 ("opened by", batch.OpenedBy),
                 ("opened", TimeText.Show(batch.OpenedAt)),
                 ("last job", TimeText.Show(batch.LastAddedAt)),

@@ -11,6 +11,7 @@ internal static class JobCommands
         SubmitCommand.NewSet(globals, environment),
         GetCommand.New(globals, environment),
         LogCommand.New(globals, environment),
+        SaveCommand.New(globals, environment),
         ListCommand.New(globals, environment),
         ErrorsCommand.New(globals, environment),
         TypesCommand.New(globals, environment),

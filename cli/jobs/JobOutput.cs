@@ -70,6 +70,7 @@ internal static class JobOutput
         {
             { IsCancelling: true } => " (cancelling)",
             { IsPrefetched: true } => " (prefetched)",
+            { IsSuspended: true } => " (suspended)",
             { IsDeleted: true } => " (deleted)",
             _ => "",
         }),
@@ -78,6 +79,8 @@ internal static class JobOutput
         ("paused", PauseText.Lines(job.Proto.Pauses)),
         ("held by", job.Proto.HeldByOverride ? $"the override of key '{job.Key}'" : ""),
         ("behind", job.Behind),
+        ("waits for", string.Join('\n', job.WaitsFor.Select(Show))),
+        ("awaited by", string.Join('\n', job.AwaitedBy)),
         ("runbook", job.Request?.Runbook ?? ""),
         ("priority", Number(job.Priority)),
         ("delivery", job.Delivery == Delivery.AtLeastOnce ? "" : JsonFields.Word(job.Delivery)),
@@ -101,12 +104,18 @@ internal static class JobOutput
         ("execution id", job.ExecutionId),
         ("worker", job.Worker),
         ("progress", Show(job.Progress)),
+        ("step", job.Step),
         ("usually takes", job.TypicalDuration is { } usual ? TimeText.Show(usual) : ""),
         ("headers", Show(job.Headers)),
         ("labels", Show(job.Labels)),
         ("payload", Show(job.Payload)),
+        ("saved state", Show(job.SavedState)),
         ("result", Show(job.Result) + (job.IsResultTruncated ? " (truncated)" : "")),
         ("error", job.Error));
+
+    private static string Show(AwaitedTarget target) =>
+        (target.BatchName.Length > 0 ? $"batch {target.BatchName}" : $"job {target.JobId}")
+        + $" ({JsonFields.Word(target.Status)})";
 
     private static string Show(IReadOnlyDictionary<string, string> map) =>
         string.Join(", ", map.Select(static pair => $"{pair.Key}={pair.Value}"));

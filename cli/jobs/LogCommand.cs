@@ -62,7 +62,8 @@ internal static class LogCommand
         long[] attempts =
         [
             .. earlier.Where(static lease => lease.Outcome is not (AttemptOutcome.Snoozed or AttemptOutcome.Unsupported
-                    or AttemptOutcome.Released or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited))
+                    or AttemptOutcome.Released or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited
+                    or AttemptOutcome.Suspended))
                 .Select(static lease => lease.FencingToken).Append(job.FencingToken)
                 .Where(static lease => lease > 0).Distinct().Order(),
         ];

@@ -85,6 +85,7 @@ internal sealed class SubmitCommand
     };
 
     private readonly PolicyOptions _policies = new();
+    private readonly DependencyOptions _dependencies = new();
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
@@ -128,7 +129,7 @@ internal sealed class SubmitCommand
     private IEnumerable<Option> All() =>
     [
         _type, _id, _queue, _key, _due, _priority, _payload.Text, _payload.File, _header, _label, _runbook, _batch,
-        .. _policies.All, _wait, .. OfMany,
+        .. _policies.All, .. _dependencies.All, _wait, .. OfMany,
     ];
 
     private Option[] OfMany => [_from, _again, _allowDuplicateRun];
@@ -219,7 +220,7 @@ internal sealed class SubmitCommand
             Runbook = parsed.GetValue(_runbook),
             Batch = parsed.GetValue(_batch),
         };
-        return _policies.AddTo(job, parsed);
+        return _dependencies.AddTo(_policies.AddTo(job, parsed), parsed);
     }
 
     internal static V1.SubmitJobResponse ToMessage(SubmittedJob job) => new()

@@ -23,6 +23,8 @@ internal sealed class ExecJobHandler(
     /// <summary>Why the command could not be started; null if it was started.</summary>
     public string? StartError { get; private set; }
 
+    private static JobResult Released => JobResult.Release("The command was stopped by a worker shutdown.");
+
     public async ValueTask<JobResult> HandleAsync(JobContext job, CancellationToken cancelled)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancelled, forceStop);
@@ -37,7 +39,8 @@ internal sealed class ExecJobHandler(
             return JobResult.Fail(whyNotNow);
         }
 
-        var environment = EnvironmentOf(job, resultFile, own.Variables);
+        await using var state = new StateChannel(job, resultFile);
+        var environment = EnvironmentOf(job, resultFile, state, own.Variables);
         using var process = ChildProcess.TryStart(own.Command, environment, rules, job, out var whyNot);
         if (process is null)
         {
@@ -62,7 +65,11 @@ internal sealed class ExecJobHandler(
         }
 
         var reason = forceStop.IsCancellationRequested ? StopReason.WorkerStopping : job.StopReason;
-        return ToFailure(exitCode, reason, process.Tail);
+
+        // A command that a save has stopped usually passes on the exit code of 'job save', so its code means nothing.
+        return state.HasRequestedStop && reason == StopReason.WorkerStopping
+            ? Released
+            : ToFailure(exitCode, reason, process.Tail);
     }
 
     public JobResult ToFailure(int exitCode, StopReason reason, OutputTail tail) => exitCode switch
@@ -71,8 +78,7 @@ internal sealed class ExecJobHandler(
             Explain($"Exit code {exitCode} (do not retry)", tail)),
         _ when rules.SnoozeOn.Contains(exitCode) => JobResult.Snooze(
             SnoozeTime, Explain($"Exit code {exitCode} (run again in a minute)", tail)),
-        _ when reason is StopReason.WorkerStopping or StopReason.LeaseLost =>
-            JobResult.Release("The command was stopped by a worker shutdown."),
+        _ when reason is StopReason.WorkerStopping or StopReason.LeaseLost => Released,
         _ when HostSystem.Current.SignalOf(exitCode) is { } signal => JobResult.Retry(
             Explain($"Killed by signal {signal}", tail)),
         _ => JobResult.Retry(Explain($"Exit code {exitCode}", tail)),
@@ -163,7 +169,7 @@ internal sealed class ExecJobHandler(
     }
 
     private static Dictionary<string, string> EnvironmentOf(
-        JobContext job, string resultFile, IReadOnlyDictionary<string, string> variables)
+        JobContext job, string resultFile, StateChannel state, IReadOnlyDictionary<string, string> variables)
     {
         var environment = new Dictionary<string, string>(variables, StringComparer.Ordinal)
         {
@@ -176,6 +182,9 @@ internal sealed class ExecJobHandler(
             ["SCHED_NAMESPACE"] = job.Namespace,
             ["SCHED_DUE"] = TimeText.Show(job.Due),
             ["SCHED_RESULT_FILE"] = resultFile,
+            ["SCHED_STATE_FILE"] = state.StateFile,
+            ["SCHED_STATE_SOCKET"] = state.SocketPath,
+            ["SCHED_STEP"] = PlainText.Line(job.SavedStep),
         };
         foreach (var (name, value) in job.Headers)
         {

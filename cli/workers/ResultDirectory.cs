@@ -2,13 +2,23 @@ using Sched.Sdk;
 
 namespace Sched.Cli.Workers;
 
-/// <summary>A private temporary directory with one result file per running command.</summary>
+/// <summary>A private temporary directory with the files of each running command.</summary>
 internal sealed class ResultDirectory : IDisposable
 {
-    private readonly string _path = Create();
+    // Protects _path.
+    private readonly Lock _lock = new();
+    private string _path = Create();
 
     /// <summary>The path where the job's command may write its result. The file does not exist yet.</summary>
-    public string FileOf(JobContext job) => Path.Combine(_path, $"{job.FencingToken}");
+    public string FileOf(JobContext job)
+    {
+        lock (_lock)
+        {
+            // A cleaner of temporary files can remove the directory of an idle worker.
+            _path = Directory.Exists(_path) ? _path : Create();
+            return Path.Combine(_path, $"{job.FencingToken}");
+        }
+    }
 
     /// <summary>Reads and deletes a result file; null if it is missing or empty. Large files are truncated.</summary>
     /// <param name="file">The path that the command was given.</param>

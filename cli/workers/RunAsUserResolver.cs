@@ -15,6 +15,7 @@ internal static class RunAsUserResolver
         limits=$(runuser -u "$0" -- prlimit --raw --noheadings --output RESOURCE,SOFT,HARD |
           tr A-Z a-z | sed 's/^/--/; s/ /=/; s/ /:/')
         install -m 600 -o "$0" /dev/null "$SCHED_RESULT_FILE" && chmod 711 "${SCHED_RESULT_FILE%/*}"
+        chown -f "$0" "$SCHED_STATE_FILE" "$SCHED_STATE_SOCKET"
         exec prlimit $limits setpriv --reuid "$0" --regid "$(id -g "$0")" --init-groups "$@"
         """;
 

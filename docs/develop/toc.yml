@@ -15,6 +15,10 @@
       href: results.md
     - name: Continuations
       href: continuations.md
+    - name: Dependencies and children
+      href: dependencies.md
+    - name: Resumable jobs
+      href: resumable-jobs.md
     - name: Batches
       href: batches.md
     - name: Fencing tokens

@@ -99,7 +99,7 @@ public static class ContentHash
     // cost.
     private static bool HasRareOptions(in NewJob job) =>
         job.Spec.StartDeadlineMs != 0 || job.Spec.Unique is not null
-        || !job.Spec.OnSuccess.IsEmpty || !job.Spec.OnDead.IsEmpty
+        || !job.Spec.OnSuccess.IsEmpty || !job.Spec.OnDead.IsEmpty || !job.Spec.After.IsEmpty
         || job.Spec.Policy is { } policy
             && (policy.MaxAgeMs != 0 || policy.RunTimeoutMs != 0 || policy.IsAtMostOnce || !policy.Delays.IsEmpty);
 
@@ -132,7 +132,8 @@ public static class ContentHash
             length += sizeof(long);
         }
 
-        return HashBytes(buffer[..length]);
+        var hash = HashBytes(buffer[..length]);
+        return job.Spec.After.IsEmpty ? hash : HashMixer.Combine(hash, HashBytes(job.Spec.After.Span));
     }
 
     public static ulong HashBytes(ReadOnlySpan<byte> bytes) => SipHash.Hash128(FixedHashKey, bytes).Low;

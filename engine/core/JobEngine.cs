@@ -38,6 +38,7 @@ public sealed partial class JobEngine : IDisposable
     private readonly AuditLog _auditLog;
     private readonly RunLookup _runLookup;
     private readonly ClockRewinder _clockRewinder;
+    private readonly WaitHandler _waitHandler;
 
     public JobEngine(IJobStore store)
     {
@@ -60,7 +61,7 @@ public sealed partial class JobEngine : IDisposable
         var lookup = _runLookup = new RunLookup(entry, reads, runs, queues, leases, history, clockRewinder);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, transitions);
-        var sweeper = new WheelSweeper(runs, schedules);
+        var waits = _waitHandler = new WaitHandler(entry, runs, queues, transitions);
 
         QueueCommands = new QueueCommands(
             entry, queues, ready, _bulkOperations, AppBuildTable, batches, TokenTable, ClusterSettings);
@@ -78,15 +79,16 @@ public sealed partial class JobEngine : IDisposable
         GrantHandler = new GrantHandler(entry, queues, ready, leases);
         AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
         LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, transitions, lookup);
+        SaveHandler = new SaveHandler(entry, runs, queues, ready, batches, transitions, lookup);
         KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready);
         var (dueHandler, limitScan) =
             (new DueTicketHandler(runs, queues, ready, schedules), new ReadyRuns.QueueLimitScan(ready));
         TimeAdvanceHandler = new TimeAdvanceHandler(
             entry, runs, history, clockRewinder, queues.KeySettings, dueHandler,
-            [ready, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, limitScan, CalendarHandler],
+            [ready, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, limitScan, CalendarHandler, waits],
             [
                 zones.DiscardExpiredUpload, changes.RemoveExpired, _bulkOperations.RemoveExpired,
-                queues.PurgeDeletedQueues, sweeper.SweepIfTooManyStaleTickets,
+                queues.PurgeDeletedQueues, new WheelSweeper(runs, schedules).SweepIfTooManyStaleTickets,
             ]);
 
         Clock = new ClockQueries(_applyContext, _runs);
@@ -95,13 +97,15 @@ public sealed partial class JobEngine : IDisposable
         Queues = new QueueQueries(_queues, _readyRuns);
         Keys = new KeyQueries(_runs, _queues, _readyRuns);
         Runs = new RunQueries(store, _runs, _runLookup);
-        History = new HistoryQueries(_applyContext, _history, _batches);
+        History = new HistoryQueries(_applyContext, _history);
+        SavedStates = new SavedStateQueries(_applyContext, _queues.SavedStates);
         Sessions = new SessionQueries(_applyContext, _queues, _readyRuns, _leases);
         Schedules = new ScheduleQueries(
             _applyContext, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
         SchedulePlanning = new PlanningQueries(_schedules, ZoneTable);
         Calendars = new CalendarQueries(_schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(_batches);
+        Waits = new WaitQueries(_queues);
         BulkOperations = new BulkOperationQueries(_bulkOperations);
         Cluster = new ClusterQueries(TokenTable, ClusterSettings, AlertTable, NotificationTable, _auditLog);
         Memory = new MemoryQueries(_chunkPool, _queues, _schedules);
@@ -114,11 +118,13 @@ public sealed partial class JobEngine : IDisposable
     public KeyQueries Keys { get; }
     public RunQueries Runs { get; }
     public HistoryQueries History { get; }
+    public SavedStateQueries SavedStates { get; }
     public SessionQueries Sessions { get; }
     public ScheduleQueries Schedules { get; }
     public PlanningQueries SchedulePlanning { get; }
     public CalendarQueries Calendars { get; }
     public BatchQueries Batches { get; }
+    public WaitQueries Waits { get; }
     public BulkOperationQueries BulkOperations { get; }
     public ClusterQueries Cluster { get; }
     public MemoryQueries Memory { get; }
@@ -168,6 +174,7 @@ public sealed partial class JobEngine : IDisposable
     internal CalendarHandler CalendarHandler { get; }
     internal GrantHandler GrantHandler { get; }
     internal AckHandler AckHandler { get; }
+    internal SaveHandler SaveHandler { get; }
     internal LeaseExpiryHandler LeaseExpiryHandler { get; }
 
     /// <summary>Applies one log entry.</summary>
@@ -207,6 +214,7 @@ public sealed partial class JobEngine : IDisposable
             AddToDigest(results[i]);
         }
 
+        _waitHandler.Settle();
         _runs.FlushStateHash();
         AddToDigest(effects.GrantedLeases);
     }

@@ -165,6 +165,12 @@ public static class Limits
     public const int MaxKeySettings = 1_000_000;
 
     /// <summary>
+    /// The number of keys in a cluster with an override or a pause up to which an operator can pause another key. No
+    /// namespace quota applies to an operator's pause.
+    /// </summary>
+    public const int MaxKeySettingsForOperatorPause = 1_100_000;
+
+    /// <summary>
     /// The maximum number of keys in a cluster that handlers have paused. Further rate-limited jobs are snoozed.
     /// </summary>
     public const int MaxHandlerPausedKeys = 1_000_000;
@@ -191,6 +197,56 @@ public static class Limits
     /// that is always rate limited eventually becomes dead.
     /// </summary>
     public const int MaxFreeRateLimitedReturns = 100;
+
+    /// <summary>The maximum size of a job's saved state.</summary>
+    public const int MaxSavedStateBytes = 4_096;
+
+    /// <summary>The maximum number of jobs in a cluster that have saved state or children.</summary>
+    /// <remarks>Saved state is kept in memory, so this is up to 1 GB.</remarks>
+    public const int MaxSavedStates = 250_000;
+
+    /// <summary>The maximum number of jobs in a namespace that have saved state or children.</summary>
+    public const int MaxSavedStatesPerNamespace = MaxSavedStates / 2;
+
+    /// <summary>
+    /// The maximum number of wait references in a cluster. Each wait holds two per job and one per batch, and each
+    /// parent holds one per child.
+    /// </summary>
+    /// <remarks>A reference is a target or a pin. They are kept in memory, so this is about 1 GB.</remarks>
+    public const int MaxWaitReferences = 10_000_000;
+
+    /// <summary>The maximum number of wait references in a namespace.</summary>
+    public const int MaxWaitReferencesPerNamespace = MaxWaitReferences / 2;
+
+    /// <summary>The maximum number of jobs and batches that a dependent or a suspended job waits for.</summary>
+    public const int MaxWaitTargets = 100;
+
+    /// <summary>The maximum number of children per job. Starting over resets the count.</summary>
+    public const int MaxChildrenPerJob = 10_000;
+
+    /// <summary>How many times a job can be suspended. A requeue resets the count.</summary>
+    public const int MaxSuspensionsPerJob = 1_000;
+
+    /// <summary>The minimum length of a suspension. Shorter suspensions would flood the log.</summary>
+    public const long MinSuspensionMs = 1_000;
+
+    /// <summary>The default timeout of a suspension.</summary>
+    public const long DefaultSuspensionMs = 24 * 3_600_000L;
+
+    /// <summary>The maximum timeout of a suspension.</summary>
+    public const long MaxSuspensionMs = 30 * 24 * 3_600_000L;
+
+    /// <summary>The bytes that each awaited job or batch counts toward its namespace's byte quota.</summary>
+    public const int QuotaBytesPerWaitTarget = 64;
+
+    /// <summary>
+    /// The maximum number of waits that one log entry updates. Each update may finish a run, so this is the number of
+    /// outcomes in an entry's work budget.
+    /// </summary>
+    public const int MaxWaitUpdatesPerEntry = MaxWorkUnitsPerEntry / WorkUnitsPerOutcome;
+
+    /// <summary>The maximum number of pins on finished jobs' records that one log entry releases.</summary>
+    public const int MaxUnpinsPerEntry = 4_096;
 
     /// <summary>The maximum number of unfinished batches per namespace.</summary>
     public const int MaxLiveBatchesPerNamespace = 10_000;

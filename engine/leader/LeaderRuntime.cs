@@ -232,6 +232,14 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         return await _sessionTracker.ReleaseLeaseAsync(session, run);
     }
 
+    /// <summary>Saves a job's state, or suspends the job. Sets the session number of the command's lease.</summary>
+    /// <exception cref="FeatureNotEnabledException">The cluster's feature level is too low.</exception>
+    public async Task<Result> SaveStateAsync(SessionId session, SaveState save)
+    {
+        await WhenServingAsync();
+        return await _sessionTracker.SaveStateAsync(session, save);
+    }
+
     /// <summary>
     /// Handles a polling worker's heartbeat. Returns whether the handler should stop, or null if the lease is lost.
     /// </summary>

@@ -138,6 +138,15 @@ internal sealed class DriverClient(
                 _runs[NumberOf(token)] = history.AddRun(
                     new HandlerRun(worker, id, queue, NumberOf(token), (int)NumberOf(attempt), TimeOf(at)));
                 break;
+            case ["state", var token, var received]:
+                _runs[NumberOf(token)].ReceivedSave = NumberOf(received);
+                break;
+            case ["saved", var token, var sent]:
+                _runs[NumberOf(token)].AcceptedSaveSent = TimeOf(sent);
+                break;
+            case ["child", var token, var child, var id, var kind]:
+                history.AddChild(new ChildSubmission(_runs[NumberOf(token)], child, id, kind == "duplicate"));
+                break;
             case ["end", var token, var at, var outcome]:
                 var run = _runs[NumberOf(token)];
                 (run.End, run.Outcome) = (TimeOf(at), System.Enum.Parse<HandlerOutcome>(outcome));

@@ -99,6 +99,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         await RunCheckAsync(
             "batches and follow-ups", [BatchOpen, BatchFailed, FollowUpRejected],
             async () => _detectedAlerts.AddRange(await _batchAlerts.DetectAlertsAsync()));
+        RunCheck("dependents", DependentsBlocked, CheckBlockedDependents);
         RunCheck("open schedule alerts", ScheduleLate, KeepLateScheduleAlertsFiring);
         RunCheck(
             "API tokens", NodeAlerts.TokenExpiring, () => _detectedAlerts.AddRange(_tokenExpiryAlerts.DetectAlerts()));
@@ -142,6 +143,16 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             _detectedAlerts.Add(new DetectedAlert(new AlertKey(ns, NamespaceFull, ""), 0));
         }
     }
+
+    // The alert's cause is the ID of one of the dependents.
+    private void CheckBlockedDependents() => _detectedAlerts.AddRange(
+        from blocked in node.Host.Read(static engine => engine.Waits.ListBlocked())
+        let key = new AlertKey(GetNamespaceName(blocked.NamespaceNumber), DependentsBlocked, "")
+        select new DetectedAlert(key, blocked.Count)
+        {
+            LookUpCause = async () =>
+                new AlertCause((await node.RecordReader.ReadJobAsync(blocked.FirstRunSeq)).FormatId()),
+        });
 
     // The alert's object is the quota's name, as in the option --max-NAME.
     private void CheckSkippedRuns() => _detectedAlerts.AddRange(node.Host.Read(static engine => engine.Namespaces

@@ -29,7 +29,8 @@ internal sealed class AlertFormatter(RelativeTimes times)
             });
         }
 
-        var (text, unaffected, command) = alert.Key.SubjectName.Length == 0 && alert.Key.Kind != NamespaceFull
+        var isSummary = alert.Key is { SubjectName: "", Kind: not (NamespaceFull or DependentsBlocked) };
+        var (text, unaffected, command) = isSummary
             ? FormatOverflowSummary(alert)
             : Format(alert, alert.Key.Namespace, alert.Key.SubjectName);
         var kind = GetDefinition(alert.Key.Kind);
@@ -128,17 +129,26 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 $"Queue '{subject}' is paused, which blocks the next runs of its schedules.{alert.Cause}",
                 "Its jobs are retained.",
                 ShellCommand.For(subject, ns, "queue resume")),
-            NamespaceFull => (
-                $"Namespace '{ns}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
-                "Existing jobs run normally, and so do schedules up to twice the quota.",
-                ShellCommand.Of(ns, "queue list")),
+            NamespaceFull => FormatFullNamespace(ns),
             RunsSkipped => FormatSkippedRuns(ns, subject),
+            DependentsBlocked => FormatBlockedDependents(alert, ns),
             WorkerQuarantined => (
                 $"Worker '{subject}' is failing jobs while other workers succeed.",
                 "It is quarantined and receives one job at a time. Other workers handle the rest.",
                 ShellCommand.For(subject, ns, "worker drain")),
             _ => (alert.Cause, "", ""),
         };
+
+    private static (string Text, string Unaffected, string Command) FormatBlockedDependents(Alert alert, string ns) => (
+        $"A failed parent blocks {NumberText.Count(alert.Count, "job")}, including '{alert.Cause}'.",
+        "A blocked job starts if its parent is requeued and succeeds. Otherwise it is cancelled when the parent's "
+            + "retention ends.",
+        ShellCommand.For(alert.Cause, ns, "job get"));
+
+    private static (string Text, string Unaffected, string Command) FormatFullNamespace(string ns) => (
+        $"Namespace '{ns}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
+        "Existing jobs run normally, and so do schedules up to twice the quota.",
+        ShellCommand.Of(ns, "queue list"));
 
     private static (string Text, string Unaffected, string Command) FormatSkippedRuns(string ns, string quota) => (
         $"Schedule runs were skipped because namespace '{ns}' was above twice its quota of {quota}. Start workers, "

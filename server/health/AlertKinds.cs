@@ -138,6 +138,13 @@ internal static class AlertKinds
     /// </remarks>
     public const string FollowUpRejected = "FOLLOW_UP_REJECTED";
 
+    /// <summary>Jobs cannot start, because a job or batch that they were submitted <c>after</c> has failed.</summary>
+    /// <remarks>
+    /// <c>schedctl job get ID</c> shows the failed parent. Requeue it, or accept the batch. To give up, cancel or
+    /// delete the parent, which cancels its dependents.
+    /// </remarks>
+    public const string DependentsBlocked = "DEPENDENTS_BLOCKED";
+
     /// <summary>
     /// A namespace has reached its quota of jobs or bytes. Submissions fail with <c>QUOTA_EXCEEDED</c>.
     /// </summary>
@@ -184,6 +191,7 @@ internal static class AlertKinds
         new(BatchOpen, AlertSeverity.Info, AlertSubject.Batch),
         new(BatchFailed, AlertSeverity.Warning, AlertSubject.Batch) { HasFailedJobs = true },
         new(FollowUpRejected, AlertSeverity.Warning, AlertSubject.Job),
+        new(DependentsBlocked, AlertSeverity.Warning, AlertSubject.Namespace),
         new(NamespaceFull, AlertSeverity.Critical, AlertSubject.Namespace),
         new(RunsSkipped, AlertSeverity.Critical, AlertSubject.Namespace),
         new(WorkerQuarantined, AlertSeverity.Info, AlertSubject.Worker),

@@ -84,7 +84,10 @@ internal sealed partial class JobEndpoint
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var caller = Caller.FromContext(context);
             var batch = await GetAuthorizedBatchAsync(ns, request.Name, caller, isRead: true);
-            return (await ToMessagesWithRateAndKeyAsync([batch], ns, epoch, caller))[0];
+            var message = (await ToMessagesWithRateAndKeyAsync([batch], ns, epoch, caller))[0];
+            message.AwaitedBy.Add(
+                await new WaitReader(node).ListWaiterIdsAsync(new WaitTarget(batch.Number, IsBatch: true), caller));
+            return message;
         });
 
     public override Task<ListBatchesResponse> ListBatches(ListBatchesRequest request, ServerCallContext context) =>

@@ -95,7 +95,8 @@ internal sealed partial class JobEndpoint
                     ? InvalidField("requeue.spread_over", "it must be between 0 and 30 days.")
                     : null);
                 return new BulkAction(
-                    BulkKind.Requeue, SpreadMs: spreadMs, IsForced: request.Requeue.AllowDuplicateRun);
+                    request.Requeue.StartOver ? BulkKind.StartOver : BulkKind.Requeue,
+                    SpreadMs: spreadMs, IsForced: request.Requeue.AllowDuplicateRun);
             case StartBulkOperationRequest.ChangeOneofCase.Cancel:
                 return new BulkAction(BulkKind.Cancel, IsForced: request.Cancel.Force);
             case StartBulkOperationRequest.ChangeOneofCase.Delete:
@@ -137,11 +138,12 @@ internal sealed partial class JobEndpoint
         };
         switch (action.Kind)
         {
-            case BulkKind.Requeue:
+            case BulkKind.Requeue or BulkKind.StartOver:
                 message.Requeue = new BulkRequeue
                 {
                     SpreadOver = action.SpreadMs > 0 ? Times.ToDuration(action.SpreadMs) : null,
                     AllowDuplicateRun = action.IsForced,
+                    StartOver = action.Kind == BulkKind.StartOver,
                 };
                 break;
             case BulkKind.Cancel:
@@ -163,7 +165,7 @@ internal sealed partial class JobEndpoint
         var (reason, why) = rejection.Code switch
         {
             ResultCode.InvalidState => (ErrorReason.InvalidState,
-                "These jobs are leased, or they are UNKNOWN and may have run already."),
+                "These jobs are leased, are suspended and cannot start over, or are UNKNOWN and may have run already."),
             ResultCode.ScheduleBusy => (ErrorReason.InvalidState,
                 "These jobs belong to schedules with a fixed delay that have another active run."),
             ResultCode.AlreadyFinished => (ErrorReason.AlreadyFinished, "These jobs have already finished."),

@@ -13,7 +13,7 @@ internal sealed partial class JobEndpoint
     public override Task<ChangeJobsResponse> RequeueJobs(RequeueJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => ChangeJobsAsync(
             request.Namespace, request.Ids, context,
-            (ns, jobs) => new RequeueJobs(ns, jobs, request.AllowDuplicateRun)));
+            (ns, jobs) => new RequeueJobs(ns, jobs, request.AllowDuplicateRun) { StartsOver = request.StartOver }));
 
     public override Task<ChangeJobsResponse> RescheduleJobs(RescheduleJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>

@@ -26,6 +26,18 @@ internal sealed partial class JobEndpoint
         var epoch = await node.GetEpochUnixMsAsync(token);
         var requests = new JobRequestConverter(epoch, caller, ns);
         ThrowIf(requests.ValidateAndConvert(request.Job, "job", out var spec));
+        if (ResumeRequests.RefersToOtherJobs(request.Job))
+        {
+            var submit = new SubmitJobs(ns, requests.QueueNames, [spec])
+            {
+                Restrictions = await AuthorizeBatchesAsync(ns, [request.Job.Batch], caller, token),
+            };
+            V1.JobSpec[] jobs = [request.Job];
+            var (response, rejection) = (await SubmitInPartsAsync(submit, jobs, jobs, caller, token))[0];
+            ThrowIf(rejection);
+            return response!;
+        }
+
         ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(ns, [spec], token))[0]);
         var restrictions = await AuthorizeBatchesAsync(ns, [request.Job.Batch], caller, token);
         var applied = await ProposeSubmitAsync(ns, requests.QueueNames, [spec], caller.DisplayName, restrictions);
@@ -54,14 +66,28 @@ internal sealed partial class JobEndpoint
 
         RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var requests = new JobRequestConverter(epoch, Caller.FromContext(context), ns);
+        var caller = Caller.FromContext(context);
+        var requests = new JobRequestConverter(epoch, caller, ns);
         var results = new SubmitResult[request.Jobs.Count];
         var (specs, positions) =
             await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield
                 ? _expensiveCallLimiter.RunLimitedAsync(context, () => ValidateJobsAsync(request, requests, results))
                 : ValidateJobsAsync(request, requests, results));
         var restrictions = await AuthorizeBatchesAsync(
-            ns, request.Jobs.Select(static job => job.Batch), Caller.FromContext(context), context.CancellationToken);
+            ns, request.Jobs.Select(static job => job.Batch), caller, context.CancellationToken);
+        if (positions.Exists(i => ResumeRequests.RefersToOtherJobs(request.Jobs[i])))
+        {
+            var submit = new SubmitJobs(ns, requests.QueueNames, specs) { Restrictions = restrictions };
+            V1.JobSpec[] jobs = [.. positions.Select(i => request.Jobs[i])];
+            var ended = await SubmitInPartsAsync(submit, jobs, request.Jobs, caller, context.CancellationToken);
+            foreach (var (position, (submitted, error)) in positions.Zip(ended))
+            {
+                results[position] = ToSubmitResult(submitted, error);
+            }
+
+            return new SubmitJobsResponse { Results = { results } };
+        }
+
         var rejections = await _jobLookup.GetSubmitRejectionsAsync(ns, specs, context.CancellationToken);
         ThrowIf(rejections.Length > 0 && Array.TrueForAll(rejections, static rejection => rejection is not null)
             ? rejections[0]
@@ -80,8 +106,7 @@ internal sealed partial class JobEndpoint
 
         if (specs.Length > 0)
         {
-            var applied = await ProposeSubmitAsync(
-                ns, requests.QueueNames, specs, Caller.FromContext(context).DisplayName, restrictions);
+            var applied = await ProposeSubmitAsync(ns, requests.QueueNames, specs, caller.DisplayName, restrictions);
             var existing = await ReadExistingJobsAsync(applied);
             var errors = node.CreateNamespaceErrors(ns);
             for (var i = 0; i < specs.Length; i++)
@@ -132,6 +157,7 @@ internal sealed partial class JobEndpoint
         // Check for rejections with the job ID cleared. A job whose ID already exists skips those checks, so a
         // duplicate first job would let the whole block through.
         if (requests.ValidateAndConvert(block.Common, "job", out var common) is not null
+            || ResumeRequests.RefersToOtherJobs(block.Common)
             || node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt
             || BlockRequestConverter.TryConvertToEngineBlock(block, in common, requests) is not { } jobs
             || (await _jobLookup.GetSubmitRejectionsAsync(
@@ -209,10 +235,12 @@ internal sealed partial class JobEndpoint
         long epochUnixMs, NamespaceErrors errors)
     {
         var submitted = ToJobResult(job, applied, position, existingJobs, epochUnixMs, errors, out var error);
-        return error is null
-            ? new SubmitResult { Submitted = submitted }
-            : new SubmitResult { Error = error.ToItemError() };
+        return ToSubmitResult(submitted, error);
     }
+
+    private static SubmitResult ToSubmitResult(SubmitJobResponse? submitted, ApiError? error) => error is null
+        ? new SubmitResult { Submitted = submitted }
+        : new SubmitResult { Error = error.ToItemError() };
 
     private static SubmitJobResponse? ToJobResult(
         V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs,

@@ -20,6 +20,7 @@ internal sealed class JobLookup(Replica node)
 
     private readonly JobWaitReason _waitReasonExplainer = new(node);
     private readonly JobOriginReader _originReader = new(node);
+    private readonly WaitReader _waitReader = new(node);
 
     // The error to return for new submissions; null if they are accepted. A development node that is inspecting a
     // backup rejects submissions, because its data directory is temporary.
@@ -265,7 +266,13 @@ internal sealed class JobLookup(Replica node)
         }
 
         ResponseRedaction.DisableForJobOwner(context, in job);
-        return await BuildJobMessageAsync(job, mapper);
+        var message = await BuildJobMessageAsync(job, mapper);
+        if (message is not null)
+        {
+            await _waitReader.AddWaitDetailsAsync(message, job.Seq, Caller.FromContext(context), mapper.EpochUnixMs);
+        }
+
+        return message;
     }
 
     // Returns an error if the submission would read a corrupt record. The check doubles the cost of a submission, so it
@@ -307,7 +314,7 @@ internal sealed class JobLookup(Replica node)
     private async Task<bool> IsDuplicateSubmitAsync(uint ns, HashKey hashKey, NewJob job)
     {
         var name = job.Id.IsEmpty ? default : await FindIdIndexRecordAsync(ns, hashKey, job.Id);
-        if (name.JobSeq == 0 || name.ContentHash != job.ContentHash)
+        if (name.JobSeq == 0 || (name.ContentHash != job.ContentHash && job.ChildOf is null))
         {
             return false;
         }
@@ -470,7 +477,9 @@ internal sealed class JobLookup(Replica node)
             untilMs += delayMs;
         }
 
-        return policy.MaxAgeMs == 0 ? untilMs : Math.Min(untilMs, run.FirstDueMs + policy.MaxAgeMs);
+        return policy.MaxAgeMs == 0
+            ? untilMs
+            : Math.Min(untilMs, engine.Waits.GetAgeStartMs(seq, run.FirstDueMs) + policy.MaxAgeMs);
     }
 
     private async Task AddAttemptHistoryAsync(Job message, FencingToken token, JobMapper mapper)

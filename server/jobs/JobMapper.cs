@@ -184,6 +184,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
             StartDeadline = job.StartDeadlineMs == 0 ? null : Times.ToDuration(job.StartDeadlineMs),
             OnSuccess = ToFollowUpSpec(job.OnSuccess),
             OnDead = ToFollowUpSpec(job.OnDead),
+            After = job.After.IsEmpty ? null : Dependencies.Parser.ParseFrom(job.After.Span),
             Unique = PolicyMapper.ToMessage(job.Unique),
             Delivery = V1.Delivery.AtLeastOnce,
         };

@@ -107,6 +107,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
                 ? ApiErrors.InvalidField($"{field}.priority", $"it must be between 0 and {Limits.PriorityCount - 1}.")
                 : null)
             | ValidateDue(job, field)
+            | ResumeRequests.ValidateJob(field, job)
             | PolicyValidator.ValidateJobPolicy(field, job);
     }
 
@@ -122,7 +123,8 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             ? ApiErrors.InvalidField($"{field}.batch", "it must be empty: it joins its parent's batch.")
         : job.Unique is { Version: not 0 }
             ? ApiErrors.InvalidField($"{field}.unique.version", "a follow-up cannot have a version. Omit it.")
-        : ValidateFields(job, field)
+        : ResumeRequests.ValidateTemplate(field, job, "a follow-up")
+            ?? ValidateFields(job, field)
             ?? ValidateFollowUpFields(JoinFieldPath(field, "on_success"), job.OnSuccess)
             ?? ValidateFollowUpFields(JoinFieldPath(field, "on_dead"), job.OnDead);
 
@@ -213,6 +215,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             Unique = job.Unique is null ? null : PolicyMapper.ToUniqueRule(job.Unique, caller.GetUniqueKeyOwner(ns)),
             OnSuccess = EncodeFollowUpTemplate(job.OnSuccess),
             OnDead = EncodeFollowUpTemplate(job.OnDead),
+            After = ResumeRequests.Encode(job.After),
             Body = body.WrittenMemory,
         };
     }

@@ -84,8 +84,16 @@ internal sealed class JobWaitReason(Replica node)
         var reason = new QueueWaitReason(job.Namespace, job.Spec.Queue, times, queuePauses);
         return reason.ExplainBlockedQueue(in blocker, limits.WholeQueue)
             ?? reason.ExplainBlockedKey(key, in blocker)
+            ?? ExplainUnreadableState(job, seq, queue)
             ?? ExplainWorkerWait(job, seq, queue, reason);
     }
+
+    private string? ExplainUnreadableState(Job job, long seq, uint queue) =>
+        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasState: true }
+        && node.Runtime.ListQueueWorkers(queue, MaxWorkersExamined) is { Count: > 0 } workers
+        && workers.All(static worker => worker is { HasReportedToLeader: true, ReadsSavedState: false })
+            ? $"It has saved state, which no worker on queue '{job.Spec.Queue}' can read. Upgrade the workers."
+            : null;
 
     private string ExplainWorkerWait(Job job, long seq, uint queue, QueueWaitReason reason)
     {

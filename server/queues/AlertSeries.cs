@@ -15,7 +15,9 @@ internal sealed record AlertSeries(KeyValuePair<string, object?>[] Labels, long 
            where !alert.IsSilenced && alert.Key.Namespace.Length > 0
 
            // An alert with no object may be an "N more alerts" summary, which counts as N alerts.
-           let count = alert.Key.SubjectName.Length > 0 ? 1 : Math.Max(1, alert.Count)
+           let count = alert.Key is { SubjectName: "", Kind: not AlertKinds.DependentsBlocked }
+               ? Math.Max(1, alert.Count)
+               : 1
            group count by GetObjectLabelName(alert.Key.Kind) is null ? alert.Key with { SubjectName = "" } : alert.Key
            into counts
            select new AlertSeries(GetLabels(counts.Key), counts.Sum()),

@@ -485,7 +485,7 @@ internal static class ApiErrors
         ResultCode.ClusterPaused => ClusterPaused(),
         ResultCode.NotEmpty => QueueOrNamespaceNotEmpty(what, "", new Deletion(), isForced: false),
         ResultCode.Partial => Overloaded("The request was too large for one step. Try again."),
-        _ => Internal($"Unexpected code {code} for '{what}'."),
+        _ => ResumeErrors.FromResultCode(code, what) ?? Internal($"Unexpected code {code} for '{what}'."),
     };
 
     private static ApiError CalendarNotFound(string schedule) => new(StatusCode.NotFound, ErrorReason.CalendarNotFound,
@@ -519,6 +519,8 @@ internal static class ApiErrors
         var why = state switch
         {
             RunState.Leased => "a worker is running it. Wait for it to finish, or cancel it",
+            RunState.Scheduled =>
+                "it is suspended, so it cannot start over. First pause its queue and reschedule the job to now",
             RunState.Unknown =>
                 "its worker was lost, and it may have already run. To run it again, set allow_duplicate_run "
                 + "(--allow-duplicate-run)",

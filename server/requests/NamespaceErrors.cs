@@ -35,7 +35,9 @@ internal sealed class NamespaceErrors(string ns, Func<NamespaceLimits> readLimit
                 + "per job)",
             Quotas.MaxRetainedKeyVersions),
         ResultCode.KeyOverrideQuotaExceeded => QuotaExceeded(
-            "key_overrides", $"keys with an override or a pause (the cluster allows {Limits.MaxKeySettings:N0})",
+            "key_overrides",
+            $"keys with an override or a pause (the cluster allows {Limits.MaxKeySettings:N0}, or "
+                + $"{Limits.MaxKeySettingsForOperatorPause:N0} for an operator's pause)",
             Quotas.KeyOverrides),
         _ => ApiErrors.FromResultCode(code, what),
     };

@@ -191,6 +191,11 @@ internal sealed class ScheduleRequestConverter(
             return ApiErrors.InvalidField(field, "each run has its own ID, due time and unique key. Omit them.");
         }
 
+        if (ResumeRequests.ValidateTemplate(field, job, "a schedule's job") is { } reference)
+        {
+            return reference;
+        }
+
         var ianaZone = zone == "UTC" ? "" : ZoneData.ToIanaName(zone);
         var error = _jobConverter.ValidateAndConvert(job, field, out var read, ianaZone, owner);
         spec = new EngineSpec { Job = read };

@@ -51,6 +51,7 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
     {
         var job = run.Job;
         return job.Occurrence is null
+            && run.SavedState is null
             && CanShareColumns(job.Spec)
             && JobIds.IsUuid(job.Id.Span)
             && Utf8Parser.TryParse(job.Id.Span, out Guid id, out _)

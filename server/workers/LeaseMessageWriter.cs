@@ -95,6 +95,7 @@ internal static class LeaseMessageWriter
         output.Write(Lease.CancellingFieldNumber, run.IsCancelling ? 1 : 0);
         output.Write(Lease.IsolateFieldNumber, run.MustRunAlone ? 1 : 0);
         output.Write(Lease.BatchFieldNumber, delivered.BatchName);
+        WriteSavedState(output, delivered);
         if (delivered.Lease.RunTimeoutMs != RunPolicy.NoTimeoutMs)
         {
             output.Write(Lease.RunTimeoutMsFieldNumber, delivered.Lease.RunTimeoutMs);
@@ -105,6 +106,17 @@ internal static class LeaseMessageWriter
         {
             output.Write(Lease.ScheduleFieldNumber, occurrence.ScheduleName.Span);
             output.Write(Lease.ScheduledFireTimeMsFieldNumber, epochUnixMs + occurrence.FireTimeMs);
+        }
+    }
+
+    private static void WriteSavedState(ProtobufOutput output, DeliveredRun delivered)
+    {
+        if (delivered.SavedState is { } saved)
+        {
+            output.Write(Lease.SavedStateFieldNumber, saved.State.Span);
+            output.Write(Lease.StepFieldNumber, saved.Step);
+            output.Write(Lease.WaitTimedOutFieldNumber, delivered.HasWaitTimedOut ? 1 : 0);
+            output.Write(Lease.SaveNumberFieldNumber, delivered.SaveNumber);
         }
     }
 

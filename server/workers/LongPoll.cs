@@ -100,7 +100,7 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     }
 
     // Does nothing, because a polling worker has no prefetched jobs to give back.
-    public void SendRecall(IReadOnlyList<string> queues)
+    public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens)
     {
     }
 
@@ -195,6 +195,10 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
             Key = System.Text.Encoding.UTF8.GetString(job.Spec.Key.Span),
             Cancelling = run.IsCancelling,
             Batch = job.Occurrence is null ? delivered.BatchName : job.FormatId(),
+            SavedState = Google.Protobuf.ByteString.CopyFrom((delivered.SavedState?.State ?? default).Span),
+            Step = delivered.SavedState?.Step ?? "",
+            WaitTimedOut = delivered.HasWaitTimedOut,
+            SaveNumber = delivered.SaveNumber,
         };
         (leased.ParentResult, leased.ParentResultTruncated) = StoredResult.Decode(body.ParentResult);
         foreach (var (name, value) in body.Headers)

@@ -34,6 +34,10 @@ internal abstract class StreamingWorkerService
 
     public abstract Task<AckLeaseResponse> AckLease(AckLeaseRequest request, ServerCallContext context);
 
+    public abstract Task<SaveStateResponse> SaveState(SaveStateRequest request, ServerCallContext context);
+
+    public abstract Task<ListAwaitedResponse> ListAwaited(ListAwaitedRequest request, ServerCallContext context);
+
     public abstract Task<RenewSessionResponse> RenewSession(RenewSessionRequest request, ServerCallContext context);
 
     public abstract Task<SendOutputResponse> SendOutput(SendOutputRequest request, ServerCallContext context);
@@ -60,6 +64,10 @@ internal abstract class StreamingWorkerService
             binder, nameof(PollJobs), service is null ? null : service.PollJobs);
         AddUnaryMethod<AckLeaseRequest, AckLeaseResponse>(
             binder, nameof(AckLease), service is null ? null : service.AckLease);
+        AddUnaryMethod<SaveStateRequest, SaveStateResponse>(
+            binder, nameof(SaveState), service is null ? null : service.SaveState);
+        AddUnaryMethod<ListAwaitedRequest, ListAwaitedResponse>(
+            binder, nameof(ListAwaited), service is null ? null : service.ListAwaited);
         AddUnaryMethod<RenewSessionRequest, RenewSessionResponse>(
             binder, nameof(RenewSession), service is null ? null : service.RenewSession);
         AddUnaryMethod<SendOutputRequest, SendOutputResponse>(

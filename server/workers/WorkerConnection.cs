@@ -92,8 +92,8 @@ internal sealed partial class WorkerConnection(
     public void SendLeaseNotices(IReadOnlyList<Engine.LeaseNotice> notices) =>
         EnqueueMessage(WorkerMapper.MapMessage(notices));
 
-    public void SendRecall(IReadOnlyList<string> queues) =>
-        EnqueueMessage(new ServerMessage { Recall = new Recall { Queues = { queues } } });
+    public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
+        EnqueueMessage(new ServerMessage { Recall = new Recall { Queues = { queues }, Tokens = { tokens } } });
 
     public void SendDrain() => EnqueueMessage(new ServerMessage { Drain = new Drain() });
 

@@ -33,6 +33,7 @@ internal sealed partial class WorkerEndpoint
         {
             NewSessionId = id,
             IsPolling = true,
+            ReadsSavedState = request.Capabilities.Contains(WorkerMapper.SavedStateCapability),
             DeclaredSlotCount = request.HasSlots ? request.Slots : null,
             IsSinglePoll = id is null || request.Once,
         };
@@ -57,12 +58,8 @@ internal sealed partial class WorkerEndpoint
 
     public override Task<AckLeaseResponse> AckLease(AckLeaseRequest request, ServerCallContext context)
     {
-        if (!LeaseHandle.TryParse(request.Lease, out var lease)
-            || !SessionIds.TryParse(lease.SessionIdText, out var session))
-        {
-            throw ApiErrors.InvalidField("lease", "pass the 'lease' of a job returned by PollJobs.").ToException();
-        }
-
+        var lease = LeaseHandle.Parse(request.Lease);
+        var session = lease.Session;
         ApiErrors.ThrowIf(ValidateProgress(request));
         (int, string)? progress = request.Progress is { } report ? (report.Percent, report.Note) : null;
         return node.Scheduler.RunAsync(async () =>

@@ -13,6 +13,8 @@ namespace Sched.Server.Workers;
 /// <summary>Validates worker messages and converts them for the leader runtime.</summary>
 internal static class WorkerMapper
 {
+    public const string SavedStateCapability = "saved_state";
+
     private const int MaxItemsPerMessage = Limits.MaxLeasesPerSession;
     private const long DefaultCreditBytes = 16L << 20;
 
@@ -86,6 +88,7 @@ internal static class WorkerMapper
     {
         JobTypes = [.. hello.JobTypes],
         HasStrictQueueOrder = hello.StrictQueueOrder,
+        ReadsSavedState = hello.Capabilities.Contains(SavedStateCapability),
     };
 
     public static ApiError? Validate(Credit credit)

@@ -87,6 +87,12 @@ internal sealed class Counts
 
     public int RateLimitedAcks { get; set; }
 
+    /// <summary>The number of handlers that started with saved state.</summary>
+    public int ResumedHandlers { get; set; }
+
+    public int Suspensions { get; set; }
+    public int Dependents { get; set; }
+
     /// <summary>The number of schedule occurrences that reached an outcome.</summary>
     public int Occurrences { get; set; }
 
@@ -166,6 +172,9 @@ internal sealed class Counts
         ("ordered_leases", static counts => counts.OrderedLeases, 20),
         ("key_changes", static counts => counts.KeyChanges, 100),
         ("rate_limited_acks", static counts => counts.RateLimitedAcks, 20),
+        ("resumed_handlers", static counts => counts.ResumedHandlers, 100),
+        ("suspensions", static counts => counts.Suspensions, 50),
+        ("dependents", static counts => counts.Dependents, 100),
         ("occurrences", static counts => counts.Occurrences, 500),
         ("delayed_runs", static counts => counts.DelayedRuns, 20),
         ("merged_occurrences", static counts => counts.MergedOccurrences, 20),

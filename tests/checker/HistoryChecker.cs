@@ -17,6 +17,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly SubmitRules _submits;
     private readonly LeaseRules _leases;
     private readonly KeyRules _keys;
+    private readonly SaveRules _saves;
     private readonly MoveRules _moves;
     private readonly OccurrenceRules _occurrences;
     private readonly FixedDelayRules _delays;
@@ -37,6 +38,7 @@ internal sealed class HistoryChecker : IDisposable
         _submits = new SubmitRules(jobs, Counts);
         _leases = new LeaseRules(jobs, Counts);
         _keys = new KeyRules(jobs, Counts);
+        _saves = new SaveRules(jobs, Counts);
         _moves = new MoveRules(jobs);
         _occurrences = new OccurrenceRules(jobs, Counts);
         _delays = new FixedDelayRules(Counts);
@@ -140,6 +142,7 @@ internal sealed class HistoryChecker : IDisposable
                 break;
             case HandlerStarted start:
                 _handlers.Check(start);
+                _saves.Check(start);
                 break;
             case HandlerStopped stopped:
                 _handlers.Check(stopped);
@@ -163,6 +166,7 @@ internal sealed class HistoryChecker : IDisposable
         foreach (var fact in entry.Facts)
         {
             _keys.Check(fact);
+            _saves.Check(fact);
             switch (fact)
             {
                 case JobSubmitted submitted:

@@ -28,6 +28,8 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 
     public bool Force { get; init; }
 
+    public int Count { get; init; }
+
     public int Callers { get; init; }
 
     public int JobsPerCaller { get; init; }
@@ -104,6 +106,9 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         "resumeKey" => await DoneAsync(jobs.Keys.ResumeAsync(Client, request.Name)),
         "getKey" => Describe(await jobs.Keys.GetAsync(Client, request.Name)),
         "listKeys" => new { Results = await jobs.Keys.ListAsync(Client).Select(static each => each.Key).ToListAsync() },
+        "diamond" => await DiamondAsync(request.Id),
+        "steps" => await RunToEndAsync(new Stepped(), request.Id),
+        "fanOut" => await RunToEndAsync(new Parent(request.Count), request.Id),
         "open" => new { Opened = gates[request.Name].TrySetResult() },
         "load" => await DoneAsync(Task.WhenAll(
             Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
@@ -130,6 +135,20 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
             [.. orders.Select(order => jobs.JobFor(MessageOf(order), OptionsOf(order)))]);
         return new { Results = results.Select(static result => result.Error?.Reason ?? result.Id) };
     }
+
+    private async Task<object> DiamondAsync(string id)
+    {
+        JobRequest Sum(string name, params string[] parents) => jobs.JobFor(
+            new SumParents(),
+            new() { Id = $"{id}-{name}", After = WaitTargets.ForJobs(parents.Select(each => $"{id}-{each}")) });
+
+        var first = jobs.JobFor(new Add(1, 2), new() { Id = $"{id}-a" });
+        var results = await client.SubmitManyAsync([first, Sum("b", "a"), Sum("c", "a"), Sum("d", "b", "c")]);
+        return await jobs.GetResultAsync<Reply>(results[^1].Job?.Id ?? throw results[^1].Error!);
+    }
+
+    private async Task<object> RunToEndAsync(IReturns<Reply> message, string id) =>
+        await (await jobs.EnqueueAsync(message, new JobOptions { Id = id })).GetResultAsync();
 
     private static async Task<object> SubmitWithEnvironmentAsync(Request request)
     {

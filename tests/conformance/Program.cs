@@ -23,6 +23,9 @@ var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scrip
     .Add<Handlers, Hang, Reply>()
     .Add<Handlers, Flaky, Reply>()
     .Add<Handlers, Limited, Reply>()
+    .Add<ResumingHandlers, SumParents, Reply>()
+    .Add<ResumingHandlers, Stepped, Reply>()
+    .Add<ResumingHandlers, Parent, Reply>()
     .Add<Tick>();
 var builder = Host.CreateEmptyApplicationBuilder(new());
 builder.Services.AddSingleton<Gates>().AddSingleton<Driver>().AddSingleton<Database>()
@@ -44,7 +47,7 @@ builder.AddSched(catalog, sched =>
         {
             Name = workerName,
             Queues = ["plain", "block", "continue", "outbox"],
-            Observer = new ScriptedHandler(),
+            Observer = new AckReporter(),
         };
     }
 });

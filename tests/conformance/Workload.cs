@@ -6,7 +6,7 @@ using Sched.Sdk;
 
 namespace Sched.Tests.ConformanceDriver;
 
-internal sealed record Step(string Outcome, int Ms);
+internal sealed record Step(string Outcome, int Ms, bool Saves = false, Step[]? Children = null, int WaitMs = 0);
 
 [Job("scripted")]
 internal sealed record Scripted(Step[] Steps);
@@ -14,21 +14,46 @@ internal sealed record Scripted(Step[] Steps);
 /// <summary>An outbox operation in a request.</summary>
 internal sealed record OutboxStep(JsonElement? Spec, string UniqueKey, string Schedule);
 
-/// <summary>Follows a job's script, and reports what the worker observes.</summary>
-internal sealed class ScriptedHandler : IJob<Scripted>, IJobObserver
+/// <summary>What a scripted handler saves.</summary>
+internal sealed record ScriptState(string Token, bool Waited);
+
+/// <summary>Follows a job's script.</summary>
+internal sealed class ScriptedHandler(IJobClient jobs) : IJob<Scripted>
 {
-    private static string Now => (TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds
+    public static string Now => (TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds
         .ToString(CultureInfo.InvariantCulture);
 
     public async Task RunAsync(Scripted message, JobContext job, CancellationToken cancellationToken)
     {
         var (step, time) = (message.Steps[job.FencingToken % 101 % message.Steps.Length], TimeProvider.System);
+        var state = job.SavedState.IsEmpty
+            ? new ScriptState("0", Waited: false)
+            : JsonSerializer.Deserialize<ScriptState>(job.SavedState.Span, JsonSerializerOptions.Web)!;
         Console.WriteLine($"start {job.FencingToken} {Now} {job.Attempt} {job.Queue} {job.Id}");
+        Console.WriteLine($"state {job.FencingToken} {state.Token}");
         await Task.Delay(TimeSpan.FromMilliseconds(step.Ms), time, CancellationToken.None);
-        Console.WriteLine($"end {job.FencingToken} {Now} {step.Outcome}");
-        if (step.Outcome != "Success")
+        var outcome = "Stopped";
+        List<string> children;
+        try
         {
-            throw step.Outcome switch
+            children = await SaveAndSubmitAsync(job, step, state.Waited);
+            outcome = children.Count > 0 && !state.Waited ? "Suspended" : step.Outcome;
+        }
+        finally
+        {
+            Console.WriteLine($"end {job.FencingToken} {Now} {outcome}");
+        }
+
+        if (outcome == "Suspended")
+        {
+            await job.SuspendAsync(
+                StateOf(job, waited: true), WaitTargets.ForJobs(children), TimeSpan.FromMilliseconds(step.WaitMs),
+                cancellationToken: CancellationToken.None);
+        }
+
+        if (outcome != "Success")
+        {
+            throw outcome switch
             {
                 "Fail" => new JobFailedException("Never."),
                 "Snooze" => new JobSnoozeException(TimeSpan.FromSeconds(1), "Too early."),
@@ -38,6 +63,37 @@ internal sealed class ScriptedHandler : IJob<Scripted>, IJobObserver
         }
     }
 
+    private static byte[] StateOf(JobContext job, bool waited) =>
+        JsonSerializer.SerializeToUtf8Bytes(new ScriptState($"{job.FencingToken}", waited), JsonSerializerOptions.Web);
+
+    // Returns the IDs of the children.
+    private async Task<List<string>> SaveAndSubmitAsync(JobContext job, Step step, bool waited)
+    {
+        if (step.Saves)
+        {
+            var sent = Now;
+            await job.SaveStateAsync(StateOf(job, waited));
+            Console.WriteLine($"saved {job.FencingToken} {sent}");
+        }
+
+        var children = new List<string>();
+        foreach (var each in step.Children ?? [])
+        {
+            var name = $"c{children.Count}";
+            var child = await jobs.EnqueueAsync(
+                new Scripted([each]), new JobOptions { Id = name, ChildOf = job, Queue = "plain" });
+            var kind = child.IsDuplicate ? "duplicate" : "new";
+            Console.WriteLine($"child {job.FencingToken} {name} {child.Id} {kind}");
+            children.Add(child.Id);
+        }
+
+        return children;
+    }
+}
+
+/// <summary>Reports the responses to the worker's acks.</summary>
+internal sealed class AckReporter : IJobObserver
+{
     public void OnStart(JobContext job)
     {
     }
@@ -46,7 +102,7 @@ internal sealed class ScriptedHandler : IJob<Scripted>, IJobObserver
     {
         if (ack == JobResultKind.Success)
         {
-            Console.WriteLine($"accepted {job.FencingToken} {Now}");
+            Console.WriteLine($"accepted {job.FencingToken} {ScriptedHandler.Now}");
         }
     }
 

@@ -34,6 +34,27 @@ function begin(job, value) {
   return { value, client: CLIENT, trace: traceId() };
 }
 
+const sumOf = (targets) => targets.reduce((sum, each) => sum + each.result().value, 0);
+
+// Returns the children.
+async function saveAndSubmit(job, step, waited) {
+  if (step.saves) {
+    const sent = Date.now();
+    await job.save({ token: `${job.fencingToken}`, waited });
+    console.log(`saved ${job.fencingToken} ${sent}`);
+  }
+
+  const children = [];
+  for (const each of step.children ?? []) {
+    const child = { of: job, name: `c${children.length}` };
+    const { id, duplicate } = await definitions.scripted.submit({ steps: [each] }, { queue: "plain", child });
+    console.log(`child ${job.fencingToken} ${child.name} ${id} ${duplicate ? "duplicate" : "new"}`);
+    children.push(id);
+  }
+
+  return children;
+}
+
 const definitions = {
   add: sched.job("add", { queue }, ({ a, b }, job) => begin(job, a + b)),
   twice: sched.job("twice", { queue }, (_, job) => begin(job, 2 * job.parentResult(definitions.add).value)),
@@ -59,17 +80,52 @@ const definitions = {
     throw new RateLimited("30m");
   }),
   scripted: sched.job("scripted", { queue }, async ({ steps }, job) => {
-    const { outcome, ms } = steps[Number(job.fencingToken % 101n) % steps.length];
+    const step = steps[Number(job.fencingToken % 101n) % steps.length];
+    const { token, waited } = job.savedState ?? { token: "0", waited: false };
+    const end = (outcome) => console.log(`end ${job.fencingToken} ${Date.now()} ${outcome}`);
     console.log(`start ${job.fencingToken} ${Date.now()} ${job.attempt} ${job.queue} ${job.id}`);
-    await setTimeout(ms);
-    console.log(`end ${job.fencingToken} ${Date.now()} ${outcome}`);
+    console.log(`state ${job.fencingToken} ${token}`);
+    await setTimeout(step.ms);
+    const jobs = await saveAndSubmit(job, step, waited).catch((error) => {
+      end("Stopped");
+      throw error;
+    });
+    if (jobs.length > 0 && !waited) {
+      end("Suspended");
+      await job.suspend({ token: `${job.fencingToken}`, waited: true }, { jobs, timeout: `${step.waitMs}ms` });
+    }
+
+    end(step.outcome);
     const error = {
       Fail: new Fail("Never."),
       Snooze: new Snooze("1s"),
       RateLimited: new RateLimited("2s"),
       Retry: new Error("Not now."),
-    }[outcome];
+    }[step.outcome];
     if (error) throw error;
+  }),
+  sumParents: sched.job("sumParents", { queue }, async (_, job) => begin(job, 1 + sumOf(await job.parents()))),
+  stepped: sched.job("stepped", { queue, retry: { delays: ["10ms"] } }, async (_, job) => {
+    const reply = begin(job, 3);
+    const count = async (step) => {
+      for (let number = (step.cursor ?? 0) + 1; number <= 3; number++) {
+        console.log(`step ${job.id} count ${number}`);
+        await step.save(number);
+        if (number === 2) throw new Error("Not now.");
+      }
+    };
+    await job.runSteps([
+      { name: "first", run: () => console.log(`step ${job.id} first`) },
+      { name: "count", run: count },
+    ]);
+    return reply;
+  }),
+  parent: sched.job("parent", { queue }, async ({ count }, job) => {
+    const reply = begin(job, 0);
+    const payloads = Array.from({ length: count }, (_, a) => ({ a, b: 1 }));
+    const submit = () => definitions.add.submitMany(payloads, ({ a }) => ({ child: { of: job, name: `c${a}` } }));
+    await job.runSteps([{ name: "fanOut", run: async (step) => step.waitFor({ jobs: await submit() }) }]);
+    return { ...reply, value: sumOf((await job.waitOutcome()).targets) };
   }),
   tuned: sched.job("tuned", { queue: "tuned", ...TUNING }),
 };
@@ -100,7 +156,7 @@ const camelCase = (object, convert = (value) => value) =>
 function optionsOfSpec({ type, payload, ...spec }) {
   return camelCase(spec, (value, name) => {
     if (name.startsWith("on_")) return definitions[value.type].followUp(value.payload, optionsOfSpec(value));
-    return name === "retry" || name === "unique" ? camelCase(value) : value;
+    return ["retry", "unique", "after"].includes(name) ? camelCase(value) : value;
   });
 }
 
@@ -177,6 +233,18 @@ const operations = {
     for await (const { key } of sched.keys.list(queue)) results.push(key);
     return { results };
   },
+  async diamond({ id }) {
+    const a = await definitions.add.submit({ a: 1, b: 2 }, { id: `${id}-a` });
+    const [b, c, d] = ["b", "c", "d"].map((name) => `${id}-${name}`);
+    const options = [
+      { id: b, after: [a] },
+      { id: c, after: [a] },
+      { id: d, after: [b, c] },
+    ];
+    return (await definitions.sumParents.submitMany([{}, {}, {}], (_, index) => options[index])).at(-1).result();
+  },
+  steps: async ({ id }) => (await definitions.stepped.submit({}, { id })).result(),
+  fanOut: async ({ id, count }) => (await definitions.parent.submit({ count }, { id })).result(),
   open: ({ name }) => gateOf(name).open(),
   async load({ callers, jobsPerCaller }) {
     await Promise.all(Array.from({ length: callers }, () => submitInTurn(jobsPerCaller)));

@@ -14,13 +14,24 @@ from dataclasses import asdict, dataclass
 from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider
 
-from schedclient import AsyncSched, Fail, JobFailedError, RateLimited, SchedError, Snooze, SubmitManyError, current_job
+from schedclient import (
+    AsyncSched,
+    Fail,
+    JobFailedError,
+    RateLimited,
+    Sched,
+    SchedError,
+    Snooze,
+    SubmitManyError,
+    current_job,
+)
 
 CLIENT = "python"
 KINDS = {False: "new", True: "duplicate"}
 TUNING = {"retry": {"max_attempts": 4, "delays": ["5s", "1m"]}, "run_timeout": "2m"}
 
 sched = AsyncSched(namespace="conformance", name=CLIENT, timeout=60)
+blocking = Sched(namespace="conformance", timeout=60)
 gates = defaultdict(asyncio.Event)
 thread_gates = defaultdict(threading.Event)
 handles = {}
@@ -88,6 +99,37 @@ def limited() -> Reply:
     raise RateLimited("30m")
 
 
+@sched.job(name="sumParents", queue=CLIENT)
+def sum_parents() -> Reply:
+    return begin(1 + sum(each.result(add).value for each in current_job().parents()))
+
+
+@sched.job(queue=CLIENT, retry={"delays": ["10ms"]})
+def stepped() -> Reply:
+    job, reply = current_job(), begin(3)
+
+    def count(step):
+        for number in range((step.cursor or 0) + 1, 4):
+            write(f"step {job.id} count {number}")
+            step.save(number)
+            if number == 2:
+                raise RuntimeError("Not now.")
+
+    job.run_steps({"first": lambda _: write(f"step {job.id} first"), "count": count})
+    return reply
+
+
+@sched.job(queue=CLIENT)
+async def parent(count: int) -> Reply:
+    async def fan_out(step):
+        await step.wait_for(await sched.submit_many(add.using(child=f"c{i}").prepare(i, 1) for i in range(count)))
+
+    job, reply = current_job(), begin(0)
+    await job.aio.run_steps({"fanOut": fan_out})
+    reply.value = sum(each.result(add).value for each in (await job.aio.wait_outcome()).targets)
+    return reply
+
+
 @sched.job(queue="tuned", **TUNING)
 def tuned() -> Reply:
     return begin(0)
@@ -98,12 +140,36 @@ def tick() -> Reply:
     return begin(0)
 
 
+def save_and_submit(job, step, waited):
+    """Returns the children."""
+    if step.get("saves"):
+        sent = time.time() * 1000
+        job.save({"token": str(job.fencing_token), "waited": waited})
+        write(f"saved {job.fencing_token} {sent}")
+    children = []
+    for index, child in enumerate(step.get("children") or []):
+        handle = blocking.submit("scripted", {"steps": [child]}, queue="plain", child=f"c{index}")
+        write(f"child {job.fencing_token} c{index} {handle.id} {KINDS[handle.duplicate]}")
+        children.append(handle.id)
+    return children
+
+
 @sched.job(queue=CLIENT)
 def scripted(steps: list[dict]) -> None:
     job = current_job()
     step = steps[job.fencing_token % 101 % len(steps)]
     write(f"start {job.fencing_token} {time.time() * 1000} {job.attempt} {job.queue} {job.id}")
+    state = job.saved_state or {"token": "0", "waited": False}
+    write(f"state {job.fencing_token} {state['token']}")
     time.sleep(step["ms"] / 1000)
+    try:
+        children = save_and_submit(job, step, state["waited"])
+    except BaseException:
+        write(f"end {job.fencing_token} {time.time() * 1000} Stopped")
+        raise
+    if children and not state["waited"]:
+        write(f"end {job.fencing_token} {time.time() * 1000} Suspended")
+        job.suspend({"token": str(job.fencing_token), "waited": True}, children, timeout=step["waitMs"] / 1000)
     write(f"end {job.fencing_token} {time.time() * 1000} {step['outcome']}")
     if step["outcome"] != "Success":
         raise {
@@ -167,6 +233,14 @@ async def submit_to_ordered_queue(queue, job):
     return {"id": handle.id}
 
 
+async def diamond(id):
+    a, b, c, d = (f"{id}-{name}" for name in "abcd")
+    parents = {b: [a], c: [a], d: [b, c]}
+    dependents = [sum_parents.using(id=each, after=after).prepare() for each, after in parents.items()]
+    submitted = await sched.submit_many([add.using(id=a).prepare(1, 2), *dependents])
+    return asdict(await submitted[-1].result())
+
+
 async def watch(id):
     async for update in handles[id].watch():
         if update.progress:
@@ -222,6 +296,12 @@ async def run(request):
             return {"value": key.effective_limits["weight"], "results": [pause.source for pause in key.pauses]}
         case {"op": "listKeys"}:
             return {"results": [each.key async for each in sched.keys.list(CLIENT)]}
+        case {"op": "diamond", "id": id}:
+            return await diamond(id)
+        case {"op": "steps", "id": id}:
+            return asdict(await (await stepped.using(id=id).submit()).result())
+        case {"op": "fanOut", "id": id, "count": count}:
+            return asdict(await (await parent.using(id=id).submit(count)).result())
         case {"op": "open", "name": name}:
             gates[name].set()
             thread_gates[name].set()

@@ -6,6 +6,9 @@ namespace Sched.Tests.Model;
 /// </summary>
 internal sealed class ReadyLine
 {
+    // The order of a row that AddToFront has added.
+    private const long FrontOrder = long.MinValue;
+
     private readonly LinkedList<Row> _rows = [];
 
     public bool IsEmpty => _rows.Count == 0;
@@ -20,6 +23,26 @@ internal sealed class ReadyLine
     public IReadOnlySet<ModelRun> Heads => _rows.First!.Value.Runs;
 
     public void Add(ModelRun run) => Add(run, run.Order);
+
+    /// <summary>Adds a run before all runs except the older runs that were also added to the front.</summary>
+    public void AddToFront(ModelRun run)
+    {
+        var next = _rows.First;
+        while (next is { Value.Order: FrontOrder } && IsOlder(next.Value.Runs.Single(), run))
+        {
+            next = next.Next;
+        }
+
+        var row = new Row(run.ReadyMs, FrontOrder, [run]);
+        if (next is null)
+        {
+            _rows.AddLast(row);
+        }
+        else
+        {
+            _rows.AddBefore(next, row);
+        }
+    }
 
     /// <summary>Adds runs at a single shared position, so that they may be granted in any order.</summary>
     public void AddUnordered(IEnumerable<ModelRun> runs)
@@ -47,6 +70,9 @@ internal sealed class ReadyLine
 
         return false;
     }
+
+    private static bool IsOlder(ModelRun run, ModelRun other) =>
+        (run.FirstDueMs, run.Seq).CompareTo((other.FirstDueMs, other.Seq)) < 0;
 
     private void Add(ModelRun run, long order)
     {

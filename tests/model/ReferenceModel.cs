@@ -27,6 +27,8 @@ public sealed class ReferenceModel
     private readonly SessionRules _sessions;
     private readonly GrantRules _grants;
     private readonly AckRules _acks;
+    private readonly SaveRules _saves;
+    private readonly SettleRules _waits;
     private readonly RecordRules _records;
     private readonly AuditRules _audit;
 
@@ -49,6 +51,8 @@ public sealed class ReferenceModel
         _sessions = new SessionRules(_state);
         _grants = new GrantRules(_state);
         _acks = new AckRules(_state);
+        _saves = new SaveRules(_state);
+        _waits = new SettleRules(_state, store);
         _records = new RecordRules(_state, store);
         _audit = new AuditRules(_state, _bulk);
     }
@@ -61,12 +65,14 @@ public sealed class ReferenceModel
         in EngineFacts facts)
     {
         ArgumentNullException.ThrowIfNull(effects);
+        _state.FeatureLevel = Math.Max(_state.FeatureLevel, header.FeatureLevel);
         if (header.ClockRewindCount == _state.Rewinds % 256)
         {
             _state.ClockMs = Math.Min(Math.Max(_state.ClockMs, header.ClockMs), (1L << 40) - 2);
         }
 
-        _state.RemoveBatches(batch => batch.HasExpired(_state.SteadyMs) && !_state.OwedBy(batch).Any());
+        _state.RemoveBatches(
+            batch => batch.HasExpired(_state.SteadyMs) && !_state.OwedBy(batch).Any() && !_state.Waits.Keeps(batch));
         foreach (var space in _state.Namespaces.Values)
         {
             space.Versions.RemoveExpired(_state.SteadyMs);
@@ -90,6 +96,8 @@ public sealed class ReferenceModel
             }
         }
 
+        _waits.Settle(facts);
+        _records.NumberOutcomes();
         reader.ExpectEnd();
         _records.CheckEntry(facts, reader);
         _audit.Check(facts.ListAudit);
@@ -107,6 +115,7 @@ public sealed class ReferenceModel
     private void Check(Command command, Result result, EffectsReader effects, in EngineFacts facts)
     {
         _state.BeginCommand(command);
+        _waits.BeginCommand(result, facts);
         if (_bootstrap.Permits(command, result))
         {
             Dispatch(command, result, effects, in facts);
@@ -193,6 +202,9 @@ public sealed class ReferenceModel
                 break;
             case ReleaseRuns release:
                 _acks.Check(release, result);
+                break;
+            case SaveState save:
+                _saves.Check(save, result);
                 break;
             default:
                 throw new ModelMismatchException("The reference model does not support this command.");

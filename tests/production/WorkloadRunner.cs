@@ -14,10 +14,16 @@ internal sealed class WorkloadRunner : IDisposable
 
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMinutes(2);
 
-    // Slow handlers would prolong every check, and the namespace already has quotas. Key settings need a feature level
+    // Slow handlers would prolong every check, and the namespace already has quotas. The others need a feature level
     // that a cluster does not have before its upgrade.
     private static readonly Feature[] Features =
-        [.. Enum.GetValues<Feature>().Except([Feature.SlowHandlers, Feature.Quotas, Feature.KeySettings])];
+    [
+        .. Enum.GetValues<Feature>().Except(
+        [
+            Feature.SlowHandlers, Feature.Quotas, Feature.KeySettings, Feature.SavedState, Feature.Dependencies,
+            Feature.Suspensions,
+        ]),
+    ];
 
     // The workload is not thread-safe.
     private readonly TaskFactory _tasks = new(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);

@@ -265,6 +265,11 @@ internal sealed partial class World : IDisposable
             new ClientActor(this, NewProcess("key-operator", 0)).KeepKeysReset();
         }
 
+        if (_isBootstrapped && _isHealed && Options.HasWaits)
+        {
+            new ClientActor(this, NewProcess("parent-operator", 0)).KeepFailedParentsCancelled();
+        }
+
         if (_isBootstrapped && _isHealed && Options.IsOrdered)
         {
             new ClientActor(this, NewProcess("unblocker", 0)).KeepUnblocked();

@@ -18,13 +18,13 @@ public static class AuditDescriber
             AuditAction.CreateQueue => $"created the queue {path}{Settings(change)}",
             AuditAction.ChangeQueue => $"changed the queue {path}{Settings(change)}",
             AuditAction.PauseQueue => $"paused the queue {path}{PauseDetails(change)}",
-            AuditAction.ResumeQueue => $"resumed the queue {path}{PauseSourceOf(change.Before)}",
+            AuditAction.ResumeQueue => $"resumed the queue {path}{PauseOwner(change)}",
             AuditAction.PutKeyOverride => $"set the override of {key}{Settings(change)}",
             AuditAction.DeleteKeyOverride => $"removed the override of {key}",
             AuditAction.PauseKey => $"paused {key}{PauseDetails(change)}",
-            AuditAction.ResumeKey => $"resumed {key}{PauseSourceOf(change.Before)}",
+            AuditAction.ResumeKey => $"resumed {key}{PauseOwner(change)}",
             AuditAction.CancelJobs => $"cancelled {Jobs(change)}",
-            AuditAction.RequeueJobs => $"requeued {Jobs(change)}",
+            AuditAction.RequeueJobs => $"requeued {Jobs(change)}{Settings(change)}",
             AuditAction.RescheduleJobs => $"rescheduled {Jobs(change)}",
             AuditAction.MoveJobs => $"moved {Jobs(change)}{Settings(change)}",
             AuditAction.DeleteJobs => $"deleted {Jobs(change)}",
@@ -61,18 +61,31 @@ public static class AuditDescriber
         };
     }
 
+    /// <summary>The source whose pause an event has set or ended.</summary>
+    public static PauseSource PauseSourceOf(AuditEvent change)
+    {
+        // An event lists only the settings that changed, which may be only a note that was removed.
+        bool HasChanged(string prefix) => change.Before.Keys.Concat(change.After.Keys)
+            .Any(name => name.StartsWith(prefix, StringComparison.Ordinal));
+        return HasChanged("application_") ? PauseSource.Application
+            : HasChanged("handler_") ? PauseSource.Handler
+            : PauseSource.Operator;
+    }
+
     // A pause has the settings SOURCE_pause, with its length, and SOURCE_note. An operator's note on a queue is "note".
     private static string PauseDetails(AuditEvent change)
     {
         var (length, note) = (FindBySuffix(change.After, "_pause"), FindBySuffix(change.After, "note"));
-        return (length is null or "indefinite" ? "" : $" for {length}") + PauseSourceOf(change.After)
+        return (length is null or "indefinite" ? "" : $" for {length}") + PauseOwner(change)
             + (note is null or "" ? "" : $": {note}");
     }
 
-    private static string PauseSourceOf(MapField<string, string> settings) =>
-        settings.ContainsKey("application_pause") ? " (application's pause)"
-        : settings.ContainsKey("handler_pause") ? " (handler's pause)"
-        : "";
+    private static string PauseOwner(AuditEvent change) => PauseSourceOf(change) switch
+    {
+        PauseSource.Application => " (application's pause)",
+        PauseSource.Handler => " (handler's pause)",
+        _ => "",
+    };
 
     private static string? FindBySuffix(MapField<string, string> settings, string suffix) =>
         settings.FirstOrDefault(setting => setting.Key.EndsWith(suffix, StringComparison.Ordinal)).Value;

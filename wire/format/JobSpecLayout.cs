@@ -7,7 +7,7 @@ namespace Sched.Wire.Format;
 /// Layout of a job's spec in log entries and records: <c>head 1 | policy? | key? | rare? | body</c>. The head byte
 /// holds the priority in its top three bits, plus flags for the optional fields. <c>rare</c> holds rarely used options:
 /// <c>flags 1 | start deadline ms varint? | (unique key | scope 1 | on conflict 1 | version varint? | owner 8?)? |
-/// on-success template? | on-dead template?</c>.
+/// on-success template? | on-dead template? | after?</c>.
 /// </summary>
 internal static class JobSpecLayout
 {
@@ -22,7 +22,7 @@ internal static class JobSpecLayout
 
     // The maximum size without the variable-length data: the head byte, policy, length prefixes, flags, start deadline,
     // and the unique key's scope, conflict policy, version and owner.
-    private const int MaxFixedBytes = 1 + RunPolicyLayout.MaxBytes + (5 * 5) + 1 + 10 + 2 + 10 + 8;
+    private const int MaxFixedBytes = 1 + RunPolicyLayout.MaxBytes + (6 * 5) + 1 + 10 + 2 + 10 + 8;
 
     [Flags]
     private enum OptionalFields : byte
@@ -34,12 +34,13 @@ internal static class JobSpecLayout
         OnDead = 8,
         KeyVersion = 16,
         KeyOwner = 32,
-        All = StartDeadline | Unique | OnSuccess | OnDead | KeyVersion | KeyOwner,
+        After = 64,
+        All = StartDeadline | Unique | OnSuccess | OnDead | KeyVersion | KeyOwner | After,
     }
 
     public static int LengthMax(in JobSpec job) =>
         MaxFixedBytes + job.Key.Length + (job.Unique?.Key.Length ?? 0) + job.OnSuccess.Length + job.OnDead.Length
-        + job.Body.Length;
+        + job.After.Length + job.Body.Length;
 
     public static void Write(IBufferWriter<byte> output, in JobSpec job)
     {
@@ -87,6 +88,7 @@ internal static class JobSpecLayout
 
         if (optionalFields.HasFlag(OptionalFields.OnSuccess)) { output.WriteBytes(job.OnSuccess.Span); }
         if (optionalFields.HasFlag(OptionalFields.OnDead)) { output.WriteBytes(job.OnDead.Span); }
+        if (optionalFields.HasFlag(OptionalFields.After)) { output.WriteBytes(job.After.Span); }
     }
 
     private static JobSpec ReadRare(ref ByteReader input, in JobSpec job)
@@ -103,6 +105,7 @@ internal static class JobSpecLayout
             Unique = fields.HasFlag(OptionalFields.Unique) ? ReadUnique(ref input, fields) : null,
             OnSuccess = fields.HasFlag(OptionalFields.OnSuccess) ? input.ReadBytes("template after success") : default,
             OnDead = fields.HasFlag(OptionalFields.OnDead) ? input.ReadBytes("template after death") : default,
+            After = fields.HasFlag(OptionalFields.After) ? input.ReadBytes("dependencies") : default,
         };
         return RareOf(in read) == fields ? read : throw input.Corrupt("job parts", "a declared part is empty");
     }
@@ -134,5 +137,6 @@ internal static class JobSpecLayout
         | (job.Unique is null or { Version: 0 } ? OptionalFields.None : OptionalFields.KeyVersion)
         | (job.Unique is null or { Owner: 0 } ? OptionalFields.None : OptionalFields.KeyOwner)
         | (job.OnSuccess.IsEmpty ? OptionalFields.None : OptionalFields.OnSuccess)
-        | (job.OnDead.IsEmpty ? OptionalFields.None : OptionalFields.OnDead);
+        | (job.OnDead.IsEmpty ? OptionalFields.None : OptionalFields.OnDead)
+        | (job.After.IsEmpty ? OptionalFields.None : OptionalFields.After);
 }

@@ -13,22 +13,29 @@ internal static class ChangeCommands
         var over = CheckedOption.Span(
             "--spread-over", "With filters: spread the jobs evenly over this time. Default: all run immediately.");
         var allowDuplicateRun = NewAcceptDoubleRun();
+        var startOver = new Option<bool>("--start-over")
+        {
+            Description = "Discard the jobs' saved state, and give their children new IDs.",
+        };
         var command = new Command("requeue", "Runs failed jobs again, with a new set of attempts.")
         {
-            over, allowDuplicateRun,
+            over, allowDuplicateRun, startOver,
         };
         return New(command, globals, environment, parsed =>
         {
             var (span, accepts) = (parsed.GetValue(over), parsed.GetValue(allowDuplicateRun));
+            var startsOver = parsed.GetValue(startOver);
             JobState[] states = [.. JobStates.Waiting, JobState.Dead, .. accepts ? [JobState.Unknown] : (JobState[])[]];
             return new JobChange
             {
                 ById = async (client, ids, stop) => span is null
-                    ? (await client.RequeueManyAsync(ids, accepts, stop)).Select(IdResult.Of)
+                    ? (await client.RequeueManyAsync(ids, accepts, startsOver, stop)).Select(IdResult.Of)
                     : throw new UsageException(
                         "--spread-over requires a filter, such as --failed. It cannot be used with job IDs."),
-                ByFilter = (changes, filter, id, stop) => changes.RequeueAsync(filter, span, accepts, id, stop),
-                Sentence = jobs => BulkText.Sentence(BulkOperationKind.Requeue, jobs, "", span),
+                ByFilter = (changes, filter, id, stop) =>
+                    changes.RequeueAsync(filter, span, accepts, startsOver, id, stop),
+                Sentence = jobs => BulkText.Sentence(BulkOperationKind.Requeue, jobs, "", span)
+                    + (startsOver ? ", without their saved state" : ""),
                 Narrow = static filter => filter with { Failed = true },
                 Changeable = states,
                 ScheduleHint = "They may run concurrently, and the schedule may skip occurrences in the meantime.",

@@ -78,6 +78,7 @@ internal sealed class WorkerHttpCommand
             {
                 Queues = queues is { Length: > 0 } ? queues : [HttpJob.Queue],
                 Slots = parsed.GetValue(_slots) ?? SlotsDefault,
+                ReadsSavedState = false,
                 Logger = new LineLogger(context.Environment.Error, context.Printer.IsJson),
             }),
             handler.HandleAsync).RunAsync(stop);

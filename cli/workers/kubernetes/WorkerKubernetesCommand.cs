@@ -69,6 +69,7 @@ internal sealed class WorkerKubernetesCommand
                 Queues = queues is { Length: > 0 } ? queues : [JobTemplate.Queue],
                 Slots = parsed.GetValue(_slots) ?? SlotsDefault,
                 Prefetch = 0,
+                ReadsSavedState = false,
 
                 // No job's code runs in this process, and an isolated job would occupy the whole worker for hours.
                 IgnoreIsolation = true,

@@ -10,6 +10,8 @@ internal sealed record JobStatus(string Shape, string Color, string Word)
 {
     public static JobStatus Of(JobInfo job, Clock clock) => job.State switch
     {
+        JobState.Scheduled when job.IsSuspended => new("wait", "", "Suspended"),
+        JobState.Scheduled when job.WaitsFor.Count > 0 => new("wait", "", "Waiting for parents"),
         JobState.Scheduled when job is { FailedAt: not null, DueAt: { } due } =>
             new("again", "late", $"Retry {clock.Due(due)}"),
         JobState.Scheduled => new("wait", "", job.DueAt is { } due ? $"Due {clock.Due(due)}" : "Scheduled"),

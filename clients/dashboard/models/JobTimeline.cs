@@ -56,7 +56,9 @@ public sealed class JobTimeline
 
         if (_job is { State: JobState.Scheduled or JobState.Ready, DueAt: { } due })
         {
-            var text = due <= _now ? "Waiting for a worker"
+            var text = _job.IsSuspended ? "Suspended until this time at the latest"
+                : _job.WaitsFor.Count > 0 ? "Waiting for its parents"
+                : due <= _now ? "Waiting for a worker"
                 : _job.Attempts == 0 ? "Due"
                 : $"Attempt {_job.Attempts + 1}";
             yield return Wait(due > _now ? due : _now, text) with { Detail = UserText.WithoutCommand(_job.WaitReason) };
@@ -110,7 +112,7 @@ public sealed class JobTimeline
             }
 
             var uses = attempt.Outcome is not (AttemptOutcome.Snoozed or AttemptOutcome.Released
-                or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited);
+                or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited or AttemptOutcome.Suspended);
             var what = $"{(uses ? $"Attempt {number--}" : "A start")} {WordOf(attempt.Outcome)}";
             yield return Failed(
                 start, $"{what} after {DurationFormat.Short(end - start)}, on {attempt.Worker}",
@@ -155,7 +157,7 @@ public sealed class JobTimeline
         {
             if (attempt is { LeasedAt: { } from, FinishedAt: { } to })
             {
-                yield return new JobRun(from, to, "bad");
+                yield return new JobRun(from, to, attempt.Outcome == AttemptOutcome.Suspended ? "ok" : "bad");
             }
         }
 
@@ -178,6 +180,7 @@ public sealed class JobTimeline
     private static string WordOf(AttemptOutcome end) => end switch
     {
         AttemptOutcome.Snoozed => "was snoozed",
+        AttemptOutcome.Suspended => "was suspended",
         AttemptOutcome.RateLimited => "was rate limited",
         AttemptOutcome.Released => "was released",
         AttemptOutcome.Unsupported => "found no handler",

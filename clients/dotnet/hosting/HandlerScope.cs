@@ -38,18 +38,20 @@ internal sealed partial class HandlerScope(
                     job, services.GetRequiredService<JobClient>().BatchOf(job.BatchName, writer: job.Id));
             }
 
+            JobContextResultExtensions.Use(settings.Json);
             if (!job.ParentResult.IsEmpty)
             {
                 JobContextResultExtensions.Give(job, settings.Json);
             }
 
             var unsaved = UnsavedOperations.BeginTracking();
+            job.AddSaveCheck(unsaved.ThrowIfAny);
             var handling = await RunMiddlewareAsync(entry, job, services, cancellationToken);
 
             // Middleware that swallows an exception must not turn a failed or interrupted attempt into a success.
             await handling;
             unsaved.ThrowIfAny();
-            if (cancellationToken.IsCancellationRequested)
+            if (cancellationToken.IsCancellationRequested && job.StopReason != StopReason.Suspended)
             {
                 Log.MayBeHalfDone(log, job.Id, job.Type, job.StopReason);
             }

@@ -115,6 +115,9 @@ internal sealed partial class JobService(
         // Wait until the declared queues are applied. Otherwise the worker could create them unordered, or start the
         // whole backlog simultaneously.
         await schedules.QueuesAreDeclared.WaitAsync(cancellationToken);
+
+        // Handlers inherit the options, so that setting them again for each job is free.
+        JobContextResultExtensions.Use(settings.Json);
         await Task.WhenAll(NewWorkers().Select(worker => worker.RunAsync(cancellationToken)));
     }
 

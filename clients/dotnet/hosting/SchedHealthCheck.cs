@@ -35,7 +35,7 @@ internal sealed class SchedHealthCheck(SchedClient client, JobCatalog catalog, S
                 faults.Add($"The cluster rejected {rejected.Count} outbox jobs. One reason: {rejected.Why}");
                 if (await outbox.CountBlockedAsync(cancellationToken) is > 0 and var blocked)
                 {
-                    faults.Add($"They block {blocked} later jobs of their fairness keys in ordered queues.");
+                    faults.Add($"They block {blocked} later jobs: dependents, or jobs of their ordered keys.");
                 }
             }
 

@@ -218,4 +218,7 @@ public static class ErrorReasons
 
     /// <summary>The request needs a higher feature level than the cluster has. Finalize the upgrade.</summary>
     public const string FeatureNotEnabled = "FEATURE_NOT_ENABLED";
+
+    /// <summary>The job would wait for itself: through a batch, an ordered key or a unique key.</summary>
+    public const string DependencyCycle = "DEPENDENCY_CYCLE";
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf.WellKnownTypes;
 using V1Jobs = Sched.V1.JobService.JobServiceClient;
 
@@ -43,6 +44,10 @@ public sealed partial class SchedClient
     /// Also requeue a job in the <see cref="JobState.Unknown"/> state. Such a job may have done its work before its
     /// worker was lost.
     /// </param>
+    /// <param name="startOver">
+    /// Discard the saved state, and give the job's children new IDs. Default: the job continues at its last save.
+    /// It also applies to a waiting job. A suspended job is rejected with <see cref="ErrorReasons.InvalidState"/>.
+    /// </param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.JobNotFound"/>; <see cref="ErrorReasons.InvalidState"/>: the job is leased, or its state
@@ -50,31 +55,51 @@ public sealed partial class SchedClient
     /// cancelled; <see cref="ErrorReasons.UniqueConflict"/>: another unfinished job has its unique key. If the message
     /// reports a lost response, the job may or may not have been requeued.
     /// </exception>
+    [OverloadResolutionPriority(1)]
+    public Task<ChangeResult> RequeueAsync(
+        string id,
+        bool allowDuplicateRun = false,
+        bool startOver = false,
+        CancellationToken cancellationToken = default) =>
+        RequestChunker.SingleAsync(RequeueManyAsync([id], allowDuplicateRun, startOver, cancellationToken));
+
+    /// <summary>Runs a dead job again, with its saved state.</summary>
     public Task<ChangeResult> RequeueAsync(
         string id, bool allowDuplicateRun = false, CancellationToken cancellationToken = default) =>
-        RequestChunker.SingleAsync(RequeueManyAsync([id], allowDuplicateRun, cancellationToken));
+        RequeueAsync(id, allowDuplicateRun, startOver: false, cancellationToken);
 
-    /// <summary>Requeues multiple dead jobs; see <see cref="RequeueAsync"/>.</summary>
+    /// <summary>Requeues multiple dead jobs; see <c>RequeueAsync</c>.</summary>
     /// <param name="ids">The jobs' IDs, sent 1,000 at a time.</param>
     /// <param name="allowDuplicateRun">
-    /// Also requeue jobs whose outcome is unknown; see <see cref="RequeueAsync"/>.
+    /// Also requeue jobs whose outcome is unknown; see <c>RequeueAsync</c>.
     /// </param>
+    /// <param name="startOver">Discard the jobs' saved state; see <c>RequeueAsync</c>.</param>
     /// <param name="cancellationToken">Cancels the request. Some of the jobs may be requeued anyway.</param>
     /// <returns>One result per ID, in the order of the IDs.</returns>
+    [OverloadResolutionPriority(1)]
     public Task<IReadOnlyList<ChangeResult>> RequeueManyAsync(
-        IReadOnlyList<string> ids, bool allowDuplicateRun = false, CancellationToken cancellationToken = default) =>
+        IReadOnlyList<string> ids,
+        bool allowDuplicateRun = false,
+        bool startOver = false,
+        CancellationToken cancellationToken = default) =>
         _core.ForEachPartAsync(ids, async part =>
         {
             var request = new V1.RequeueJobsRequest
             {
                 Namespace = Namespace,
                 AllowDuplicateRun = allowDuplicateRun,
+                StartOver = startOver,
                 Ids = { part },
             };
             var response = await _core.Caller.CallAsync(
                 (invoker, options) => new V1Jobs(invoker).RequeueJobsAsync(request, options), cancellationToken);
             return part.Zip(response.Results, Messages.ToChange);
         });
+
+    /// <summary>Requeues multiple dead jobs, with their saved state.</summary>
+    public Task<IReadOnlyList<ChangeResult>> RequeueManyAsync(
+        IReadOnlyList<string> ids, bool allowDuplicateRun = false, CancellationToken cancellationToken = default) =>
+        RequeueManyAsync(ids, allowDuplicateRun, startOver: false, cancellationToken);
 
     /// <summary>
     /// Changes a job's due time. A waiting job keeps its attempt count. A dead job runs again at the new due time, with
@@ -83,10 +108,10 @@ public sealed partial class SchedClient
     /// <param name="id">The job's ID.</param>
     /// <param name="due">When to run it, rounded up to milliseconds. A time in the past means now.</param>
     /// <param name="allowDuplicateRun">
-    /// Also reschedule a job whose outcome is unknown; see <see cref="RequeueAsync"/>.
+    /// Also reschedule a job whose outcome is unknown; see <c>RequeueAsync</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    /// <exception cref="SchedException">Thrown for the same reasons as in <see cref="RequeueAsync"/>.</exception>
+    /// <exception cref="SchedException">Thrown for the same reasons as in <c>RequeueAsync</c>.</exception>
     public Task<ChangeResult> RescheduleAsync(
         string id, DateTimeOffset due, bool allowDuplicateRun = false, CancellationToken cancellationToken = default) =>
         RequestChunker.SingleAsync(RescheduleManyAsync([id], due, allowDuplicateRun, cancellationToken));
@@ -98,10 +123,10 @@ public sealed partial class SchedClient
     /// <param name="id">The job's ID.</param>
     /// <param name="delay">How long from now, in whole milliseconds. Zero means now.</param>
     /// <param name="allowDuplicateRun">
-    /// Also reschedule a job whose outcome is unknown; see <see cref="RequeueAsync"/>.
+    /// Also reschedule a job whose outcome is unknown; see <c>RequeueAsync</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    /// <exception cref="SchedException">Thrown for the same reasons as in <see cref="RequeueAsync"/>.</exception>
+    /// <exception cref="SchedException">Thrown for the same reasons as in <c>RequeueAsync</c>.</exception>
     public Task<ChangeResult> RescheduleAsync(
         string id, TimeSpan delay, bool allowDuplicateRun = false, CancellationToken cancellationToken = default) =>
         RequestChunker.SingleAsync(RescheduleManyAsync([id], delay, allowDuplicateRun, cancellationToken));
@@ -110,7 +135,7 @@ public sealed partial class SchedClient
     /// <param name="ids">The jobs' IDs, sent 1,000 at a time.</param>
     /// <param name="due">When to run them, rounded up to milliseconds. A time in the past means now.</param>
     /// <param name="allowDuplicateRun">
-    /// Also reschedule jobs whose outcome is unknown; see <see cref="RequeueAsync"/>.
+    /// Also reschedule jobs whose outcome is unknown; see <c>RequeueAsync</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. Some of the jobs may still be changed.</param>
     /// <returns>One result per ID, in the order of the IDs.</returns>
@@ -128,7 +153,7 @@ public sealed partial class SchedClient
     /// <param name="ids">The jobs' IDs, sent 1,000 at a time.</param>
     /// <param name="delay">How long from now, in whole milliseconds. Zero means now.</param>
     /// <param name="allowDuplicateRun">
-    /// Also reschedule jobs whose outcome is unknown; see <see cref="RequeueAsync"/>.
+    /// Also reschedule jobs whose outcome is unknown; see <c>RequeueAsync</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. Some of the jobs may still be changed.</param>
     /// <returns>One result per ID, in the order of the IDs.</returns>

@@ -32,7 +32,7 @@ public sealed partial class SchedClient
     /// </summary>
     /// <param name="request">The job. It needs an ID, which makes repeated submissions idempotent.</param>
     /// <exception cref="ArgumentException">
-    /// The request has no ID, has both a due time and a delay, or belongs to a batch.
+    /// The request has no ID, has both a due time and a delay, belongs to a batch, or is a child.
     /// </exception>
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.InvalidField"/> or <see cref="ErrorReasons.PayloadTooLarge"/>, as from the cluster.
@@ -111,9 +111,28 @@ public sealed partial class SchedClient
     internal static bool CanBeDiscarded(PreparedOperation operation) => TryParse(operation) is V1.JobSpec job
         && Messages.ToUnique(job.Unique) is { OnConflict: UniqueConflict.Reject or UniqueConflict.ReturnExisting };
 
+    internal static WaitTargets? FindParents(PreparedOperation operation) => TryParse(operation) switch
+    {
+        V1.JobSpec job => Messages.ToTargets(job.After),
+        V1.SubmitJobsRequest add when add.Jobs.Any(static job => job.After is not null) => new WaitTargets
+        {
+            Jobs = [.. add.Jobs.SelectMany(static job => job.After?.Jobs ?? []).Distinct()],
+            Batches = [.. add.Jobs.SelectMany(static job => job.After?.Batches ?? []).Distinct()],
+        },
+        _ => null,
+    };
+
     // Validates the job with its trace headers, which count against the limits.
     private V1.JobSpec ToValidSpec(JobRequest request, string id)
     {
+        if (request.Proto.ParentLease.Length > 0)
+        {
+            throw new ArgumentException(
+                "A child cannot be submitted later, because its parent's lease may have ended by then. Submit it "
+                + "directly, or remove ChildOf.",
+                nameof(request));
+        }
+
         using var activity = Telemetry.StartSubmit(request, Namespace)?.SetTag("messaging.message.id", id);
         var job = ToSpec(request, id);
         FieldErrors.ThrowIfAny(errors => JobValidator.Validate(errors, job));

@@ -155,7 +155,8 @@ public sealed partial class SchedClient : IDisposable
     /// <para>
     /// Jobs with the same queue and key, or the same unique key, are submitted in the order of the list. If one of them
     /// fails with a transient error or exceeds a quota, the later jobs fail with the same error, so that resubmitting
-    /// the failed jobs keeps the order.
+    /// the failed jobs keeps the order. The same holds for a job and the later jobs that name it in
+    /// <see cref="JobRequest.After"/>. After any other error, those fail with <see cref="ErrorReasons.JobNotFound"/>.
     /// </para>
     /// </summary>
     /// <param name="requests">The jobs.</param>

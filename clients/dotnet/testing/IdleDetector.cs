@@ -21,5 +21,6 @@ internal static class IdleDetector
     private static bool GetsJobs(JobEngine engine, uint session, long nowMs) =>
         engine.Sessions.Find(session) is { IsExpiring: false } worker && worker.QueueNumbers.Any(
             queue => engine.Queues.CountLeasableRuns(queue) > 0
-                && engine.Sessions.CanLeaseFromQueue(session, queue, upcomingRunCount: 0, nowMs));
+                && engine.Sessions.CanLeaseFromQueue(
+                    session, queue, upcomingRunCount: 0, nowMs, readsSavedState: true));
 }

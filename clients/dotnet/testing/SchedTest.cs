@@ -136,7 +136,8 @@ public sealed class SchedTest : IAsyncDisposable
     public HttpClient CreateClient() => _createClient();
 
     /// <summary>
-    /// Runs all jobs that are due now, and any jobs that they submit. Completes when nothing is due or running.
+    /// Runs all jobs that are due now, and any jobs that they submit. Completes when nothing is due or running. A
+    /// suspension lasts at least 1 s, so a suspended job needs <see cref="AdvanceAsync"/>.
     /// </summary>
     /// <returns>A task that completes when nothing is left to do at the current time.</returns>
     /// <exception cref="TimeoutException">A handler runs for longer than <see cref="HandlerTimeout"/>.</exception>

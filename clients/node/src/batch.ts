@@ -17,6 +17,8 @@ export interface BatchInfo {
   finished: Partial<Record<JobState, number>>;
   /** Whether the batch has failed, so that its `onSuccess` job is not submitted. */
   failed: boolean;
+  /** The IDs of up to 100 jobs that wait for the batch. Only from `get`. */
+  awaitedBy: string[];
 }
 
 /** A group of jobs. To add a job, submit it with the options `batch` and `id`. */
@@ -72,5 +74,6 @@ function infoOf(batch: WireBatch): BatchInfo {
     unfinished: Number(batch.unfinished ?? 0),
     finished: Object.fromEntries((batch.finished ?? []).map(({ state, count }) => [state, Number(count ?? 0)])),
     failed: batch.failed ?? false,
+    awaitedBy: batch.awaited_by ?? [],
   };
 }

@@ -23,6 +23,8 @@ import type { WireJobSpec, WireScheduleSpec } from "./wire.js";
 // The compiler does not reject unknown properties in a function's return value by itself.
 type Exact<Options> = Options & Record<Exclude<keyof Options, keyof SubmitOptions>, never>;
 
+type SharedOptions = Omit<FollowUpOptions, "unique"> & Pick<SubmitOptions, "after">;
+
 /** What a job definition needs from its client. */
 export interface DefinitionServices {
   transport: Transport;
@@ -66,11 +68,15 @@ export class JobDefinition<Payload, Result> {
    */
   async submitMany<Options extends SubmitOptions>(
     payloads: Iterable<Payload>,
-    options: Omit<FollowUpOptions, "unique"> | ((payload: Payload, index: number) => Exact<Options>) = {},
+    options: SharedOptions | ((payload: Payload, index: number) => Exact<Options>) = {},
   ): Promise<JobHandle<Result>[]> {
     const shared = typeof options === "function" ? {} : submitOptions(options, "options");
     if ("id" in shared || "unique" in shared) {
       throw new TypeError("Jobs cannot share an id or a unique key. Pass a function: (payload) => ({ id: ... }).");
+    }
+
+    if ("child" in shared) {
+      throw new TypeError("Children cannot share a name. Pass a function: (payload) => ({ child: ... }).");
     }
 
     const specs = Array.from(payloads, (payload, index) =>

@@ -4,6 +4,7 @@ import { type Duration, duration, fields, flag, milliseconds, type Optional, typ
 import type { WireError } from "./wire.js";
 
 export const INVALID_ARGUMENT = 3;
+export const NOT_FOUND = 5;
 const RESOURCE_EXHAUSTED = 8;
 export const UNAVAILABLE = 14;
 
@@ -121,11 +122,21 @@ export class RateLimited extends Error {
   }
 }
 
+/** Ends a handler whose job has been suspended. If you catch it, throw it again: the job's lease has ended. */
+export class Suspended extends Error {
+  override readonly name = "Suspended";
+
+  constructor() {
+    super("The job was suspended.");
+  }
+}
+
 const STOP_MESSAGES = {
   CANCELLED: "The job was cancelled.",
   RUN_TIMEOUT: "RUN_TIMEOUT: the job exceeded its run timeout.",
   LEASE_LOST: "The worker lost the job's lease.",
-  WORKER_STOPPING: "The job did not finish within the worker's shutdown timeout.",
+  WORKER_STOPPING: "The worker is stopping.",
+  SUSPENDED: "The job was suspended.",
 };
 
 /** Why a handler is asked to stop. A job that was delivered late may see its run timeout as `CANCELLED`. */

@@ -1,10 +1,11 @@
 import { JobFailedError } from "./errors.js";
-import { decodeResult } from "./json.js";
+import { decodeResult, decodeState } from "./json.js";
 import { type DueOptions, dueOptions } from "./options.js";
 import { type Pause, pausesOf } from "./pause.js";
 import type { Transport } from "./transport.js";
 import { fields, flag, nonEmptyText } from "./validation.js";
 import { waitUntil, watchUntil } from "./waiting.js";
+import { type WaitTarget, waitTargetOf } from "./waits.js";
 import type { WireJob, WireSubmitted } from "./wire.js";
 
 /** `SCHEDULED`, `READY` and `LEASED` jobs are unfinished. The other states are final. */
@@ -37,6 +38,16 @@ export interface JobInfo {
   heldByOverride: boolean;
   /** The ID of the follow-up job, once it has been submitted. */
   followedBy: string | undefined;
+  /** The value that the handler saved last, while the job can run again. */
+  savedState: unknown;
+  /** The step that the handler named in its last save. */
+  step: string | undefined;
+  /** What the job is waiting for: its parents, or the targets of its suspension. */
+  waitsFor: WaitTarget[];
+  /** Whether the handler waits for `waitsFor`, at most until `dueAt`. */
+  suspended: boolean;
+  /** The IDs of up to 100 jobs that wait for this job. */
+  awaitedBy: string[];
 }
 
 export interface WaitOptions {
@@ -143,6 +154,11 @@ export class JobHandle<Result = unknown> {
       pauses: pausesOf(job),
       heldByOverride: job.held_by_override ?? false,
       followedBy: job.followed_by,
+      savedState: decodeState(job),
+      step: job.step,
+      waitsFor: (job.waits_for ?? []).map(waitTargetOf),
+      suspended: job.suspended ?? false,
+      awaitedBy: job.awaited_by ?? [],
     };
   }
 }

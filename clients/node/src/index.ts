@@ -14,6 +14,7 @@ export {
   Snooze,
   type StopReason,
   SubmitManyError,
+  Suspended,
 } from "./errors.js";
 export type { JobHandle, JobInfo, JobState, WaitOptions } from "./handle.js";
 export type { Serialized } from "./json.js";
@@ -21,6 +22,7 @@ export type { KeyLimits, KeySettings, Keys, PauseOptions } from "./keys.js";
 export type { Logger } from "./logger.js";
 export type { JobRequest, RunMiddleware, SubmitMiddleware } from "./middleware.js";
 export type {
+  After,
   BatchOptions,
   DueOptions,
   FollowUp,
@@ -36,6 +38,8 @@ export type { QueueOptions, RateLimit } from "./queue-options.js";
 export type { ScheduleOptions } from "./schedule-options.js";
 export type { TriggerOptions } from "./trigger.js";
 export type { Duration, Time } from "./validation.js";
-export type { Handler, JobContext } from "./worker/context.js";
+export type { AwaitedTarget, TargetStatus, WaitOutcome, WaitTarget, WaitTargets } from "./waits.js";
+export type { Handler, JobContext, SaveOptions, SuspendOptions } from "./worker/context.js";
 export type { WorkerOptions } from "./worker/settings.js";
+export type { JobStep, StepContext } from "./worker/steps.js";
 export type { Worker } from "./worker/worker.js";

@@ -1,7 +1,7 @@
 // Payloads and results are stored as JSON text, so that every client reads the same value, including a bare string.
 import { inspect, types } from "node:util";
 import { messageOf, ResultError } from "./errors.js";
-import type { WireLease, WireResult } from "./wire.js";
+import type { WireLease, WireResult, WireSavedState } from "./wire.js";
 
 const JSON_TYPE = "application/json";
 const NOT_STORED = "The handler's result could not be stored:";
@@ -61,6 +61,17 @@ export function decodeResult(job: WireResult): unknown {
   if (typeof result !== "string") return result;
   if (result.startsWith(NOT_STORED)) throw new ResultError(job.id, result);
   return parseOr(result, bytes ?? result);
+}
+
+export function encodeState(state: unknown): string | undefined {
+  return JSON.stringify(state, rejectChangedPayload);
+}
+
+/** Saved state that is not JSON, as from a shell worker, is text or bytes. */
+export function decodeState({ saved_state: state, saved_state_base64: base64 }: WireSavedState): unknown {
+  if (base64 === undefined) return typeof state === "string" ? parseOr(state, state) : state;
+  const bytes = Buffer.from(base64, "base64");
+  return parseOr(bytes.toString(), bytes);
 }
 
 export function parseOr(json: string, fallback: unknown): unknown {

@@ -3,6 +3,7 @@ import {
   type Converter,
   type Duration,
   duration,
+  fields,
   integer,
   invalid,
   list,
@@ -15,7 +16,9 @@ import {
   textMap,
   time,
 } from "./validation.js";
+import { WAIT_TARGETS, type WaitTargets } from "./waits.js";
 import type { WireJobSpec } from "./wire.js";
+import { type JobContext, LEASES } from "./worker/context.js";
 
 /** How often and when a failed job is retried. Set either `delays`, or `backoff` and `backoffMax`. */
 export type RetryPolicy = Optional<{
@@ -40,6 +43,12 @@ export interface UniqueKey {
   /** What happens if another job holds the key. Default: `REJECT`. */
   onConflict?: "REJECT" | "RETURN_EXISTING" | "REPLACE" | "LATEST" | undefined;
 }
+
+/** A job's parents. They must exist, or come earlier in the same `submitMany` call. */
+export type After = WaitTargets & {
+  /** If a parent fails, the job waits for its requeue, is cancelled, or runs anyway. Default: `WAIT`. */
+  onFailure?: "WAIT" | "CANCEL" | "RUN" | undefined;
+};
 
 /** The options of a job definition. They apply to all its jobs, unless a call overrides them. */
 export type JobOptions = Optional<{
@@ -83,6 +92,10 @@ export type SetOptions = JobOptions &
     id: string;
     /** An open batch, or its name. Requires an `id`, so that a program that starts over adds no job twice. */
     batch: string | { readonly name: string };
+    /** The jobs and batches that must finish first. */
+    after: NonNullable<WaitTargets["jobs"]> | After;
+    /** Makes the job a child of a running job. A repeated name returns the first job. Excludes `id` and `batch`. */
+    child: { of: JobContext; name: string };
   }>;
 
 export type SubmitOptions = SetOptions & FollowUpOptions;
@@ -114,6 +127,16 @@ const uniqueKey = message({ key: nonEmptyText, scope: text, onConflict: text } s
 const unique: Converter = (value, path) => uniqueKey(typeof value === "string" ? { key: value } : value, path);
 const batch: Converter = (value, path) => nonEmptyText((value as { name?: unknown } | null)?.name ?? value, path);
 
+const parents = message({ ...WAIT_TARGETS, onFailure: text } satisfies Schema<After>);
+const after: Converter = (value, path) => parents(Array.isArray(value) ? { jobs: value } : value, path);
+
+const childFields = fields({ of: (value) => LEASES.get(value as JobContext), name: text });
+const child: Converter = (value, path) => {
+  const { of: lease, name } = childFields(value, path);
+  if (!lease) invalid(`${path}.of`, "the job that a handler received", (value as { of?: unknown }).of);
+  return { id: nonEmptyText(name, `${path}.name`), parent_lease: lease };
+};
+
 const JOB: Schema<JobOptions> = {
   queue: nonEmptyText,
   key: text,
@@ -136,7 +159,7 @@ const JOB: Schema<JobOptions> = {
   runbook: text,
 };
 const DUE: Schema<DueOptions> = { delay: duration, due: time };
-const SET: Schema<SetOptions> = { ...JOB, ...DUE, id: nonEmptyText, batch };
+const SET: Schema<SetOptions> = { ...JOB, ...DUE, id: nonEmptyText, batch, after, child };
 
 export const jobOptions = message(JOB);
 export const dueOptions = message(DUE);
@@ -151,6 +174,11 @@ export function buildSpec(defaults: WireJobSpec, overrides: Record<string, unkno
   for (const name of ["headers", "labels", "retry"]) {
     const [base, own] = [defaults[name], overrides[name]] as (object | undefined)[];
     if (base && own) spec[name] = { ...base, ...(name === "retry" && replacedDelays(own)), ...own };
+  }
+
+  if (overrides.child) {
+    if (overrides.id) throw new TypeError("options.child and options.id are mutually exclusive. Remove the id.");
+    Object.assign(spec, overrides.child, { child: undefined });
   }
 
   return Object.assign(spec, encodePayload(payload, spec.content_type));

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { Deadline } from "./deadline.js";
-import { hasReason, SchedError } from "./errors.js";
+import { hasReason, NOT_FOUND, SchedError } from "./errors.js";
 import { traceSubmit } from "./tracing.js";
 import { backOff, type Transport } from "./transport.js";
 import type { WireError, WireJobSpec, WireSubmitted } from "./wire.js";
@@ -14,6 +14,7 @@ const CONCURRENT_REQUESTS = 4;
 
 // One job can cause the cluster to reject a whole request for these reasons.
 const CAUSED_BY_ONE_JOB = [
+  "FEATURE_NOT_ENABLED",
   "INVALID_FIELD",
   "MESSAGE_TOO_LARGE",
   "PAYLOAD_TOO_LARGE",
@@ -26,9 +27,10 @@ const CAUSED_BY_ONE_JOB = [
 const UNKNOWN_OUTCOME = [2, 4, 13];
 
 interface Submission {
+  spec: WireJobSpec;
   json: string;
-  /** The `submitMany` call of the job, with the error that has stopped that call. */
-  call?: { failure?: SchedError };
+  /** The `submitMany` call of the job, with the IDs of its failed jobs, and the error that has stopped that call. */
+  call?: { failedIds: Set<string>; failure?: SchedError };
   deadline: Deadline;
   failures: number;
   /** The cluster's transient rejection of the job, while the job waits for its retry. */
@@ -64,7 +66,7 @@ export class Submitter {
     const queue: Submission[] = [];
 
     // A job does not time out while it waits for its request.
-    const shared = { deadline: Deadline.forRetries(Infinity), call: {} };
+    const shared = { deadline: Deadline.forRetries(Infinity), call: { failedIds: new Set<string>() } };
     const responses = specs.map((spec) => this.#enqueue(spec, queue, shared));
     void this.#sendInOrder(queue);
     return responses;
@@ -81,7 +83,7 @@ export class Submitter {
     const response = await traceSubmit(spec, () => {
       const json = JSON.stringify(spec);
       return new Promise<WireSubmitted>((resolve, reject) => {
-        const submission: Submission = { json, failures: 0, isSettled: false, resolve, reject, ...fields };
+        const submission: Submission = { spec, json, failures: 0, isSettled: false, resolve, reject, ...fields };
         queue.push(submission);
 
         // The job can also time out while it waits for a sender, or in a request that it shares with a later call.
@@ -196,8 +198,11 @@ function latestDeadline(submissions: Submission[]): Deadline {
 // If the caller may submit the job again, the error also stops its `submitMany` call. Later jobs would overtake the
 // job, and an unreachable cluster would cost one timeout per request.
 function fail(submission: Submission, error: unknown): void {
-  const { call, reject } = submission;
+  const { spec, call, reject } = submission;
   submission.isSettled = true;
+
+  // The `id` of a child is only its name.
+  if (spec.parent_lease === undefined) call?.failedIds.add(spec.batch ? `${spec.batch}/${spec.id}` : `${spec.id}`);
   if (call && error instanceof SchedError && (error.transient || UNKNOWN_OUTCOME.includes(error.code))) {
     call.failure ??= error;
   }
@@ -205,12 +210,20 @@ function fail(submission: Submission, error: unknown): void {
   reject(error);
 }
 
-// Fails a job that has no time left for its retry, or whose call has stopped.
+// Fails a job that has no time left for its retry, whose call has stopped, or whose parent has failed.
 function maySend(submission: Submission): boolean {
   const { call, rejection, deadline } = submission;
-  const error = deadline.allowsRetry && !call?.failure ? undefined : (rejection ?? call?.failure);
+  const error = deadline.allowsRetry && !call?.failure ? parentError(submission) : (rejection ?? call?.failure);
   if (error) fail(submission, error);
   return !submission.isSettled;
+}
+
+// In a request without the failed parent, the cluster would let an older job with the same ID take its place.
+function parentError({ spec, call }: Submission): SchedError | undefined {
+  const id = spec.after?.jobs?.find((parent) => call?.failedIds.has(parent));
+  if (id === undefined) return undefined;
+  const message = `Cannot wait for job '${id}', because it was rejected earlier in this call. Fix that job first.`;
+  return new SchedError({ code: NOT_FOUND, message, reason: "JOB_NOT_FOUND", metadata: { id } });
 }
 
 // A UUIDv7 starts with a timestamp, which allows searching for jobs by ID prefix.

@@ -29,20 +29,20 @@ export function traceSubmit<T>(spec: WireJobSpec, submit: () => Promise<T>): Pro
   return endAfter(span, submit);
 }
 
-/** Runs a handler in a consumer span that continues the trace of the submission. */
-export function traceRun<T>(job: WireLease, queue: string, run: () => Promise<T>): Promise<T> {
+/** Runs a handler in a consumer span that continues the trace of the submission. A suspended job has not failed. */
+export function traceRun<T>(job: WireLease, queue: string, run: () => Promise<T>, suspended: () => boolean) {
   if (!api || !tracer) return run();
   const parent = api.propagation.extract(api.ROOT_CONTEXT, job.headers ?? {});
   const attributes = { ...attributesOf("run", "process", queue, job), "sched.job.attempt": job.attempt };
   const options = { kind: api.SpanKind.CONSUMER, attributes };
-  return tracer.startActiveSpan(`run ${job.type}`, options, parent, (span) => endAfter(span, run));
+  return tracer.startActiveSpan(`run ${job.type}`, options, parent, (span) => endAfter(span, run, suspended));
 }
 
-async function endAfter<T>(span: OpenTelemetry.Span, operation: () => Promise<T>): Promise<T> {
+async function endAfter<T>(span: OpenTelemetry.Span, operation: () => Promise<T>, suspended = () => false): Promise<T> {
   try {
     return await operation();
   } catch (error) {
-    if (api && !(error instanceof Snooze || error instanceof RateLimited))
+    if (api && !(error instanceof Snooze || error instanceof RateLimited || suspended()))
       span.setStatus({ code: api.SpanStatusCode.ERROR, message: messageOf(error) });
     throw error;
   } finally {

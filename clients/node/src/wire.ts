@@ -19,6 +19,8 @@ export interface WireJobSpec {
   batch?: string;
   key?: string;
   unique?: { key: string };
+  after?: { jobs?: string[] };
+  parent_lease?: string;
   headers?: Record<string, string>;
   [field: string]: unknown;
 }
@@ -39,7 +41,26 @@ export interface WireResult {
   redacted?: boolean;
 }
 
-export interface WireJob extends WireResult {
+export interface WireSavedState {
+  saved_state?: unknown;
+  saved_state_base64?: string;
+}
+
+export interface WireTarget extends Omit<WireResult, "id"> {
+  job?: string;
+  batch?: string;
+  status: string;
+  error?: string;
+  result_deleted?: boolean;
+}
+
+export interface WireAwaited {
+  parents?: WireTarget[];
+  targets?: WireTarget[];
+  timed_out?: boolean;
+}
+
+export interface WireJob extends WireResult, WireSavedState {
   type: string;
   queue: string;
   state: JobState;
@@ -54,6 +75,10 @@ export interface WireJob extends WireResult {
   pauses?: WirePause[];
   held_by_override?: boolean;
   followed_by?: string;
+  step?: string;
+  waits_for?: WireTarget[];
+  suspended?: boolean;
+  awaited_by?: string[];
 }
 
 export interface WireBatch {
@@ -63,6 +88,7 @@ export interface WireBatch {
   unfinished?: string;
   finished?: { state: JobState; count?: string }[];
   failed?: boolean;
+  awaited_by?: string[];
 }
 
 export interface WireCalendarResult {
@@ -105,7 +131,7 @@ export interface WireKeyPage {
   next_page_token?: string;
 }
 
-export interface WireLease {
+export interface WireLease extends WireSavedState {
   lease: string;
   id: string;
   type: string;
@@ -126,6 +152,7 @@ export interface WireLease {
   parent_result?: unknown;
   parent_result_base64?: string;
   parent_result_truncated?: boolean;
+  save_number?: string;
   cancelling?: boolean;
 }
 

@@ -77,7 +77,7 @@ for (const [reason, code] of Object.entries({ INVALID_FIELD: 3, FEATURE_NOT_ENAB
 
     for (const delay of ["10m", "2d"] as const) {
       const { id } = await job.submit(delay);
-      assert.equal(await eventually(async () => (await read(`jobs/${id}`)).history?.[0].outcome), "SNOOZED");
+      assert.equal(await eventually(async () => (await read(`jobs/${id}`)).history?.[0]?.outcome), "SNOOZED");
     }
 
     assert.deepEqual(snoozes, ["600000ms", "3600000ms"]);

@@ -188,8 +188,9 @@ describe("job options", { concurrency: 4 }, () => {
     const wrong: Json[] = [5000, new Date(), { type: "other" }, { payload: 1 }, { priority: Number.NaN }];
     wrong.push({ headers: new Map([["a", "b"]]) }, { headers: { h: ["a", "b"] } }, { id: () => "1" }, { id: "" });
     wrong.push({ due: new Date("soon") }, { delay: -1 }, { onDead: { type: "t" } }, { batch: "without-id" });
+    wrong.push({ after: "parent" }, { after: [5] }, { after: { job: "a" } }, { child: { of: {}, name: "c" } });
     for (const options of wrong) await assert.rejects(job.submit(undefined, options), TypeError);
-    for (const name of ["id", "delay", "due", "unique", "batch", "payload"]) {
+    for (const name of ["id", "delay", "due", "unique", "batch", "payload", "after", "child"]) {
       assert.throws(() => sched.job("u", { [name]: "1s" }), TypeError);
     }
 
@@ -295,9 +296,10 @@ it("every field of the protocol has an option", async () => {
     Object.keys(schemas[schema].properties).filter(
       (name) => !Object.keys(options).map(snakeCase).includes(name) && !others.includes(name),
     );
-  const perJob = ["id", "type", "payload", "payload_base64", "due", "delay", "unique", "batch"];
+  const perJob = ["id", "type", "payload", "payload_base64", "due", "delay", "unique", "batch", "after"];
 
-  assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob), []);
+  assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob, "parent_lease"), []);
+  assert.deepEqual(missing("Dependencies", {}, "jobs", "batches", "on_failure"), []);
   assert.deepEqual(missing("RetryPolicy", OPTIONS.retry, "delays"), []);
   const testedAlone = ["fixed_delay", "manual", "calendar", "non_business_day", "business_day"];
   assert.deepEqual(missing("ScheduleSpec", SCHEDULE, ...testedAlone, "name", "times", "policy", "set", "build"), []);

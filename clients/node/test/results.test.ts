@@ -160,7 +160,8 @@ describe("results", { concurrency: 4 }, () => {
     for await (const { state } of batch.watch()) if (states.push(state) === 1) work(t, sched);
 
     assert.deepEqual([states[0], states.at(-1)], ["CLOSED", "DONE"]);
-    const expected = { name: "a b?", state: "DONE", jobs: 4, unfinished: 0, finished: { SUCCEEDED: 4 }, failed: false };
+    const counts = { jobs: 4, unfinished: 0, finished: { SUCCEEDED: 4 } };
+    const expected = { name: "a b?", state: "DONE", ...counts, failed: false, awaitedBy: [] };
     assert.deepEqual(await batch.wait(), expected);
     await eventually(async () => (await list("type=report"))[0]);
   });

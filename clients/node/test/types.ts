@@ -17,6 +17,8 @@ hasType<JobHandle<number[]>[]>()(await remote.submitMany(["a"], (id) => ({ id })
 hasType<number[]>()(await (await remote.handle("id")).result());
 hasType<unknown>()(await (await sched.handle("id")).result());
 sched.job("next", {}, (_, job) => hasType<number[]>()(job.parentResult(remote)));
+sched.job("last", {}, async (_, job) => hasType<number[][]>()((await job.parents()).map((p) => p.result(remote))));
+await remote.submitMany(["a"], { after: [handle, "id"] });
 await report.submit();
 report.schedule("nightly", { cron: "@daily" });
 

@@ -53,6 +53,8 @@ def single_job_cases(name: str) -> list[Case]:
         ({"id": name}, {"id": name}),
         ({"due": due}, {"due": "2040-01-01T00:00:00.000Z"}),
         ({"batch": name, "id": "member"}, {"batch_name": name, "id": f"{name}/member"}),
+        ({"after": [name]}, {"after": {"jobs": [name], "on_failure": "WAIT"}}),
+        ({"after": {"jobs": [name], "on_failure": "RUN"}}, {"after": {"jobs": [name], "on_failure": "RUN"}}),
     ]
 
 
@@ -127,13 +129,15 @@ async def test_the_cases_cover_every_option_and_the_options_cover_the_api(sched:
     defined = {option for options, _ in cases("n") for option in options}
 
     assert defined == set(DefinitionOptions.__annotations__)
-    assert defined | {option for options, _ in single_job_cases("n") for option in options} == set(
-        JobOptions.__annotations__
-    )
+    single = {option for options, _ in single_job_cases("n") for option in options}
+
+    # A child needs a running parent, so test_resume.py covers it.
+    assert defined | single | {"child"} == set(JobOptions.__annotations__)
     assert set(schemas["JobSpec"]["properties"]) - set(JobOptions.__annotations__) <= {
         "type",
         "payload",
         "payload_base64",
+        "parent_lease",
     }
     assert set(schemas["ScheduleSpec"]["properties"]) - set(ScheduleOptions.__annotations__) <= {
         "name",
@@ -233,7 +237,7 @@ def test_a_malformed_option_is_rejected_without_a_request(options: Json, error: 
             use(**options)
 
 
-@pytest.mark.parametrize("option", ["id", "due", "batch"])
+@pytest.mark.parametrize("option", ["id", "due", "batch", "after", "child"])
 def test_an_option_of_a_single_job_is_rejected_in_a_definition(option: str) -> None:
     with pytest.raises(TypeError, match=option):
         define(Sched(), "t", {option: "x"})
@@ -264,6 +268,11 @@ def test_input_that_would_be_changed_or_dropped_is_rejected() -> None:
         (ValueError, lambda: sched.submit("t", float("nan"))),
         (TypeError, lambda: cyclic.using(payload="x")),
         (ValueError, cyclic.submit),
+        (TypeError, lambda: sched.submit("t", after="parent")),
+        (TypeError, lambda: cyclic.using(after={"job": ["parent"]})),
+        (ValueError, lambda: sched.submit("t", child="c", id="1")),
+        (ValueError, lambda: sched.submit("t", on_success=sched.prepare("t", child="c"))),
+        (LookupError, lambda: sched.submit("t", child="c")),
         (ValueError, lambda: sched.batch("open").submit(sched.prepare("t", id="1", batch="other"))),
         (ValueError, lambda: sched.batch("open").submit(sched.prepare("t"))),
         (TypeError, lambda: sched.submit_many([{"type": "t"}])),  # type: ignore[arg-type]

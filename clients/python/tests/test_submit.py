@@ -104,6 +104,24 @@ async def test_submit_many_does_not_overtake_a_job_that_a_quota_rejects(
     assert [getattr(each, "reason", "") for each in (first, second, other)] == ["QUOTA_EXCEEDED", "QUOTA_EXCEEDED", ""]
 
 
+@pytest.mark.parametrize("jobs_per_request", [1, 3])
+async def test_submit_many_rejects_the_dependents_of_a_rejected_job(
+    sched: AsyncSched, name: str, jobs_per_request: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_submitter, "MAX_JOBS_PER_REQUEST", jobs_per_request)
+    await sched.submit("old", id=name, queue=name)
+    jobs = [
+        sched.prepare("t", id=name),
+        sched.prepare("t", id=f"{name}-b", after=[name]),
+        sched.prepare("t", after=[f"{name}-b"]),
+    ]
+
+    with pytest.raises(SubmitManyError) as error:
+        await sched.submit_many(jobs)
+
+    assert [each.reason for each in error.value.results] == ["JOB_ID_REUSED", "JOB_NOT_FOUND", "JOB_NOT_FOUND"]
+
+
 async def test_a_submission_whose_response_is_lost_creates_one_job(proxy: Proxy, name: str) -> None:
     sched = AsyncSched(proxy.url)
     proxy.once("lose response", lambda _: True)

@@ -96,13 +96,14 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
         new("state", FormatEnum(operation.State)),
     ];
 
+    // The length is rounded to seconds, because the end was computed shortly before the log entry got its time.
     private AuditSetting[] CapturePause(PauseView pause) =>
     [
         new(
             $"{FormatEnum(pause.Source)}_pause",
             pause.UntilMs == long.MaxValue
                 ? "indefinite"
-                : FormatDuration(Math.Max(1, pause.UntilMs - entry.RequestTimeMs))),
+                : FormatDuration(Math.Max(1, (pause.UntilMs - entry.RequestTimeMs + 500) / 1_000) * 1_000)),
         new($"{FormatEnum(pause.Source)}_note", pause.Note),
     ];
 

@@ -4,7 +4,7 @@ using Sched.Wheel;
 namespace Sched.Engine;
 
 /// <summary>Finds batches by number, name, namespace and expiry, so that no command has to scan them.</summary>
-internal sealed class BatchIndex(ApplyContext entry) : IDisposable
+internal sealed class BatchIndex(ApplyContext entry, WaitTable waits) : IDisposable
 {
     private readonly SortedDictionary<long, BatchState> _batchesByNumber = [];
     private readonly SortedDictionary<long, BatchState> _batchesByNameHash = [];
@@ -77,7 +77,17 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
             && batch.ScheduleRun is { IsScheduleRunBatch: false } or { OwnJobState: RunState.Succeeded },
         batch.HasPendingFollowUp,
         FinalSinceMs: batch.CanNoLongerChange ? batch.LastProgressSteadyMs : null,
-        batch.ExpiresAtMs));
+        GetExpiresMs(batch),
+        batch.WaitStatus));
+
+    /// <summary>Updates the expiry of a batch, if it exists, after a wait for it was added or removed.</summary>
+    public void UpdateExpiry(long number)
+    {
+        if (Find(number) is { } batch)
+        {
+            SetListing(batch, batch.IndexMembership with { ExpiresMs = GetExpiresMs(batch) });
+        }
+    }
 
     public void Remove(BatchState batch)
     {
@@ -101,6 +111,22 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
     private void Reindex(BatchState batch, BatchListing listing)
     {
         entry.Effects.StateChanges?.Add(new StateChange(batch.Number, IsBatch: true, IsFinal: !listing.IsUnfinished));
+        if (listing.WaitStatus != batch.IndexMembership.WaitStatus)
+        {
+            var status = listing.WaitStatus == TargetStatus.None ? TargetStatus.Gone : listing.WaitStatus;
+            waits.OnTargetChanged(new WaitTarget(batch.Number, IsBatch: true), status);
+        }
+
+        SetListing(batch, listing);
+    }
+
+    // A job that runs again must find the batch that it waited for, or it would submit the batch's jobs again. A failed
+    // batch expires regardless, because that cancels the dependents that it blocks.
+    private long GetExpiresMs(BatchState batch) =>
+        waits.NamesBatch(batch.Number) && batch.WaitStatus != TargetStatus.Failed ? 0 : batch.ExpiresAtMs;
+
+    private void SetListing(BatchState batch, BatchListing listing)
+    {
         if (listing != batch.IndexMembership)
         {
             UpdateIndexes(batch, delta: -1);
@@ -130,9 +156,10 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     private long ComputeNameHash(uint ns, ReadOnlySpan<byte> name) => JobIds.ComputeKeyHash(entry.HashKey, ns, name);
 
-    /// <summary>Records which counters and sets currently include a batch.</summary>
+    /// <summary>Records which counters and sets currently include a batch, and its last reported status.</summary>
     internal readonly record struct BatchListing(
-        bool IsUnfinished, bool IsOpen, bool HasFailed, bool HasPendingFollowUp, long? FinalSinceMs, long ExpiresMs);
+        bool IsUnfinished, bool IsOpen, bool HasFailed, bool HasPendingFollowUp, long? FinalSinceMs, long ExpiresMs,
+        TargetStatus WaitStatus);
 
     private sealed class NamespaceBatches
     {

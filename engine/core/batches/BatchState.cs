@@ -129,6 +129,18 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
         _ => Stage == BatchStage.Cancelled ? RunState.Cancelled : ScheduleRun.OwnJobState,
     };
 
+    /// <summary>The batch's status for the jobs that wait for it.</summary>
+    public TargetStatus WaitStatus =>
+        !IsDoneOrCancelled || LiveJobCount > 0 ? TargetStatus.Pending
+        : Stage == BatchStage.Cancelled ? TargetStatus.Cancelled
+        : (ScheduleRun.IsScheduleRunBatch ? ScheduleRun.OwnJobState : RunState.Succeeded) switch
+        {
+            RunState.Cancelled => TargetStatus.Cancelled,
+            RunState.Expired => TargetStatus.Expired,
+            RunState.Succeeded when !HasFailed => TargetStatus.Succeeded,
+            _ => TargetStatus.Failed,
+        };
+
     private bool IsFinishedAndDrained => IsDoneOrCancelled && LiveJobCount == 0 && !HasPendingFollowUp;
 
     private long DeadJobCount =>

@@ -19,8 +19,9 @@ internal sealed partial class BatchTable : IDisposable
     public BatchTable(ApplyContext entry, QueueTable queues)
     {
         (_applyContext, _queues) = (entry, queues);
-        Index = new BatchIndex(entry);
+        Index = new BatchIndex(entry, queues.Waits);
         JobMembership = new BatchJobs(Index);
+        queues.Waits.OnBatchReferencesChanged = Index.UpdateExpiry;
     }
 
     public BatchIndex Index { get; }

@@ -29,6 +29,9 @@ public sealed record StartBulkOperation(
         Total = batch.LiveJobCount,
     };
 
+    public override int MinFeatureLevel =>
+        Change.Kind == BulkKind.StartOver ? FeatureLevels.Version1 : FeatureLevels.Initial;
+
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Start(this);
 
     internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
@@ -86,6 +89,9 @@ public enum BulkKind : byte
     Cancel = 2,
     Delete = 3,
     Move = 4,
+
+    /// <summary>Like <see cref="Requeue"/> in every respect, with <see cref="RequeueJobs.StartsOver"/>.</summary>
+    StartOver = 5,
 }
 
 /// <summary>

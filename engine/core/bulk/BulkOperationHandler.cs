@@ -155,7 +155,9 @@ internal sealed class BulkOperationHandler(
         var action = operation.StartCommand.Change;
         return action.Kind switch
         {
-            BulkKind.Requeue => jobMutations.Requeue(seq, ComputeSpreadDueMs(operation, changedCount), action.IsForced),
+            BulkKind.Requeue or BulkKind.StartOver => jobMutations.Requeue(
+                seq, ComputeSpreadDueMs(operation, changedCount), action.IsForced,
+                startsOver: action.Kind == BulkKind.StartOver),
             BulkKind.Cancel => jobMutations.Cancel(seq, action.IsForced).Code,
             BulkKind.Delete => jobMutations.Delete(seq),
             BulkKind.Move => jobMutations.MoveToQueue(seq, GetNamespace(operation), action.Queue),

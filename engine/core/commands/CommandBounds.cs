@@ -24,6 +24,7 @@ internal static class CommandBounds
         && (job.Spec.Unique is not { } unique || unique is { Key.Length: <= MaxNameBytes, Version: >= 0 })
         && (long)job.Spec.OnSuccess.Length + job.Spec.OnDead.Length <= Limits.MaxFollowUpBytes
         && job.Spec.Body.Length <= MaxBlobBytes
+        && (!job.HasParent || HasValidParents(in job))
         && IsValidDuration(job.Spec.StartDeadlineMs)
         && (job.Spec.Policy is not { } policy || IsValid(policy));
 
@@ -101,6 +102,7 @@ internal static class CommandBounds
         && schedule.Definition.Length <= MaxBlobBytes
         && schedule.BackfillAfterMs is null or <= Limits.MaxDueMs
         && IsValid(schedule.Job)
+        && !schedule.Job.HasParent
         && IsValid(schedule.Rules);
 
     public static bool IsValid(in ScheduleStep step)
@@ -122,7 +124,8 @@ internal static class CommandBounds
             }
         }
 
-        return IsValid(step.Job) && (step.Calendar is not { } calendar || IsValid(calendar, step.Skipped));
+        return IsValid(step.Job) && !step.Job.HasParent
+            && (step.Calendar is not { } calendar || IsValid(calendar, step.Skipped));
     }
 
     public static bool IsValid(PutCalendar put) =>
@@ -165,7 +168,21 @@ internal static class CommandBounds
         note.Name.Length <= Limits.MaxNameChars && Enum.IsDefined(note.Action);
 
     public static bool IsValid(in AckItem item) =>
-        IsValidDuration(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= MaxBlobBytes;
+        IsValidDuration(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= MaxBlobBytes
+        && item.Key.Length <= MaxNameBytes;
+
+    private static bool HasValidParents(in NewJob job) =>
+        job is { SourceFollowUp: null, TriggeredScheduleName.IsEmpty: true, Spec.After.Length: <= MaxBlobBytes }
+        && (job.ChildOf is null
+            || (!job.Id.IsEmpty && job.BatchName.IsEmpty
+                && job.Spec.Unique?.OnConflict != UniqueConflict.ReturnExisting))
+        && (job.Spec.After.IsEmpty
+            ? job.Parents is null
+            : job.Parents is
+            {
+                Targets.Length: > 0 and <= Limits.MaxWaitTargets,
+                Kind: WaitKind.WaitOnFailure or WaitKind.CancelOnFailure or WaitKind.RunOnFailure,
+            });
 
     private static bool IsValid(in SchedulePolicy schedulePolicy) =>
         schedulePolicy.MaxConcurrent is >= 0 and <= Limits.MaxLiveRunsPerSchedule

@@ -307,6 +307,12 @@ public readonly record struct AckItem(long Seq, FencingToken Token, AckType AckT
     /// <summary>Handler duration in ms; 0 if not reported. Workers report it for schedule runs.</summary>
     public int RunMs { get; init; }
 
+    /// <summary>
+    /// For <see cref="AckType.KeyRateLimited"/>, the job's fairness key. The leader adds it, so that applying the ack
+    /// reads no record. If it is empty, the job is snoozed.
+    /// </summary>
+    public ReadOnlyMemory<byte> Key { get; init; }
+
     /// <summary>The expired session that held the lease; 0 if the acking session holds it.</summary>
     public uint Session { get; init; }
 }

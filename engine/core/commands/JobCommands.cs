@@ -7,6 +7,9 @@ namespace Sched.Engine;
 /// </summary>
 public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs) : Command
 {
+    public override int MinFeatureLevel =>
+        Array.Exists(Jobs, static job => job.HasParent) ? FeatureLevels.Version1 : FeatureLevels.Initial;
+
     public override int CountItems() => Jobs.Length;
 
     public override Command Slice(Range range)
@@ -22,6 +25,17 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
     }
 
     internal override Result Apply(JobEngine engine) => engine.SubmitHandler.Submit(this);
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases)
+    {
+        foreach (ref readonly var job in Jobs.AsSpan())
+        {
+            if (job.ChildOf is { } lease)
+            {
+                leases.CreateRunRows(lease.Token);
+            }
+        }
+    }
 
     internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
 
@@ -113,12 +127,19 @@ public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : C
 public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDuplicateRun)
     : JobListCommand(Namespace, Jobs)
 {
+    /// <summary>Whether the requeued jobs lose their saved state, and their children get new IDs.</summary>
+    public bool StartsOver { get; init; }
+
+    public override int MinFeatureLevel => StartsOver ? FeatureLevels.Version1 : FeatureLevels.Initial;
+
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Requeue(this);
 
     internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.RequestUniqueKeys(Namespace, Jobs);
 
     internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
-        AuditLog.CreateJobActionRow(AuditAction.RequeueJobs, Namespace, Jobs, result);
+        AuditLog.CreateJobActionRow(AuditAction.RequeueJobs, Namespace, Jobs, result) is { } row
+            ? row with { NewSettings = StartsOver ? [new AuditSetting("start_over", "true")] : [] }
+            : null;
 }
 
 /// <summary>

@@ -26,16 +26,23 @@ public readonly record struct JobSpec
     /// <summary>Template of the on-dead follow-up; empty for none.</summary>
     public ReadOnlyMemory<byte> OnDead { get; init; }
 
+    /// <summary>
+    /// The job's parents as the client named them; empty for none. Opaque to the engine, which uses
+    /// <see cref="NewJob.Parents"/>.
+    /// </summary>
+    public ReadOnlyMemory<byte> After { get; init; }
+
     /// <summary>Type, headers, labels and payload as one opaque blob. The engine never reads it.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
 
     /// <summary>Whether the job uses no options beyond those that fit in a ticket.</summary>
     public bool HasOnlyBasicOptions =>
-        Policy is null && Unique is null && Key.IsEmpty && StartDeadlineMs == 0 && OnSuccess.IsEmpty && OnDead.IsEmpty;
+        Policy is null && Unique is null && Key.IsEmpty && StartDeadlineMs == 0 && OnSuccess.IsEmpty && OnDead.IsEmpty
+        && After.IsEmpty;
 
     /// <summary>Total size of the variable-length fields.</summary>
     public int VariableFieldBytes =>
-        Key.Length + (Unique?.Key.Length ?? 0) + OnSuccess.Length + OnDead.Length + Body.Length;
+        Key.Length + (Unique?.Key.Length ?? 0) + OnSuccess.Length + OnDead.Length + After.Length + Body.Length;
 
     /// <summary>
     /// For a job in a <see cref="JobBlock"/>, the number of body bytes stored outside <see cref="Body"/>.
@@ -55,6 +62,7 @@ public readonly record struct JobSpec
         Unique = Unique is { } unique ? unique with { Key = unique.Key.ToArray() } : null,
         OnSuccess = OnSuccess.ToArray(),
         OnDead = OnDead.ToArray(),
+        After = After.ToArray(),
         Body = Body.ToArray(),
     };
 }

@@ -38,9 +38,24 @@ public sealed record ExpireSession(uint Session, FencingToken[] Started) : Comma
 /// leases and <see cref="WindowBytes"/> of payload. A worker with a free slot always gets at least one job, even if the
 /// job exceeds the byte limit.
 /// </summary>
-public sealed record GrantLeases(uint Session, int Slots, int WindowJobs, long WindowBytes) : Command
+public record GrantLeases(uint Session, int Slots, int WindowJobs, long WindowBytes) : Command
 {
+    /// <summary>Whether the worker may receive runs that have saved state.</summary>
+    public virtual bool ReadsSavedState => false;
+
     internal override Result Apply(JobEngine engine) => engine.GrantHandler.GrantToSession(this);
+}
+
+/// <summary>
+/// Leases runs to a worker that can read saved state. The capability is part of the grant and not of the session, so
+/// that sessions gain it when the feature level rises.
+/// </summary>
+public sealed record GrantResumableLeases(uint Session, int Slots, int WindowJobs, long WindowBytes)
+    : GrantLeases(Session, Slots, WindowJobs, WindowBytes)
+{
+    public override bool ReadsSavedState => true;
+
+    public override int MinFeatureLevel => FeatureLevels.Version1;
 }
 
 /// <summary>Acks from a worker.</summary>

@@ -32,4 +32,13 @@ public readonly record struct NewJob
 
     /// <summary>The name of the batch to which the job belongs; empty for none.</summary>
     public ReadOnlyMemory<byte> BatchName { get; init; }
+
+    /// <summary>What must finish first. Set if and only if <see cref="JobSpec.After"/> is not empty.</summary>
+    public Parents? Parents { get; init; }
+
+    /// <summary>For a child, the lease of the running job that submits it. A child has an ID and no batch.</summary>
+    public LeaseRef? ChildOf { get; init; }
+
+    /// <summary>Whether the job is a dependent or a child.</summary>
+    internal bool HasParent => Parents is not null || ChildOf is not null || !Spec.After.IsEmpty;
 }

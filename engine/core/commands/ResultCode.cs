@@ -180,7 +180,32 @@ public enum ResultCode : byte
 
     /// <summary>
     /// The namespace has reached <see cref="NamespaceLimits.KeyOverrides"/>, or the cluster has reached
-    /// <see cref="Limits.MaxKeySettings"/>.
+    /// <see cref="Limits.MaxKeySettings"/>. For an operator's pause, the only limit is
+    /// <see cref="Limits.MaxKeySettingsForOperatorPause"/>.
     /// </summary>
     KeyOverrideQuotaExceeded = 63,
+
+    /// <summary>A job or batch to wait for does not exist or is past its retention.</summary>
+    TargetNotFound = 64,
+
+    /// <summary>A batch to wait for is still open.</summary>
+    BatchOpen = 65,
+
+    /// <summary>The job would wait for itself: through a batch, an ordered key or a unique key.</summary>
+    WaitCycle = 66,
+
+    /// <summary>The job has only one attempt, so it cannot save state or be suspended.</summary>
+    SingleAttempt = 67,
+
+    /// <summary>The job has reached <see cref="Limits.MaxSuspensionsPerJob"/>.</summary>
+    TooManySuspensions = 68,
+
+    /// <summary>The parent has reached <see cref="Limits.MaxChildrenPerJob"/>.</summary>
+    TooManyChildren = 69,
+
+    /// <summary>The cluster has reached <see cref="Limits.MaxSavedStates"/>, or the namespace its share.</summary>
+    TooManySavedStates = 70,
+
+    /// <summary>The cluster would exceed <see cref="Limits.MaxWaitReferences"/>, or the namespace its share.</summary>
+    TooManyWaitReferences = 71,
 }

@@ -68,6 +68,13 @@ internal sealed partial class RunHistory
         });
     }
 
+    /// <summary>Deletes the result or error of a job that is past its retention, and is kept only by a pin.</summary>
+    public void DeletePinnedJob(in OutcomeRecord outcome)
+    {
+        Invariant.Holds(queues.Pins.IsPinned(outcome.Seq));
+        reads.Put(outcome with { IsDeleted = true, ResultOrError = default });
+    }
+
     /// <summary>Whether any outcome on a page may still be retained.</summary>
     /// <param name="number">Sequence number of the page's last outcome.</param>
     /// <param name="endedMs">When the page's last run finished.</param>

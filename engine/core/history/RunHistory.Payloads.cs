@@ -147,6 +147,7 @@ internal sealed partial class RunHistory
                 if (!_replacedOutcomes.Clear(run.OutcomeNumberInCluster))
                 {
                     ReleasePayload(run.Seq);
+                    ReportFinishedJob(run.Seq, TargetStatus.Gone);
                     queue.AdjustRunCount(run.IsOutcomeUnknown ? RunState.Unknown : RunState.Dead, -1);
                 }
             }

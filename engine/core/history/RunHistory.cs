@@ -24,6 +24,9 @@ internal sealed partial class RunHistory(
         && RetentionRules.IsRetained(
             in outcome, entry.SteadyMs, queues[outcome.QueueId].LastEvictedOutcome, LastEvictedOutcome);
 
+    /// <summary>Whether a job's ID and outcome are kept beyond its retention: it is pinned or in a batch.</summary>
+    public bool IsIdReserved(long seq) => batches.FindByJob(seq) is not null || queues.Pins.IsPinned(seq);
+
     /// <exception cref="CorruptRecordException">The store has lost an outcome that is still needed.</exception>
     public bool TryFindOutcome(long seq, out OutcomeRecord outcome) =>
         reads.TryGetOutcome(seq, out outcome) ? IsRetained(in outcome)
@@ -85,6 +88,7 @@ internal sealed partial class RunHistory(
         {
             AdvanceOutcomeCounters(queue, RunState.Succeeded);
             ReleasePayload(run);
+            queues.Waits.OnTargetChanged(new WaitTarget(run, IsBatch: false), TargetStatus.Succeeded);
             batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresAtMs);
             AppendToPage(
                 new OutcomeRecord { Seq = run, State = RunState.Succeeded, QueueId = queue.Number }, previous: 0);
@@ -203,6 +207,18 @@ internal sealed partial class RunHistory(
         }
 
         RetainPayload(queue, in outcome);
+        ReportFinishedJob(outcome.Seq, WaitRules.GetStatus(in outcome));
         PurgeExpiredPayloads(queue, MaxPurgesPerOutcome);
+    }
+
+    // Informs the job's waiters. Unless the job can be requeued, also drops what it kept for its next attempt.
+    private void ReportFinishedJob(long seq, TargetStatus status)
+    {
+        queues.Waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), status);
+        if (status != TargetStatus.Failed)
+        {
+            queues.Waits.Remove(seq);
+            queues.SavedStates.Remove(seq);
+        }
     }
 }

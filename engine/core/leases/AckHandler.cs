@@ -170,8 +170,7 @@ internal sealed class AckHandler(
         }
         else if (item.AckType.IsRateLimited())
         {
-            var key = item.AckType == AckType.KeyRateLimited ? lookup.GetJobRecord(item.Seq).Spec.Key : default;
-            transitions.ReturnRateLimitedRun(slot, in item, key.Span);
+            transitions.ReturnRateLimitedRun(slot, in item);
         }
         else if (runs[slot].IsCancelling || item.AckType == AckType.Cancel)
         {

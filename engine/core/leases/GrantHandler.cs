@@ -5,6 +5,9 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
 {
     private readonly List<LeasedRun> _grantedRuns = [];
 
+    // Whether this command's worker may receive runs that have saved state.
+    private bool _readsSavedState;
+
     public Result GrantToSession(GrantLeases grant)
     {
         if (!leases.TryFindSession(grant.Session, out var session) || session.IsExpiring)
@@ -13,6 +16,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
         }
 
         var credit = new RemainingCredit(grant, session);
+        _readsSavedState = grant.ReadsSavedState;
         session.IsPrefetchSuspended = false;
         long granted = 0;
         long previousCount;
@@ -83,7 +87,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
         var firstToken = leases.NextFencingToken;
         var (block, runTimeoutMs) = (-1, 0L);
         while (_grantedRuns.Count < maxRuns && queue.LeasableCount > 0
-            && ready.TryFindNextRun(queue, session, out var next))
+            && ready.TryFindNextRun(queue, session, _readsSavedState, out var next))
         {
             var ticket = next.Ticket;
             var policy = queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain);

@@ -115,6 +115,11 @@ internal sealed class LeaseExpiryHandler(
         {
             transitions.FinishRun(slot, RunState.Unknown, default, AttemptOutcome.Released);
         }
+        else if (queues.SavedStates.HasSavedInLease(in row))
+        {
+            // The run has made progress, so deployments can interrupt it any number of times.
+            transitions.ReleaseAndRefundAttempt(slot, AttemptOutcome.Released, isCounted: false);
+        }
         else if (hasOnlyWaited || row.UnchargedReleaseCount < Limits.MaxUncountedReleases)
         {
             transitions.ReleaseAndRefundAttempt(slot, AttemptOutcome.Released, isCounted: !hasOnlyWaited);

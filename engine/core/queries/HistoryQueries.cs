@@ -5,10 +5,8 @@ public sealed class HistoryQueries
 {
     private readonly ApplyContext _applyContext;
     private readonly RunHistory _history;
-    private readonly BatchTable _batches;
 
-    internal HistoryQueries(ApplyContext entry, RunHistory history, BatchTable batches) =>
-        (_applyContext, _history, _batches) = (entry, history, batches);
+    internal HistoryQueries(ApplyContext entry, RunHistory history) => (_applyContext, _history) = (entry, history);
 
     /// <summary>Sequence number of the newest outcome in the cluster.</summary>
     public long LastOutcomeNumber => _history.LastOutcomeNumber;
@@ -27,10 +25,10 @@ public sealed class HistoryQueries
 
     /// <summary>
     /// Whether the store must keep the records of a finished job, apart from a large payload: its outcome has not
-    /// expired, or its batch still needs its ID.
+    /// expired, or it is pinned, or its batch still needs its ID.
     /// </summary>
     public bool MustKeepFinishedJob(in OutcomeRecord outcome) =>
-        IsRetained(in outcome) || _batches.FindByJob(outcome.Seq) is not null;
+        IsRetained(in outcome) || _history.IsIdReserved(outcome.Seq);
 
     /// <summary>Whether a job was deleted after this outcome was written.</summary>
     public bool WasJobDeleted(in OutcomeRecord outcome) => _history.WasJobDeleted(in outcome);

@@ -41,6 +41,9 @@ public sealed class KeyQueries
     public bool IsRunPaused(long seq, uint queue) =>
         _queues[queue].IsPaused || _queues[queue].GetKeySettings(_readyRuns.GetKeyHash(seq)).IsPaused;
 
+    /// <summary>Whether a key from <see cref="Effects.PausedKeys"/> has a leased run.</summary>
+    public bool HasLeases(uint queue, long keyHash) => _readyRuns.HasLeases(_queues[queue], keyHash);
+
     /// <summary>Whether a key has reached a limit that its override sets.</summary>
     public bool IsHeldByOverride(uint queue, string key) =>
         _readyRuns.IsHeldByOverride(_queues[queue], _queues.KeySettings.Get(_queues[queue], key));

@@ -46,11 +46,13 @@ public sealed class SessionQueries
     /// The number of runs that are not ready yet but will be when the leases are granted.
     /// </param>
     /// <param name="clockMs">The time at which the leases would be granted.</param>
-    public bool CanLeaseFromQueue(uint session, uint queue, long upcomingRunCount, long clockMs) =>
+    /// <param name="readsSavedState">See <see cref="GrantLeases.ReadsSavedState"/>.</param>
+    public bool CanLeaseFromQueue(
+        uint session, uint queue, long upcomingRunCount, long clockMs, bool readsSavedState = false) =>
         _leases.TryFindSession(session, out var state)
         && !state.WorkerQuarantine.MustWaitForNextLease(
             _queues[queue], state.LeasedCount, clockMs - _applyContext.ClockCorrectionMs)
-        && _readyRuns.HasRunsForSession(_queues[queue], state, upcomingRunCount, clockMs);
+        && _readyRuns.HasRunsForSession(_queues[queue], state, readsSavedState, upcomingRunCount, clockMs);
 
     /// <inheritdoc cref="QueueTable.IsSessionRetained"/>
     public bool MayHistoryReferToSession(long closedMs) => _queues.IsSessionRetained(closedMs);

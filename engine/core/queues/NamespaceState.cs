@@ -31,7 +31,8 @@ internal sealed class NamespaceState(uint number, string name)
     public bool IsDeleted { get; set; }
 
     /// <summary>True if nothing refers to the namespace any more, so its ID can be reused.</summary>
-    public bool IsNumberReusable => IsDeleted && DeletedQueueCount == 0 && RetainedVersionCount == 0;
+    public bool IsNumberReusable =>
+        IsDeleted && DeletedQueueCount == 0 && RetainedVersionCount == 0 && ResumeBytes == 0 && SavedStateCount == 0;
 
     /// <summary>The number of open worker sessions.</summary>
     public int SessionCount { get; set; }
@@ -64,6 +65,15 @@ internal sealed class NamespaceState(uint number, string name)
 
     public long HandlerPausedKeyCount { get; set; }
 
+    /// <summary>The quota bytes of saved state, waits and pinned jobs. It is recounted from a snapshot.</summary>
+    public long ResumeBytes { get; set; }
+
+    /// <summary>The number of rows in <see cref="SavedStateTable"/>. It is recounted from a snapshot.</summary>
+    public int SavedStateCount { get; set; }
+
+    /// <summary>The number of waits' targets and of pins. It is recounted from a snapshot.</summary>
+    public long WaitReferenceCount { get; set; }
+
     public long LiveJobCount { get; private set; }
 
     /// <summary>
@@ -74,7 +84,8 @@ internal sealed class NamespaceState(uint number, string name)
 
     /// <summary>The bytes that count toward the byte quota.</summary>
     public long UsedQuotaBytes =>
-        PayloadBytes + _reservedBytes + ScheduleBytes + (RetainedVersionCount * Limits.QuotaBytesPerVersion);
+        PayloadBytes + _reservedBytes + ScheduleBytes + ResumeBytes
+        + (RetainedVersionCount * Limits.QuotaBytesPerVersion);
 
     /// <summary>The quota that the namespace exceeds so far that its schedules start no runs; Done for none.</summary>
     public ResultCode QuotaBlockingScheduleRuns =>

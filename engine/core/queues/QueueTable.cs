@@ -21,6 +21,12 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
 
     public KeySettingsTable KeySettings => field ??= new KeySettingsTable(entry, this);
 
+    public WaitTable Waits => field ??= new WaitTable(entry, this);
+
+    public PinTable Pins => field ??= new PinTable(entry, this);
+
+    public SavedStateTable SavedStates => field ??= new SavedStateTable(entry, this);
+
     public int Count => _queues.Count;
 
     /// <summary>All queues by number, including deleted queues.</summary>

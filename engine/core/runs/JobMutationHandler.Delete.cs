@@ -6,15 +6,22 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class JobMutationHandler
 {
-    public Result Delete(DeleteJobs delete) => MutateEachJob(delete.Namespace, delete.Jobs, (_, seq) => Delete(seq));
+    public Result Delete(DeleteJobs delete) =>
+        MutateEachJob(delete.Namespace, delete.Jobs, (_, seq) => Delete(seq), includesPinned: true);
 
     public ResultCode Delete(long seq)
     {
         if (!runs.LiveSeqs[seq])
         {
-            var isFinished = history.TryFindOutcome(seq, out var outcome);
-            Invariant.Holds(isFinished);
-            DeleteFinishedJob(in outcome);
+            if (history.TryFindOutcome(seq, out var outcome))
+            {
+                DeleteFinishedJob(in outcome);
+            }
+            else
+            {
+                history.DeletePinnedJob(lookup.GetReservedOutcome(seq));
+            }
+
             return ResultCode.Done;
         }
 

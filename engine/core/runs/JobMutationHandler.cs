@@ -14,7 +14,8 @@ internal sealed partial class JobMutationHandler(
     ScheduleRuns scheduleRuns)
 {
     public Result Requeue(RequeueJobs requeue) => MutateEachJob(
-        requeue.Namespace, requeue.Jobs, (_, seq) => Requeue(seq, entry.RequestTimeMs, requeue.AllowDuplicateRun));
+        requeue.Namespace, requeue.Jobs,
+        (_, seq) => Requeue(seq, entry.RequestTimeMs, requeue.AllowDuplicateRun, requeue.StartsOver));
 
     public Result Reschedule(RescheduleJobs change)
     {
@@ -27,7 +28,8 @@ internal sealed partial class JobMutationHandler(
     public Result MoveToQueue(MoveJobs move) => MutateEachJob(
         move.Namespace, move.Jobs, (ns, seq) => MoveToQueue(seq, ns, move.Queue));
 
-    private Result MutateEachJob(string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> mutate)
+    private Result MutateEachJob(
+        string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> mutate, bool includesPinned = false)
     {
         if (!queues.TryFindNamespace(spaceName, out var ns))
         {
@@ -37,10 +39,13 @@ internal sealed partial class JobMutationHandler(
         var results = new ItemResult[jobs.Length];
         for (var i = 0; i < results.Length; i++)
         {
-            if (lookup.TryFindById(ns.Number, jobs[i].Id.Span, out var seq) && lookup.TryGetResult(seq, out _))
+            if (lookup.TryFindById(ns.Number, jobs[i].Id.Span, out var seq)
+                && (lookup.TryGetResult(seq, out _) || (includesPinned && queues.Pins.IsPinned(seq))))
             {
                 var code = IsForbiddenToChangeJob(seq) ? ResultCode.CommandRoleRequired : mutate(ns, seq);
-                results[i] = lookup.GetResult(seq) with { Code = code };
+                var exists = lookup.TryGetReservedResult(seq, out var result);
+                Invariant.Holds(exists);
+                results[i] = result with { Code = code };
             }
             else
             {
@@ -52,25 +57,29 @@ internal sealed partial class JobMutationHandler(
     }
 
     /// <summary>
-    /// Requeues a dead or retrying job with its attempts reset. A waiting job that has not failed is unchanged.
+    /// Requeues a dead or retrying job with its attempts reset. A waiting job that has not failed is unchanged,
+    /// unless it starts over and has saved state or children. A suspended job cannot start over.
     /// </summary>
-    public ResultCode Requeue(long seq, long dueMs, bool allowDuplicateRun)
+    /// <param name="startsOver">See <see cref="RequeueJobs.StartsOver"/>.</param>
+    public ResultCode Requeue(long seq, long dueMs, bool allowDuplicateRun, bool startsOver)
     {
         if (!runs.LiveSeqs[seq])
         {
-            return Requeue(seq, dueMs, isDelay: true, allowDuplicateRun);
+            return Requeue(seq, dueMs, isDelay: true, allowDuplicateRun, startsOver);
         }
 
-        if (IsLeased(seq))
+        if (IsLeased(seq) || (startsOver && queues.Waits.FindSuspension(seq) is { HasEnded: false }))
         {
             return ResultCode.InvalidState;
         }
 
-        if (runs.TryGetSlot(seq, out var slot) && runs[slot].FailureId > 0)
+        var discardsState = startsOver && queues.SavedStates.Find(seq) is { HasState: true } or { ChildCount: > 0 };
+        if (runs.TryGetSlot(seq, out var slot) && (runs[slot].FailureId > 0 || discardsState))
         {
             transitions.DequeueRun(slot);
             transitions.ClearFailure(slot);
             runs.RateLimitedRuns.Remove(seq);
+            queues.SavedStates.OnRequeued(seq, startsOver);
             ref var changed = ref runs.EditRow(slot);
             changed.AttemptCount = changed.UnchargedReleaseCount = changed.UnsupportedAckCount = 0;
 
@@ -87,7 +96,7 @@ internal sealed partial class JobMutationHandler(
             // This is a requeue, which only operators may do.
             return change.IsByOwner
                 ? ResultCode.AlreadyFinished
-                : Requeue(seq, dueMs, change.DueIsDelay, change.AllowDuplicateRun);
+                : Requeue(seq, dueMs, change.DueIsDelay, change.AllowDuplicateRun, startsOver: false);
         }
 
         if (IsLeased(seq))
@@ -198,7 +207,7 @@ internal sealed partial class JobMutationHandler(
     }
 
     /// <summary>Requeues a dead job, as if it were resubmitted under its old ID.</summary>
-    private ResultCode Requeue(long seq, long dueMs, bool isDelay, bool allowDuplicateRun)
+    private ResultCode Requeue(long seq, long dueMs, bool isDelay, bool allowDuplicateRun, bool startsOver)
     {
         var isFinished = history.TryFindOutcome(seq, out var outcome);
         Invariant.Holds(isFinished);
@@ -252,6 +261,8 @@ internal sealed partial class JobMutationHandler(
         }
 
         // From here on the requeue cannot fail.
+        queues.SavedStates.OnRequeued(seq, startsOver);
+        queues.Waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), TargetStatus.Pending);
         var slot = Requeue(in job, in outcome, queue, dueMs, policy);
         runs.EditRow(slot).DueClockEra = GetDueClockEra(dueMs, isDelay);
         return ResultCode.Done;

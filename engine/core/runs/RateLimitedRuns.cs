@@ -9,8 +9,6 @@ internal sealed class RateLimitedRuns(ApplyContext entry) : IDisposable
     // The runs that have used up their free returns.
     private readonly SortedSet<(uint Queue, long Seq)> _persistentRuns = [];
 
-    public bool Contains(long seq) => _rows.Count > 0 && _slotBySeq.TryGetSlot(seq, out _);
-
     /// <summary>Counts an ack. Returns whether it is free, which means that it uses no attempt.</summary>
     public bool CountAck(long seq, uint queue)
     {

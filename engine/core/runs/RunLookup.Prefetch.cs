@@ -4,7 +4,7 @@ namespace Sched.Engine;
 
 /// <summary>
 /// Collects the records that a log entry's commands will need, so that they can be read from the store in batches. Time
-/// advances, lease grants and the first ack of a lease need no records, unless the ack pauses a key.
+/// advances, lease grants and the first ack of a lease need no records.
 /// </summary>
 internal sealed partial class RunLookup
 {
@@ -51,6 +51,11 @@ internal sealed partial class RunLookup
 
     public void RequestRecords(SubmitJobs submit)
     {
+        foreach (ref readonly var job in submit.Jobs.AsSpan())
+        {
+            RequestTargets(job.Parents?.Targets ?? []);
+        }
+
         if (!queues.TryFindNamespace(submit.Namespace, out var ns))
         {
             return;
@@ -109,12 +114,6 @@ internal sealed partial class RunLookup
         {
             RequestOutcome(item.Seq);
             RequestAttemptRecord(in item);
-
-            // Only the job's record has the name of the key to pause.
-            if (item.AckType == AckType.KeyRateLimited && runs.IsLive(item.Seq))
-            {
-                reads.RequestRun(item.Seq);
-            }
         }
 
         var seqs = leases.CopyBlockRunSeqs(ack, stackalloc long[Limits.MaxRunsPerGrant]);

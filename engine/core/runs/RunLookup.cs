@@ -128,8 +128,8 @@ internal sealed partial class RunLookup(
     }
 
     /// <summary>
-    /// Describes a job whose ID is still reserved. The ID of a job in a batch stays reserved even after the job's
-    /// outcome has expired.
+    /// Describes a job whose ID is still reserved. The ID of a job that is pinned or in a batch stays reserved even
+    /// after the job's outcome has expired.
     /// </summary>
     public bool TryGetReservedResult(long seq, out ItemResult result)
     {
@@ -138,16 +138,19 @@ internal sealed partial class RunLookup(
             return true;
         }
 
-        if (history.Batches.FindByJob(seq) is null)
+        if (!history.IsIdReserved(seq))
         {
             return false;
         }
 
-        result = reads.TryGetOutcome(seq, out var outcome)
-            ? new ItemResult(ResultCode.Done, seq, outcome.State, outcome.FencingToken)
-            : throw CorruptRecordException.ForMissingOutcome(seq);
+        var outcome = GetReservedOutcome(seq);
+        result = new ItemResult(ResultCode.Done, seq, outcome.State, outcome.FencingToken);
         return true;
     }
+
+    /// <summary>The outcome of a finished job that is pinned or in a batch, regardless of its retention.</summary>
+    public OutcomeRecord GetReservedOutcome(long seq) =>
+        reads.TryGetOutcome(seq, out var outcome) ? outcome : throw CorruptRecordException.ForMissingOutcome(seq);
 
     /// <summary>Returns the run details that a bulk operation needs; false if the run does not exist.</summary>
     public bool TryGetRunInfo(long seq, out RunInfo info)
@@ -231,7 +234,7 @@ internal sealed partial class RunLookup(
 
     private RunView GetView(in RunRow row)
     {
-        var isParked = ReadyRuns.IsParkedOnUniqueKey(in row);
+        var isParked = ReadyRuns.IsParked(in row);
         return new RunView(
             row.State,
             row.AttemptCount,
@@ -248,6 +251,7 @@ internal sealed partial class RunLookup(
             MayHaveRunTwice = row.MayHaveRunTwice,
             LostWorkerCount = row.LostWorkerCount,
             BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover)
+                && takeover.NewerMustWait
                 ? takeover.OlderRunSeq
                 : 0,
         };

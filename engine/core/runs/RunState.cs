@@ -67,4 +67,7 @@ public enum AttemptOutcome : byte
 
     /// <summary>The handler reported a rate limit.</summary>
     RateLimited = 8,
+
+    /// <summary>The handler saved its state and waits for other jobs.</summary>
+    Suspended = 9,
 }

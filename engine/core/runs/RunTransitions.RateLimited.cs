@@ -7,9 +7,9 @@ internal sealed partial class RunTransitions
     /// Pauses the run's key or queue, and returns the run to its place. If nothing can be paused, the run alone waits
     /// for the delay.
     /// </summary>
-    /// <param name="key">The fairness key to pause; empty if the ack pauses the queue or the run has no key.</param>
-    public void ReturnRateLimitedRun(int slot, in AckItem item, ReadOnlySpan<byte> key)
+    public void ReturnRateLimitedRun(int slot, in AckItem item)
     {
+        var key = item.AckType == AckType.KeyRateLimited ? item.Key.Span : default;
         var row = runs[slot];
         var (queue, policy) = (queues[row.QueueId], queues.GetRunPolicy(in row));
         var delayMs = Math.Clamp(item.DelayMs, Limits.MinHandlerPauseMs, queue.EffectiveMaxHandlerPauseMs);

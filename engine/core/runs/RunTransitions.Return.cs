@@ -46,6 +46,19 @@ internal sealed partial class RunTransitions
         EnqueueAfterDelay(slot, waitMs);
     }
 
+    /// <summary>
+    /// Ends the lease without counting the attempt, and schedules the run for its suspension's timeout. The run's
+    /// maximum age does not limit a suspension.
+    /// </summary>
+    public void Suspend(int slot, long timeoutMs)
+    {
+        Invariant.Holds(timeoutMs > 0);
+        EndAttempt(slot, AttemptOutcome.Suspended, default);
+        RevokeFencingToken(slot);
+        RefundAttempt(slot);
+        EnqueueAfterDelay(slot, timeoutMs);
+    }
+
     /// <summary>Makes the run ready immediately without counting the attempt.</summary>
     /// <param name="isCounted">Whether this release counts toward <see cref="Limits.MaxUncountedReleases"/>.</param>
     public void ReleaseAndRefundAttempt(
@@ -86,7 +99,7 @@ internal sealed partial class RunTransitions
             queues.RecordFailure(queues[row.QueueId], row.Seq);
             queues[row.QueueId].LiveFailedCount += runs.MarkFailed(slot) ? 1 : 0;
         }
-        else if (outcome is AttemptOutcome.Snoozed or AttemptOutcome.RateLimited)
+        else if (outcome is AttemptOutcome.Snoozed or AttemptOutcome.RateLimited or AttemptOutcome.Suspended)
         {
             ClearFailure(slot);
         }
@@ -150,5 +163,6 @@ internal sealed partial class RunTransitions
         policy.HasDefaultRetries && scheduleRuns.IsRetryAfterNextRun(seq, entry.ClockMs, waitMs);
 
     private bool ExceedsMaxAge(in RunRow row, RunPolicy policy, long waitMs) =>
-        policy.MaxAgeMs > 0 && entry.ClockMs + waitMs > row.FirstDueMs + policy.MaxAgeMs;
+        policy.MaxAgeMs > 0
+        && entry.ClockMs + waitMs > queues.Waits.GetAgeStartMs(row.Seq, row.FirstDueMs) + policy.MaxAgeMs;
 }

@@ -352,7 +352,7 @@ internal sealed partial class RunTransitions(
         {
             runs.KeyTakeovers.Remove(seq);
             if (toNewer.NewerMustWait && runs.TryGetSlot(toNewer.NewerRunSeq, out var slot)
-                && ReadyRuns.IsParkedOnUniqueKey(in runs[slot]))
+                && ReadyRuns.IsParked(in runs[slot]))
             {
                 UnparkRun(slot);
             }

@@ -20,7 +20,8 @@ internal sealed class RunFactory(
         long dueMs,
         NameKey key,
         int policy,
-        in UniqueKeyClaim claim)
+        in UniqueKeyClaim claim,
+        TargetView[] parents)
     {
         var job = new JobRecord
         {
@@ -47,6 +48,17 @@ internal sealed class RunFactory(
                 ContentHash = request.ContentHash,
                 FullJobId = id,
             });
+        }
+
+        // Start the wait before any other job changes, so that it misses no change of a parent's status.
+        if (request.Parents is { Kind: var kind })
+        {
+            queues.Waits.Add(job.Seq, queue.NamespaceNumber, kind, parents);
+        }
+
+        if (request.ChildOf is { } lease)
+        {
+            queues.SavedStates.AddChild(lease.Seq, queue.NamespaceNumber, job.Seq);
         }
 
         if (claim.ReplacedJobSeq > 0)
@@ -125,6 +137,14 @@ internal sealed class RunFactory(
             transitions.LetFollowUpBypassBlocker(queue, job.Seq, follows);
         }
 
+        var isHeld = !ticket.IsPlain && queues.Waits.IsHeld(job.Seq);
+        if (isHeld && job.DueMs > entry.RequestTimeMs)
+        {
+            // With a row, the run can be cancelled without reading its record.
+            transitions.EnqueueRun(runs.AddRow(in ticket, RunState.Scheduled));
+            return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
+        }
+
         if (job.DueMs > entry.RequestTimeMs)
         {
             queues.AdjustScheduledCount(queue, job.DueMs, 1);
@@ -134,7 +154,8 @@ internal sealed class RunFactory(
 
         var isOrdered = ready.HasOrderedKey(in ticket);
         if (entry.RequestTimeMs > entry.ClockMs
-            || (isOrdered && runs.TimingWheel.Time < entry.ClockMs && runs.TimingWheel.NextDue <= entry.ClockMs))
+            || (isOrdered && !isHeld
+                && runs.TimingWheel.Time < entry.ClockMs && runs.TimingWheel.NextDue <= entry.ClockMs))
         {
             // The clock of a paused cluster has not reached the job yet. Or the wheel may still hold an overdue job of
             // the same key, which this job must not overtake.
@@ -145,7 +166,7 @@ internal sealed class RunFactory(
         }
 
         ready.AddRun(queue, ticket);
-        var state = claim.MustWaitForHolder && !isOrdered ? RunState.Scheduled : RunState.Ready;
+        var state = isHeld || (claim.MustWaitForHolder && !isOrdered) ? RunState.Scheduled : RunState.Ready;
         return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
     }
 }

@@ -86,6 +86,11 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.OutOfBounds);
         }
 
+        if (request.ChildOf is { } lease && !IsLeasedInNamespace(lease, ns))
+        {
+            return new ItemResult(ResultCode.LeaseLost);
+        }
+
         var batch = request.BatchName.IsEmpty ? null : history.Batches.Index.Find(ns.Number, request.BatchName.Span);
         var key = default(NameKey);
         var isSuperseded = request.Spec.Unique is not null
@@ -98,6 +103,9 @@ internal sealed partial class SubmitHandler(
             {
                 var isSame = name.ContentHash == request.ContentHash
                     && (batch is null || history.Batches.FindByJob(name.JobSeq) == batch);
+
+                // A handler that runs again need not repeat a child's content.
+                isSame |= request.ChildOf is not null;
                 if (isSame || !isSuperseded)
                 {
                     return existing with { Code = isSame ? ResultCode.Duplicate : ResultCode.JobIdReused };
@@ -123,17 +131,22 @@ internal sealed partial class SubmitHandler(
     private ItemResult SubmitNewJob(
         NamespaceState ns, in NewJob request, string queueName, NameKey key, BatchState? batch)
     {
-        var dueMs = entry.ResolveDueMs(request.DueMs, request.DueIsDelay);
-        if (dueMs > Limits.MaxDueMs)
+        if (entry.ResolveDueMs(request.DueMs, request.DueIsDelay) > Limits.MaxDueMs)
         {
             return new ItemResult(ResultCode.DueOutOfRange);
+        }
+
+        if (ResolveParents(request.Parents, batch, out var parents) is not ResultCode.Done and var targetCode)
+        {
+            return new ItemResult(targetCode);
         }
 
         // Follow-ups skip the quota check, because a follow-up takes over the quota that its parent job used.
         var version = GetVersionStamp(ns, in request);
         var conflict = uniqueKeys.CheckConflict(ns.Number, request.Spec.Unique, out var claim);
         if (request.SourceFollowUp is null
-            && CheckQuotas(ns, in request, in version, claim.ReplacedJobSeq) is not ResultCode.Done and var quotaCode)
+            && CheckQuotas(ns, in request, in version, claim.ReplacedJobSeq, parents)
+                is not ResultCode.Done and var quotaCode)
         {
             return new ItemResult(quotaCode);
         }
@@ -150,12 +163,25 @@ internal sealed partial class SubmitHandler(
             return rejection;
         }
 
+        if (request.HasParent
+            && CheckParentRules(ns.Number, in request, in claim, parents) is not ResultCode.Done and var parentCode)
+        {
+            return new ItemResult(parentCode);
+        }
+
         if (claim.ReplacedJobSeq > 0
             && IsBatchProtected(history.Batches.FindByJob(claim.ReplacedJobSeq), request.SourceFollowUp))
         {
             return new ItemResult(ResultCode.CommandRoleRequired);
         }
 
+        return AcceptJob(ns, in request, queueName, key, batch, occurrence, in claim, parents);
+    }
+
+    private ItemResult AcceptJob(
+        NamespaceState ns, in NewJob request, string queueName, NameKey key, BatchState? batch,
+        OccurrenceRef? occurrence, in UniqueKeyClaim claim, TargetView[] parents)
+    {
         var code = queues.FindOrCreateQueue(ns, queueName, out var queue);
         if (code != ResultCode.Done)
         {
@@ -169,6 +195,7 @@ internal sealed partial class SubmitHandler(
         }
 
         // From here on the item cannot fail.
+        var (dueMs, version) = (entry.ResolveDueMs(request.DueMs, request.DueIsDelay), GetVersionStamp(ns, in request));
         queues.KeyVersions.RecordVersion(ns, in version, isSubmission: false);
         if (request.SourceFollowUp is null)
         {
@@ -177,13 +204,14 @@ internal sealed partial class SubmitHandler(
 
         if (batch is null)
         {
-            return runFactory.CreateRuns(queues[queue], in request, occurrence, dueMs, key, policy, in claim);
+            return runFactory.CreateRuns(queues[queue], in request, occurrence, dueMs, key, policy, in claim, parents);
         }
 
         // Count the new job in the batch before creating it. It may replace the batch's last unfinished job (same
         // unique key), and the batch must not complete at that moment.
         history.Batches.AddExpectedJob(batch);
-        var result = runFactory.CreateRuns(queues[queue], in request, occurrence, dueMs, key, policy, in claim);
+        var result = runFactory.CreateRuns(
+            queues[queue], in request, occurrence, dueMs, key, policy, in claim, parents);
         history.Batches.AddJob(batch, result.RunSeq, queues[queue].Name, isFollowUp: false);
         return result;
     }
@@ -203,9 +231,10 @@ internal sealed partial class SubmitHandler(
     };
 
     // A job takes over the quota of the job that it replaces. That job has a unique key, and therefore an options row.
-    private ResultCode CheckQuotas(NamespaceState ns, in NewJob request, in VersionStamp version, long replaced)
+    private ResultCode CheckQuotas(
+        NamespaceState ns, in NewJob request, in VersionStamp version, long replaced, TargetView[] parents)
     {
-        var bytes = (1L << request.Spec.SizeBytesLog2)
+        var bytes = (1L << request.Spec.SizeBytesLog2) + GetWaitQuotaBytes(in request, parents)
             + (queues.KeyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
         var code = runs.IsFull ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)

@@ -9,7 +9,8 @@ public static class SubmitOrder
     /// <summary>Whether a job was rejected by a limit that may allow it later.</summary>
     public static bool IsLimitRejection(ResultCode code) => code
         is ResultCode.JobQuota or ResultCode.PayloadQuota or ResultCode.SubmitQuota or ResultCode.VersionQuota
-        or ResultCode.QueueQuota or ResultCode.TooManyJobs or ResultCode.TooManyPolicies or ResultCode.TooManyQueues;
+        or ResultCode.QueueQuota or ResultCode.TooManyJobs or ResultCode.TooManyPolicies or ResultCode.TooManyQueues
+        or ResultCode.TooManySavedStates or ResultCode.TooManyWaitReferences;
 
     /// <summary>Returns the rejection of the last job that a job must not overtake, or Done if there is none.</summary>
     /// <param name="submit">The request.</param>

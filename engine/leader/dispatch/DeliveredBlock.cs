@@ -62,6 +62,15 @@ public sealed record DeliveredRun(LeaseView Lease, JobRecord Job, long LeaseRema
     /// <summary>The name of the job's batch; empty for none.</summary>
     public string BatchName { get; init; } = "";
 
+    /// <summary>The job's last save; null if it has no saved state.</summary>
+    public SavedStateView? SavedState { get; init; }
+
+    /// <summary>The number of the last save if this lease made it, before it was redelivered; otherwise 0.</summary>
+    public long SaveNumber => SavedState is { } saved && saved.SaveToken == Lease.Token ? saved.SaveNumber : 0;
+
+    /// <summary>Whether the job's last suspension reached its timeout.</summary>
+    public bool HasWaitTimedOut { get; init; }
+
     public static DeliveredRun Create(long nowMs, in LeaseView lease, in JobRecord job, string batch = "") =>
         new(lease, job, Math.Max(0, lease.DeadlineMs - nowMs)) { BatchName = batch };
 }

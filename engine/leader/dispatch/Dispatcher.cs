@@ -102,8 +102,13 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
 
         foreach (var command in applied.Entry.Commands)
         {
-            MarkSessionNotFull(
-                command switch { AckRuns ack => ack.Session, ReleaseRuns release => release.Session, _ => 0 });
+            MarkSessionNotFull(command switch
+            {
+                AckRuns ack => ack.Session,
+                ReleaseRuns release => release.Session,
+                SaveState { Suspension: not null } suspend => suspend.Lease.Session,
+                _ => 0,
+            });
         }
 
         foreach (var notice in applied.Effects.LeaseNotices)

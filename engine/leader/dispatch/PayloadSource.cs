@@ -13,6 +13,9 @@ internal sealed partial class PayloadSource(
     LeaderOptions options,
     ILogger logger)
 {
+    // Other acks wait for the read of a key, so it is not retried indefinitely.
+    private const int MaxKeyReadAttempts = 3;
+
     /// <summary>
     /// Loads the jobs for a block of leases. Retries failed reads until the worker disconnects, because giving up would
     /// leave the runs leased but undelivered.
@@ -23,7 +26,11 @@ internal sealed partial class PayloadSource(
         // Look up the names now rather than caching them, because queue IDs can be reused.
         var queue = leases[0].QueueNumber;
         var (queueName, namespaceName) = GetQueueAndNamespaceNames(queue);
-        if (!firstToken.IsNone && await TryReadColumnarAsync(leases) is { } columnar)
+
+        // Read the saved state before the store. A job that finishes during that read would otherwise appear to have
+        // none, and its handler would start from the beginning.
+        var resumed = host.Read(engine => ReadSavedStates(engine, leases));
+        if (!firstToken.IsNone && resumed is null && await TryReadColumnarAsync(leases) is { } columnar)
         {
             return new DeliveredBlock(queue, queueName, namespaceName, firstToken, []) { ColumnarLeases = columnar };
         }
@@ -44,13 +51,63 @@ internal sealed partial class PayloadSource(
             }
         }
 
-        var runs = PairLeasesWithJobs(leases, jobs);
+        var runs = PairLeasesWithJobs(leases, jobs, resumed);
         var isComplete = runs.Length == leases.Length;
         return new DeliveredBlock(queue, queueName, namespaceName, isComplete ? firstToken : FencingToken.None, runs)
         {
             UnreadableLeases = isComplete ? [] : host.Read(
                 engine => leases.Where((lease, i) => jobs[i].Seq == 0 && engine.Runs.IsLive(lease.Run.Seq)).ToArray()),
         };
+    }
+
+    /// <summary>
+    /// Sets <see cref="AckItem.Key"/> in the acks that pause a key. It stays empty if the job's record is unreadable.
+    /// </summary>
+    public async Task<AckItem[]> AddKeysAsync(AckItem[] items)
+    {
+        var seqs = host.Read(engine => items
+            .Where(item => item.AckType == AckType.KeyRateLimited
+                && engine.Runs.Find(item.Seq)?.LeaseToken == item.Token)
+            .Select(static item => item.Seq).Distinct().ToArray());
+        var keys = (await ReadJobsOrNoneAsync(seqs)).Where(static job => job.Seq != 0)
+            .ToDictionary(static job => job.Seq, static job => job.Spec.Key);
+        return Array.ConvertAll(items, item => item.AckType == AckType.KeyRateLimited
+            ? item with { Key = keys.GetValueOrDefault(item.Seq) }
+            : item);
+    }
+
+    private async Task<JobRecord[]> ReadJobsOrNoneAsync(long[] seqs)
+    {
+        for (var attempt = 0; attempt < MaxKeyReadAttempts && seqs.Length > 0; attempt++)
+        {
+            try
+            {
+                return await reader.ReadJobsAsync(seqs);
+            }
+            catch (Exception error)
+            {
+                Log.CannotRead(logger, seqs.Length, error);
+                await Task.Delay(options.RetryDelay, time);
+            }
+        }
+
+        return [];
+    }
+
+    // Returns the saved state for each lease, or null if no job has any.
+    private static ResumedRun?[]? ReadSavedStates(JobEngine engine, LeaseView[] leases)
+    {
+        ResumedRun?[]? resumed = null;
+        for (var i = 0; i < leases.Length; i++)
+        {
+            if (engine.SavedStates.Find(leases[i].Run.Seq) is { HasState: true } state)
+            {
+                resumed ??= new ResumedRun?[leases.Length];
+                resumed[i] = new ResumedRun(state, engine.Waits.FindSuspension(state.RunSeq) is { HasTimedOut: true });
+            }
+        }
+
+        return resumed;
     }
 
     // Tries to read the leased jobs in columnar form. Returns null if there are too few, they are already cached, or
@@ -103,7 +160,7 @@ internal sealed partial class PayloadSource(
 
     // Pairs each lease with its job. Leases without a job record are omitted: the run may have finished in the
     // meantime, and then there is nothing to deliver.
-    private DeliveredRun[] PairLeasesWithJobs(LeaseView[] leases, JobRecord[] jobs)
+    private DeliveredRun[] PairLeasesWithJobs(LeaseView[] leases, JobRecord[] jobs, ResumedRun?[]? resumed)
     {
         var nowMs = clock.NowMs();
         var batches = host.Read(
@@ -113,7 +170,10 @@ internal sealed partial class PayloadSource(
         {
             if (jobs[i].Seq != 0)
             {
-                runs.Add(DeliveredRun.Create(nowMs, leases[i], jobs[i], batches[i]));
+                var run = DeliveredRun.Create(nowMs, leases[i], jobs[i], batches[i]);
+                runs.Add(resumed?[i] is { } saved
+                    ? run with { SavedState = saved.State, HasWaitTimedOut = saved.HasWaitTimedOut }
+                    : run);
             }
         }
 
@@ -122,6 +182,8 @@ internal sealed partial class PayloadSource(
 
     private (string Queue, string Namespace) GetQueueAndNamespaceNames(uint queue) => host.Read(engine =>
         (engine.Queues.GetView(queue).Name, engine.Namespaces.GetName(engine.Queues.GetNamespaceNumber(queue))));
+
+    private sealed record ResumedRun(SavedStateView State, bool HasWaitTimedOut);
 
     private static partial class Log
     {

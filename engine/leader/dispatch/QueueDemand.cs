@@ -50,6 +50,10 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
             Offer(session, session.GetMaxLeaseCount(entry.NowMs), leased);
         }
 
+        // Below this level no job has saved state, and older nodes could not apply the grant.
+        bool ReadsSavedState(LiveSession session) =>
+            session.ReadsSavedState && engine.FeatureLevel >= FeatureLevels.Version1;
+
         void OfferSlots(bool toRejecters)
         {
             for (var i = 0; i < _sessions.Count && jobsLeft > 0 && grantsLeft > 0; i++)
@@ -57,7 +61,8 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
                 var session = _sessions[(int)((_roundRobinOffset + i) % _sessions.Count)];
                 if (!session.IsGrantProposed && !session.HasNoFreeSlots
                     && session.HasRecentlyRejectedType(entry.NowMs) == toRejecters
-                    && engine.Sessions.CanLeaseFromQueue(session.Number, queue, ExpectedJobCount, entry.NowMs))
+                    && engine.Sessions.CanLeaseFromQueue(
+                        session.Number, queue, ExpectedJobCount, entry.NowMs, ReadsSavedState(session)))
                 {
                     var leased = (engine.Sessions.Find(session.Number)?.LeasedCount ?? 0)
                         - entry.CountLeasesFreedBy(session.Number);
@@ -71,7 +76,9 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
         {
             for (var i = 0; i < MaxSessionGrantsPerEntry && window > leased && jobsLeft > 0 && grantsLeft > 0; i++)
             {
-                addGrant(session, new GrantLeases(session.Number, session.SlotCount, window, session.MaxLeasedBytes));
+                addGrant(session, ReadsSavedState(session)
+                    ? new GrantResumableLeases(session.Number, session.SlotCount, window, session.MaxLeasedBytes)
+                    : new GrantLeases(session.Number, session.SlotCount, window, session.MaxLeasedBytes));
                 var granted = Math.Min(window - leased, Limits.MaxRunsPerGrant);
                 (jobsLeft, leased) = (jobsLeft - granted, leased + granted);
                 grantsLeft--;

@@ -38,8 +38,9 @@ internal sealed partial class WorkerSendQueue(
     /// <summary>Resends leases from one queue.</summary>
     public void Enqueue(LeaseView[] leases) => Enqueue(FencingToken.None, leases);
 
-    /// <summary>Tells the worker to release its unstarted jobs from these queues.</summary>
-    public void SendRecall(IReadOnlyList<string> queues) => SendAfterEarlierLeases(() => sink.SendRecall(queues));
+    /// <inheritdoc cref="IWorkerSink.SendRecall"/>
+    public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
+        SendAfterEarlierLeases(() => sink.SendRecall(queues, tokens));
 
     public void SendDrain()
     {

@@ -136,6 +136,9 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
             case ReleaseRuns release:
                 AddFreedLeases(release.Session, release.Runs.Length);
                 break;
+            case SaveState { Suspension: not null } suspend:
+                AddFreedLeases(suspend.Lease.Session, 1);
+                break;
         }
     }
 

@@ -11,6 +11,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
 {
     // Fixed overhead per submitted job, excluding its strings.
     private const int OverheadBytesPerJob = 32;
+    private const int BytesPerWaitTarget = 8;
 
     private readonly TaskCompletionSource<AppliedCommand> _completion = new();
     private Command _originalCommand = command;
@@ -47,6 +48,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
             static schedule =>
                 schedule.Name.Length + schedule.Definition.Length + schedule.Job.Spec.VariableFieldBytes),
         InstallTimeZoneData install => install.Data.Length,
+        SaveState save => save.State.Length + (BytesPerWaitTarget * (save.Suspension?.Targets.Length ?? 0)),
         _ => 0,
     };
 
@@ -150,7 +152,8 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         var bytes = 0;
         foreach (ref readonly var job in submit.Jobs.AsSpan())
         {
-            bytes += OverheadBytesPerJob + job.Id.Length + job.Spec.VariableFieldBytes;
+            bytes += OverheadBytesPerJob + job.Id.Length + job.Spec.VariableFieldBytes
+                + (BytesPerWaitTarget * (job.Parents?.Targets.Length ?? 0));
         }
 
         return bytes;

@@ -229,6 +229,8 @@ internal sealed partial class ProposalLanes : IDisposable
         {
             Items = Array.ConvertAll(ack.Items, item => ExtendAckDelay(item, baseMs - _clock.NowMs())),
         },
+        (SaveState { Suspension: { } wait } save, { } baseMs) =>
+            save with { Suspension = ExtendSuspension(wait, Math.Max(0, baseMs - _clock.NowMs())) },
         _ => command,
     };
 
@@ -248,6 +250,12 @@ internal sealed partial class ProposalLanes : IDisposable
         var delayMs = item.AckType == AckType.Snooze ? Math.Max(item.DelayMs, Limits.MinSnoozeMs) : item.DelayMs;
         return delayMs > 0 ? item with { DelayMs = Math.Min(delayMs + lagMs, Limits.MaxDueMs) } : item;
     }
+
+    private static Suspension ExtendSuspension(Suspension wait, long lagMs) => wait with
+    {
+        MinMs = Math.Min(wait.MinMs + lagMs, Limits.MaxSuspensionMs),
+        TimeoutMs = Math.Min(wait.TimeoutMs + lagMs, Limits.MaxSuspensionMs),
+    };
 
     private void EnqueueControl(Proposal proposal)
     {

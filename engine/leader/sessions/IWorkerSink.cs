@@ -10,8 +10,11 @@ public interface IWorkerSink
 
     void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices);
 
-    /// <summary>Tells the worker to release its unstarted jobs from these queues.</summary>
-    void SendRecall(IReadOnlyList<string> queues);
+    /// <summary>
+    /// Tells the worker to release its unstarted jobs from these queues: those with the given fencing tokens, or all if
+    /// there are no tokens.
+    /// </summary>
+    void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens);
 
     /// <summary>Tells the worker to finish its jobs and exit.</summary>
     void SendDrain();

@@ -30,6 +30,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>See <see cref="WorkerHello.IsPolling"/>.</summary>
     public bool IsPolling { get; set; }
 
+    /// <summary>See <see cref="WorkerHello.ReadsSavedState"/>.</summary>
+    public bool ReadsSavedState { get; set; }
+
     /// <summary>See <see cref="WorkerHello.DeclaredSlotCount"/>.</summary>
     public int? DeclaredSlotCount { get; set; }
 

@@ -22,7 +22,7 @@ internal sealed partial class SessionTracker
             : 0;
         item = item with { RunMs = (int)Math.Clamp(ranMs, 0, int.MaxValue) };
         var ack = new AckRuns(number, FencingToken.None, 0, default, [item]) { MeanRunUs = 1_000 * item.RunMs };
-        var applied = await ProposeAsync(ack);
+        var applied = await ProposeAcksAsync(ack);
         session?.RecordAck(ack, applied.ClockMs);
         OnLeaseEnded(session);
         return AckOutcome.FromResult(ack, applied.Result).RejectedTokens is [var rejected, ..]

@@ -14,7 +14,7 @@ internal sealed partial class SessionTracker
 
         if (effects.PausedKeys.Count > 0)
         {
-            RecallPausedKeys([.. effects.PausedKeys.Select(static key => key.Queue).Except(effects.PausedQueues)]);
+            RecallPausedKeys(effects);
         }
     }
 
@@ -23,31 +23,47 @@ internal sealed partial class SessionTracker
         string[] names = [_engineHost.Read(engine => engine.Queues.GetView(queue).Name)];
         foreach (var session in _sessions.Values.Where(session => session.QueueIds.Contains(queue)))
         {
-            session.Connection?.SendQueue.SendRecall(names);
+            session.Connection?.SendQueue.SendRecall(names, tokens: []);
         }
     }
 
-    private void RecallPausedKeys(HashSet<uint> queues)
+    private void RecallPausedKeys(Effects effects)
     {
-        foreach (var session in _sessions.Values.Where(session =>
-            session is { IsPolling: false, Connection: not null } && session.QueueIds.Any(queues.Contains)))
+        var queues = _engineHost.Read(engine => effects.PausedKeys
+            .Where(key => engine.Keys.HasLeases(key.Queue, key.KeyHash))
+            .Select(static key => key.Queue).Except(effects.PausedQueues).ToHashSet());
+        if (queues.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var session in _sessions.Values.Where(session => session is { IsPolling: false, Connection: not null }
+            && session.QueueIds.Any(queues.Contains) && MayHaveUnstartedLeases(session)))
         {
             RecallPausedLeases(session, ReadLeases(session).Leases);
         }
     }
 
-    // A recall returns the prefetched jobs of all keys of a queue, so it is sent only if one of them is paused.
+    // The started tokens can include leases that have ended, so the leases must also fit in the worker's slots.
+    private bool MayHaveUnstartedLeases(LiveSession session) =>
+        _engineHost.Read(engine => engine.Sessions.Find(session.Number)?.LeasedCount ?? 0)
+        > Math.Min(session.SlotCount, session.StartedLeaseTokens.Count);
+
     private void RecallPausedLeases(LiveSession session, List<LeaseView> leases)
     {
-        var names = _engineHost.Read(engine => leases
-            .Where(lease => !session.StartedLeaseTokens.Contains(lease.Token.Value)
-                && !session.ReleasingLeaseTokens.Contains(lease.Token.Value)
-                && engine.Keys.IsRunPaused(lease.Run.Seq, lease.QueueNumber))
-            .Select(static lease => lease.QueueNumber).Distinct()
-            .Select(queue => engine.Queues.GetView(queue).Name).ToArray());
-        if (names.Length > 0)
+        var (names, tokens) = _engineHost.Read(engine =>
         {
-            session.Connection?.SendQueue.SendRecall(names);
+            var paused = leases.FindAll(lease => !session.StartedLeaseTokens.Contains(lease.Token.Value)
+                && !session.ReleasingLeaseTokens.Contains(lease.Token.Value)
+                && engine.Keys.IsRunPaused(lease.Run.Seq, lease.QueueNumber));
+            var queues = paused.Select(static lease => lease.QueueNumber).Distinct();
+            return (
+                queues.Select(queue => engine.Queues.GetView(queue).Name).ToArray(),
+                paused.ConvertAll(static lease => lease.Token.Value));
+        });
+        if (tokens.Count > 0)
+        {
+            session.Connection?.SendQueue.SendRecall(names, tokens);
         }
     }
 }

@@ -20,6 +20,7 @@ internal sealed partial class SessionTracker
         (session.Address, session.DeclaredSlotCount) = (hello.Address ?? caller, hello.DeclaredSlotCount);
         (session.JobTypes, session.IsPolling) = (hello.JobTypes, hello.IsPolling);
         session.IsSinglePoll = hello.IsSinglePoll;
+        session.ReadsSavedState = hello.ReadsSavedState;
 
         // A polling worker starts every job that it receives, and any earlier poll may have delivered these.
         session.StartedLeaseTokens.UnionWith(hello.IsPolling ? held : hello.StartedTokens.Where(held.Contains));

@@ -149,6 +149,12 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
     public Task<AppliedCommand> ProposeAsync(Command command) => _proposalLanes.ProposeAsync(command);
 
+    /// <summary>Proposes a worker's acks, after adding the keys that they pause.</summary>
+    public Task<AppliedCommand> ProposeAcksAsync(AckRuns ack) =>
+        Array.Exists(ack.Items, static item => item.AckType == AckType.KeyRateLimited)
+            ? ProposeWithKeysAsync(ack)
+            : ProposeAsync(ack);
+
     /// <summary>Resumes the requested session, or opens one with a new ID.</summary>
     public async Task<SessionConnection> OpenOrResumeAsync(
         string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
@@ -209,6 +215,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         (session.Address, session.JobTypes) = (hello.Address ?? caller, hello.JobTypes);
         (session.IsPolling, session.IsSinglePoll) = (hello.IsPolling, hello.IsSinglePoll);
         session.DeclaredSlotCount = hello.DeclaredSlotCount;
+        session.ReadsSavedState = hello.ReadsSavedState;
         session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), applied.LogIndex)
         {
             LostLeaseTokens = hello.HeldTokens,
@@ -310,6 +317,9 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
         return views;
     }
+
+    private async Task<AppliedCommand> ProposeWithKeysAsync(AckRuns ack) =>
+        await ProposeAsync(ack with { Items = await _payloadSource.AddKeysAsync(ack.Items) });
 
     private void AddOpenedSessions(AppliedEntry applied)
     {

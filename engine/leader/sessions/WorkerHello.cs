@@ -47,4 +47,7 @@ public sealed record WorkerHello(
 
     /// <summary>Strict queue order: a queue is served only when all earlier queues are empty.</summary>
     public bool HasStrictQueueOrder { get; init; }
+
+    /// <summary>True if the worker passes saved state to its handlers. Other workers get no job that has any.</summary>
+    public bool ReadsSavedState { get; init; }
 }

@@ -12,12 +12,13 @@ internal static class BulkFilter
     {
         ApiErrors.ThrowIf(JobCondition.ValidateFilter(requested ?? new JobFilter()));
         var filter = requested?.Clone() ?? new JobFilter();
-        if (kind != BulkKind.Requeue && filter.CalculateSize() == 0)
+        var isRequeue = kind is BulkKind.Requeue or BulkKind.StartOver;
+        if (!isRequeue && filter.CalculateSize() == 0)
         {
             throw ApiErrors.InvalidField("filter", "it is empty. Specify at least a queue or a state.").ToException();
         }
 
-        filter.Failed |= kind == BulkKind.Requeue || filter.Blocking;
+        filter.Failed |= isRequeue || filter.Blocking;
         JobState[] states = [.. filter.States.Distinct().Order()];
         var labels = filter.Labels.OrderBy(static label => label.Key, StringComparer.Ordinal).ToArray();
         filter.States.Clear();
@@ -43,7 +44,7 @@ internal static class BulkFilter
         JobState[] states = kind switch
         {
             BulkKind.Move when filter.Blocking => [],
-            BulkKind.Requeue => [.. waiting, JobState.Dead, JobState.Unknown],
+            BulkKind.Requeue or BulkKind.StartOver => [.. waiting, JobState.Dead, JobState.Unknown],
             BulkKind.Cancel when filter.States.Count == 0 && !filter.Failed => [.. waiting, JobState.Leased],
             BulkKind.Cancel => [.. waiting, JobState.Leased, JobState.Dead, JobState.Unknown],
             BulkKind.Move => waiting,

@@ -30,10 +30,11 @@ internal sealed partial class JobEndpoint
                     var job = await ReadJobAsync(ns, request.Id, context)
                         ?? throw CreateJobNotFoundException(request.Id);
                     (job.Spec.Payload, job.Spec.OnSuccess, job.Spec.OnDead) = (ByteString.Empty, null, null);
+                    job.SavedState = ByteString.Empty;
                     return job;
                 },
                 static job => (job.State, job.Attempts, job.FencingToken, job.Cancelling, job.Prefetched, job.DueAt,
-                    job.Spec.Queue, job.Progress),
+                    job.Spec.Queue, job.Progress, job.Step),
                 responseStream);
         });
 

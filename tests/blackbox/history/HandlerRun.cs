@@ -9,6 +9,9 @@ internal enum HandlerOutcome
     Snooze,
     RateLimited,
 
+    /// <summary>The handler asked to wait for its children.</summary>
+    Suspended,
+
     /// <summary>The handler was asked to stop, and stopped.</summary>
     Stopped,
 }
@@ -23,6 +26,9 @@ internal sealed class WorkerProcess(string name, int slots)
 
     public bool HasExited { get; set; }
 }
+
+/// <summary>A handler's acknowledged submission of a child.</summary>
+internal sealed record ChildSubmission(HandlerRun Run, string Name, string Id, bool IsDuplicate);
 
 /// <summary>One call of a handler.</summary>
 internal sealed record HandlerRun(
@@ -42,8 +48,16 @@ internal sealed record HandlerRun(
     /// <summary>When the worker sent the last heartbeat that confirmed the lease.</summary>
     public DateTimeOffset LastRenewal { get; set; }
 
+    /// <summary>The token of the lease whose state the handler received; 0 for no state, and null if unknown.</summary>
+    public long? ReceivedSave { get; set; }
+
+    /// <summary>When the handler sent its save; null unless the save was acknowledged.</summary>
+    public DateTimeOffset? AcceptedSaveSent { get; set; }
+
     public override string ToString() =>
-        $"{Worker.Name} starts attempt {Attempt} in '{Queue}' with token {Token} -> "
+        $"{Worker.Name} starts attempt {Attempt} in '{Queue}' with token {Token}"
+        + (ReceivedSave > 0 ? $" and the state of {ReceivedSave}" : "")
+        + (AcceptedSaveSent is null ? " -> " : $", saves at {AcceptedSaveSent:HH:mm:ss.fff} -> ")
         + (Outcome is null ? "no end" : $"{Outcome} at {End:HH:mm:ss.fff}")
         + (SuccessAccepted is null ? "" : ", accepted") + (AckRejection is null ? "" : $", {AckRejection}");
 }

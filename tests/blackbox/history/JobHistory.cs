@@ -18,6 +18,9 @@ internal sealed class JobHistory(string id)
     /// <summary>GetJob returns this many leases.</summary>
     public const int LeasesShown = 16;
 
+    // Some clients report times in whole milliseconds.
+    private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(1);
+
     public string Id => id;
 
     public List<Submission> Submissions { get; } = [];
@@ -66,6 +69,13 @@ internal sealed class JobHistory(string id)
 
     public bool IsUnfinished => Final?.State is JobState.Scheduled or JobState.Ready or JobState.Leased;
 
+    /// <summary>Whether the last read shows that the job waits for its parents.</summary>
+    public bool IsHeld => Final is { } job && WaitsForParents(job);
+
+    /// <summary>Whether the job can have been dead or unknown at some time. A read must have found it.</summary>
+    public bool MayHaveDied => Requeues.Any() || Final!.Attempts >= (IsSingleAttempt ? 1 : MaxAttempts)
+        || Runs.Exists(static run => run.Outcome == HandlerOutcome.Fail);
+
     public bool MayHaveMoved => Changes.Exists(static call => call.Request is MoveJobsRequest);
 
     /// <summary>The calls that can make a finished job run again.</summary>
@@ -84,6 +94,10 @@ internal sealed class JobHistory(string id)
 
     /// <summary>The job that a read found. After a job's retention, its batch keeps only its outcome.</summary>
     public static Job? FoundBy(Call read) => read.Response is Job { Spec.Queue.Length: > 0 } job ? job : null;
+
+    /// <summary>Whether a response of GetJob shows that the job waits for its parents.</summary>
+    public static bool WaitsForParents(Job job) =>
+        job is { State: JobState.Scheduled, Suspended: false, WaitsFor.Count: > 0 };
 
     public static long LastTokenOf(Job job) =>
         job.History.Select(static attempt => attempt.FencingToken).Append(job.FencingToken).Max();
@@ -104,6 +118,16 @@ internal sealed class JobHistory(string id)
             && !IsSingleAttempt && run.Attempt < MaxAttempts && !MayHaveMoved,
         _ => false,
     };
+
+    /// <summary>Whether the job can have been finished at some time before another job's lease began.</summary>
+    public bool MayHaveFinishedBefore(HandlerRun other) => Requeues.Any()
+        || (LastToken < other.Token && !(IsUnfinished && FinalRead!.Start > other.Start)
+            && !Runs.Exists(run => WasHeldBy(run) && other.Start + Resolution < run.End));
+
+    /// <summary>Whether the job can have succeeded before another job's lease began.</summary>
+    public bool MayHaveSucceededBefore(HandlerRun other) => LastToken < other.Token
+        && (Final?.State is null or JobState.Succeeded)
+        && Runs.Exists(run => run.Outcome == HandlerOutcome.Success && run.End < other.Start + Resolution);
 
     /// <summary>The events that explain a violation, with their start times.</summary>
     public IEnumerable<(DateTimeOffset At, string Text)> Describe() =>

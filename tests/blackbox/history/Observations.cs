@@ -25,6 +25,7 @@ internal sealed class Observations
             JobOf(run.JobId).Runs.Add(run);
         }
 
+        history.Children.ForEach(child => JobOf(child.Id));
         foreach (var job in Jobs.Where(static job => job.Final is { Schedule.Length: > 0 }))
         {
             ScheduleOf(job.Final!.Schedule).Jobs.Add(job);

@@ -29,13 +29,9 @@ internal static class FollowUpRules
         JobState.Succeeded => followUp.Runs is not [var first, ..]
             || member.Runs.Exists(run =>
                 run.Outcome == HandlerOutcome.Success && run.End.AddMilliseconds(-1) < first.Start),
-        JobState.Cancelled => MayHaveDied(member),
+        JobState.Cancelled => member.MayHaveDied,
         _ => false,
     };
-
-    private static bool MayHaveDied(JobHistory job) =>
-        job.Requeues.Any() || job.Final!.Attempts >= (job.IsSingleAttempt ? 1 : job.MaxAttempts)
-        || job.Runs.Exists(static run => run.Outcome == HandlerOutcome.Fail);
 
     private static IEnumerable<Expectation> Expectations(Observations seen)
     {
@@ -50,7 +46,7 @@ internal static class FollowUpRules
 
             if (job.Spec.OnDead is not null)
             {
-                var maxDeaths = MayHaveDied(job) ? 1 + job.Requeues.Count() : 0;
+                var maxDeaths = job.MayHaveDied ? 1 + job.Requeues.Count() : 0;
                 yield return new(job.Id, Labels.OnDead, job.IsFailed && isKept, maxDeaths, [job]);
             }
         }

@@ -43,7 +43,9 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     private bool Precedes(JobHistory first, JobHistory second)
     {
         var keepsPlace = first.Changes.TrueForAll(call => call.Request is RequeueJobsRequest && Blocks(first));
-        if (!keepsPlace || MayPass(second))
+
+        // A dependent joins the line only when it is released.
+        if (!keepsPlace || first.Spec.After is not null || MayPass(second))
         {
             return false;
         }

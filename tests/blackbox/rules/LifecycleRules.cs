@@ -7,7 +7,7 @@ internal static class LifecycleRules
 {
     public static IEnumerable<Finding> Accounted(Observations seen) => seen.Jobs
         .Where(static job => job.Final is not null)
-        .SelectMany(job => CheckRetention(job, seen.History).Concat(IsExplained(job)
+        .SelectMany(job => CheckRetention(job, seen.History).Concat(IsExplained(job, seen)
             ? []
             : [new Finding($"Nothing explains why {job.Id} is {job.Final!.State}.", job)]))
         .Concat(
@@ -27,6 +27,9 @@ internal static class LifecycleRules
     private static bool MustWait(JobHistory job, Observations seen) => job.Final switch
     {
         { WaitReason: "" } => false,
+
+        // DependencyRules.NotStranded checks that the parents still hold it.
+        _ when job.IsHeld => true,
         { State: JobState.Scheduled } final => final.DueAt.ToDateTimeOffset() is var due
             && due > job.FinalRead!.Start && due < job.FinalRead.Start.AddYears(1),
         { State: JobState.Ready } final => seen.Find(final.Behind) is { } head
@@ -34,14 +37,15 @@ internal static class LifecycleRules
         _ => false,
     };
 
-    private static bool IsExplained(JobHistory job) => job.Final!.State switch
+    private static bool IsExplained(JobHistory job, Observations seen) => job.Final!.State switch
     {
         JobState.Succeeded => job.Final.Schedule == PingActor.Schedule
             || job.Runs.Exists(run => run.Token == job.Final.FencingToken && run.Outcome == HandlerOutcome.Success),
         JobState.Dead => job.Runs.Exists(static run => run.Outcome == HandlerOutcome.Fail)
             || job.IsAtMostOnce || job.Final.Attempts >= job.MaxAttempts,
         JobState.Unknown => job.IsSingleAttempt,
-        JobState.Cancelled => job.CancelRequested < job.FinalRead!.End,
+        JobState.Cancelled => job.CancelRequested < job.FinalRead!.End
+            || DependencyRules.MayBeCancelledByParent(job, seen),
         JobState.Expired => job.Spec.StartDeadline is not null && job.Runs.Count == 0,
         _ => true,
     };

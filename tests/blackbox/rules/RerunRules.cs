@@ -49,6 +49,7 @@ internal static class RerunRules
         AttemptOutcome.Unsupported => false,
         AttemptOutcome.Snoozed => run.Outcome == HandlerOutcome.Snooze,
         AttemptOutcome.RateLimited => run.Outcome == HandlerOutcome.RateLimited,
+        AttemptOutcome.Suspended => run.Outcome == HandlerOutcome.Suspended,
         AttemptOutcome.Released => run.Outcome != HandlerOutcome.Success || job.Final!.MayHaveRunTwice
             || job.Runs[^1] == run,
         _ => true,

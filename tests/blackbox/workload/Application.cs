@@ -23,8 +23,15 @@ internal sealed class Application
     public Application(int seed, IEnumerable<Feature>? features = null)
     {
         Random = new Random(seed);
-        features ??= Enum.GetValues<Feature>().Where(feature =>
-            feature == Feature.KeySettings ? seed % 2 == 0 : OneIn(feature == Feature.Quotas ? 5 : 2));
+        features ??= Enum.GetValues<Feature>().Where(feature => feature switch
+        {
+            Feature.KeySettings => seed % 2 == 0,
+
+            // Half of the seeds have all three of these, or all but one.
+            Feature.SavedState or Feature.Dependencies or Feature.Suspensions =>
+                seed % 4 >= 2 && seed / 4 % 4 != feature - Feature.KeySettings,
+            _ => OneIn(feature == Feature.Quotas ? 5 : 2),
+        });
         _features = [.. features];
     }
 

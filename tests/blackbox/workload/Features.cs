@@ -36,4 +36,12 @@ internal enum Feature
 
     /// <summary>Overrides, pauses and rate-limited acks. Requires feature level 2.</summary>
     KeySettings,
+
+    /// <summary>Handlers save their state. This and the following features require feature level 2.</summary>
+    SavedState,
+
+    Dependencies,
+
+    /// <summary>Handlers submit children, and wait for them.</summary>
+    Suspensions,
 }

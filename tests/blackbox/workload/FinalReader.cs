@@ -30,7 +30,8 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
             var before = await ListAsync();
 
             // A job that keeps snoozing can slip between the separate reads that look for activity.
-            if (Array.Find(before, job => job.State == JobState.Leased || IsDueSoon(job)) is { } active)
+            if ((Array.Find(before, static job => job.State == JobState.Leased) ?? await FindDueSoonAsync(before))
+                is { } active)
             {
                 activity = StateOf(active);
                 continue;
@@ -65,6 +66,22 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
     private bool IsDueSoon(Job job) =>
         job.State == JobState.Scheduled && job.DueAt.ToDateTimeOffset() < app.History.Now() + SettleTimeout;
 
+    // A dependent stays scheduled past its due time, and only GetJob shows whether its parents still hold it.
+    private async Task<Job?> FindDueSoonAsync(Job[] listed)
+    {
+        foreach (var job in listed.Where(IsDueSoon).OrderBy(static job => job.Spec.After is not null))
+        {
+            if (job.Spec.After is null
+                || (await app.RetryAsync(new GetJobRequest { Id = job.Spec.Id })).Response is not Job read
+                || !JobHistory.WaitsForParents(read))
+            {
+                return job;
+            }
+        }
+
+        return null;
+    }
+
     private async Task<string?> FindActivityAsync()
     {
         var queues = (await app.RequireAsync<ListQueuesResponse>(new ListQueuesRequest())).Queues;
@@ -83,7 +100,7 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
                 ? $"The queue '{busy.Name}' has {busy.Ready} ready and {busy.Leased} leased jobs."
             : app.History.Now() - app.History.LastHandlerEnd() < app.QuietTime ? "Handlers are running."
             : app.Outboxes is [var outbox, ..] && !await outbox.IsDrainedAsync() ? "The outbox is not empty."
-            : (await ListAsync(scheduled)).FirstOrDefault(IsDueSoon) is { } due
+            : await FindDueSoonAsync(await ListAsync(scheduled)) is { } due
                 ? $"{due.Spec.Id} is due at {due.DueAt}."
             : null;
     }

@@ -10,6 +10,7 @@ internal sealed class JobActor(Application app, JobGenerator generator)
     private const int BurstJobs = 16;
 
     private readonly List<(JobSpec Job, IClient Client)> _submitted = [];
+    private readonly WaitGenerator _waits = new(app);
     private int _firstOfRound;
 
     public List<string> Batches { get; } = [];
@@ -21,14 +22,14 @@ internal sealed class JobActor(Application app, JobGenerator generator)
     {
         while (app.IsBusy)
         {
-            await (_submitted.Count == 0 ? SubmitAsync([generator.NewJob()]) : app.Random.Next(20) switch
+            await (_submitted.Count == 0 ? SubmitAsync([NewJob()]) : app.Random.Next(20) switch
             {
-                < 3 => SubmitAsync([.. Enumerable.Range(0, app.Random.Next(2, 7)).Select(_ => generator.NewJob())]),
+                < 3 => SubmitAsync([.. Enumerable.Range(0, app.Random.Next(2, 7)).Select(_ => NewJob())]),
                 3 when app.Uses(Feature.Bursts, 2) => SubmitBurstAsync(),
                 4 when app.Has(Feature.Batches) => SubmitBatchAsync(),
                 5 when app.Has(Feature.Resubmits) => ResubmitAsync(),
                 < 10 => ChangeAsync(app.Pick([.. _submitted.TakeLast(RecentJobs)]).Job),
-                _ => SubmitAsync([generator.NewJob()]),
+                _ => SubmitAsync([NewJob()]),
             });
             await app.PauseAsync(20, 700);
         }
@@ -83,6 +84,9 @@ internal sealed class JobActor(Application app, JobGenerator generator)
         }
     }
 
+    private JobSpec NewJob(string batch = "") =>
+        _waits.Extend(new JobSpec(generator.NewJob()) { Batch = batch }, Batches);
+
     // Repeats the jobs that have no definite result, as an application does.
     private async Task SubmitAsync(JobSpec[] jobs, IClient? client = null)
     {
@@ -111,7 +115,7 @@ internal sealed class JobActor(Application app, JobGenerator generator)
     {
         var name = app.NewName("batch-");
         var count = app.Random.Next(1, 4);
-        JobSpec[] jobs = [.. Enumerable.Range(0, count).Select(_ => new JobSpec(generator.NewJob()) { Batch = name })];
+        JobSpec[] jobs = [.. Enumerable.Range(0, count).Select(_ => NewJob(name))];
         var opened = await app.RetryAsync(new OpenBatchRequest
         {
             Name = name,

@@ -11,7 +11,11 @@ internal sealed record SessionLeft(long At, string Session) : Event(At);
 
 /// <summary>A handler has started.</summary>
 /// <param name="Queue">The queue name passed to the handler: <c>namespace/queue</c>.</param>
-internal sealed record HandlerStarted(long At, string Worker, string Job, long Token, string Queue) : Event(At);
+internal sealed record HandlerStarted(long At, string Worker, string Job, long Token, string Queue) : Event(At)
+{
+    /// <summary>The saved state that the handler received, as text.</summary>
+    public string SavedState { get; init; } = "";
+}
 
 /// <summary>A handler was cancelled because its lease was lost or recalled.</summary>
 internal sealed record HandlerStopped(long At, string Job, long Token) : Event(At);

@@ -31,6 +31,11 @@ internal sealed record JobSubmitted(
 {
     /// <summary>True if the parent is a batch rather than a run.</summary>
     public bool FollowsBatch { get; init; }
+
+    /// <summary>True if a handler submitted the job as its child, so that the cluster derived its ID.</summary>
+    public bool IsChild { get; init; }
+
+    public bool HasParents { get; init; }
 }
 
 internal sealed record JobCancelled(string Job, ResultCode Code, RunState State) : Fact;
@@ -50,6 +55,9 @@ internal sealed record JobChanged(
 /// A bulk operation may have requeued this run, so the checker must allow the run to start immediately.
 /// </summary>
 internal sealed record RunRequeued(long Seq) : Fact;
+
+/// <summary>A requeue asked this run to start over. That has no effect on a run without saved state.</summary>
+internal sealed record StartOverRequested(long Seq) : Fact;
 
 /// <summary>The cluster clock was rewound, which changed this run's due time.</summary>
 internal sealed record RunDueAgain(long Seq, long DueMs) : Fact;
@@ -117,6 +125,10 @@ internal sealed record LeaseGranted(long Seq, long Token, string Session, int At
 /// <param name="AckType">The type of the ack; None if the worker released the lease instead.</param>
 /// <param name="SaysStarted">True if the worker reported that the handler had started.</param>
 internal sealed record AckApplied(long Token, AckType AckType, ResultCode Code, bool SaysStarted = false) : Fact;
+
+/// <summary>The log accepted a save.</summary>
+/// <param name="Suspends">True if the save also ended the lease.</param>
+internal sealed record StateSaved(long Token, long Number, string State, bool Suspends) : Fact;
 
 /// <summary>
 /// A session ended and its leases were released. If the session held more leases than one log entry can release, the

@@ -20,7 +20,7 @@ internal sealed class FactReader(Counts counts)
         var granted = new Queue<LeaseBlock>(effects.GrantedLeases);
         for (var i = 0; i < commands.Length; i++)
         {
-            facts.AddRange(KeyFactsOf(commands[i], results[i], steadyMs));
+            facts.AddRange(KeyFactsOf(commands[i], results[i], steadyMs).Concat(SaveFactsOf(commands[i], results[i])));
             switch (commands[i])
             {
                 case SubmitJobs submit:
@@ -110,6 +110,19 @@ internal sealed class FactReader(Counts counts)
         _ => [],
     };
 
+    private static IEnumerable<Fact> SaveFactsOf(Command command, Result result) => command switch
+    {
+        SaveState save when result.Code == ResultCode.Done =>
+        [
+            new StateSaved(
+                save.Lease.Token.Value, save.Number, Encoding.UTF8.GetString(save.State.Span),
+                Suspends: save.Suspension is not null),
+        ],
+        RequeueJobs { StartsOver: true } => result.Items.Where(static item => item.Code == ResultCode.Done)
+            .Select(static item => new StartOverRequested(item.RunSeq)),
+        _ => [],
+    };
+
     private static void Add(List<Fact> facts, SubmitJobs submit, Result result, long clockMs)
     {
         for (var i = 0; i < result.Items.Length; i++)
@@ -127,6 +140,8 @@ internal sealed class FactReader(Counts counts)
                 itemResult.Code, job.DueIsDelay ? clockMs + job.DueMs : job.DueMs, job.SourceFollowUp?.ParentSeq ?? 0)
             {
                 FollowsBatch = job.SourceFollowUp?.Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess,
+                IsChild = job.ChildOf is not null,
+                HasParents = job.Parents is not null,
             });
         }
     }

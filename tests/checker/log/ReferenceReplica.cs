@@ -88,9 +88,11 @@ internal sealed class ReferenceReplica : IDisposable
     }
 
     // Returns the earliest time at which a run may start. A run that is blocked by an older run with the same unique
-    // key may start when that older run finishes, but never before its own due time.
+    // key may start when that older run finishes, but never before its own due time. A suspended run may start before
+    // its timeout.
     private long DueOf(ModelRun run) => run.State switch
     {
+        RunState.Scheduled when _engine.Waits.FindSuspension(run.Seq) is { HasEnded: false } => 0,
         RunState.Scheduled when run.IsPaused => run.DelayEra == 0 ? run.FirstDueMs : 0,
         RunState.Scheduled => run.WaitsUntilMs,
         RunState.Ready => run.ReadyMs,

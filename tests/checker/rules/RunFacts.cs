@@ -30,6 +30,12 @@ internal sealed class RunFacts(JobFacts job, QueueFacts queue, long seq, long du
     /// <summary>Fencing token of the accepted success ack; 0 if there is none.</summary>
     public long SuccessToken { get; set; }
 
+    /// <summary>The last state that the log accepted; empty if there is none.</summary>
+    public string SavedState { get; set; } = "";
+
+    /// <summary>True if a requeue may have discarded <see cref="SavedState"/>.</summary>
+    public bool MayHaveStartedOver { get; set; }
+
     /// <summary>True if its state can never change again.</summary>
     public bool IsSettled => State is RunState.Succeeded or RunState.Cancelled or RunState.Expired;
 
@@ -66,6 +72,12 @@ internal sealed class LeaseFacts(RunFacts run, long token, string session, int a
 
     /// <summary>True if the lease expired at its deadline. Only leases with a run timeout have a deadline.</summary>
     public bool IsOverdue { get; set; }
+
+    /// <summary>True if a suspension ended the lease.</summary>
+    public bool HasSuspended { get; set; }
+
+    /// <summary>The number of the last save that the log accepted; 0 if there is none.</summary>
+    public long LastSave { get; set; }
 
     /// <summary>True if a handler started under this lease.</summary>
     public bool HasStarted { get; set; }

@@ -17,6 +17,11 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
             Follow(job, submitted);
         }
 
+        if (submitted.IsChild)
+        {
+            job.Ask(0);
+        }
+
         Rule.Hold("P1", job.DueAt is not null, $"Nobody submitted {job.Name}.");
         job.Submits.Add((index, submitted.Code));
         switch (submitted.Code)
@@ -27,6 +32,7 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
                 job.HasStarted = false;
                 jobs.Add(new RunFacts(job, jobs.QueueOf(submitted.Queue), submitted.Seq, submitted.DueMs));
                 counts.Jobs++;
+                counts.Dependents += submitted.HasParents ? 1 : 0;
                 break;
             case ResultCode.Duplicate:
                 Rule.Hold("P6", known?.Seq == submitted.Seq, $"Job {job.Name} is {submitted.Seq}; there is {known}.");
@@ -48,7 +54,9 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
         job.Changes.Add((index, changed.Code, changed.State));
         if (changed.Code == ResultCode.Done && changed.DueMs is { } dueMs)
         {
-            job.Run!.DueMs = dueMs;
+            // For a suspended run, this is only the timeout.
+            var run = job.Run!;
+            run.DueMs = run.Lease is { HasSuspended: true } ? Math.Min(run.DueMs, dueMs) : dueMs;
         }
     }
 

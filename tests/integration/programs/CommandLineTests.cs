@@ -27,6 +27,24 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task The_next_attempt_of_a_command_reads_the_state_that_it_saved()
+    {
+        const string Script = """
+            if [ "$SCHED_ATTEMPT" = 1 ]; then "$0" job save 17 --step load; exit 1; fi
+            printf '%s at %s' "$SCHED_STEP" "$(cat "$SCHED_STATE_FILE")" > "$SCHED_RESULT_FILE"
+            """;
+        using var worker = node.Start("worker", "run", "-q", "resume", "--", "sh", "-c", Script, Checkout.Schedctl);
+        var submit = await node.RunAsync(
+            "job", "submit", "-t", "t", "-q", "resume", "--id", "resumed", "--retry-delays", "10ms");
+        Assert.True(submit.ExitCode == 0, submit.Error);
+
+        var end = await node.RunAsync("job", "get", "resumed", "--wait", "--timeout", "30s", "-o", "json");
+
+        var job = JsonNode.Parse(end.Out)!;
+        Assert.Equal(("load at 17", 2), ((string)job["result"]!, (int)job["attempts"]!));
+    }
+
+    [Fact]
     public async Task An_interrupted_worker_finishes_its_command_and_releases_prefetched_jobs()
     {
         const string Script = "echo at work; until [ -e $0 ]; do sleep 0.05; done; echo finished";

@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 
 namespace Sched.Tests.Model;
@@ -158,10 +159,11 @@ internal sealed class AckRules(ModelState state)
     {
         var delayMs = Math.Clamp(item.DelayMs, 1_000, run.Queue.EffectiveMaxHandlerPauseMs);
         var isWholeQueue = item.AckType == AckType.QueueRateLimited;
-        var isPaused = isWholeQueue || run.Key.Length > 0;
+        var key = isWholeQueue ? "" : Encoding.UTF8.GetString(item.Key.Span);
+        var isPaused = isWholeQueue || key.Length > 0;
         if (isPaused)
         {
-            _keySettings.PauseForHandler(run.Queue, isWholeQueue ? "" : run.Key, delayMs, effects);
+            _keySettings.PauseForHandler(run.Queue, key, delayMs, effects);
         }
 
         if (run.IsCancelling)

@@ -63,6 +63,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
                 Target = command is SubmitJobs { Jobs: [var run] }
                     && run.ContentHash != ContentHash.ComputeForTrigger(null)
                     ? "override"
+                    : command is RequeueJobs { StartsOver: true } ? "start over"
                     : (command as MoveJobs)?.Queue ?? "",
                 Namespace = NamespaceOf(command),
                 IsOfLogin = command is CreateToken { OpenedBy: not null }
@@ -136,9 +137,17 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
                 + $"{queue.Order.Ordering} {string.Join(',', queue.Declared.Keys.Order())} {queue.MaxHandlerPauseMs}"
             : "none";
 
-    private string OfKey(string space, string name, string key) =>
-        (state.Namespaces.GetValueOrDefault(space)?.Queues.GetValueOrDefault(name)?.SettingsOf(key) ?? new())
-        .ToString();
+    // The log shows the remaining length of a pause in whole seconds, so a smaller change is not audited.
+    private string OfKey(string space, string name, string key)
+    {
+        var settings =
+            state.Namespaces.GetValueOrDefault(space)?.Queues.GetValueOrDefault(name)?.SettingsOf(key) ?? new();
+        var pauses = settings.Pauses.Values.Select(pause => (pause.Source, pause.Note, SecondsLeft(pause)));
+        return $"{settings.Override} {string.Join(", ", pauses)}";
+    }
+
+    private long SecondsLeft(PauseView pause) =>
+        pause.UntilMs == long.MaxValue ? -1 : Math.Max(1, (pause.UntilMs - state.ClockMs + 500) / 1_000);
 
     private static string NoRules => $"{RunPolicy.Unset} {default(RetentionPolicy)} 0";
 

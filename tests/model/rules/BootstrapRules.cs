@@ -34,6 +34,7 @@ internal sealed class BootstrapRules(ModelState state)
             case Genesis genesis:
                 Expect.Code(result, ResultCode.Done);
                 state.IsBootstrapped = true;
+                state.FeatureLevel = genesis.Level;
                 state.HashKey = genesis.HashKey;
                 state.Namespaces[DefaultNamespace] = new ModelNamespace(DefaultNamespace) { CreateQueues = true };
                 break;

@@ -174,7 +174,8 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
 
     private ResultCode Change(ModelBulk bulk, ModelRun run, EffectsReader effects) => bulk.Start.Change.Kind switch
     {
-        BulkKind.Requeue => changes.Requeue(run, bulk.StartedMs, bulk.Start.Change.IsForced),
+        BulkKind.Requeue => changes.Requeue(run, bulk.StartedMs, bulk.Start.Change.IsForced, startsOver: false),
+        BulkKind.StartOver => changes.Requeue(run, bulk.StartedMs, bulk.Start.Change.IsForced, startsOver: true),
         BulkKind.Cancel => cancels.Cancel(run, bulk.Start.Change.IsForced, effects),
         BulkKind.Delete => changes.Delete(run),
         _ => changes.Move(run, state.Namespaces[bulk.Start.Namespace], bulk.Start.Change.Queue),

@@ -11,7 +11,8 @@ internal sealed class ChangeRules(ModelState state)
         switch (command)
         {
             case RequeueJobs requeue:
-                Check(requeue.Namespace, requeue.Jobs, result, run => Requeue(run, requeue.AllowDuplicateRun));
+                Check(requeue.Namespace, requeue.Jobs, result, run =>
+                    Requeue(run, state.ClockMs, requeue.AllowDuplicateRun, requeue.StartsOver));
                 break;
             case RescheduleJobs change when DueOf(change) > (1L << 40) - 2:
                 Expect.Code(result, ResultCode.DueOutOfRange);
@@ -25,14 +26,15 @@ internal sealed class ChangeRules(ModelState state)
                     Move(run, state.Namespaces[move.Namespace], move.Queue));
                 break;
             case DeleteJobs delete:
-                Check(delete.Namespace, delete.Jobs, result, Delete);
+                Check(delete.Namespace, delete.Jobs, result, Delete, includesPinned: true);
                 break;
         }
     }
 
     private long DueOf(RescheduleJobs change) => change.DueIsDelay ? state.ClockMs + change.DueMs : change.DueMs;
 
-    private void Check(string name, JobRef[] jobs, Result result, Func<ModelRun, ResultCode> change)
+    private void Check(
+        string name, JobRef[] jobs, Result result, Func<ModelRun, ResultCode> change, bool includesPinned = false)
     {
         if (!state.Namespaces.TryGetValue(name, out var space))
         {
@@ -45,7 +47,8 @@ internal sealed class ChangeRules(ModelState state)
         for (var i = 0; i < jobs.Length; i++)
         {
             var id = Encoding.UTF8.GetString(jobs[i].Id.Span);
-            if (!space.RunsById.TryGetValue(id, out var run) || !state.Exists(run) || run.Seq > state.CheckedSeq)
+            if (!space.RunsById.TryGetValue(id, out var run) || run.Seq > state.CheckedSeq
+                || !(state.Exists(run) || (includesPinned && state.Waits.IsPinned(run))))
             {
                 Expect.Answer(result.Items[i], ResultCode.JobNotFound, null, $"change of '{id}'");
                 continue;
@@ -55,21 +58,25 @@ internal sealed class ChangeRules(ModelState state)
         }
     }
 
-    private ResultCode Requeue(ModelRun run, bool acceptsDoubleRun) => Requeue(run, state.ClockMs, acceptsDoubleRun);
-
-    public ResultCode Requeue(ModelRun run, long dueMs, bool acceptsDoubleRun)
+    public ResultCode Requeue(ModelRun run, long dueMs, bool acceptsDoubleRun, bool startsOver)
     {
         if (!run.IsWaiting)
         {
             return run.State == RunState.Leased
                 ? ResultCode.InvalidState
-                : Requeue(run, dueMs, isDelay: true, acceptsDoubleRun);
+                : RequeueFinished(run, dueMs, isDelay: true, acceptsDoubleRun, startsOver);
         }
 
-        if (run.HasFailed)
+        if (startsOver && run.Suspension is { HasEnded: false })
+        {
+            return ResultCode.InvalidState;
+        }
+
+        if (run.HasFailed || (startsOver && (run.HasSavedState || run.Saved?.Children.Count > 0)))
         {
             run.HasFailed = false;
             run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.RateLimitedReturns = 0;
+            state.Waits.NoteRequeue(run, startsOver);
             PutAt(run, dueMs, isDelay: true);
         }
 
@@ -82,6 +89,10 @@ internal sealed class ChangeRules(ModelState state)
         {
             case RunState.Leased:
                 return ResultCode.InvalidState;
+            case var _ when !state.Exists(run):
+                // Only a pin keeps the job, so its retention does not start again.
+                (run.IsDeleted, run.Detail) = (true, default);
+                return ResultCode.Done;
             case RunState.Succeeded or RunState.Expired or RunState.Cancelled:
                 run.IsDeleted = true;
                 run.Detail = default;
@@ -108,7 +119,7 @@ internal sealed class ChangeRules(ModelState state)
         {
             return change.IsByOwner
                 ? ResultCode.AlreadyFinished
-                : Requeue(run, dueMs, change.DueIsDelay, change.AllowDuplicateRun);
+                : RequeueFinished(run, dueMs, change.DueIsDelay, change.AllowDuplicateRun, startsOver: false);
         }
 
         PutAt(run, dueMs, change.DueIsDelay);
@@ -136,7 +147,7 @@ internal sealed class ChangeRules(ModelState state)
         return ResultCode.Done;
     }
 
-    private ResultCode Requeue(ModelRun run, long dueMs, bool isDelay, bool acceptsDoubleRun)
+    private ResultCode RequeueFinished(ModelRun run, long dueMs, bool isDelay, bool acceptsDoubleRun, bool startsOver)
     {
         if (run.State is not (RunState.Dead or RunState.Unknown))
         {
@@ -178,6 +189,13 @@ internal sealed class ChangeRules(ModelState state)
             ModelState.Rehome(run, queue);
         }
 
+        state.Waits.NoteRequeue(run, startsOver);
+        Revive(run, owner, dueMs, isDelay);
+        return ResultCode.Done;
+    }
+
+    private void Revive(ModelRun run, ModelSchedule? owner, long dueMs, bool isDelay)
+    {
         KeepLastLease(run);
         if (ModelState.BatchOpenedBy(run) is { IsCancelled: false } batch)
         {
@@ -201,7 +219,11 @@ internal sealed class ChangeRules(ModelState state)
         run.Holder = 0;
         PutAt(run, dueMs, isDelay);
         state.Keys.Take(run);
-        return ResultCode.Done;
+        state.ReportStatus(run);
+        if (run.Batch is { } joined)
+        {
+            state.ReportStatus(joined);
+        }
     }
 
     // Copies the last lease to the attempt history before the run's outcome record is removed.

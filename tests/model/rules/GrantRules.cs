@@ -25,6 +25,7 @@ internal sealed class GrantRules(ModelState state)
         }
 
         Expect.Code(result, ResultCode.Done);
+        session.ReadsSavedState = grant is GrantResumableLeases;
         var credit = new Credit(grant, session);
         for (var granted = 0L; granted < result.ReturnValue;)
         {
@@ -87,7 +88,7 @@ internal sealed class GrantRules(ModelState state)
         if (_quarantines.MustWait(session, run.Queue) || _quarantines.MustPass(session, run))
         {
             throw new ModelMismatchException(
-                $"{run} was granted to session {session.Number}, which has failed too often.");
+                $"{run} was granted to session {session.Number}, which has failed too often or cannot read it.");
         }
 
         _quarantines.PassOver(session);

@@ -20,7 +20,10 @@ internal sealed class KeySettingsRules(ModelState state)
     {
         var isResume = set.UntilMs <= state.ClockMs;
         var version = new ModelVersion($"pause by {set.Source}: {set.Queue}\0{set.Key}", set.Version);
-        var change = new Change(set.Queue, set.Key, version, isResume, isResume || set.Source != PauseSource.Handler);
+        var change = new Change(set.Queue, set.Key, version, isResume, isResume || set.Source != PauseSource.Handler)
+        {
+            IsByOperator = set.Source == PauseSource.Operator,
+        };
         if (Admit(set.Namespace, change, result) is not { } queue)
         {
             return;
@@ -95,7 +98,7 @@ internal sealed class KeySettingsRules(ModelState state)
         from pause in settings.Value.Pauses.Values
         select (queue, settings.Key, pause);
 
-    // Checks the result code. Returns the queue if the change was accepted.
+    // Checks the result code. Returns the queue if the change was accepted and the queue exists.
     private ModelQueue? Admit(string name, Change change, Result result)
     {
         if (!state.Namespaces.TryGetValue(name, out var space))
@@ -108,11 +111,12 @@ internal sealed class KeySettingsRules(ModelState state)
         var settings = queue?.SettingsOf(change.Key) ?? new ModelKeySettings();
         var mayAddKey = !change.IsRemoval && change.Key.Length > 0;
         var removesSetting = change.IsRemoval && !settings.IsEmpty;
+        var recordsOnlyVersion = queue is null && change is { IsRemoval: true, IsVersioned: true, Key.Length: > 0 };
+        var isOverQuota = !change.IsByOperator && space.KeyOverrideCount >= space.Limits.KeyOverrides;
         var code = !change.IsValid ? ResultCode.OutOfBounds
             : space.Versions.IsSuperseded(change.Version) ? ResultCode.Superseded
-            : queue is null && !(mayAddKey && space.CreateQueues) ? ResultCode.QueueNotFound
-            : mayAddKey && !settings.UsesQuota && space.KeyOverrideCount >= space.Limits.KeyOverrides
-                ? ResultCode.KeyOverrideQuotaExceeded
+            : queue is null && !recordsOnlyVersion && !(mayAddKey && space.CreateQueues) ? ResultCode.QueueNotFound
+            : mayAddKey && !settings.UsesQuota && isOverQuota ? ResultCode.KeyOverrideQuotaExceeded
             : removesSetting ? space.CapacityForRemoval(change.Version)
             : space.CapacityFor(change.Version, state, result.Code);
         if (code != ResultCode.Done)
@@ -121,9 +125,10 @@ internal sealed class KeySettingsRules(ModelState state)
             return null;
         }
 
-        queue = space.FindOrCreate(change.Queue, state);
-        Expect.Code(result, queue is null ? ResultCode.QueueQuota : ResultCode.Done);
-        if (queue is not null)
+        queue = recordsOnlyVersion ? null : space.FindOrCreate(change.Queue, state);
+        var isAccepted = recordsOnlyVersion || queue is not null;
+        Expect.Code(result, isAccepted ? ResultCode.Done : ResultCode.QueueQuota);
+        if (isAccepted)
         {
             space.Record(change.Version, removesSetting, state.SteadyMs);
         }
@@ -131,5 +136,10 @@ internal sealed class KeySettingsRules(ModelState state)
         return queue;
     }
 
-    private sealed record Change(string Queue, string Key, ModelVersion Version, bool IsRemoval, bool IsValid);
+    private sealed record Change(string Queue, string Key, ModelVersion Version, bool IsRemoval, bool IsValid)
+    {
+        public bool IsByOperator { get; init; }
+
+        public bool IsVersioned => Version.Number > 0;
+    }
 }

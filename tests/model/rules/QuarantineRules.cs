@@ -50,7 +50,8 @@ internal sealed class QuarantineRules(ModelState state)
 
     /// <summary>True if the run must not be granted to this session and should be left for another one.</summary>
     public bool MustPass(ModelSession session, ModelRun run) =>
-        IsRetryForAnother(session, run) || (StartsOnce(run) && MayNotRisk(session, run.Queue));
+        IsRetryForAnother(session, run) || (StartsOnce(run) && MayNotRisk(session, run.Queue))
+        || (run.HasSavedState && !session.ReadsSavedState);
 
     /// <summary>
     /// Marks the runs that the engine may have skipped when granting to this session. The model no longer knows their
@@ -58,7 +59,7 @@ internal sealed class QuarantineRules(ModelState state)
     /// </summary>
     public void PassOver(ModelSession session)
     {
-        if (!state.HasFailures)
+        if (!state.HasFailures && (session.ReadsSavedState || state.Waits.Holders.Count == 0))
         {
             return;
         }

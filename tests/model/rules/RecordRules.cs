@@ -120,6 +120,7 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
             && job[0].Spec.Unique?.Scope == run.Spec.Spec.Unique?.Scope
             && job[0].Spec.OnSuccess.Span.SequenceEqual(run.Spec.Spec.OnSuccess.Span)
             && job[0].Spec.OnDead.Span.SequenceEqual(run.Spec.Spec.OnDead.Span)
+            && job[0].Spec.After.Span.SequenceEqual(run.Spec.Spec.After.Span)
             && job[0].DueMs == run.DueMs
             && job[0].SubmittedMs == run.SubmittedMs
             && job[0].Spec.Priority == run.Priority

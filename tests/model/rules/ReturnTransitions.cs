@@ -9,6 +9,7 @@ internal sealed class ReturnTransitions(ModelState state)
     public void Release(ModelRun run, bool hasStarted, bool isPrefetched)
     {
         var hasOnlyWaited = !hasStarted && (isPrefetched || state.ClockMs >= run.LeasedMs + 1_000);
+        var isUncounted = hasOnlyWaited || run.HasSavedInLease;
         run.HasLostLease |= hasStarted;
         if (run.IsCancelling)
         {
@@ -18,9 +19,9 @@ internal sealed class ReturnTransitions(ModelState state)
         {
             state.Finish(run, RunState.Unknown, AttemptOutcome.Released);
         }
-        else if (run.FreeReturns < Limits.MaxUncountedReleases || hasOnlyWaited)
+        else if (run.FreeReturns < Limits.MaxUncountedReleases || isUncounted)
         {
-            var freeReturns = run.FreeReturns + (hasOnlyWaited ? 0 : 1);
+            var freeReturns = run.FreeReturns + (isUncounted ? 0 : 1);
             state.EndAttempt(run, AttemptOutcome.Released, default);
             run.MayHaveStarted |= hasStarted;
             run.Token = FencingToken.None;
@@ -132,6 +133,30 @@ internal sealed class ReturnTransitions(ModelState state)
         }
     }
 
+    /// <summary>Revokes the lease without using up an attempt. The run waits for the timeout at most.</summary>
+    public void Suspend(ModelRun run, long timeoutMs)
+    {
+        state.EndAttempt(run, AttemptOutcome.Suspended, default);
+        run.MayHaveStarted = true;
+        run.Token = FencingToken.None;
+        run.AckType = AckType.None;
+        run.Attempts--;
+        Wait(run, timeoutMs);
+    }
+
+    /// <summary>Ends a suspension before its timeout.</summary>
+    public void Wake(ModelRun run, long waitMs)
+    {
+        if (waitMs > 0)
+        {
+            Wait(run, waitMs);
+        }
+        else
+        {
+            Return(run);
+        }
+    }
+
     private void ReturnFree(ModelRun run, int freeReturns)
     {
         run.Attempts--;
@@ -183,5 +208,7 @@ internal sealed class ReturnTransitions(ModelState state)
         && state.ClockMs + waitMs >= schedule.NextRunMs(state.ClockMs);
 
     private bool IsTooOld(ModelRun run, long waitMs) =>
-        run.Policy.MaxAgeMs > 0 && state.ClockMs + waitMs > run.FirstDueMs + run.Policy.MaxAgeMs;
+        run.Policy.MaxAgeMs > 0 && state.ClockMs + waitMs > run.FirstDueMs + run.Policy.MaxAgeMs
+        && ((run.Suspension ?? run.Parents) is not { } wait
+            || state.SteadyMs + waitMs > wait.EndedMs + run.Policy.MaxAgeMs);
 }

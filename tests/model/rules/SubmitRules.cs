@@ -7,7 +7,7 @@ namespace Sched.Tests.Model;
 /// Rules for submits: a repeated ID creates no second job, and no job overtakes an earlier job of its key that a limit
 /// rejected.
 /// </summary>
-internal sealed class SubmitRules(ModelState state)
+internal sealed partial class SubmitRules(ModelState state)
 {
     // Due times are 40-bit millisecond values.
     private const long MaxDueMs = (1L << 40) - 2;
@@ -84,9 +84,9 @@ internal sealed class SubmitRules(ModelState state)
         ModelNamespace? space, NewJob spec, string queueName, ModelBatch? batch, ItemResult result, string about,
         RecordRules records, ResultCode? earlier = null)
     {
-        if (space is null)
+        if (space is null || HasLostParentLease(space, spec))
         {
-            Expect.Answer(result, ResultCode.NamespaceNotFound, null, about);
+            Expect.Answer(result, space is null ? ResultCode.NamespaceNotFound : ResultCode.LeaseLost, null, about);
             return;
         }
 
@@ -105,15 +105,11 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         var dueMs = spec.DueIsDelay ? state.ClockMs + spec.DueMs : spec.DueMs;
-        if (earlier is not null || dueMs > MaxDueMs)
+        var code = earlier ?? (dueMs > MaxDueMs ? ResultCode.DueOutOfRange : CheckParents(spec, batch));
+        code = code == ResultCode.Done && spec.SourceFollowUp is null ? RejectionOf(space, spec, result) : code;
+        if (code != ResultCode.Done)
         {
-            Expect.Answer(result, earlier ?? ResultCode.DueOutOfRange, null, about);
-            return;
-        }
-
-        if (spec.SourceFollowUp is null && RejectionOf(space, spec, result) is not ResultCode.Done and var full)
-        {
-            Expect.Answer(result, full, null, about);
+            Expect.Answer(result, code, null, about);
             return;
         }
 
@@ -129,9 +125,10 @@ internal sealed class SubmitRules(ModelState state)
             return;
         }
 
-        if (space.FindOrCreate(queueName, state) is not { } queue)
+        code = CheckKeyAndChildLimits(space, spec, last);
+        if (code != ResultCode.Done || space.FindOrCreate(queueName, state) is not { } queue)
         {
-            Expect.Answer(result, space.WhyNoQueue, null, about);
+            Expect.Answer(result, code == ResultCode.Done ? space.WhyNoQueue : code, null, about);
             return;
         }
 
@@ -149,15 +146,15 @@ internal sealed class SubmitRules(ModelState state)
         Expect.Number(result.DueMs, dueMs, $"The due time of {about}");
     }
 
-    // Returns the result for a job whose ID or version was used before; null for any other job. An ID is reserved while
-    // its job, or that job's batch, is retained.
+    // Returns the result for a job whose ID or version was used before; null for any other job. For a child, the first
+    // content wins.
     private (ResultCode Code, ModelRun? Old)? RepetitionOf(
         ModelNamespace space, NewJob spec, string id, ModelBatch? batch)
     {
         var old = space.RunsById.GetValueOrDefault(id);
-        old = old is not null && (state.Exists(old) || old.Batch is not null) ? old : null;
-        var isSame = old?.Spec.ContentHash == spec.ContentHash
-            && (spec.BatchName.IsEmpty || batch is null || old!.Batch == batch);
+        old = old is not null && state.IsReserved(old) ? old : null;
+        var isSame = old is not null && (old.Spec.ContentHash == spec.ContentHash || spec.ChildOf is not null)
+            && (spec.BatchName.IsEmpty || batch is null || old.Batch == batch);
         return isSame ? (ResultCode.Duplicate, old)
             : space.Versions.IsSuperseded(VersionOf(spec)) ? (ResultCode.Superseded, null)
             : old is not null ? (ResultCode.JobIdReused, old)
@@ -172,7 +169,7 @@ internal sealed class SubmitRules(ModelState state)
     private ResultCode RejectionOf(ModelNamespace space, NewJob spec, ItemResult result) =>
         result.Code == ResultCode.SubmitQuota && space.Submits.Rule.IsSet
             ? ResultCode.SubmitQuota
-            : space.CapacityFor(spec, state, VersionOf(spec), ReplacedBy(space, spec));
+            : space.CapacityFor(spec, state, VersionOf(spec), ReplacedBy(space, spec), WaitBytesOf(spec));
 
     private ModelRun? ReplacedBy(ModelNamespace space, NewJob spec) =>
         state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { IsWaiting: true } last
@@ -274,21 +271,18 @@ internal sealed class SubmitRules(ModelState state)
         space.RunsById[run.Id] = run;
         state.Keys.Take(run);
         queue.Order.NoteSubmitted(run);
+        LinkToParents(run);
         return run;
     }
 
-    // In an ordered queue, a job that is due must pass through the timing wheel if an overdue job of its key is still
-    // there. The engine may also do so whenever the wheel is behind the clock.
     private void Place(ModelRun run, RunState actual)
     {
         if (run.DueMs > state.ClockMs)
         {
+            run.WasTouched = run.IsWaitingForParents;
             state.Schedule(run, run.DueMs);
         }
-        else if (run.Queue.Order.AppliesTo(run) && state.WheelTimeMs < state.ClockMs
-            && (actual == RunState.Scheduled || state.Runs.Values.Any(other => other.Queue == run.Queue
-                && other is { State: RunState.Scheduled, MayBeReady: false } && other.Key == run.Key
-                && other.WaitsUntilMs <= state.ClockMs)))
+        else if (!run.IsWaitingForParents && state.PassesThroughWheel(run, actual))
         {
             (run.WasTouched, run.DelayEra) = (true, state.Era);
             state.Schedule(run, state.ClockMs);

@@ -86,6 +86,22 @@ internal sealed class ModelBand
     }
 
     /// <summary>
+    /// Adds a returned run that keeps its original place. With a twin, the engine may have it in two places.
+    /// </summary>
+    public void AddInOriginalOrder(ModelRun run)
+    {
+        if (run.HasTwin)
+        {
+            Twins.Add(run);
+            Passed.Add(run);
+        }
+        else
+        {
+            Returned.AddToFront(run);
+        }
+    }
+
+    /// <summary>
     /// Moves the loose runs, whose position was unknown, into their subqueues. Call this once all runs with the same
     /// due time are ready. They stay loose if a later run has already entered the subqueue.
     /// </summary>

@@ -85,6 +85,18 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
         _ => HasDead ? RunState.Dead : Run.State,
     };
 
+    public WaitTarget AsTarget => new(number, IsBatch: true);
+
+    public TargetStatus Status =>
+        !IsOver || !IsQuiet ? TargetStatus.Pending
+        : IsCancelled || Run is { State: RunState.Cancelled } ? TargetStatus.Cancelled
+        : Run is { State: RunState.Expired } ? TargetStatus.Expired
+        : HasFailed || Run is { State: not RunState.Succeeded } ? TargetStatus.Failed
+        : TargetStatus.Succeeded;
+
+    /// <summary>The status that was last reported to the batch's waiters.</summary>
+    public TargetStatus ReportedStatus { get; set; } = TargetStatus.Pending;
+
     public int BytesOf(FollowUpKind kind) =>
         (kind == FollowUpKind.OnBatchEnd ? open.Batch.Spec.OnDead : open.Batch.Spec.OnSuccess).Length;
 

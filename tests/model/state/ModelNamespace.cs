@@ -74,9 +74,10 @@ internal sealed class ModelNamespace(string name)
     }
 
     /// <summary>Returns the error code of the quota that this job would exceed, or Done if the job fits.</summary>
-    public ResultCode CapacityFor(NewJob job, ModelState state, ModelVersion version = default, ModelRun? old = null)
+    public ResultCode CapacityFor(
+        NewJob job, ModelState state, ModelVersion version = default, ModelRun? old = null, long waitBytes = 0)
     {
-        var bytes = BytesOf(job) + Versions.BytesFor(version) - (old is null ? 0 : BytesOf(old.Spec));
+        var bytes = BytesOf(job) + waitBytes + Versions.BytesFor(version) - (old is null ? 0 : BytesOf(old.Spec));
         var code = bytes <= 0 ? ResultCode.Done : CapacityFor(old is null ? 1 : null, bytes, state);
         return code == ResultCode.Done && IsFullFor(version, times: 1) ? ResultCode.VersionQuota : code;
     }
@@ -128,8 +129,9 @@ internal sealed class ModelNamespace(string name)
                 .SelectMany(batch => state.FollowUpsOf(batch).Select(batch.BytesOf)),
         ];
         var definitions = state.Schedules.Values.Where(each => each.Namespace == Name).Sum(each => BytesOf(each.Spec));
+        var usedBytes = sizes.Sum() + definitions + Versions.Bytes + state.Waits.BytesIn(Name);
         return sizes.Length + jobs > times * Limits.Jobs ? ResultCode.JobQuota
-            : sizes.Sum() + definitions + Versions.Bytes + bytes > times * Limits.PayloadBytes ? ResultCode.PayloadQuota
+            : usedBytes + bytes > times * Limits.PayloadBytes ? ResultCode.PayloadQuota
             : ResultCode.Done;
     }
 

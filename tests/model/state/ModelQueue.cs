@@ -131,7 +131,18 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
 
     public void AddCount(RunState state, int change) => _counts[state] = Count(state) + change;
 
-    public void AddReady(ModelRun run, bool isReturned) => _bands[run.Priority].Add(run, isReturned);
+    /// <summary>From feature level 2, returned runs with a key go first, in their original order.</summary>
+    public void AddReady(ModelRun run, bool isReturned, int featureLevel = FeatureLevels.Initial)
+    {
+        if (isReturned && run.Key.Length > 0 && featureLevel >= FeatureLevels.Version1)
+        {
+            _bands[run.Priority].AddInOriginalOrder(run);
+        }
+        else
+        {
+            _bands[run.Priority].Add(run, isReturned);
+        }
+    }
 
     /// <summary>
     /// Adds a run that may already be ready, at an unknown position. This happens when the engine has processed only

@@ -134,6 +134,13 @@ internal sealed class ModelRun
     /// <summary>The batch that the run belongs to.</summary>
     public ModelBatch? Batch { get; set; }
 
+    public ModelWait? Parents { get; set; }
+
+    /// <summary>The current or last suspension.</summary>
+    public ModelWait? Suspension { get; set; }
+
+    public ModelSavedState? Saved { get; set; }
+
     public long LeasedMs { get; set; }
     public ReadOnlyMemory<byte> Detail { get; set; }
 
@@ -180,7 +187,12 @@ internal sealed class ModelRun
     public bool IsLive => State is RunState.Scheduled or RunState.Ready or RunState.Leased;
     public bool IsWaiting => State is RunState.Scheduled or RunState.Ready;
 
-    /// <summary>True if the run is due but is waiting for an older run with the same unique key to finish.</summary>
+    public WaitTarget AsTarget => new(Seq, IsBatch: false);
+    public bool IsWaitingForParents => Parents is { HasEnded: false };
+    public bool HasSavedState => Saved?.LastSave is not null;
+    public bool HasSavedInLease => Saved?.LastSave?.Lease.Token == Token;
+
+    /// <summary>True if the run is due but waits for its parents, or for an older run with its unique key.</summary>
     public bool IsPaused => State == RunState.Scheduled && WaitsUntilMs == HeldMs;
 
     /// <summary>
@@ -207,7 +219,7 @@ internal sealed class ModelRun
     public bool KeepsPayload => State is RunState.Dead or RunState.Unknown;
 
     public bool IsPlain => Spec.Spec is { Policy: null, Unique: null, Key.IsEmpty: true, StartDeadlineMs: 0 }
-        && Spec.Spec.OnSuccess.IsEmpty && Spec.Spec.OnDead.IsEmpty && Schedule is null;
+        && Spec.Spec.OnSuccess.IsEmpty && Spec.Spec.OnDead.IsEmpty && Spec.Spec.After.IsEmpty && Schedule is null;
 
     public bool HasAttemptsLeft => !IsAtMostOnce && Attempts < Policy.MaxAttempts;
 

@@ -21,6 +21,7 @@ internal sealed partial class ModelState
         {
             DropFollowUps(batch);
             Batches.Remove(batch);
+            Waits.NoteChange(batch.AsTarget, TargetStatus.Gone);
             batch.Members.ToList().ForEach(static run => run.Batch = null);
         }
     }
@@ -38,6 +39,7 @@ internal sealed partial class ModelState
     {
         batch.EndedMs = SteadyMs;
         CompleteIfDone(batch);
+        ReportStatus(batch);
         if (batch is { IsQuiet: true, Run: { } first } && first != ended)
         {
             Follow(first);
@@ -82,6 +84,7 @@ internal sealed partial class ModelState
     {
         (batch.IsCancelled, batch.EndedMs) = (true, SteadyMs);
         DropFollowUps(batch);
+        ReportStatus(batch);
     }
 
     private void DropFollowUps(ModelBatch batch)

@@ -1,13 +1,13 @@
 namespace Sched.Tests.Model;
 
-/// <summary>Runs that wait for an older run with the same unique key.</summary>
+/// <summary>Runs that wait for their parents, or for an older run with the same unique key.</summary>
 internal sealed partial class ModelState
 {
-    // A run with an ordered key waits in its line instead.
-    private bool MustHoldBack(ModelRun run) => Keys.AwaitedBy(run) is not null && !run.Queue.Order.AppliesTo(run);
+    // A run with an ordered key waits for an older run in its line instead.
+    private bool MustHoldBack(ModelRun run) =>
+        run.IsWaitingForParents || (Keys.AwaitedBy(run) is not null && !run.Queue.Order.AppliesTo(run));
 
-    // Blocks a due run until an older run with the same unique key has finished. Like the engine, the model does this
-    // by setting a due time beyond the maximum.
+    // Like the engine, the model blocks a due run by setting a due time beyond the maximum.
     private void HoldBack(ModelRun run)
     {
         if (!run.WasTouched)

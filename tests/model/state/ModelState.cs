@@ -16,6 +16,7 @@ internal sealed partial class ModelState
     private long _orderOfCommand;
 
     public bool IsBootstrapped { get; set; }
+    public int FeatureLevel { get; set; }
     public HashKey HashKey { get; set; }
     public long ClockMs { get; set; }
     public long WheelTimeMs { get; set; }
@@ -132,6 +133,13 @@ internal sealed partial class ModelState
     public bool Exists(ModelRun run) =>
         run.IsLive || run.IsBlocking || (ClockMs - SteppedMs < ExpiresMs(run) && !IsBelowFloors(run));
 
+    /// <summary>The run that currently has this lease; null if the lease has ended or never existed.</summary>
+    public ModelRun? FindLeased(LeaseRef lease) =>
+        Runs.GetValueOrDefault(lease.Seq) is { State: RunState.Leased } run
+        && (run.Token, run.Holder) == (lease.Token, lease.Session)
+            ? run
+            : null;
+
     public static long ExpiresMs(ModelRun run) =>
         run.EndedMs + (long)TimeSpan.FromHours(run.KeptHours).TotalMilliseconds;
 
@@ -167,7 +175,7 @@ internal sealed partial class ModelState
         run.Order = PlaceOf(isNew);
         run.ReadyMs = readyMs;
         run.TakePlace(readyMs);
-        run.Queue.AddReady(run, isReturned);
+        run.Queue.AddReady(run, isReturned, FeatureLevel);
         EntriesMade++;
     }
 
@@ -333,6 +341,7 @@ internal sealed partial class ModelState
             : failed;
         (run.End, run.Detail, run.ReplacedBy) = (end, detail, replacedBy?.Seq ?? 0);
         Finished.Add(run);
+        NoteFinishForWaits(run);
         if (run.Queue.IsNamespaceDeleted || opened is not null)
         {
             // No follow-up job is due: the namespace has been deleted, or the follow-up belongs to the run's batch.
@@ -372,7 +381,8 @@ internal sealed partial class ModelState
 
         HasFailures |= failures.Contains(end);
         run.HasFailed = failures.Contains(end)
-            || (run.HasFailed && end is not (AttemptOutcome.Snoozed or AttemptOutcome.RateLimited));
+            || (run.HasFailed
+                && end is not (AttemptOutcome.Snoozed or AttemptOutcome.RateLimited or AttemptOutcome.Suspended));
         run.HasLostLease |= end is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
         run.Vanishes += end == AttemptOutcome.WorkerLost ? 1 : 0;
         run.FailedMs = failures.Contains(end) ? ClockMs : run.FailedMs;
@@ -443,6 +453,9 @@ internal sealed partial class ModelState
         Leave(run);
         Changed.Add(run);
         run.State = state;
+
+        // A suspended run that becomes ready has reached its timeout.
+        Waits.End(state == RunState.Ready ? run.Suspension : null, SteadyMs);
         run.Queue.AddCount(state, 1);
         run.Queue.Order.NoteState(run, _orderOfCommand);
         Follow(run);

@@ -86,6 +86,33 @@ public sealed class AlertMonitorTests : IDisposable
     }
 
     [Fact]
+    public void A_dependent_of_a_failed_batch_has_an_alert_until_the_batch_is_accepted()
+    {
+        var (name, id) = ("b"u8.ToArray(), "b/a"u8.ToArray());
+        Propose(new OpenBatch("default", new NewJob { Id = name }));
+        Propose(new SubmitJobs("default", ["q"], [new NewJob { Id = id, BatchName = name }]));
+        Propose(new CancelJobs("default", [new JobRef(id)], Force: false));
+        Propose(new CloseBatch("default", "b"));
+        var batch = _cluster.Leader.Read(static engine => engine.Batches.ListOpenOrFailed()[0].Number);
+        var dependent = new NewJob
+        {
+            Id = "report"u8.ToArray(),
+            Spec = new JobSpec { After = new byte[1] },
+            Parents = new Parents([new WaitTarget(batch, IsBatch: true)], WaitKind.WaitOnFailure),
+        };
+        Propose(new SubmitJobs("default", ["q"], [dependent]));
+
+        _cluster.Leader.Rest(10 * Minute);
+        var alert = Assert.Single(_cluster.Opened, static alert => alert.Key.Kind == "DEPENDENTS_BLOCKED");
+        Assert.Equal("report", alert.Cause);
+        Assert.Equal(1, alert.Count);
+
+        Propose(new AcceptBatch("default", "b"));
+        _cluster.Leader.Rest(10 * Minute);
+        Assert.DoesNotContain("DEPENDENTS_BLOCKED ", _cluster.Open);
+    }
+
+    [Fact]
     public void A_calendar_in_use_has_an_alert_while_its_last_date_is_less_than_30_days_away()
     {
         var nowMs = _cluster.Leader.Host.Read(static engine => engine.EpochUnixMs + engine.Clock.NowMs);

@@ -61,7 +61,8 @@ internal sealed class LongLivedWorker(
 
     public void SendDrain() => Assert.Fail("No worker is drained.");
 
-    public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+    public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
+        Assert.Fail("Nothing was paused.");
 
     public void OnClosed(string reason) => _session = null;
 

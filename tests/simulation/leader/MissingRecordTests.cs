@@ -60,6 +60,47 @@ public sealed class MissingRecordTests : IDisposable
         Assert.NotEmpty(_reported);
     }
 
+    [Fact]
+    public void A_rate_limited_job_with_a_lost_record_is_snoozed_and_fails_no_other_ack()
+    {
+        var worker = new HoldingWorker(_leader, "mail");
+        _leader.Run(() => _leader.SubmitAsync(Namespace, "mail", jobs: 1, key: "lost"));
+        _leader.Run(() => _leader.SubmitAsync(Namespace, "mail", jobs: 1, key: "intact"));
+        _leader.Run(() => worker.ConnectAsync(slots: 2));
+        var leases = worker.Leases.OrderBy(static lease => lease.Run.Seq).ToArray();
+        _store.LostJobs.Add(leases[0].Run.Seq);
+        var acks = Array.ConvertAll(leases, static lease =>
+            new AckItem(lease.Run.Seq, lease.Token, AckType.KeyRateLimited, default) { DelayMs = 60_000 });
+
+        _leader.Run(async () =>
+            Assert.Empty((await worker.Session.AckAsync(FencingToken.None, 0, default, acks)).RejectedTokens));
+
+        Assert.Equal(
+            [RunState.Scheduled, RunState.Ready],
+            leases.Select(lease => _leader.Read(engine => engine.Runs.Find(lease.Run.Seq)!.Value.State)));
+        Assert.Equal("intact", _leader.Read(engine => engine.Keys.List(leases[0].QueueNumber, "", 9)).Single().Key);
+        Assert.NotEmpty(_reported);
+    }
+
+    [Fact]
+    public void Applying_a_rate_limited_ack_needs_no_job_record()
+    {
+        var store = new InMemoryJobStore();
+        using var host = new EngineHost(store);
+        Apply(host, new Genesis(0, new HashKey(1, 2), Guid.NewGuid(), FeatureLevels.Version1));
+        var key = "acme"u8.ToArray();
+        Apply(host, new SubmitJobs(Namespace, ["mail"], [new NewJob { Spec = new JobSpec { Key = key } }]));
+        Apply(host, new OpenSession(new SessionId(1, 1), Namespace, ["mail"], Limits.DefaultSessionTtlMs, "w"));
+        Apply(host, new GrantLeases(1, 1, 1, long.MaxValue));
+        var token = host.Read(static engine => engine.Runs.FindStartedRun(1))!.Value.LeaseToken;
+        store.LoseJob(1);
+
+        var ack = new AckItem(1, token, AckType.KeyRateLimited, default) { Key = key };
+        Apply(host, new AckRuns(1, FencingToken.None, 0, default, [ack]));
+
+        Assert.Single(host.Read(static engine => engine.Keys.Get(1, "acme").Pauses));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -167,7 +167,8 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
 
         public void SendDrain() => Assert.Fail("No worker is drained.");
 
-        public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+        public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
+            Assert.Fail("Nothing was paused.");
 
         public void OnClosed(string reason) => Assert.Equal(DisconnectReason.NotLeader, reason);
     }

@@ -23,6 +23,24 @@ public sealed class RecallTests : IDisposable
         Assert.Empty(other.RecalledQueues);
     }
 
+    [Fact]
+    public void A_keys_recall_lists_only_its_unstarted_leases_and_a_queues_recall_lists_none()
+    {
+        var worker = new HoldingWorker(_leader, "mail");
+        long[] acme = [];
+        _leader.Run(async () => acme = await _leader.SubmitAsync("default", "mail", jobs: 2, key: "acme"));
+        _leader.Run(() => _leader.SubmitAsync("default", "mail", jobs: 1, key: "globex"));
+        _leader.Run(() => worker.ConnectAsync(slots: 3));
+        var tokens = Array.ConvertAll(acme, seq => worker.Leases.Single(lease => lease.Run.Seq == seq).Token.Value);
+        worker.Session.ReportStarted([tokens[0]]);
+
+        Pause("acme");
+        Pause("");
+
+        Assert.Equal(["mail", "mail"], worker.RecalledQueues);
+        Assert.Equal([tokens[1]], worker.RecalledTokens);
+    }
+
     [Theory]
     [InlineData("acme", true)]
     [InlineData("", true)]

@@ -59,7 +59,7 @@ public sealed class WorkerSendQueueTests : IDisposable
     public void A_recall_waits_for_earlier_leases()
     {
         _outbox.Enqueue(Block(1));
-        _outbox.SendRecall(["mail"]);
+        _outbox.SendRecall(["mail"], [1]);
         _reader.Answer(1);
         Assert.Equal(["block 1", "recall mail"], _sent);
     }
@@ -135,7 +135,8 @@ public sealed class WorkerSendQueueTests : IDisposable
 
         public void SendDrain() => sent.Add("drain");
 
-        public void SendRecall(IReadOnlyList<string> queues) => sent.Add($"recall {Assert.Single(queues)}");
+        public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
+            sent.Add($"recall {Assert.Single(queues)}");
 
         public void OnClosed(string reason) => sent.Add($"ended {reason}");
     }

@@ -49,7 +49,8 @@ internal static class BlockSubmitCases
                 ($"invalid {each.Field}", new BlockSubmitCase(each.Job, ErrorReasons.InvalidField, each.Field)
                 {
                     FitsSdk = each.Field is not ("due" or "delay" or "delivery" or "unique.scope"
-                        or "unique.on_conflict"),
+                        or "unique.on_conflict" or "after.jobs" or "after.batches" or "after.on_failure"
+                        or "parent_lease" or "on_success.after"),
                 })))
             .Concat(Others())
             .ToDictionary();
@@ -113,6 +114,11 @@ internal static class BlockSubmitCases
         ("unique.version", Versioned(V1.UniqueConflict.Replace)),
         ("on_dead.unique.version", new() { OnDead = new(Versioned(V1.UniqueConflict.Latest)) { Type = "next" } }),
         ("runbook", new() { Runbook = TooLong }),
+        ("after.jobs", new() { After = new() { Jobs = { "a", "a" } } }),
+        ("after.batches", new() { After = new() { Batches = { TooLong } } }),
+        ("after.on_failure", new() { After = new() { Jobs = { "a" }, OnFailure = (V1.ParentFailure)9 } }),
+        ("parent_lease", new() { ParentLease = "none" }),
+        ("on_success.after", new() { OnSuccess = new() { Type = "next", After = new() { Jobs = { "a" } } } }),
     ];
 
     private static (string Name, BlockSubmitCase Case)[] Others() =>
@@ -142,6 +148,21 @@ internal static class BlockSubmitCases
                 await client.Batches.OpenAsync("bills");
                 await client.Batches.CloseAsync("bills");
             },
+        }),
+        ("parents", new(
+            new() { After = new() { Jobs = { "parent" }, Batches = { "bills" }, OnFailure = V1.ParentFailure.Run } })
+        {
+            Prepare = static async client =>
+            {
+                await client.SubmitAsync(new JobRequest { Id = "parent", Type = "other" });
+                await client.Batches.OpenAsync("bills");
+                await client.Batches.CloseAsync("bills");
+            },
+        }),
+        ("unknown parent", new(new() { After = new() { Jobs = { "parent" } } }, ErrorReasons.JobNotFound)),
+        ("child of a lost lease", new(new() { ParentLease = $"{new string('1', 32)}.1.1" }, ErrorReasons.LeaseLost)
+        {
+            FitsSdk = false,
         }),
         ("id of another job", new(new(), ErrorReasons.JobIdReused)
         {

@@ -91,9 +91,11 @@ internal sealed partial class ClientActor
         // Tell the checker that the job may now start again, possibly earlier than before.
         var due = _process.Clock.GetUtcNow() + TimeSpan.FromMilliseconds(_process.Random() % 500);
         var call = _world.Ask(NameOf(id), operation.Kind == OperationKind.Reschedule ? TicksOf(due) : 0, content: null);
+        var startsOver = _world.Options is { HasWaits: true, StartsAtInitialLevel: false } && operation.Job % 3 == 0;
         var results = operation.Kind switch
         {
-            OperationKind.Requeue => await _client.RequeueManyAsync([id], allowDuplicateRun: operation.Job % 2 == 0),
+            OperationKind.Requeue => await _client.RequeueManyAsync(
+                [id], allowDuplicateRun: operation.Job % 2 == 0, startOver: startsOver),
             OperationKind.Reschedule => await _client.RescheduleManyAsync([id], due),
             _ => await _client.MoveManyAsync([id], World.Queues[operation.Job % World.Queues.Length]),
         };

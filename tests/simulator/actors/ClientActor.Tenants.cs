@@ -33,7 +33,12 @@ internal sealed partial class ClientActor
             await WorkAsync(queue, ++turns * TimeSpan.FromMilliseconds(random.Between(50, 2_000)));
             if (isBatch && random.Happens(1, 2))
             {
-                await TryRequeueAsync(queue);
+                await TryChangeAsync(() => RequeueAllAsync(queue));
+            }
+
+            if (_world is { IsHealed: true, HasWrongTimes: true })
+            {
+                await TryChangeAsync(RescheduleToNowAsync);
             }
         }
         while (!await TryDeleteAsync(isForced));
@@ -107,11 +112,11 @@ internal sealed partial class ClientActor
         }
     }
 
-    private async Task TryRequeueAsync(string queue)
+    private async Task TryChangeAsync(Func<Task> change)
     {
         try
         {
-            await RetryAsync(() => RequeueAllAsync(queue));
+            await RetryAsync(change);
         }
         catch (SchedException error) when (error.Reason == ErrorReasons.NamespaceNotFound)
         {

@@ -123,6 +123,7 @@ internal sealed partial class ClientActor
                 OperationKind.Tenant => new ClientActor(_world, _process, $"tenant-{operation.Job}").LiveAsync(),
                 OperationKind.Pause => PauseAsync(World.Queues[operation.Job % World.Queues.Length]),
                 OperationKind.ChangeKey => ChangeKeyAsync(operation.Job),
+                OperationKind.SubmitDependents => TolerateAsync(() => SubmitDependentsAsync(operation)),
                 OperationKind.FinalizeUpgrade => TryFinalizeAsync(),
                 OperationKind.Requeue or OperationKind.Reschedule or OperationKind.Move => ChangeAsync(operation),
                 _ => CancelAsync(_world.Jobs.IdOf(operation.Job), operation.Kind == OperationKind.CancelByForce),
@@ -152,11 +153,13 @@ internal sealed partial class ClientActor
         }
     }
 
-    private async Task SubmitAsync(Operation operation)
-    {
-        var requests = _world.Jobs.RequestsOf(operation.Job, operation.Count, _process.Clock.GetUtcNow())
+    private Task SubmitAsync(Operation operation) => SubmitManyAsync(
+        _world.Jobs.RequestsOf(operation.Job, operation.Count, _process.Clock.GetUtcNow())
             .Where(request => operation.Count == 1 || !_world.Jobs.IsAcknowledged(request.Id!))
-            .ToArray();
+            .ToArray());
+
+    private async Task SubmitManyAsync(JobRequest[] requests)
+    {
         if (requests.Length == 1)
         {
             await SubmitAsync(requests[0]);
@@ -217,6 +220,8 @@ internal sealed partial class ClientActor
     {
         ErrorReasons.JobIdReused => ResultCode.JobIdReused,
         ErrorReasons.UniqueConflict => ResultCode.UniqueConflict,
+        ErrorReasons.JobNotFound => ResultCode.TargetNotFound,
+        ErrorReasons.DependencyCycle => ResultCode.WaitCycle,
         _ => null,
     };
 

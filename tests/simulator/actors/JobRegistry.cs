@@ -14,6 +14,10 @@ internal sealed class JobRegistry(Plan.Options options)
 {
     private const ulong SeriesHigh = 0x0197f1b2_3c4d_75b1;
     private const ulong SeriesLow = 0x8a6b_0000_0000_0000;
+    private const string DependentPrefix = "dependent-";
+
+    // Parents are among this many newest jobs, because older jobs have usually finished.
+    private const int RecentJobs = 20;
 
     private static readonly RetryPolicy Impatient = new()
     {
@@ -63,6 +67,32 @@ internal sealed class JobRegistry(Plan.Options options)
         return _requests[id];
     }
 
+    public static bool IsDependent(string id) => id.StartsWith(DependentPrefix, StringComparison.Ordinal);
+
+    /// <summary>A job with parents. Some of them may not exist, so that the job is rejected.</summary>
+    /// <param name="number">Selects the job.</param>
+    /// <param name="followsPrevious">Whether the dependent with the previous number is a parent.</param>
+    /// <param name="now">The current time. Used only for the first submit.</param>
+    public JobRequest DependentOf(int number, bool followsPrevious, DateTimeOffset now)
+    {
+        var id = DependentIdOf(number);
+        if (!_requests.TryGetValue(id, out var request))
+        {
+            var random = new SeededRandom(options.Seed, $"parents of {id}");
+            string[] recent = [.. _requests.Keys.TakeLast(RecentJobs).DefaultIfEmpty("missing")];
+            var parents = Enumerable.Range(0, random.Below(3) + 1).Select(
+                i => i == 0 && followsPrevious ? DependentIdOf(number - 1) : recent[random.Below(recent.Length)]);
+            request = Draw(id, now) with
+            {
+                After = WaitTargets.ForJobs(parents.Distinct().ToArray()),
+                OnParentFailure = (ParentFailure)random.Below(3),
+            };
+            _requests.Add(id, request);
+        }
+
+        return request;
+    }
+
     /// <summary>The unique key of the operation with this version.</summary>
     public static string KeyOf(int version) => string.Create(CultureInfo.InvariantCulture, $"reminder-{version % 2}");
 
@@ -103,6 +133,9 @@ internal sealed class JobRegistry(Plan.Options options)
 
         return Enumerable.Range(first, count).Select(job => RequestOf(job, now));
     }
+
+    private static string DependentIdOf(int number) =>
+        string.Create(CultureInfo.InvariantCulture, $"{DependentPrefix}{number}");
 
     private JobRequest Draw(string id, DateTimeOffset now)
     {

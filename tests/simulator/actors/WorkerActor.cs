@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 using Sched.Sdk;
 using Sched.Tests.Checker.History;
@@ -6,7 +7,7 @@ using Sched.Tests.Simulator.Clock;
 namespace Sched.Tests.Simulator.Actors;
 
 /// <summary>One incarnation of a worker process: the real worker, with handlers that behave randomly.</summary>
-internal sealed class WorkerActor : IWorkerActor, IJobObserver
+internal sealed partial class WorkerActor : IWorkerActor, IJobObserver
 {
     // After this many consecutive failures the cluster may withhold jobs from a worker: see "Worker quarantine" in
     // docs/reference/state-machine.md.
@@ -128,6 +129,7 @@ internal sealed class WorkerActor : IWorkerActor, IJobObserver
         Ttl = TimeSpan.FromMilliseconds(_world.Options.TtlMs),
         StopTimeout = TimeSpan.FromSeconds(2),
         StopGrace = TimeSpan.FromMilliseconds(500),
+        ReadsSavedState = !IsOld,
         Observer = this,
     };
 
@@ -136,21 +138,32 @@ internal sealed class WorkerActor : IWorkerActor, IJobObserver
         var (time, options, name) = (_process.Clock, _world.Options, job.ExecutionId);
         _running++;
         _world.Saw(new HandlerStarted(
-            _world.Timeline.Now, _process.FullName, name, job.FencingToken, $"{job.Namespace}/{job.Queue}"));
+            _world.Timeline.Now, _process.FullName, name, job.FencingToken, $"{job.Namespace}/{job.Queue}")
+        {
+            SavedState = IsOld ? "" : Encoding.UTF8.GetString(job.SavedState.Span),
+        });
         using var told = stop.Register(() =>
             _world.Saw(new HandlerStopped(_world.Timeline.Now, name, job.FencingToken)));
         var random = new SeededRandom(options.Seed, $"{job.Id}/{job.Attempt}/{job.FencingToken}");
         var isLong = random.Happens(options.LongHandlers, 1_000);
         var durationMs = isLong ? random.Between(500, 4_000) : random.Below(options.HandlerMsMax);
         var isStubborn = random.Happens(1, 10);
+        List<string> targets;
         try
         {
             await Task.Delay(TimeSpan.FromMilliseconds(durationMs), time, isStubborn ? CancellationToken.None : stop);
+            targets = await UseWaitsAsync(job);
         }
         finally
         {
             _running--;
             _world.Saw(new HandlerEnded(_world.Timeline.Now, name, job.FencingToken));
+        }
+
+        // The handler has ended by now, because the job can start again before the response arrives.
+        if (targets.Count > 0)
+        {
+            await TrySuspendAsync(job, targets);
         }
 
         var draw = random.Below(1_000) - options.RetriesPerMille;
@@ -173,7 +186,7 @@ internal sealed class WorkerActor : IWorkerActor, IJobObserver
         }
 
         var random = new SeededRandom(_world.Options.Seed, $"rate limit {job.FencingToken}");
-        var isLong = _world.Options.HasShortHandlerPauses && random.Happens(1, 3);
+        var isLong = _world.Options.HasShortHandlerPauses && _space == "default" && random.Happens(1, 3);
         var delay = TimeSpan.FromMilliseconds(isLong ? 1_800_000 : random.Between(1, 2_000));
         var perMille = wasStopped ? 500 : job.Key.Length > 0 ? 30 : 5;
         return random.Happens(1, 1_000) ? JobResult.RateLimited(delay, wholeQueue: true)

@@ -12,7 +12,7 @@ namespace Sched.Tests.Simulator.Actors;
 /// A worker that follows the polling protocol of the HTTP API. It keeps its session IDs for life, also after a
 /// suspension. Some of its polls are abandoned, and the network delivers late copies of others.
 /// </summary>
-internal sealed class PollingWorker(World world, Process process, History history) : IWorkerActor
+internal sealed partial class PollingWorker(World world, Process process, History history) : IWorkerActor
 {
     private const int SlotsPerQueue = 2;
 
@@ -58,6 +58,7 @@ internal sealed class PollingWorker(World world, Process process, History histor
                 Wait = Duration.FromTimeSpan(PollWait),
                 SessionTtl = Duration.FromTimeSpan(SessionTtl),
                 HeldLeases = { held.Keys },
+                Capabilities = { "saved_state" },
                 Once = queue == Queues.Continue,
             };
             if (!world.IsHealed && _random.Happens(1, 3))
@@ -98,7 +99,12 @@ internal sealed class PollingWorker(World world, Process process, History histor
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         var run = _handler.Begin(job.Id, queue, job.FencingToken, job.Attempt);
         world.Run(process, () => RenewAsync(job.Lease, run, stop));
-        var outcome = await _handler.RunAsync(run, job.Payload.Memory, stop.Token);
+        var outcome = await _handler.RunAsync(run, new ScriptedLease(this, job), stop.Token);
+        if (outcome == HandlerOutcome.Suspended)
+        {
+            return;
+        }
+
         run.AckRejection = await AckAsync(outcome switch
         {
             HandlerOutcome.Success => new() { Lease = job.Lease, Success = ByteString.Empty },
@@ -131,36 +137,42 @@ internal sealed class PollingWorker(World world, Process process, History histor
     }
 
     // Returns the reason for a rejection; null if the ack was accepted.
-    private async Task<string?> AckAsync(AckLeaseRequest ack)
+    private async Task<string?> AckAsync(AckLeaseRequest ack) => (await RetryAsync(() => SendAsync(ack))).Rejection;
+
+    private async Task<(T? Response, string? Rejection)> RetryAsync<T>(
+        Func<Task<(T? Response, string? Rejection)>> send)
+        where T : class
     {
         while (true)
         {
-            var reply = await SendAsync(ack);
-            if (reply != default)
+            var reply = await send();
+            if (reply.Response is not null || reply.Rejection is not null)
             {
-                return reply.Rejection;
+                return reply;
             }
 
             await WaitAsync(RetryPause);
         }
     }
 
+    private static WorkerService.WorkerServiceClient Workers(CallInvoker node) => new(node);
+
     private Task<(PollJobsResponse?, string?)> SendAsync(PollJobsRequest request, TimeSpan timeout) =>
-        CallAsync((node, token) => node.PollJobsAsync(request, cancellationToken: token), timeout);
+        CallAsync((node, token) => Workers(node).PollJobsAsync(request, cancellationToken: token), timeout);
 
     private Task<(AckLeaseResponse? Response, string? Rejection)> SendAsync(AckLeaseRequest request) =>
-        CallAsync((node, token) => node.AckLeaseAsync(request, cancellationToken: token), CallTimeout);
+        CallAsync((node, token) => Workers(node).AckLeaseAsync(request, cancellationToken: token), CallTimeout);
 
     // Calls a random node, like a load balancer. Returns the response, the reason for a rejection, or neither.
     private async Task<(T?, string?)> CallAsync<T>(
-        Func<WorkerService.WorkerServiceClient, CancellationToken, AsyncUnaryCall<T>> start, TimeSpan timeout)
+        Func<CallInvoker, CancellationToken, AsyncUnaryCall<T>> start, TimeSpan timeout)
         where T : class
     {
         var node = world.Network.Connect(process, SchedNode.ApiOf(_random.Below(world.Options.AllNodes) + 1));
         using var limit = new CancellationTokenSource(timeout, process.Clock);
         try
         {
-            return (await start(new WorkerService.WorkerServiceClient(node), limit.Token).ResponseAsync, null);
+            return (await start(node, limit.Token).ResponseAsync, null);
         }
         catch (RpcException error) when (
             error.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted)

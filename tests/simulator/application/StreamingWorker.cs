@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Sched.Sdk;
 using Sched.Tests.BlackBox;
 using Sched.Tests.Simulator.Clock;
@@ -10,8 +11,11 @@ internal sealed class StreamingWorker(World world, Process process, History hist
     private readonly ScriptedHandler _handler = new(history, process, world.Options.Slots);
     private readonly Dictionary<long, HandlerRun> _runs = [];
     private readonly CancellationTokenSource _stop = new();
+    private SchedClient? _client;
 
     public Process Process => process;
+
+    private SchedClient Client => _client ??= new SchedClient(ClientActor.OptionsOf(world, process));
 
     public void Start(Action stopped) => world.Run(process, async () =>
     {
@@ -46,7 +50,7 @@ internal sealed class StreamingWorker(World world, Process process, History hist
     private async ValueTask<JobResult> HandleAsync(JobContext job, CancellationToken stop)
     {
         var run = _runs[job.FencingToken] = _handler.Begin(job.Id, job.Queue, job.FencingToken, job.Attempt);
-        return await _handler.RunAsync(run, job.Payload, stop) switch
+        return await _handler.RunAsync(run, new ScriptedLease(this, job), stop) switch
         {
             HandlerOutcome.Success => JobResult.Success(),
             HandlerOutcome.Retry => JobResult.Retry("Not now."),
@@ -63,5 +67,30 @@ internal sealed class StreamingWorker(World world, Process process, History hist
 
     public void OnLost(JobContext job)
     {
+    }
+
+    private sealed class ScriptedLease(StreamingWorker worker, JobContext job) : IScriptedLease
+    {
+        public ReadOnlyMemory<byte> Payload => job.Payload;
+
+        public ReadOnlyMemory<byte> SavedState => job.SavedState;
+
+        public Task SaveAsync(byte[] state) => job.SaveStateAsync(state);
+
+        public async Task<(string Id, bool IsDuplicate)> SubmitChildAsync(string name, ByteString payload)
+        {
+            var child = await worker.Client.SubmitAsync(new JobRequest
+            {
+                Id = name,
+                ChildOf = job,
+                Type = Script.Type,
+                Queue = Queues.Plain,
+                Payload = payload.Memory,
+            });
+            return (child.Id, child.IsDuplicate);
+        }
+
+        public Task SuspendAsync(byte[] state, IReadOnlyList<string> jobs, TimeSpan timeout) =>
+            job.SuspendAsync(state, WaitTargets.ForJobs(jobs), timeout);
     }
 }

@@ -34,6 +34,7 @@ internal sealed class CaseGenerator(ulong seed)
     private readonly SeededRandom _keys = new(seed, "unique keys");
     private readonly SeededRandom _calendars = new(seed, "calendars");
     private readonly SeededRandom _keySettings = new(seed, "key settings");
+    private readonly SeededRandom _waits = new(seed, "waits");
 
     public Case Draw()
     {
@@ -103,6 +104,8 @@ internal sealed class CaseGenerator(ulong seed)
         // Half of the cases have key settings, and a quarter of those get the feature level for them only later.
         var share = _keySettings.Below(8);
         options = options with { HasKeySettings = share < 4, StartsAtInitialLevel = share == 0 };
+        var hasWaits = _waits.Happens(1, 2);
+        options = options with { HasWaits = hasWaits, HasOldWorker = hasWaits && _waits.Happens(1, 2) };
         return _isSpike ? AsSpike(options) : options;
     }
 
@@ -115,6 +118,8 @@ internal sealed class CaseGenerator(ulong seed)
         HasLimits = false,
         IsOrdered = false,
         HasKeySettings = false,
+        HasWaits = false,
+        HasOldWorker = false,
         OddDuesPerMille = 10,
         RetriesPerMille = Math.Min(options.RetriesPerMille, 10),
         ReleasesPerMille = Math.Min(options.ReleasesPerMille, 10),
@@ -300,6 +305,7 @@ internal sealed class CaseGenerator(ulong seed)
             .. options.HasSchedules && _calendars.Happens(1, 2) ? DrawCalendarOperations(options) : [],
             .. options.HasKeySettings ? DrawKeyChanges(options) : [],
             .. options.StartsAtInitialLevel ? DrawUpgrades(options) : [],
+            .. options.HasWaits ? DrawDependents(options) : [],
         ];
     }
 
@@ -309,6 +315,17 @@ internal sealed class CaseGenerator(ulong seed)
         for (var at = 200; at < options.SafetyMs; at += (int)_keySettings.Between(1, 1_500))
         {
             yield return new Operation(at, _keySettings.Below(options.Clients) + 1, OperationKind.ChangeKey, ++number);
+        }
+    }
+
+    private IEnumerable<Operation> DrawDependents(Options options)
+    {
+        var number = 0;
+        for (var at = 600; at < options.SafetyMs; at += (int)_waits.Between(1, 2_500))
+        {
+            var (client, count) = (_waits.Below(options.Clients) + 1, _waits.Below(3) + 1);
+            yield return new Operation(at, client, OperationKind.SubmitDependents, number, count);
+            number += count;
         }
     }
 

@@ -70,6 +70,9 @@ internal enum OperationKind
 
     /// <summary>Raises the feature level, if all members are reachable.</summary>
     FinalizeUpgrade,
+
+    /// <summary>Submits a chain of dependents in one call. The first job's parents are recent jobs.</summary>
+    SubmitDependents,
 }
 
 /// <summary>A planned client operation.</summary>

@@ -38,6 +38,7 @@ internal sealed record Options
         + ClientTimeoutMs
         + (HasTenants ? 60_000 : 0)
         + (HasKeySettings ? 30_000 + SafetyMs : 0)
+        + (HasWaits ? 60_000 + SafetyMs : 0)
         + (2 * ((AttemptsMax * BackoffMsMax) + TtlMs + (RulesPerMille > 0 ? 60_000 : 0)));
 
     public int TtlMs { get; init; } = 3_000;
@@ -99,6 +100,12 @@ internal sealed record Options
 
     /// <summary>If true, keys get overrides, keys and queues are paused, and handlers report rate limits.</summary>
     public bool HasKeySettings { get; init; }
+
+    /// <summary>If true, jobs have parents, and handlers save state, submit children and suspend their jobs.</summary>
+    public bool HasWaits { get; init; }
+
+    /// <summary>If true, the second worker cannot read saved state.</summary>
+    public bool HasOldWorker { get; init; }
 
     /// <summary>If true, the cluster starts at feature level 1, and an operator tries to raise the level.</summary>
     public bool StartsAtInitialLevel { get; init; }

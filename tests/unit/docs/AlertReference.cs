@@ -21,7 +21,10 @@ internal static class AlertReference
         AddAlerts(page, "Namespace alerts", typeof(AlertKinds), kind =>
         {
             var alert = formatter.Format(
-                new Alert(new AlertKey("NAMESPACE", kind, "NAME"), FiringSinceMs: 0, Count: 1) { Cause = "QUEUE" });
+                new Alert(new AlertKey("NAMESPACE", kind, "NAME"), FiringSinceMs: 0, Count: 1)
+                {
+                    Cause = kind == AlertKinds.DependentsBlocked ? "ID" : "QUEUE",
+                });
 
             // This text depends on the alert's jobs.
             alert.Unaffected = "";

@@ -48,7 +48,7 @@ internal static class LimitReference
             nameof(MaxKeyWeight), nameof(DefaultKeyOverrideQuota), nameof(MaxKeySettings), nameof(MaxPauseMs),
             nameof(MinHandlerPauseMs), nameof(DefaultMaxHandlerPauseMs), nameof(MaxHandlerPauseMs),
             nameof(MaxFreeRateLimitedReturns), nameof(MaxHandlerPausedKeysPerNamespace),
-            nameof(MaxHandlerPausedKeys))),
+            nameof(MaxHandlerPausedKeys), nameof(MaxKeySettingsForOperatorPause))),
         ("Schedules", [
             .. In(typeof(ScheduleRequestConverter), nameof(ScheduleRequestConverter.MaxNameChars)),
             .. In(
@@ -65,6 +65,12 @@ internal static class LimitReference
         ("Calendars", InEngine(nameof(MaxCalendarBytes), nameof(MaxCalendarsPerNamespace), nameof(MaxCalendars))),
         ("Batches", InEngine(
             nameof(MaxJobsPerBatch), nameof(MaxLiveBatchesPerNamespace), nameof(MaxRetainedBatchesPerNamespace))),
+        ("Saved state, dependencies and suspensions", InEngine(
+            nameof(MaxSavedStateBytes), nameof(MaxSavedStates), nameof(MaxSavedStatesPerNamespace),
+            nameof(MaxWaitReferences), nameof(MaxWaitReferencesPerNamespace),
+            nameof(MaxWaitTargets), nameof(MaxChildrenPerJob),
+            nameof(MaxSuspensionsPerJob), nameof(MinSuspensionMs), nameof(DefaultSuspensionMs),
+            nameof(MaxSuspensionMs), nameof(QuotaBytesPerWaitTarget))),
         ("Namespaces", InEngine(
             nameof(DefaultQueueQuota), nameof(DefaultScheduleQuota), nameof(MaxPoliciesPerNamespace),
             nameof(MaxRunningBulkOperations))),

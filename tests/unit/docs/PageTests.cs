@@ -8,7 +8,7 @@ namespace Sched.Tests.Docs;
 /// <summary>Checks the links, code fences and size of the Markdown pages.</summary>
 public sealed partial class PageTests
 {
-    private const int HandWrittenWordsMax = 51_000;
+    private const int HandWrittenWordsMax = 52_500;
 
     private static readonly Dictionary<string, MarkdownPage> Pages =
         Repository.Files(".md").ToDictionary(static path => path, static path => new MarkdownPage(path));

@@ -53,6 +53,20 @@ internal sealed class FakeWorkerStream : IClientStreamWriter<WorkerMessage>, IAs
         }
     }
 
+    /// <summary>Like <see cref="Next"/>, for a message that the worker sends only after real I/O.</summary>
+    public WorkerMessage WaitForNext(WorkerMessage.KindOneofCase kind)
+    {
+        while (true)
+        {
+            SpinWait.SpinUntil(() => _fromWorker.HasNext, TimeSpan.FromSeconds(30));
+            var message = _fromWorker.Next();
+            if (message.KindCase == kind)
+            {
+                return message;
+            }
+        }
+    }
+
     /// <summary>Returns whether a message of this kind has arrived, and skips the messages before it.</summary>
     public bool HasNext(WorkerMessage.KindOneofCase kind)
     {

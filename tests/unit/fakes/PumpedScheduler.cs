@@ -19,7 +19,7 @@ internal sealed class PumpedScheduler : TaskScheduler
     {
         for (var i = 0; i < MaxTasksPerRun; i++)
         {
-            if (!_queue.TryDequeue(out var task))
+            if (Dequeue() is not { } task)
             {
                 return;
             }
@@ -60,4 +60,12 @@ internal sealed class PumpedScheduler : TaskScheduler
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
 
     protected override IEnumerable<Task> GetScheduledTasks() => [.. _queue];
+
+    private Task? Dequeue()
+    {
+        lock (_queue)
+        {
+            return _queue.TryDequeue(out var task) ? task : null;
+        }
+    }
 }

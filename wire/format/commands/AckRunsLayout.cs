@@ -5,9 +5,9 @@ namespace Sched.Wire.Format;
 
 /// <summary>
 /// Binary layout: <c>session 4 | first token 8 | count varint | bitmap, count bits | mean run time us varint | n x (seq
-/// varint | token 8 | ack type 1 | detail | delay ms varint? | session 4? | run time ms varint?)</c>. The upper bits of
-/// the ack type byte say which of the optional fields are present. A command that acks only successes takes about 18
-/// bytes, plus one bit per run.
+/// varint | token 8 | ack type 1 | detail | delay ms varint? | session 4? | run time ms varint? | key?)</c>. The upper
+/// bits of the ack type byte say which of the optional fields are present. Only <see cref="AckType.KeyRateLimited"/>
+/// has a key. A command that acks only successes takes about 18 bytes, plus one bit per run.
 /// </summary>
 internal static class AckRunsLayout
 {
@@ -75,6 +75,7 @@ internal static class AckRunsLayout
         if (item.DelayMs != 0) { output.WriteVarint64(item.DelayMs); }
         if (item.Session != 0) { output.WriteUInt32(item.Session); }
         if (item.RunMs != 0) { output.WriteVarint32(item.RunMs); }
+        if (item.AckType == AckType.KeyRateLimited) { output.WriteBytes(item.Key.Span); }
     }
 
     private static AckItem ReadItem(ref ByteReader input)
@@ -90,6 +91,7 @@ internal static class AckRunsLayout
             DelayMs = (flags & HasDelay) != 0 ? NotZero(ref input, input.ReadVarint64("delay"), "delay") : 0,
             Session = (flags & HasSession) != 0 ? (uint)NotZero(ref input, input.ReadUInt32("session"), "session") : 0,
             RunMs = (flags & HasRunTime) != 0 ? (int)NotZero(ref input, input.ReadVarint32("run time"), "run time") : 0,
+            Key = ackType == AckType.KeyRateLimited ? input.ReadBytes("key") : default,
         };
     }
 

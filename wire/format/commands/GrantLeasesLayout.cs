@@ -19,4 +19,10 @@ internal static class GrantLeasesLayout
         input.ReadVarint32("slots"),
         input.ReadVarint32("window jobs"),
         input.ReadVarint64("window bytes"));
+
+    public static GrantResumableLeases ReadResumable(ref ByteReader input)
+    {
+        var grant = Read(ref input);
+        return new GrantResumableLeases(grant.Session, grant.Slots, grant.WindowJobs, grant.WindowBytes);
+    }
 }

@@ -26,5 +26,17 @@ internal static class LeaseLayouts
         CommandLayout.FromMethods<GrantLeases>(10, GrantLeasesLayout.Write, GrantLeasesLayout.Read),
         CommandLayout.FromMethods<AckRuns>(11, AckRunsLayout.Write, AckRunsLayout.Read),
         CommandLayout.FromMethods<ReleaseRuns>(12, ReleaseRunsLayout.Write, ReleaseRunsLayout.Read),
+        CommandLayout.FromFields(49, new SaveState(WaitLayouts.BlankLease, 0, default, ""), SerializeSave),
+        CommandLayout.FromMethods<GrantResumableLeases>(50, GrantLeasesLayout.Write, GrantLeasesLayout.ReadResumable),
     ];
+
+    private static SaveState SerializeSave(ref LayoutFields fields, SaveState save) => save with
+    {
+        Lease = WaitLayouts.SerializeLease(ref fields, save.Lease),
+        Number = fields.SerializeVarint(save.Number),
+        State = fields.Serialize(save.State),
+        Step = fields.Serialize(save.Step),
+        Suspension = fields.SerializeOptional(
+            save.Suspension, WaitLayouts.BlankSuspension, WaitLayouts.SerializeSuspension),
+    };
 }

@@ -69,7 +69,7 @@ public interface IJobClient : IJobWriter
     /// <summary>Runs a dead job again, with a new set of attempts.</summary>
     /// <param name="id">The job's ID.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be requeued.</param>
-    /// <exception cref="SchedException">See <see cref="SchedClient.RequeueAsync"/>.</exception>
+    /// <exception cref="SchedException">See <c>SchedClient.RequeueAsync</c>.</exception>
     Task RequeueAsync(string id, CancellationToken cancellationToken = default);
 
     /// <summary>Changes the due time of a job that no worker holds.</summary>

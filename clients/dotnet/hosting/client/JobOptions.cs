@@ -76,6 +76,15 @@ public sealed record JobOptions
     /// <summary>The message of a job to run if this job dies; see <see cref="JobRequest.OnDead"/>.</summary>
     public object? OnDead { get; init; }
 
+    /// <inheritdoc cref="JobRequest.After"/>
+    public WaitTargets? After { get; init; }
+
+    /// <inheritdoc cref="JobRequest.OnParentFailure"/>
+    public ParentFailure? OnParentFailure { get; init; }
+
+    /// <inheritdoc cref="JobRequest.ChildOf"/>
+    public JobContext? ChildOf { get; init; }
+
     internal static JobOptions WithDelay(JobOptions? options, TimeSpan delay) =>
         Untimed(options) with { Delay = delay };
 
@@ -116,6 +125,20 @@ public sealed record JobOptions
         if (Delivery is { } delivery)
         {
             changed = changed with { Delivery = delivery };
+        }
+
+        if (After is not null || OnParentFailure is not null)
+        {
+            changed = changed with
+            {
+                After = After ?? job.After,
+                OnParentFailure = OnParentFailure ?? job.OnParentFailure,
+            };
+        }
+
+        if (ChildOf is not null)
+        {
+            changed = changed with { ChildOf = ChildOf };
         }
 
         // Headers are added, because a method-call job already has headers for its culture.

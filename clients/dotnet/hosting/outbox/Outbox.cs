@@ -26,6 +26,9 @@ internal sealed class Outbox(
         [.. (settings.Outbox?.GetInvocationList() ?? []).Select(
             connect => new OutboxDatabase((Func<IServiceProvider, DbConnection>)connect, scopes, NamespaceOf(client)))];
 
+    /// <summary>Returns the order hash of a batch's rows.</summary>
+    public static string HashOfBatch(string space, string name) => HashOf(space, "batch", name);
+
     public OutboxOperation NewSubmit(JobRequest request)
     {
         if (request.Unique is { Version: not 0 })
@@ -61,7 +64,7 @@ internal sealed class Outbox(
 
         // The rows share an ID, so that an operator can discard the batch with one DELETE.
         var id = $"batch {name} {NewId()}";
-        var orderHash = HashOf("batch", name);
+        var orderHash = HashOfBatch(NamespaceOf(client), name);
         return client.PrepareBatch(name, ToBatchJobs(jobs), onSuccess, onFinish).Select(
             prepared => new OutboxOperation(id, prepared, keyHash: null) { OrderHash = orderHash });
     }
@@ -194,7 +197,7 @@ internal sealed class Outbox(
         return (count, why);
     }
 
-    /// <summary>Returns the number of outbox jobs that wait behind a rejected job in an ordered queue.</summary>
+    /// <summary>Returns the number of outbox jobs that a rejected job blocks.</summary>
     public async Task<long> CountBlockedAsync(CancellationToken cancellationToken) =>
         (await Task.WhenAll(Databases.Select(database =>
             database.UseAsync(table => table.CountBlockedAsync(cancellationToken), cancellationToken)))).Sum();
@@ -262,10 +265,12 @@ internal sealed class Outbox(
 
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
 
+    private string HashOf(string kind, string key) => HashOf(NamespaceOf(client), kind, key);
+
     // Keys are stored as hashes, because the default collations of MySQL and SQL Server ignore case and trailing
     // spaces, and would merge different keys.
-    private string HashOf(string kind, string key) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{NamespaceOf(client)}\0{kind}\0{key}")));
+    private static string HashOf(string space, string kind, string key) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{space}\0{kind}\0{key}")));
 
     /// <summary>Inserts the operations' rows, and creates the tables if they are missing.</summary>
     private async Task InsertAsync(

@@ -10,23 +10,49 @@ namespace Sched.Hosting;
 internal sealed class OutboxOrder(SchedClient client, string space)
 {
     /// <summary>
-    /// Splits a page into rounds, to be sent one after the other. A round has at most one row of each ordered key.
-    /// Leaves out the rows that follow a row outside the page, and marks them if that row was rejected.
+    /// Splits a page into rounds, to be sent one after the other. A row comes in a later round than its
+    /// predecessors: the previous row of its ordered key, and its parents. Leaves out the rows that follow a row
+    /// outside the page, and marks them if that row was rejected.
     /// </summary>
     /// <exception cref="SchedException">The cluster is unavailable.</exception>
     public async Task<IEnumerable<IEnumerable<OutboxRow>>> PlanRoundsAsync(
         OutboxTable table, List<OutboxRow> page, CancellationToken cancellationToken)
     {
+        var rounds = page.ToDictionary(static row => row.Position, static _ => (int?)0);
+        await OrderKeysAsync(table, page, rounds, cancellationToken);
+        foreach (var row in await OutboxDependencies.LinkAsync(table, page, space, cancellationToken))
+        {
+            rounds[row.Position] = null;
+        }
+
+        // Predecessors come earlier in the page, so their rounds are final.
+        foreach (var row in page)
+        {
+            foreach (var predecessor in row.Predecessors)
+            {
+                rounds[row.Position] = rounds[row.Position] is { } own && rounds[predecessor] is { } previous
+                    ? Math.Max(own, previous + 1)
+                    : null;
+            }
+        }
+
+        return page.GroupBy(row => rounds[row.Position])
+            .Where(static round => round.Key is not null)
+            .OrderBy(static round => round.Key);
+    }
+
+    private async Task OrderKeysAsync(
+        OutboxTable table, List<OutboxRow> page, Dictionary<long, int?> rounds, CancellationToken cancellationToken)
+    {
         var keys = page.Where(static row => row is { OrderHash: not null, IsSuperseded: false })
             .ToLookup(static row => row.OrderHash!);
         if (keys.Count == 0)
         {
-            return [page];
+            return;
         }
 
         // This read follows the page's, so it sees every transaction that committed before one in the page began.
         var earlier = await table.ReadEarlierAsync(page, [.. keys.Select(static key => key.Key)], cancellationToken);
-        var rounds = page.ToDictionary(static row => row.Position, static _ => (int?)0);
         var queues = keys.Where(key => key.Count() > 1 || earlier.ContainsKey(key.Key))
             .GroupBy(static key => key.First().Queue);
         foreach (var queue in queues)
@@ -39,16 +65,17 @@ internal sealed class OutboxOrder(SchedClient client, string space)
                     rounds[row.Position] = row.Position < first ? round : null;
                 }
 
+                foreach (var (previous, row) in key.Zip(key.Skip(1)))
+                {
+                    row.Predecessors = [previous.Position];
+                }
+
                 if (rejected > 0 && key.Where(row => row.Position > rejected).ToList() is [_, ..] blocked)
                 {
                     await table.BlockAsync(blocked, rejected, cancellationToken);
                 }
             }
         }
-
-        return page.GroupBy(row => rounds[row.Position])
-            .Where(static round => round.Key is not null)
-            .OrderBy(static round => round.Key);
     }
 
     // The result is not cached, because a queue's ordering can change whenever the queue is empty.

@@ -25,7 +25,8 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
     /// <summary>
     /// Submits the oldest jobs that the cluster has room for, and returns their count. A permanently rejected job stays
-    /// in the table with the reason, and blocks only the later rows of its batch or its ordered fairness key.
+    /// in the table with the reason, and blocks only its dependents, and the later rows of its batch or its ordered
+    /// fairness key.
     /// </summary>
     /// <exception cref="SchedException">The cluster is not accepting any of the jobs right now.</exception>
     public async Task<int> RelayAsync(CancellationToken cancellationToken)
@@ -121,16 +122,16 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             return default;
         }
 
-        // A row that was not accepted stops its fairness key's rows in the later rounds.
-        var (sent, delays, stopped) = (0, new List<SchedException>(), new HashSet<string?>(StringComparer.Ordinal));
-        var (discarding, mustCommit) = (new HashSet<string?>(StringComparer.Ordinal), false);
+        // A row that was not accepted stops its successors in the later rounds.
+        var (sent, delays, accepted) = (0, new List<SchedException>(), new HashSet<long>());
+        var (discarding, mustCommit) = (new HashSet<long>(), false);
         foreach (var round in await _order.PlanRoundsAsync(table, rows, cancellationToken))
         {
-            var open = round.Where(row => !stopped.Contains(row.OrderHash)).ToList();
+            var open = round.Where(row => row.Predecessors.All(accepted.Contains)).ToList();
 
             // After a crash, a discarded row would be sent again, and could be accepted after its successors. So its
             // deletion is committed first, and the page is read again.
-            mustCommit = open.Exists(row => discarding.Contains(row.OrderHash));
+            mustCommit = open.Exists(row => discarding.Overlaps(row.Predecessors));
             if (mustCommit)
             {
                 break;
@@ -138,8 +139,9 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
             var failures = await SubmitAsync(table, open, cancellationToken);
             discarding.UnionWith(
-                open.Where(static row => row.Operation.CanBeDiscarded).Select(static row => row.OrderHash));
-            stopped.UnionWith(failures.Select(static failure => failure.Row.OrderHash));
+                open.Where(static row => row.Operation.CanBeDiscarded).Select(static row => row.Position));
+            accepted.UnionWith(open.Select(static row => row.Position));
+            accepted.ExceptWith(failures.Select(static failure => failure.Row.Position));
             delays.AddRange(failures.Select(static failure => failure.Error).Where(static error => !IsFinal(error)));
             sent += open.Count;
         }
@@ -269,7 +271,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         [LoggerMessage(1, LogLevel.Error,
             "The cluster rejected outbox job '{Id}': {Why} The job stays in the table sched_outbox. Unless it reuses "
             + "an ID or a batch name, it is submitted again at the next application startup. It can block its batch, "
-            + "or its fairness key in an ordered queue. To discard it, delete all rows with this ID.")]
+            + "its dependents, or its fairness key in an ordered queue. To discard it, delete all rows with this ID.")]
         public static partial void Rejected(ILogger logger, string id, string why);
 
         [LoggerMessage(2, LogLevel.Warning,

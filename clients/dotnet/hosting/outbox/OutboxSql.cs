@@ -15,6 +15,9 @@ internal sealed record OutboxSql
 
     public const string Reject = "UPDATE sched_outbox SET rejected = @why WHERE position = @position AND id = @id";
 
+    public const string BlockDependent =
+        "UPDATE sched_outbox SET blocked_by = @blocker WHERE position = @position AND id = @id";
+
     public const string Retry = "UPDATE sched_outbox SET rejected = NULL WHERE position = @position";
 
     public const string Inspect = $"""
@@ -44,9 +47,14 @@ internal sealed record OutboxSql
     private const string IsRejectedByOldRelay =
         "rejected LIKE 'INVALID_FIELD: The stored operation is corrupt, or was not prepared%'";
 
-    // A job that is never sent again blocks no other row. A rejected row of a batch, which has no queue, always blocks:
-    // the later rows would add jobs to another batch, or close an incomplete batch.
+    // A job that is never sent again does not block its key. A rejected row of a batch, which has no queue, always
+    // blocks: the later rows would add jobs to another batch, or close an incomplete batch.
     private const string IsBlocking = $"(rejected IS NOT NULL AND (queue IS NULL OR ({IsRetryable})))";
+
+    // Any rejected row blocks its dependents, which would otherwise wait for an older job with its ID. A blocker with
+    // another order hash can only be a parent. A dependent with the same hash is read again, and held back each time.
+    private const string IsRejectedParent = "(rejected IS NOT NULL AND (blocker.order_hash IS NULL "
+        + "OR sched_outbox.order_hash IS NULL OR blocker.order_hash <> sched_outbox.order_hash))";
 
     /// <summary>Creates the tables. Users can also run it manually; see docs/develop/outbox.md.</summary>
     public required string Tables { get; init; }
@@ -372,7 +380,7 @@ internal sealed record OutboxSql
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.
     private string IsBlocked => $"""
         (blocked_by IS NOT NULL AND EXISTS (SELECT 1 FROM sched_outbox blocker {ReadHint}
-            WHERE blocker.position = sched_outbox.blocked_by AND {IsBlocking}))
+            WHERE blocker.position = sched_outbox.blocked_by AND ({IsBlocking} OR {IsRejectedParent})))
         """;
 
     /// <summary>
@@ -389,6 +397,23 @@ internal sealed record OutboxSql
         AND order_hash IN ({string.Join(',', Enumerable.Range(0, hashes).Select(static i => $"@order{i}"))})
         GROUP BY order_hash
         """;
+
+    /// <summary>
+    /// Returns a query for the rows that precede a page or lie in its gaps, and have one of some IDs or order hashes.
+    /// It returns each row's position, ID and order hash, and 1 if the row was rejected.
+    /// </summary>
+    /// <param name="page">The positions of the page's rows, in ascending order.</param>
+    /// <param name="names">The number of IDs and order hashes: the parameters <c>@name0</c> and so on.</param>
+    public string ReadParents(long[] page, int names)
+    {
+        var list = string.Join(',', Enumerable.Range(0, names).Select(static i => $"@name{i}"));
+        return $"""
+            SELECT position, id, order_hash, CASE WHEN rejected IS NULL THEN 0 ELSE 1 END
+            FROM sched_outbox {ReadAllHint}
+            WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)}) AND namespace = @namespace
+            AND (id IN ({list}) OR order_hash IN ({list}))
+            """;
+    }
 
     /// <summary>Returns a statement that marks rows of <c>@order</c> as blocked by the row <c>@blocker</c>.</summary>
     public string Block(long[] positions) => $"UPDATE sched_outbox {ReadHint} SET blocked_by = @blocker "

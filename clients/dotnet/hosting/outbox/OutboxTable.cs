@@ -23,7 +23,13 @@ internal sealed record OutboxRow(long Position, string Id, PreparedOperation Ope
 
     /// <inheritdoc cref="OutboxOperation.OrderHash"/>
     public string? OrderHash { get; init; }
+
+    /// <summary>The positions of the rows in the same page that the cluster must accept first.</summary>
+    public IReadOnlyList<long> Predecessors { get; set; } = [];
 }
+
+/// <summary>A row that may create a parent of a later row's job.</summary>
+internal sealed record OutboxParent(long Position, string Id, string? OrderHash, bool IsRejected);
 
 /// <summary>The location of the outbox table, as resolved by a database connection.</summary>
 /// <param name="Server">The server name, as specified by the connection.</param>
@@ -42,6 +48,9 @@ internal sealed record OutboxLocation(string Server, string Schema);
 internal sealed class OutboxTable(
     DbConnection connection, DbTransaction? transaction, string space, bool isAsync = true)
 {
+    // SQL Server allows 2,100 parameters.
+    private const int MaxNamesPerQuery = 1_000;
+
     private readonly OutboxSql _sql = OutboxSql.For(connection);
 
     private (string, object) Namespace => ("@namespace", space);
@@ -129,6 +138,32 @@ internal sealed class OutboxTable(
         return rows.ToDictionary(
             static row => (string)row[0], static row => (Number(row[1]), Number(row[2])), StringComparer.Ordinal);
     }
+
+    /// <summary>Runs <see cref="OutboxSql.ReadParents"/>.</summary>
+    public async Task<List<OutboxParent>> ReadParentsAsync(
+        List<OutboxRow> page, IEnumerable<string> names, CancellationToken cancellationToken)
+    {
+        var parents = new List<OutboxParent>();
+        foreach (var some in names.Chunk(MaxNamesPerQuery))
+        {
+            var rows = await QueryAsync(
+                _sql.ReadParents(PositionsOf(page), some.Length),
+                cancellationToken,
+                [Namespace, .. some.Select(static (name, i) => ($"@name{i}", (object)name))]);
+            parents.AddRange(rows.Select(
+                static row => new OutboxParent(Number(row[0]), (string)row[1], row[2] as string, Number(row[3]) > 0)));
+        }
+
+        return parents;
+    }
+
+    /// <summary>Marks a row as blocked by the rejected row of its parent.</summary>
+    public Task BlockDependentAsync(OutboxRow row, long blocker, CancellationToken cancellationToken) => QueryAsync(
+        OutboxSql.BlockDependent,
+        cancellationToken,
+        ("@blocker", blocker),
+        ("@position", row.Position),
+        ("@id", row.Id));
 
     /// <summary>Marks rows with one order hash as blocked by the rejected row at a position.</summary>
     public Task BlockAsync(List<OutboxRow> rows, long blocker, CancellationToken cancellationToken) => QueryAsync(

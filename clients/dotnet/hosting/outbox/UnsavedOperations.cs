@@ -31,8 +31,8 @@ internal sealed class UnsavedOperations
         if (_operations.Keys.FirstOrDefault() is { } operation)
         {
             throw new InvalidOperationException(
-                $"The handler returned with unsaved job operations, such as '{operation}'. Call SaveChanges after "
-                + "jobs.In(context), or ChangeTracker.Clear to discard them.");
+                $"The handler returned or saved its state with unsaved job operations, such as '{operation}'. Call "
+                + "SaveChanges after jobs.In(context), or ChangeTracker.Clear to discard them.");
         }
     }
 }

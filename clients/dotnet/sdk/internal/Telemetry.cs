@@ -132,7 +132,7 @@ internal static class Telemetry
             return;
         }
 
-        var ack = $"{result.Kind}";
+        var ack = job.IsSuspended ? "Suspended" : $"{result.Kind}";
         var error = result.Kind is JobResultKind.Retry or JobResultKind.Fail ? ack : null;
         Running.Add(-1, TagsOf("run", job.Queue, job.Type));
         var tags = TagsOf("run", job.Queue, job.Type, error);

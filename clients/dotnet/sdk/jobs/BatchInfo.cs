@@ -72,6 +72,11 @@ public sealed class BatchInfo(V1.Batch message)
     /// </summary>
     public string WaitReason => Proto.WaitReason;
 
+    /// <summary>
+    /// The IDs of up to 100 jobs that are waiting for this batch. Only set by <see cref="BatchClient.GetAsync"/>.
+    /// </summary>
+    public IReadOnlyList<string> AwaitedBy => Proto.AwaitedBy;
+
     /// <summary>When the batch first became done; null until then.</summary>
     public DateTimeOffset? FinishedAt => Messages.ToTime(Proto.FinishedAt);
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using V1Jobs = Sched.V1.JobService.JobServiceClient;
 
 namespace Sched.Sdk;
@@ -33,20 +34,38 @@ public sealed class BulkOperationClient
     /// <param name="allowDuplicateRun">
     /// Also run jobs in the state <see cref="JobState.Unknown"/>. They may have done their work already.
     /// </param>
+    /// <param name="startOver">
+    /// Discard the jobs' saved state, and give their children new IDs. Default: they continue at their last saves.
+    /// </param>
     /// <param name="id">The operation's ID, 1 to 128 characters. Default: a new UUID.</param>
     /// <param name="cancellationToken">Cancels the request. The operation may still start.</param>
     /// <exception cref="SchedException"><see cref="ErrorReasons.InvalidField"/>.</exception>
+    [OverloadResolutionPriority(1)]
+    public Task<BulkOperation> RequeueAsync(
+        JobFilter filter,
+        TimeSpan? spreadOver = null,
+        bool allowDuplicateRun = false,
+        bool startOver = false,
+        string? id = null,
+        CancellationToken cancellationToken = default)
+    {
+        var requeue = new V1.BulkRequeue
+        {
+            SpreadOver = Messages.ToDuration(spreadOver),
+            AllowDuplicateRun = allowDuplicateRun,
+            StartOver = startOver,
+        };
+        return StartAsync(new V1.StartBulkOperationRequest { Requeue = requeue }, filter, id, cancellationToken);
+    }
+
+    /// <summary>Runs dead jobs again, with their saved state.</summary>
     public Task<BulkOperation> RequeueAsync(
         JobFilter filter,
         TimeSpan? spreadOver = null,
         bool allowDuplicateRun = false,
         string? id = null,
-        CancellationToken cancellationToken = default)
-    {
-        var requeue =
-            new V1.BulkRequeue { SpreadOver = Messages.ToDuration(spreadOver), AllowDuplicateRun = allowDuplicateRun };
-        return StartAsync(new V1.StartBulkOperationRequest { Requeue = requeue }, filter, id, cancellationToken);
-    }
+        CancellationToken cancellationToken = default) =>
+        RequeueAsync(filter, spreadOver, allowDuplicateRun, startOver: false, id, cancellationToken);
 
     /// <summary>Cancels all matching jobs; see <see cref="SchedClient.CancelAsync"/>.</summary>
     /// <param name="filter">Selects the jobs. At least one condition must be set.</param>

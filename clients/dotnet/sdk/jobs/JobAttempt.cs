@@ -58,4 +58,7 @@ public enum AttemptOutcome
 
     /// <summary>The handler reported a rate limit. A job's first 100 such reports do not count as attempts.</summary>
     RateLimited = 8,
+
+    /// <summary>The handler saved its state and waited for other jobs. This does not count as an attempt.</summary>
+    Suspended = 9,
 }

@@ -175,6 +175,29 @@ public sealed class JobInfo(V1.Job message)
     public bool IsHeldByOverride => Proto.HeldByOverride;
 
     /// <summary>
+    /// The value that the handler saved last, while the job can run again. Empty if there is none, or if
+    /// <see cref="IsRedacted"/>. Not set in list results.
+    /// </summary>
+    public ReadOnlyMemory<byte> SavedState => Proto.SavedState.Memory;
+
+    /// <summary>The step that the handler named in its last save; empty if none. Not set in list results.</summary>
+    public string Step => Proto.Step;
+
+    /// <summary>
+    /// What the job is waiting for: its parents, or the targets of its suspension. Not set in list results.
+    /// </summary>
+    public IReadOnlyList<AwaitedTarget> WaitsFor => Messages.ToAwaited(Proto.WaitsFor);
+
+    /// <summary>
+    /// True if the handler waits for <see cref="WaitsFor"/>, at most until <see cref="DueAt"/>. Not set in list
+    /// results.
+    /// </summary>
+    public bool IsSuspended => Proto.Suspended;
+
+    /// <summary>The IDs of up to 100 jobs that are waiting for this job. Not set in list results.</summary>
+    public IReadOnlyList<string> AwaitedBy => Proto.AwaitedBy;
+
+    /// <summary>
     /// The name of the API token that submitted the job. Empty for schedule runs, if no token was used, or if the token
     /// has been revoked. Not set in list results.
     /// </summary>

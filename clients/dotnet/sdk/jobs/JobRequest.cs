@@ -5,11 +5,13 @@ namespace Sched.Sdk;
 /// <summary>A job to submit.</summary>
 public sealed record JobRequest
 {
+    private readonly JobContext? _parent;
+
     /// <summary>Clones the message, so that <c>with</c> does not modify the original.</summary>
     private JobRequest(JobRequest other)
     {
         Proto = other.Proto.Clone();
-        (Due, Delay, Content) = (other.Due, other.Delay, other.Content);
+        (Due, Delay, Content, _parent) = (other.Due, other.Delay, other.Content, other._parent);
     }
 
     /// <summary>
@@ -19,10 +21,10 @@ public sealed record JobRequest
     internal V1.JobSpec Proto { get; private init; } = new();
 
     /// <summary>
-    /// Whether the client must generate the job's ID. It never does for a job in a batch, because a restarted
-    /// application would add that job again under a new ID. The cluster rejects batch jobs without an ID.
+    /// Whether the client must generate the job's ID. It never does for a job in a batch or a child, because a
+    /// restarted application would add that job again under a new ID. The cluster rejects such jobs without an ID.
     /// </summary>
-    internal bool NeedsGeneratedId => Proto.Id.Length == 0 && Proto.Batch.Length == 0;
+    internal bool NeedsGeneratedId => Proto.Id.Length == 0 && Proto.Batch.Length == 0 && Proto.ParentLease.Length == 0;
 
     /// <summary>The payload, stored as a ByteString so that record equality compares its content.</summary>
     private ByteString Content { get; init; } = ByteString.Empty;
@@ -195,6 +197,44 @@ public sealed record JobRequest
     {
         get => Messages.ToUnique(Proto.Unique);
         init => Proto.Unique = Messages.ToUnique(value);
+    }
+
+    /// <summary>
+    /// The job's parents: it starts only when they have succeeded, and reads their results with
+    /// <see cref="JobContext.GetParentsAsync"/>. They must exist, or come earlier in the same call. Not allowed in a
+    /// follow-up or a schedule. Default: none.
+    /// </summary>
+    public WaitTargets? After
+    {
+        get => Messages.ToTargets(Proto.After);
+        init => Proto.After = Messages.WithTargets(Proto.After, value);
+    }
+
+    /// <summary>
+    /// What happens if a parent in <see cref="After"/> does not succeed. Default: <see cref="ParentFailure.Wait"/>.
+    /// </summary>
+    public ParentFailure? OnParentFailure
+    {
+        get => Messages.ToParentFailure(Proto.After);
+        init
+        {
+            if (value is not null || Proto.After is not null)
+            {
+                (Proto.After ??= new V1.Dependencies()).OnFailure = Messages.ToParentFailure(value);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Makes this job a child of a running job. <see cref="Id"/> is then required and is the child's name, from which
+    /// the cluster derives the ID that the submission returns. While the parent can run again, a repeated name returns
+    /// the first job, regardless of its content. Not allowed in a batch, a follow-up, a schedule or the outbox.
+    /// Default: none.
+    /// </summary>
+    public JobContext? ChildOf
+    {
+        get => _parent;
+        init => (_parent, Proto.ParentLease) = (value, value?.LeaseHandle ?? "");
     }
 
     internal bool IsTooDeep => Wire.Api.Nesting.IsTooDeep(Proto);

@@ -20,4 +20,9 @@ public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version 
     /// record of a discarded job, so it may accept the job when it is sent again.
     /// </summary>
     public bool CanBeDiscarded => SchedClient.CanBeDiscarded(this);
+
+    /// <summary>
+    /// The parents of the operation's jobs; null if there are none. Apply the operations that create them first.
+    /// </summary>
+    public WaitTargets? After => SchedClient.FindParents(this);
 }

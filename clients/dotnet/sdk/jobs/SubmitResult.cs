@@ -15,7 +15,10 @@ public sealed record SubmitResult
         Error = error;
     }
 
-    /// <summary>The job's ID. After a transient error, submit the job again with this ID.</summary>
+    /// <summary>
+    /// The job's ID, or the name of a child that has an error. After a transient error, submit the job again with this
+    /// ID.
+    /// </summary>
     public string Id { get; }
 
     /// <summary>The job; null if there is an error.</summary>

@@ -4,7 +4,7 @@ using Google.Protobuf;
 namespace Sched.Sdk;
 
 /// <summary>The job that a handler works on.</summary>
-public sealed class JobContext
+public sealed partial class JobContext
 {
     private const int MaxNoteChars = 256;
 
@@ -161,7 +161,8 @@ public sealed class JobContext
 
     /// <summary>
     /// Creates a context for testing a handler: <c>await handler.RunAsync(order, JobContext.ForTest(),
-    /// cancellationToken)</c>.
+    /// cancellationToken)</c>. Its saves succeed, its suspensions throw <see cref="JobSuspendedException"/>, and it has
+    /// no parents or wait targets.
     /// </summary>
     /// <param name="attempt">
     /// The attempt number, starting at 1. It is also used as the <see cref="FencingToken"/>.
@@ -173,6 +174,7 @@ public sealed class JobContext
     /// </param>
     /// <param name="stopReason">The simulated reason for cancelling the handler. Default: none.</param>
     /// <param name="headers">The headers. Default: none.</param>
+    /// <param name="savedState">The value that an earlier attempt saved. Default: empty.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="attempt"/> is less than 1.</exception>
     public static JobContext ForTest(
         int attempt = 1,
@@ -180,7 +182,8 @@ public sealed class JobContext
         ReadOnlyMemory<byte> payload = default,
         DateTimeOffset? fireTime = null,
         StopReason stopReason = StopReason.None,
-        IReadOnlyDictionary<string, string>? headers = null)
+        IReadOnlyDictionary<string, string>? headers = null,
+        ReadOnlyMemory<byte> savedState = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(attempt, 1);
         ArgumentException.ThrowIfNullOrEmpty(id);
@@ -192,6 +195,7 @@ public sealed class JobContext
             Type = "test",
             Attempt = attempt,
             Payload = ByteString.CopyFrom(payload.Span),
+            SavedState = ByteString.CopyFrom(savedState.Span),
             Schedule = fireTime is null ? "" : "test",
             ScheduledFireTimeMs = occurrenceMs,
             UtcOffsetMinutes = fireTime?.TotalOffsetMinutes ?? 0,

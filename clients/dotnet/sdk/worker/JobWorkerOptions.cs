@@ -107,6 +107,12 @@ public sealed record JobWorkerOptions
     /// </summary>
     public bool IgnoreIsolation { get; init; }
 
+    /// <summary>
+    /// Whether the handlers read <see cref="JobContext.SavedState"/>. If false, the worker gets no job that has saved
+    /// state, so its handlers should not save. Default: true.
+    /// </summary>
+    public bool ReadsSavedState { get; init; } = true;
+
     /// <summary>The worker's display name. Default: machine name and process ID.</summary>
     public string Name { get; init; } = $"{Environment.MachineName}/{Environment.ProcessId}";
 

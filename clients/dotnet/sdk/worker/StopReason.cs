@@ -17,7 +17,10 @@ public enum StopReason
     /// </summary>
     LeaseLost,
 
-    /// <summary>The worker is shutting down, and <see cref="JobWorkerOptions.StopTimeout"/> has elapsed.</summary>
+    /// <summary>
+    /// The worker is shutting down, and the handler has saved its state or <see cref="JobWorkerOptions.StopTimeout"/>
+    /// has elapsed.
+    /// </summary>
     WorkerStopping,
 
     /// <summary>
@@ -25,4 +28,7 @@ public enum StopReason
     /// error <c>RUN_TIMEOUT</c>.
     /// </summary>
     RunTimeout,
+
+    /// <summary>The handler has suspended the job, which ended the lease. Its result is ignored.</summary>
+    Suspended,
 }

@@ -10,16 +10,19 @@ import {
   type StopReason,
 } from "../errors.js";
 import type { JobState } from "../handle.js";
-import { decodePayload, decodeResult, encodeResult } from "../json.js";
+import { decodePayload, decodeResult, decodeState, encodeResult } from "../json.js";
 import { runWithMiddleware } from "../middleware.js";
 import { traceRun } from "../tracing.js";
 import { invalid, milliseconds, text } from "../validation.js";
+import { awaitedTargetOf } from "../waits.js";
 import type { WireAck, WireLease } from "../wire.js";
-import type { Handler, JobContext } from "./context.js";
+import { type Handler, type JobContext, LEASES } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
 import { Lease, type LeaseServices } from "./lease.js";
 import { JobOutput } from "./output.js";
+import { StateSaver } from "./state-saver.js";
+import { runSteps } from "./steps.js";
 import { probeThreadPool } from "./thread-pool.js";
 
 // More than the cluster stores of a result or an error, so that it still detects the truncation.
@@ -45,6 +48,7 @@ export class Attempt {
   readonly #queue: string;
   readonly #lease: Lease;
   readonly #output: JobOutput;
+  readonly #saver: StateSaver;
   readonly #controller = new AbortController();
   #onAbort: (() => void) | undefined;
   #isLeftToExpire = false;
@@ -54,11 +58,20 @@ export class Attempt {
     this.#job = job;
     this.#queue = queue;
     const deadline = performance.now() + runTimeoutMs(job);
-    this.#lease = new Lease(services, services.thread, job, (reason) => {
+    const abort = (reason: StopReason) => {
       const isTimeout = reason === "CANCELLED" && performance.now() > deadline - TIMEOUT_SKEW_MS;
       this.abort(isTimeout ? "RUN_TIMEOUT" : reason);
-    });
+    };
     this.#output = new JobOutput(services, job);
+    this.#saver = new StateSaver(services.transport, job, {
+      signal: this.#controller.signal,
+      abort,
+      isWorkerStopping: () => services.isStopping(),
+      flushOutput: () => this.#output.flush(),
+    });
+    this.#lease = new Lease(services, services.thread, job, (reason) => {
+      if (!this.#saver.mayBeSuspended) abort(reason);
+    });
   }
 
   /**
@@ -69,8 +82,11 @@ export class Attempt {
   async run(previous: WireAck | undefined, pollEnded: () => Promise<unknown>): Promise<WireAck | undefined> {
     const ack = previous ?? (await this.#execute());
     await this.#output.close();
-    if ("release" in ack) await pollEnded();
-    if (!this.#isLeftToExpire) return (await this.#lease.ack(ack)) ? undefined : ack;
+    if (!this.#saver.isSuspended) {
+      if ("release" in ack) await pollEnded();
+      if (!this.#isLeftToExpire) return (await this.#lease.ack(ack)) ? undefined : ack;
+    }
+
     this.#lease.stopHeartbeats();
     return undefined;
   }
@@ -137,7 +153,8 @@ export class Attempt {
       const { middleware, deadlockDetector } = this.#services;
       const job = this.#context();
       const run = () => runWithMiddleware(middleware, job, () => handler(decodePayload(this.#job), job));
-      const result = encodeResult(await deadlockDetector.observe(job, () => traceRun(this.#job, this.#queue, run)));
+      const traced = () => traceRun(this.#job, this.#queue, run, () => this.#saver.isSuspended);
+      const result = encodeResult(await deadlockDetector.observe(job, traced));
       return { success: result && truncate(result) };
     } catch (error) {
       if (error instanceof Snooze) return { snooze: error.delay };
@@ -150,7 +167,8 @@ export class Attempt {
         return { fail: truncate((typeof error.message === "string" && error.message) || describeError(error)) };
       }
 
-      if (this.#stopReason === "WORKER_STOPPING") return { release: true };
+      // The ack of a suspended job is never sent.
+      if (this.#saver.isSuspended || this.#stopReason === "WORKER_STOPPING") return { release: true };
 
       const isAbort = signal.aborted && error instanceof Error && error.name === "AbortError";
       const description = isAbort ? messageOf(signal.reason) : describeError(error);
@@ -163,7 +181,7 @@ export class Attempt {
 
   #context(): JobContext {
     const job = this.#job;
-    return {
+    const context: JobContext = {
       id: job.id,
       type: job.type,
       queue: this.#queue,
@@ -176,13 +194,24 @@ export class Attempt {
       batch: job.batch,
       schedule: scheduleOf(job),
       signal: this.#controller.signal,
+      savedState: decodeState(job),
       progress: (percent, note = "") => {
         if (!(percent >= 0 && percent <= 100)) invalid("The progress", "between 0 and 100", percent);
         this.#lease.reportProgress(Math.floor(percent), truncate(text(note, "The note").slice(0, NOTE_CHARACTERS)));
       },
       print: (...values) => this.#output.write(format(...values)),
       parentResult: <Result>() => parentResultOf(job) as Result,
+      save: (state, options) => this.#saver.save(state, options),
+      suspend: (state, targets) => this.#saver.suspend(state, targets),
+      waitOutcome: async () => {
+        const { targets = [], timed_out: timedOut = false } = await this.#saver.listAwaited();
+        return { targets: targets.map(awaitedTargetOf), timedOut };
+      },
+      parents: async () => ((await this.#saver.listAwaited()).parents ?? []).map(awaitedTargetOf),
+      runSteps: (steps) => runSteps(context, steps),
     };
+    LEASES.set(context, job.lease);
+    return context;
   }
 }
 

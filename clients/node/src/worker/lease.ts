@@ -5,8 +5,8 @@ import type { KeepAliveThread } from "./keep-alive-thread.js";
 import type { WorkerServices } from "./settings.js";
 import type { SnoozeFallback } from "./snooze-fallback.js";
 
-// The job was reassigned or has finished.
-const LOST = ["LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED"];
+/** The job was reassigned or has finished. */
+export const LOST = ["LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED"];
 
 // The minimum time between two progress reports.
 const PROGRESS_INTERVAL_MS = 250;

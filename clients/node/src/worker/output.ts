@@ -30,7 +30,7 @@ export class JobOutput {
     this.#chunks.push(chunk);
     this.#length += chunk.length;
     this.#timer ??= setTimeout(async () => {
-      await this.#flush();
+      await this.flush();
       this.#timer = undefined;
     }, FLUSH_DELAY_MS);
   }
@@ -39,10 +39,11 @@ export class JobOutput {
   close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    return this.#flush();
+    return this.flush();
   }
 
-  #flush(): Promise<void> {
+  /** Sends the output so far. Never throws. */
+  flush(): Promise<void> {
     this.#sending = this.#sending
       .then(() => this.#send())
       .catch((error) => {

@@ -87,6 +87,7 @@ export class Poller {
       wait: `${WAIT_MS}ms`,
       session_ttl: `${settings.sessionTtlMs}ms`,
       held_leases: [...this.#running.keys(), ...this.#expiringLeases],
+      capabilities: ["saved_state"],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
     const deadline = Deadline.forRetries(RETRY_MS);

@@ -17,11 +17,13 @@ from ._errors import (
     SchedError,
     Snooze,
     SubmitManyError,
+    Suspended,
 )
 from ._handles import AsyncJobHandle, JobHandle
 from ._keys import AsyncKeys, KeyLimits, Keys, KeySettings
-from ._models import BatchInfo, BatchState, JobInfo, JobState, Pause, PauseSource, Progress
+from ._models import BatchInfo, BatchState, JobInfo, JobState, Pause, PauseSource, Progress, WaitTarget
 from ._options import (
+    After,
     DefinitionOptions,
     Duration,
     JobOptions,
@@ -32,17 +34,23 @@ from ._options import (
     ScheduleOptions,
     UniqueKey,
 )
-from ._worker.context import JobContext, StopReason, current_job
+from ._waits import AwaitedTarget, WaitOutcome
+from ._worker.context import AsyncJobContext, JobContext, StopReason, current_job
 from ._worker.settings import WorkerOptions
+from ._worker.steps import AsyncStep, Step
 from ._worker.worker import Worker
 
 __all__ = [
+    "After",
     "AsyncBatch",
     "AsyncCalendars",
+    "AsyncJobContext",
     "AsyncJobDefinition",
     "AsyncJobHandle",
     "AsyncKeys",
     "AsyncSched",
+    "AsyncStep",
+    "AwaitedTarget",
     "Batch",
     "BatchInfo",
     "BatchState",
@@ -77,9 +85,13 @@ __all__ = [
     "SchedError",
     "ScheduleOptions",
     "Snooze",
+    "Step",
     "StopReason",
     "SubmitManyError",
+    "Suspended",
     "UniqueKey",
+    "WaitOutcome",
+    "WaitTarget",
     "Worker",
     "WorkerOptions",
     "current_job",

@@ -16,7 +16,7 @@ from typing import Any
 import pydantic
 
 from ._errors import ResultError
-from ._models import Json
+from ._models import Json, parse_if_json, read_bytes_field
 
 JSON_TYPE = "application/json"
 BYTES_TYPE = "application/octet-stream"
@@ -75,7 +75,7 @@ def payload_fields(payload: object, content_type: str | None) -> Json:
 
 
 def read_payload(job: Mapping[str, Any]) -> Any:
-    payload = _read_bytes_field(job, "payload")
+    payload = read_bytes_field(job, "payload")
     content_type = job.get("content_type", "").partition(";")[0]
     if content_type == BYTES_TYPE and not isinstance(payload, bytes):
         # The API returns bytes that happen to be text as a string.
@@ -97,18 +97,10 @@ def read_result(job: Mapping[str, Any]) -> Any:
             f"Job '{job['id']}' succeeded, but its result exceeds the limit of 4 KiB. "
             "Store the data elsewhere, and return a reference to it."
         )
-    result = _read_bytes_field(job, "result")
+    result = read_bytes_field(job, "result")
     if isinstance(result, str) and result.startswith(UNSTORED_RESULT):
         raise ResultError(f"Job '{job['id']}' succeeded. {result}")
-    try:
-        return json.loads(result) if isinstance(result, str | bytes) else result
-    except (ValueError, RecursionError):
-        return result
-
-
-def _read_bytes_field(message: Mapping[str, Any], name: str) -> Any:
-    encoded = message.get(f"{name}_base64")
-    return message.get(name) if encoded is None else base64.b64decode(encoded)
+    return parse_if_json(result)
 
 
 class ValueCodec:

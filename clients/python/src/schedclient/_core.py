@@ -14,9 +14,9 @@ from ._codec import UNTYPED, FunctionCodec, ValueCodec, encode_request, payload_
 from ._errors import SchedError, SubmitManyError
 from ._models import BatchInfo, JobInfo, Json
 from ._options import CONTINUATIONS, PreparedJob, merge_options
-from ._submitter import Outcome, Submitter, order_keys
+from ._submitter import Outcome, Submitter, links_of
 from ._transport import Transport, back_off, segment
-from ._worker.context import RunMiddleware
+from ._worker.context import RunMiddleware, current_job
 
 H = TypeVar("H")
 Info = TypeVar("Info", JobInfo, BatchInfo)
@@ -184,11 +184,15 @@ class Core:
     def _submit_all(self, jobs: Sequence[PreparedJob[Any]]) -> Coroutine[Any, Any, list[Outcome]]:
         """Encodes the jobs on the caller's thread, which has the trace context."""
         encoded = [self._encode(job) for job in jobs]
-        return self.submitter.submit_many(encoded, [order_keys(job._options) for job in jobs])
+        return self.submitter.submit_many(encoded, [links_of(job._options) for job in jobs])
 
     def _encode(self, job: PreparedJob[Any]) -> bytes:
         spec = self.spec_of(job)
-        if spec.get("id", "") == "":
+        if "child" in spec:
+            if "id" in spec:
+                raise ValueError("'child' and 'id' are mutually exclusive, because a child's ID derives from its name.")
+            spec["id"], spec["parent_lease"] = spec.pop("child"), current_job()._lease.name
+        elif spec.get("id", "") == "":
             if spec.get("batch"):
                 raise ValueError("A job in a batch needs an ID that is the same in every run. Set it with using(id=).")
             spec["id"] = _new_id()

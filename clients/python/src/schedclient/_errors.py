@@ -10,7 +10,7 @@ from typing import Any
 from ._models import JobInfo, parse_seconds
 
 UNKNOWN, INVALID_ARGUMENT, DEADLINE_EXCEEDED, PERMISSION_DENIED, RESOURCE_EXHAUSTED = 2, 3, 4, 7, 8
-INTERNAL, UNAVAILABLE = 13, 14
+NOT_FOUND, INTERNAL, UNAVAILABLE = 5, 13, 14
 
 
 class SchedError(Exception):
@@ -41,7 +41,7 @@ class SubmitManyError(SchedError):
     """Some jobs of ``submit_many`` were rejected. The reason and metadata are those of the first rejection.
 
     If a job fails with a transient error or exceeds a quota, the later jobs of its key fail with the same error, so
-    that resubmitting the failed jobs keeps their order.
+    that resubmitting the failed jobs keeps their order. The dependents of a rejected job are rejected too.
 
     Attributes:
         results: For each job in order, its handle or its ``SchedError``.
@@ -75,7 +75,11 @@ class ResultError(Exception):
 
 
 class JobCancelledError(Exception):
-    """Raised by ``JobContext.raise_if_cancelled`` in a handler that should stop."""
+    """Raised by ``JobContext.raise_if_cancelled`` and ``JobContext.save`` in a handler that should stop."""
+
+
+class Suspended(BaseException):
+    """Ends a handler whose job has been suspended. Do not catch it: the handler no longer has the job's lease."""
 
 
 class Fail(Exception):

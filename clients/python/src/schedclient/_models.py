@@ -1,5 +1,7 @@
 """Snapshots of jobs and batches."""
 
+import base64
+import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -61,12 +63,31 @@ class Progress:
 
 
 @dataclass(frozen=True, slots=True)
+class WaitTarget:
+    """A job or batch that a job waits for. One of ``job`` (an ID) and ``batch`` (a name) is an empty string.
+
+    ``status`` is PENDING, SUCCEEDED, FAILED, CANCELLED, EXPIRED, DELETED, or GONE (failed, and no longer retained).
+    """
+
+    job: str
+    batch: str
+    status: str
+
+    @staticmethod
+    def parse(target: Json) -> "WaitTarget":
+        return WaitTarget(target.get("job", ""), target.get("batch", ""), target["status"].removeprefix("TARGET_"))
+
+
+@dataclass(frozen=True, slots=True)
 class JobInfo:
     """A job at one point in time. ``raw`` has every field of the HTTP API's response.
 
     For a ready job in an ordered queue, ``behind`` is the ID of the job that is first in line for its key.
     ``pauses`` has the pauses of a waiting job's key and queue. ``held_by_override`` is true if a limit in its key's
     override holds a ready job back.
+
+    ``saved_state`` and ``step`` are those of the handler's last save. ``waits_for`` has the job's parents, or the
+    targets of its suspension if ``suspended`` is true. ``awaited_by`` has the IDs of up to 100 jobs that wait for it.
     """
 
     id: str
@@ -80,6 +101,11 @@ class JobInfo:
     behind: str | None
     pauses: tuple[Pause, ...]
     held_by_override: bool
+    saved_state: Any = field(repr=False)
+    step: str
+    waits_for: tuple[WaitTarget, ...]
+    suspended: bool
+    awaited_by: tuple[str, ...]
     raw: Mapping[str, Any] = field(repr=False)
 
     @property
@@ -102,13 +128,21 @@ class JobInfo:
             behind=job.get("behind") or None,
             pauses=parse_pauses(job),
             held_by_override=job.get("held_by_override", False),
+            saved_state=read_saved_state(job),
+            step=job.get("step", ""),
+            waits_for=tuple(map(WaitTarget.parse, job.get("waits_for", ()))),
+            suspended=job.get("suspended", False),
+            awaited_by=tuple(job.get("awaited_by", ())),
             raw=job,
         )
 
 
 @dataclass(frozen=True, slots=True)
 class BatchInfo:
-    """A batch at one point in time. ``counts`` has its finished jobs by state, and ``raw`` has the whole response."""
+    """A batch at one point in time. ``counts`` has its finished jobs by state, and ``raw`` has the whole response.
+
+    After ``get``, ``awaited_by`` has the IDs of up to 100 jobs that wait for the batch.
+    """
 
     name: str
     state: BatchState
@@ -116,6 +150,7 @@ class BatchInfo:
     unfinished: int
     counts: Mapping[JobState, int]
     failed: bool
+    awaited_by: tuple[str, ...]
     raw: Mapping[str, Any] = field(repr=False)
 
     @property
@@ -132,8 +167,26 @@ class BatchInfo:
             unfinished=int(batch.get("unfinished", 0)),
             counts={JobState(each["state"]): int(each.get("count", 0)) for each in batch.get("finished", ())},
             failed=batch.get("failed", False),
+            awaited_by=tuple(batch.get("awaited_by", ())),
             raw=batch,
         )
+
+
+def read_bytes_field(message: Mapping[str, Any], name: str) -> Any:
+    encoded = message.get(f"{name}_base64")
+    return message.get(name) if encoded is None else base64.b64decode(encoded)
+
+
+def parse_if_json(value: Any) -> Any:
+    """Decodes a bytes field. Content that is not JSON, as from a shell worker, stays text or bytes."""
+    try:
+        return json.loads(value) if isinstance(value, str | bytes) else value
+    except (ValueError, RecursionError):
+        return value
+
+
+def read_saved_state(job: Json) -> Any:
+    return parse_if_json(read_bytes_field(job, "saved_state"))
 
 
 def parse_time(text: str | None) -> datetime | None:

@@ -1,11 +1,11 @@
 """The options of jobs and schedules. Their names are those of docs/reference/http-api.md."""
 
 import difflib
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from types import MappingProxyType
-from typing import Any, Generic, Literal, Required, Self, TypedDict, TypeVar, Unpack
+from typing import Any, Generic, Literal, Protocol, Required, Self, TypedDict, TypeVar, Unpack
 
 from ._codec import UNTYPED, ValueCodec, encode_request
 from ._models import Json
@@ -14,6 +14,15 @@ R_co = TypeVar("R_co", covariant=True)
 
 Duration = timedelta | str
 """A ``timedelta``, or text such as ``"500ms"``, ``"5m"`` or ``"1h30m"``."""
+
+
+class HasId(Protocol):
+    @property
+    def id(self) -> str: ...
+
+
+JobRef = str | HasId
+"""A job's ID, or its handle."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +66,15 @@ class UniqueKey(TypedDict, total=False):
     version: int
 
 
+class After(TypedDict, total=False):
+    """A job's parents: 1 to 100 jobs and closed batches. See docs/develop/dependencies.md."""
+
+    jobs: Sequence[JobRef]
+    batches: Sequence[str]
+    on_failure: Literal["WAIT", "CANCEL", "RUN"]
+    """If a parent fails, the job waits for its requeue, is cancelled, or runs anyway. Default: WAIT."""
+
+
 class DefinitionOptions(TypedDict, total=False):
     """Options for all jobs of a definition. ``None`` is the same as omitting an option."""
 
@@ -87,6 +105,11 @@ class JobOptions(DefinitionOptions, total=False):
     """Makes the submission idempotent. Default: a new UUID. Required in a batch."""
     due: datetime | str | None
     batch: str | None
+    after: After | Sequence[JobRef] | None
+    """The jobs and batches that must finish first. They must exist, or come earlier in the same ``submit_many``."""
+    child: str | None
+    """Makes the job a child of ``current_job()``, with this name. A repeated name returns the first job. Not allowed
+    with ``id`` or ``batch``."""
 
 
 class DayInterval(TypedDict, total=False):
@@ -190,6 +213,9 @@ def check_options(options: Mapping[str, Any], schema: type, prefix: str = "") ->
     for name, value in checked.items():
         if name in CONTINUATIONS:
             check_continuation(name, value)
+        elif name == "after":
+            after = check_options(value if isinstance(value, Mapping) else {"jobs": value}, After, "after.")
+            checked[name] = after | {"jobs": job_ids(after.get("jobs", ()))}
         elif isinstance(value, Mapping):
             checked[name] = check_options(value, _NESTED[name], f"{name}.") if name in _NESTED else dict(value)
         elif name in ("headers", "labels", "retry"):
@@ -204,6 +230,14 @@ def check_options(options: Mapping[str, Any], schema: type, prefix: str = "") ->
 def check_continuation(name: str, value: object) -> None:
     if not isinstance(value, PreparedJob | str):
         raise TypeError(f"'{name}' must be a job type or the result of prepare(), not {value!r}.")
+    if isinstance(value, PreparedJob) and "child" in value.options:
+        raise ValueError(f"'{name}' cannot have the option 'child', because the cluster submits it. Remove the option.")
+
+
+def job_ids(jobs: Iterable[JobRef]) -> list[str]:
+    if isinstance(jobs, str) or not isinstance(jobs, Iterable):
+        raise TypeError(f"The jobs to wait for must be a list of IDs or handles, not {jobs!r}.")
+    return [job if isinstance(job, str) else job.id for job in jobs]
 
 
 def merge_options(inherited: Json, overrides: Json) -> Json:

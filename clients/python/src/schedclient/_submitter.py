@@ -6,12 +6,14 @@ import contextlib
 import contextvars
 import time
 from collections import defaultdict, deque
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from ._errors import (
     INTERNAL,
     INVALID_ARGUMENT,
+    NOT_FOUND,
     PERMISSION_DENIED,
     RESOURCE_EXHAUSTED,
     UNAVAILABLE,
@@ -34,12 +36,26 @@ DEADLINE_TOLERANCE_SECONDS = 0.1
 Outcome = Json | SchedError
 
 
+class Links(NamedTuple):
+    """What connects a job to the other jobs of its call.
+
+    ``keys`` are the keys whose jobs keep their order: the queue with the fairness key, and the unique key.
+    """
+
+    keys: Sequence[str] = ()
+    id: str | None = None
+    parents: Sequence[str] = ()
+
+
+_NO_LINKS = Links()
+
+
 @dataclass(slots=True)
 class _Submission:
     job: bytes
     future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]
     deadline: float
-    keys: Sequence[str] = ()
+    links: Links = _NO_LINKS
     is_expired: bool = False
 
     @property
@@ -48,16 +64,18 @@ class _Submission:
 
 
 class _KeyOrder:
-    """Sends consecutive requests, without the jobs that would overtake a failed job that may be submitted again."""
+    """Sends consecutive requests, without the dependents of a failed job, or the jobs that would overtake its retry."""
 
     def __init__(self, send: Callable[[Sequence[_Submission]], Awaitable[list[Outcome]]]) -> None:
         self._send = send
         self._failures: dict[str, SchedError] = {}
+        self._failures_by_id: dict[str | None, SchedError] = {}
 
     async def send(self, jobs: Sequence[_Submission]) -> list[Outcome]:
         outcomes: dict[int, Outcome] = {}
         for i, job in enumerate(jobs):
-            if error := next((self._failures[key] for key in job.keys if key in self._failures), None):
+            ahead = (self._failures[key] for key in job.links.keys if key in self._failures)
+            if error := _find_parent_error(job, self._failures_by_id) or next(ahead, None):
                 outcomes[i] = self._record(job, error)
         if sent := [i for i in range(len(jobs)) if i not in outcomes]:
             for i, outcome in zip(sent, await self._send([jobs[i] for i in sent]), strict=True):
@@ -65,9 +83,9 @@ class _KeyOrder:
         return [outcomes[i] for i in range(len(jobs))]
 
     def _record(self, job: _Submission, outcome: Outcome) -> Outcome:
-        if isinstance(outcome, SchedError) and outcome.reason != "MESSAGE_TOO_LARGE":
-            invites_retry = outcome.transient or outcome.code in (RESOURCE_EXHAUSTED, INTERNAL, UNKNOWN)
-            self._failures |= dict.fromkeys(job.keys if invites_retry else (), outcome)
+        if isinstance(outcome, SchedError):
+            self._failures_by_id[job.links.id] = outcome
+            self._failures |= dict.fromkeys(job.links.keys if _invites_retry(outcome) else (), outcome)
         return outcome
 
 
@@ -96,11 +114,8 @@ class Submitter:
         self._enqueue(job, future)
         return future
 
-    async def submit_many(self, jobs: Sequence[bytes], keys: Sequence[Sequence[str]]) -> list[Outcome]:
-        """Submits jobs in order, one request at a time, so that other callers need not wait for all of them.
-
-        ``keys`` has the result of ``order_keys`` for each job.
-        """
+    async def submit_many(self, jobs: Sequence[bytes], links: Sequence[Links]) -> list[Outcome]:
+        """Submits jobs in order, one request at a time, so that other callers need not wait for all of them."""
         outcomes: list[Outcome] = []
         order = _KeyOrder(self._send)
 
@@ -109,7 +124,7 @@ class Submitter:
         while (start := len(outcomes)) < len(jobs):
             end = start + _count_that_fits([len(job) for job in jobs[start : start + MAX_JOBS_PER_REQUEST]])
             deadline = time.monotonic() + self._transport.timeout
-            sent = await order.send([_Submission(jobs[i], unused, deadline, keys[i]) for i in range(start, end)])
+            sent = await order.send([_Submission(jobs[i], unused, deadline, links[i]) for i in range(start, end)])
             outcomes += sent
 
             # Without this, an unreachable cluster would cost one timeout per request.
@@ -169,6 +184,7 @@ class Submitter:
         outcomes = await self._send_once(jobs, deadline)
         failures = 0
         while time.monotonic() < deadline:
+            _fail_dependents(jobs, outcomes)
             failed = [i for i, outcome in enumerate(outcomes) if isinstance(outcome, SchedError) and outcome.transient]
             if failed and not await back_off(failures, deadline):
                 break
@@ -191,7 +207,8 @@ class Submitter:
             )
         except SchedError as error:
             is_caused_by_a_job = error.code in (INVALID_ARGUMENT, PERMISSION_DENIED)
-            if len(jobs) == 1 or not (is_caused_by_a_job or error.reason == "MESSAGE_TOO_LARGE"):
+            is_unsupported = error.reason in ("MESSAGE_TOO_LARGE", "FEATURE_NOT_ENABLED")
+            if len(jobs) == 1 or not (is_caused_by_a_job or is_unsupported):
                 return [error] * len(jobs)
 
             # One job can fail the whole request. Bisect, so that it does not fail the jobs of other callers.
@@ -203,12 +220,38 @@ class Submitter:
         ]
 
 
-def order_keys(options: Json) -> list[str]:
-    """Returns the keys whose jobs keep their order: the queue with the fairness key, and the unique key."""
+def links_of(options: Json) -> Links:
     keys = [f"{options.get('queue') or 'default'}\n{key}"] if (key := options.get("key")) else []
     if unique := options.get("unique"):
         keys.append(f"\n{unique.get('key') if isinstance(unique, dict) else unique}")
-    return keys
+    prefix = f"{batch}/" if (batch := options.get("batch")) else ""
+    job_id = f"{prefix}{options['id']}" if "id" in options else None
+    return Links(keys, job_id, options["after"]["jobs"] if "after" in options else ())
+
+
+def _invites_retry(error: SchedError) -> bool:
+    is_temporary = error.transient or error.code in (RESOURCE_EXHAUSTED, INTERNAL, UNKNOWN)
+    return is_temporary and error.reason != "MESSAGE_TOO_LARGE"
+
+
+def _find_parent_error(job: _Submission, failures_by_id: Mapping[str | None, SchedError]) -> SchedError | None:
+    """Returns the error for a job with a failed parent. In a later request, an older job could replace that parent."""
+    for parent in job.links.parents:
+        if error := failures_by_id.get(parent):
+            message = f"Cannot wait for job '{parent}', because it was rejected earlier in this call. Fix it first."
+            return error if _invites_retry(error) else SchedError(message, "JOB_NOT_FOUND", {"id": parent}, NOT_FOUND)
+    return None
+
+
+def _fail_dependents(jobs: Sequence[_Submission], outcomes: list[Outcome]) -> None:
+    """Replaces the transient errors of the jobs whose parents will not be sent again."""
+    failures_by_id: dict[str | None, SchedError] = {}
+    for i, job in enumerate(jobs):
+        if isinstance(outcome := outcomes[i], SchedError):
+            error = (_find_parent_error(job, failures_by_id) or outcome) if outcome.transient else outcome
+            outcomes[i] = error
+            if not error.transient:
+                failures_by_id[job.links.id] = error
 
 
 def _count_that_fits(sizes: Sequence[int]) -> int:

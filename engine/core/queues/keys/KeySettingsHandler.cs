@@ -10,7 +10,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
     private const int WorkUnitsPerResume = 16;
 
     // An override has its own versions, and so has each source's pause, under the number of its source.
-    private const byte OverrideVersionKind = 0;
+    private const byte OverrideKind = 0;
 
     // Always false, because pauses that were not ended remain due and are reported through NextDueMs.
     public bool HasLeftoverWork => false;
@@ -29,11 +29,10 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
             return ResultCode.OutOfBounds;
         }
 
-        var version = CreateStamp(ns, set.Queue, set.Key, OverrideVersionKind, set.Version);
-        var code = Admit(ns, set.Queue, set.Key, isRemoval: !set.Override.IsSet, in version, out var number);
-        if (code == ResultCode.Done)
+        var change = new Change(set.Queue, set.Key, OverrideKind, set.Version, IsRemoval: !set.Override.IsSet);
+        var code = Admit(ns, change, out var queue);
+        if (queue is not null)
         {
-            var queue = queues[number];
             ready.SetKeyOverride(queue, queues.KeySettings.Get(queue, set.Key), set.Override);
         }
 
@@ -53,11 +52,9 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
             return ResultCode.OutOfBounds;
         }
 
-        var version = CreateStamp(ns, set.Queue, set.Key, (byte)set.Source, set.Version);
-        var code = Admit(ns, set.Queue, set.Key, isResume, in version, out var number);
-        if (code == ResultCode.Done)
+        var code = Admit(ns, new Change(set.Queue, set.Key, (byte)set.Source, set.Version, isResume), out var queue);
+        if (queue is not null)
         {
-            var queue = queues[number];
             var pause = isResume ? PauseView.None(set.Source) : new PauseView(set.Source, set.UntilMs, set.Note);
             ready.SetPause(queue, queues.KeySettings.Get(queue, set.Key), pause);
         }
@@ -84,44 +81,56 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
     }
 
     // A version belongs to the queue's name, so that it also orders the operations around a deletion of the queue.
-    private VersionStamp CreateStamp(NamespaceState ns, string queue, string key, byte kind, long version) =>
-        queues.KeyVersions.CreateKeySettingStamp(ns, kind, Encoding.UTF8.GetBytes($"{queue}\0{key}"), version);
+    private VersionStamp CreateStamp(NamespaceState ns, Change change) => queues.KeyVersions.CreateKeySettingStamp(
+        ns, change.Kind, Encoding.UTF8.GetBytes($"{change.Queue}\0{change.Key}"), change.Version);
 
     /// <summary>
     /// Checks a change against its version and the quotas. If it is accepted, records the version and creates the
-    /// queue.
+    /// queue. A versioned removal in a missing queue only records its version, so that a delayed older change cannot
+    /// create the queue and add the setting.
     /// </summary>
-    private ResultCode Admit(
-        NamespaceState ns, string queueName, string key, bool isRemoval, in VersionStamp version, out uint queue)
+    /// <param name="queue">The queue to change; null if there is nothing to change.</param>
+    private ResultCode Admit(NamespaceState ns, Change change, out QueueState? queue)
     {
-        var exists = ns.QueueNumbersByName.TryGetValue(queueName, out queue);
-        var mayAddKey = !isRemoval && key.Length > 0;
+        queue = null;
+        var version = CreateStamp(ns, change);
         if (queues.KeyVersions.IsSuperseded(in version))
         {
             return ResultCode.Superseded;
         }
 
-        if (!exists && !(mayAddKey && ns.AutoCreatesQueues))
+        var exists = ns.QueueNumbersByName.TryGetValue(change.Queue, out var number);
+        var mayAddKey = change is { IsRemoval: false, Key.Length: > 0 };
+        var recordsOnlyVersion = !exists && change is { IsRemoval: true, Key.Length: > 0, Version: > 0 };
+        if (!exists && !recordsOnlyVersion && !(mayAddKey && ns.AutoCreatesQueues))
         {
             return ResultCode.QueueNotFound;
         }
 
-        var row = exists ? queues.KeySettings.Get(queues[queue], key) : KeySettingsRow.Empty;
-        if (mayAddKey && !row.UsesQuota && !queues.KeySettings.HasQuotaForKey(ns))
+        var row = exists ? queues.KeySettings.Get(queues[number], change.Key) : KeySettingsRow.Empty;
+        if (mayAddKey && !row.UsesQuota
+            && !queues.KeySettings.HasQuotaForKey(ns, isOperatorPause: change.Kind == (byte)PauseSource.Operator))
         {
             return ResultCode.KeyOverrideQuotaExceeded;
         }
 
-        var removesSetting = isRemoval && !row.IsEmpty;
+        var removesSetting = change.IsRemoval && !row.IsEmpty;
         var code = removesSetting
             ? queues.KeyVersions.CheckRowQuota(ns, in version, isRemoval: true)
             : queues.KeyVersions.CheckQuotas(ns, in version);
-        code = code == ResultCode.Done ? queues.FindOrCreateQueue(ns, queueName, out queue) : code;
+        if (code == ResultCode.Done && !recordsOnlyVersion)
+        {
+            code = queues.FindOrCreateQueue(ns, change.Queue, out number);
+        }
+
         if (code == ResultCode.Done)
         {
             queues.KeyVersions.RecordVersion(ns, in version, isSubmission: !removesSetting);
+            queue = recordsOnlyVersion ? null : queues[number];
         }
 
         return code;
     }
+
+    private readonly record struct Change(string Queue, string Key, byte Kind, long Version, bool IsRemoval);
 }

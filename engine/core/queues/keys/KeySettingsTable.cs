@@ -20,9 +20,13 @@ internal sealed class KeySettingsTable(ApplyContext entry, QueueTable queues)
     /// <summary>The queue whose pause ends at <see cref="NextPauseEndMs"/>.</summary>
     public QueueState NextResumingQueue => queues[_queuesByPauseEnd.Min.Queue];
 
-    /// <summary>Whether another key may get an override, or a pause by an operator or an application.</summary>
-    public bool HasQuotaForKey(NamespaceState ns) =>
-        ns.KeyOverrideCount < ns.Quotas.KeyOverrides && _quotaKeyCount < Limits.MaxKeySettings;
+    /// <summary>
+    /// Whether another key may get an override, or a pause by an operator or an application. An operator's pause has
+    /// its own limit, so that an application cannot prevent it by using up the quota.
+    /// </summary>
+    public bool HasQuotaForKey(NamespaceState ns, bool isOperatorPause) => isOperatorPause
+        ? _quotaKeyCount < Limits.MaxKeySettingsForOperatorPause
+        : ns.KeyOverrideCount < ns.Quotas.KeyOverrides && _quotaKeyCount < Limits.MaxKeySettings;
 
     public bool HasCapacityForHandlerPause(NamespaceState ns) =>
         ns.HandlerPausedKeyCount < Limits.MaxHandlerPausedKeysPerNamespace

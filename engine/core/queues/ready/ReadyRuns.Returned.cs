@@ -3,84 +3,91 @@ using Sched.Wheel;
 namespace Sched.Engine;
 
 /// <summary>
-/// Keeps the place of a returned run whose key is paused, or which was rate limited. Such runs go to the front of their
-/// key's subqueue. They return in any order, so they are sorted, oldest first, before the key is served again.
+/// Keeps a key's returned runs in their original order, before the key's other runs. From feature level 2, such a run
+/// goes to the front of the requeued subqueue, or of its key's subqueue if the key is throttled. Runs return in any
+/// order, so their tickets are marked, and are sorted when their subqueue is served next.
 /// </summary>
 internal sealed partial class ReadyRuns
 {
-    /// <summary>Returns false if the run has no place to keep, or if its key is not throttled.</summary>
-    private bool TryReturnToFrontOfKey(QueueState queue, int key, in Ticket ticket)
+    private void ReturnKeyedRun(QueueState queue, int key, in Ticket ticket)
     {
-        if (key == NoKey || !_keyRows.GetReadOnly(key).IsThrottled)
+        if (_keyRows.GetReadOnly(key).IsThrottled)
         {
-            return false;
+            ReturnToFrontOfKey(queue, key, in ticket);
         }
-
-        var isPaused = queue.GetKeySettings(_keyRows.GetReadOnly(key).KeyHash).IsPaused;
-        if (!(isPaused || runs.RateLimitedRuns.Contains(ticket.Seq)) || !IsReturned(ticket.Seq, out _))
+        else
         {
-            return false;
+            PrependTickets(queue[ticket.Priority].RequeuedSubqueueSlot, [ticket], ReturnMark.Unsorted);
         }
-
-        var subqueue = GetOrAddSubqueue(key, ticket.Priority);
-        PrependTickets(subqueue, [ticket]);
-        if (!isPaused)
-        {
-            SortReturnedRuns(subqueue);
-        }
-
-        return true;
     }
 
-    // This ignores the work budget, because the order must be right before the next grant. It is bounded by the number
-    // of leases that the key had, and by the stale tickets that it drops.
+    private void ReturnToFrontOfKey(QueueState queue, int key, in Ticket ticket)
+    {
+        var subqueue = GetOrAddSubqueue(key, ticket.Priority);
+        PrependTickets(subqueue, [ticket], ReturnMark.Unsorted);
+        if (!_keyRows.GetReadOnly(key).IsThrottled)
+        {
+            AddToRoundRobin(queue, subqueue);
+        }
+    }
+
+    // Whether a run in the requeued subqueue could overtake returned runs that wait in its key's subqueue.
+    private bool MustJoinReturnedRuns(int key, in Ticket ticket) =>
+        ticket.ReturnMark != ReturnMark.None
+        && TryPeekValidTicket(GetOrAddSubqueue(key, ticket.Priority), out var first)
+        && first.ReturnMark != ReturnMark.None;
+
+    /// <summary>Like <see cref="TryPeekValidTicket"/>, for a subqueue that is about to be served.</summary>
+    private bool TryPeekNextTicket(int subqueue, out Ticket head)
+    {
+        SortReturnedRuns(subqueue);
+        return TryPeekValidTicket(subqueue, out head);
+    }
+
+    // Merges the unsorted tickets into the sorted tickets behind them, oldest first. This ignores the work budget,
+    // because the order must be right before the next grant. It is bounded by the number of runs that were leased.
     private void SortReturnedRuns(int subqueue)
     {
-        var returned = new List<(long FirstDueMs, Ticket Ticket)>();
         ref var tickets = ref _subqueues[subqueue].Tickets;
-        while (tickets.Count > 0)
+        if (tickets.Count == 0 || tickets.First().ReturnMark != ReturnMark.Unsorted)
         {
-            var ticket = tickets.First();
+            return;
+        }
+
+        var returned = new List<((long, long) Place, Ticket Ticket)>();
+        var lastPlace = (0L, 0L);
+        while (tickets.Count > 0 && tickets.First() is { ReturnMark: not ReturnMark.None } ticket)
+        {
             if (IsInSubqueue(in ticket))
             {
-                if (!IsReturned(ticket.Seq, out var firstDueMs))
+                var place = GetOriginalPlace(in ticket);
+                var isLast = place.CompareTo(lastPlace) > 0;
+                if (isLast && ticket.ReturnMark == ReturnMark.Sorted)
                 {
                     break;
                 }
 
-                returned.Add((firstDueMs, ticket));
+                lastPlace = isLast ? place : lastPlace;
+                returned.Add((place, ticket));
             }
 
             tickets.RemoveFirst(pool);
-            entry.SpendWorkUnits(1);
         }
 
         PrependTickets(
-            subqueue,
-            [.. returned.OrderBy(static run => (run.FirstDueMs, run.Ticket.Seq)).Select(static run => run.Ticket)]);
+            subqueue, [.. returned.OrderBy(static run => run.Place).Select(static run => run.Ticket)],
+            ReturnMark.Sorted);
     }
 
-    // Whether a ready run became ready when its lease ended. A requeue or a new due time resets the first due time.
-    private bool IsReturned(long seq, out long firstDueMs)
-    {
-        firstDueMs = 0;
-        if (!runs.TryGetSlot(seq, out var slot))
-        {
-            return false;
-        }
+    private (long FirstDueMs, long Seq) GetOriginalPlace(in Ticket ticket) =>
+        (runs.TryGetSlot(ticket.Seq, out var slot) ? runs.PeekRow(slot).FirstDueMs : ticket.Due, ticket.Seq);
 
-        ref readonly var row = ref runs.PeekRow(slot);
-        firstDueMs = row.FirstDueMs;
-        return row.LastAttemptToken != 0 && row.DueClockEra == RunRow.ImmediateDueEraMarker
-            && row.LeasedAtMs >= row.FirstDueMs;
-    }
-
-    private void PrependTickets(int subqueue, ReadOnlySpan<Ticket> tickets)
+    private void PrependTickets(int subqueue, ReadOnlySpan<Ticket> tickets, ReturnMark mark)
     {
         var joined = new TicketList(pool);
         foreach (ref readonly var ticket in tickets)
         {
-            joined.Append(in ticket);
+            joined.Append(ticket.With(mark));
         }
 
         joined.TakeAll(ref _subqueues[subqueue].Tickets);

@@ -74,6 +74,9 @@ internal sealed partial class ReadyRuns
     public bool HasRateOverride(QueueState queue, long seq) =>
         queue.KeySettings is not null && queue.GetKeySettings(GetKeyHash(seq)).Override.Limit.Rate.IsSet;
 
+    public bool HasLeases(QueueState queue, long keyHash) =>
+        TryFindKey(queue, keyHash, out var key) && key.LeasedCount > 0;
+
     /// <summary>Whether a key has reached a limit that its override sets.</summary>
     public bool IsHeldByOverride(QueueState queue, KeySettingsRow row) =>
         TryFindKey(queue, row.KeyHash, out var key) && !IsKeyWithinLimit(row.Override.Limit, in key);
@@ -116,11 +119,6 @@ internal sealed partial class ReadyRuns
             {
                 RemoveFromRing(queue, subqueue, oldWeight);
                 AddToRing(queue, subqueue, newWeight);
-            }
-
-            if (before.IsPaused && !after.IsPaused)
-            {
-                SortReturnedRuns(subqueue);
             }
         }
 

@@ -4,8 +4,9 @@ namespace Sched.Engine;
 
 /// <summary>
 /// Lets a session skip runs that should go to another session. A retry avoids the session on which it failed for ten
-/// seconds, if the queue has other sessions. A session that keeps failing gets only a few at-most-once runs. Skipped
-/// runs move to a separate subqueue to avoid head-of-line blocking, and other sessions lease them first.
+/// seconds, if the queue has other sessions. A session that keeps failing gets only a few at-most-once runs. A worker
+/// that cannot read saved state gets no runs that have some. Skipped runs move to a separate subqueue to avoid
+/// head-of-line blocking, and other sessions lease them first.
 /// </summary>
 internal sealed partial class ReadyRuns
 {
@@ -15,20 +16,29 @@ internal sealed partial class ReadyRuns
     // leased some of the skipped runs.
     private const int MaxSkippedPerSession = 1_024;
 
+    // Skipped runs with saved state share one subqueue, which has this session number. They may wait indefinitely, so
+    // in a session's own subqueue they would block the runs behind them. Only Limits.MaxSavedStates bounds it.
+    private const uint AllSessions = 0;
+
     /// <summary>Finds the next run in a queue to lease to the session.</summary>
-    public bool TryFindNextRun(QueueState queue, SessionState session, out NextRun next)
+    public bool TryFindNextRun(QueueState queue, SessionState session, bool readsSavedState, out NextRun next)
     {
-        PromoteSkippedRun(queue, session);
+        PromoteSkippedRun(queue, session, readsSavedState);
         while (TryFindNextRun(queue, out next))
         {
             var ticket = next.Ticket;
-            if (!MustSessionSkipRun(queue, session, in ticket, entry.ClockMs))
+            if (!MustSessionSkipRun(queue, session, readsSavedState, in ticket, entry.ClockMs))
             {
                 return true;
             }
 
-            var subqueue = GetOrAddSkippedSubqueue(queue, session.Number);
-            if (_subqueues[subqueue].Tickets.Count >= MaxSkippedPerSession
+            var isShared = queues.SavedStates.HasState(ticket.Seq);
+            var subqueue = GetOrAddSkippedSubqueue(queue, isShared ? AllSessions : session.Number);
+            if (isShared)
+            {
+                CompactIfWasteful(subqueue, queue.ReadyCount);
+            }
+            else if (_subqueues[subqueue].Tickets.Count >= MaxSkippedPerSession
                 && CompactAndCountTickets(subqueue) >= MaxSkippedPerSession)
             {
                 return false;
@@ -45,39 +55,78 @@ internal sealed partial class ReadyRuns
     /// <summary>Whether the queue may have a ready run that this session is eligible to lease.</summary>
     /// <param name="queue">A queue with ready runs.</param>
     /// <param name="session">The requesting session.</param>
+    /// <param name="readsSavedState">See <see cref="GrantLeases.ReadsSavedState"/>.</param>
     /// <param name="additional">The number of additional runs that will be ready by the time of the grant.</param>
     /// <param name="clockMs">The time of the grant.</param>
-    public bool HasRunsForSession(QueueState queue, SessionState session, long additional, long clockMs)
+    public bool HasRunsForSession(
+        QueueState queue, SessionState session, bool readsSavedState, long additional, long clockMs)
     {
         var eligibleCount = queue.ReadyCount - queue.KeyThrottledRunCount + additional;
+        var hasSharedRuns = false;
         for (var subqueue = queue.FirstSkippedSubqueueSlot; subqueue > 0;
             subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
             ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
-            var skipped = 0;
+            if (row.SkippingSessionId == AllSessions && row.Tickets.Count > 0)
+            {
+                // This subqueue is too long to count. If its first ticket is stale, a grant must drop that first.
+                var head = row.Tickets.First();
+                if (!IsInSubqueue(in head) || !MustSessionSkipRun(queue, session, readsSavedState, in head, clockMs))
+                {
+                    return true;
+                }
+
+                hasSharedRuns = true;
+                continue;
+            }
+
+            var (skipped, throttled) = (0, 0);
             foreach (var ticket in row.Tickets)
             {
                 if (IsInSubqueue(in ticket))
                 {
-                    if (skipped == 0 && !MustSessionSkipRun(queue, session, in ticket, clockMs))
+                    if (skipped == 0 && !MustSessionSkipRun(queue, session, readsSavedState, in ticket, clockMs))
                     {
                         return true;
                     }
 
                     skipped++;
+                    throttled += TryFindKey(queue, GetKeyHash(ticket.Seq), out var key) && key.IsThrottled ? 1 : 0;
                 }
             }
 
-            eligibleCount -= row.SkippingSessionId == session.Number && skipped >= MaxSkippedPerSession
-                ? eligibleCount
-                : skipped;
+            if (skipped >= MaxSkippedPerSession && row.SkippingSessionId == session.Number)
+            {
+                eligibleCount = 0;
+            }
+
+            eligibleCount -= skipped - throttled;
         }
 
-        return eligibleCount > 0;
+        return eligibleCount > 0 && (!hasSharedRuns || additional > 0 || HasUnskippedTickets(queue));
     }
 
-    private bool MustSessionSkipRun(QueueState queue, SessionState session, in Ticket ticket, long clockMs) =>
-        IsRetryForOtherSession(queue, session.Number, in ticket, clockMs)
+    // Stays true until grants have leased, skipped or dropped all these tickets, which may take several log entries.
+    private bool HasUnskippedTickets(QueueState queue)
+    {
+        for (var priority = 0; priority < Limits.PriorityCount; priority++)
+        {
+            ref readonly var band = ref queue.ReadOnlyRow.BandsByPriority[priority];
+            if (band.IsCreated
+                && (_subqueues.GetReadOnly(band.RequeuedSubqueueSlot).Tickets.Count > 0
+                    || GetCurrentSubqueue(queue, priority) >= 0))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool MustSessionSkipRun(
+        QueueState queue, SessionState session, bool readsSavedState, in Ticket ticket, long clockMs) =>
+        (!readsSavedState && queues.SavedStates.HasState(ticket.Seq))
+        || IsRetryForOtherSession(queue, session.Number, in ticket, clockMs)
         || (session.WorkerQuarantine.HasFailures
             && queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain).EffectiveMaxAttempts == 1
             && session.WorkerQuarantine.ForbidsAtMostOnceRuns(
@@ -97,14 +146,14 @@ internal sealed partial class ReadyRuns
     /// Moves one previously skipped run to the front of its priority level, if this session may lease it. Also unlinks
     /// empty subqueues, because this list is walked for every lease.
     /// </summary>
-    private void PromoteSkippedRun(QueueState queue, SessionState session)
+    private void PromoteSkippedRun(QueueState queue, SessionState session, bool readsSavedState)
     {
         ref var link = ref queue.FirstSkippedSubqueueSlot;
         for (var isOffered = false; link > 0 && !isOffered;)
         {
             var subqueue = link;
             if (TryPeekValidTicket(subqueue, out var head)
-                && !MustSessionSkipRun(queue, session, in head, entry.ClockMs))
+                && !MustSessionSkipRun(queue, session, readsSavedState, in head, entry.ClockMs))
             {
                 _subqueues[subqueue].Tickets.RemoveFirst(pool);
                 _subqueues[queue[head.Priority].RequeuedSubqueueSlot].Tickets.Append(pool, in head);

@@ -23,9 +23,15 @@ internal sealed partial class ReadyRuns(
     public void AddRun(QueueState queue, in Ticket ticket, bool isReturned = false)
     {
         Invariant.Holds(ticket.Queue == queue.Number);
+        if (queues.Waits.HoldsDueRun(ticket.Seq))
+        {
+            Park(queue, in ticket);
+            return;
+        }
+
         if (!ticket.IsPlain && runs.KeyTakeovers.MustWaitForOlderRun(ticket.Seq) && !HasOrderedKey(in ticket))
         {
-            ParkOnUniqueKey(queue, in ticket);
+            Park(queue, in ticket);
             return;
         }
 
@@ -48,7 +54,11 @@ internal sealed partial class ReadyRuns(
         {
             AppendToSubqueue(queue, key, in ticket);
         }
-        else if (!TryReturnToFrontOfKey(queue, key, in ticket))
+        else if (key != NoKey && entry.FeatureLevel >= FeatureLevels.Version1)
+        {
+            ReturnKeyedRun(queue, key, in ticket);
+        }
+        else
         {
             _subqueues[band.RequeuedSubqueueSlot].Tickets.Append(pool, in ticket);
         }
@@ -57,11 +67,10 @@ internal sealed partial class ReadyRuns(
     }
 
     /// <summary>
-    /// Whether a due run is waiting for an older run with the same unique key to finish. Such a run is parked in the
-    /// timing wheel with the maximum due time, unless it has a place in the line of an ordered key.
+    /// Whether a due run is parked in the timing wheel with the maximum due time. It waits for its parents, or for an
+    /// older run with the same unique key. In the second case, a run with an ordered key waits in its line instead.
     /// </summary>
-    public static bool IsParkedOnUniqueKey(in RunRow run) =>
-        run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
+    public static bool IsParked(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
 
     /// <summary>
     /// Adds a list of plain jobs that were due in the same minute. The list is appended in constant time, because plain
@@ -86,6 +95,7 @@ internal sealed partial class ReadyRuns(
         for (var subqueue = _subqueues.FindNextUsedSlot(0); subqueue >= 0;
             subqueue = _subqueues.FindNextUsedSlot(subqueue + 1))
         {
+            SortReturnedRuns(subqueue);
             into.TakeAll(ref _subqueues[subqueue].Tickets);
         }
     }
@@ -95,11 +105,12 @@ internal sealed partial class ReadyRuns(
     {
         if (IsWaitingBehindHead(in ticket))
         {
-            GetOrderedKey(ticket.Seq).WaitingTickets.Append(pool, in ticket);
+            GetOrderedKey(ticket.Seq).WaitingTickets.Append(pool, ticket.With(ReturnMark.None));
             return;
         }
 
-        AppendToSubqueue(queue, ticket.IsPlain ? NoKey : GetOrAddKeySlot(queue, ticket.Seq), in ticket);
+        var key = ticket.IsPlain ? NoKey : GetOrAddKeySlot(queue, ticket.Seq);
+        AppendToSubqueue(queue, key, ticket.With(ReturnMark.None));
     }
 
     /// <summary>
@@ -219,7 +230,7 @@ internal sealed partial class ReadyRuns(
         _orderedSlotByHeadSeq.Dispose();
     }
 
-    private void ParkOnUniqueKey(QueueState queue, in Ticket ticket)
+    private void Park(QueueState queue, in Ticket ticket)
     {
         var slot = runs.FindOrAddRow(in ticket);
         ref var changed = ref runs.EditRow(slot);
@@ -277,21 +288,25 @@ internal sealed partial class ReadyRuns(
     private bool TryFindNextRunInBand(QueueState queue, int priority, out NextRun next)
     {
         ref var band = ref queue[priority];
-        while (TryPeekValidTicket(band.RequeuedSubqueueSlot, out var head))
+        while (TryPeekNextTicket(band.RequeuedSubqueueSlot, out var head))
         {
             var key = head.IsPlain ? NoKey : GetOrAddKeySlot(queue, head.Seq);
-            if (TryPassKeyLimits(queue, key))
+            if (TryPassKeyLimits(queue, key) && !MustJoinReturnedRuns(key, in head))
             {
                 next = new NextRun(band.RequeuedSubqueueSlot, head);
                 return true;
             }
 
-            // The key is throttled, so the run waits in its key's subqueue.
+            // The run cannot go first, so it waits in its key's subqueue.
             _subqueues[band.RequeuedSubqueueSlot].Tickets.RemoveFirst(pool);
             entry.SpendWorkUnits(1);
-            if (!TryReturnToFrontOfKey(queue, key, in head))
+            if (head.ReturnMark == ReturnMark.None)
             {
                 AppendToSubqueue(queue, key, in head);
+            }
+            else
+            {
+                ReturnToFrontOfKey(queue, key, in head);
             }
         }
 
@@ -301,7 +316,7 @@ internal sealed partial class ReadyRuns(
             {
                 entry.SpendWorkUnits(1);
             }
-            else if (TryPeekValidTicket(subqueue, out var head))
+            else if (TryPeekNextTicket(subqueue, out var head))
             {
                 next = new NextRun(subqueue, head);
                 return true;

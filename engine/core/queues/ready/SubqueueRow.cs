@@ -16,7 +16,9 @@ internal struct SubqueueRow : ITicketListRow
 
     public int Priority;
 
-    /// <summary>In a subqueue of skipped runs, the session that skipped them; otherwise 0.</summary>
+    /// <summary>
+    /// In a subqueue of skipped runs without saved state, the session that skipped them; otherwise 0.
+    /// </summary>
     public uint SkippingSessionId;
 
     /// <summary>

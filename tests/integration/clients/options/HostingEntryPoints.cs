@@ -176,6 +176,8 @@ internal static class HostingEntryPoints
             Runbook = job.Runbook,
             Then = job.OnSuccess is { } next ? [next] : [],
             OnDead = job.OnDead,
+            After = job.After,
+            OnParentFailure = job.OnParentFailure,
         };
     }
 
@@ -232,6 +234,8 @@ internal static class HostingEntryPoints
             Delay = job.Delay,
             Due = job.Due,
             Batch = job.Batch,
+            After = job.After,
+            OnParentFailure = job.OnParentFailure,
         };
         await jobs.PutScheduleAsync(option.Path, schedule.Times, message, options, Stop);
         return option.Path;

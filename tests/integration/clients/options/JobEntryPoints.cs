@@ -15,8 +15,8 @@ internal static class JobEntryPoints
     // The number of similar jobs to submit together so that the SDK and the server encode them as one block.
     private const int BlockJobs = 64;
 
-    /// <summary>Options that the cluster sets itself on a follow-up job.</summary>
-    public static string[] NotOfFollowUp { get; } = ["id", "batch", "unique.version"];
+    /// <summary>Options that a follow-up job cannot have.</summary>
+    public static string[] NotOfFollowUp { get; } = ["id", "batch", "unique.version", "after"];
 
     public static JobPlace[] All { get; } =
     [

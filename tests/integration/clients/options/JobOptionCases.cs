@@ -10,6 +10,12 @@ internal static class JobOptionCases
     /// <summary>An open batch that exists in every test namespace.</summary>
     public const string Batch = "open";
 
+    /// <summary>A closed batch that exists in every test namespace.</summary>
+    public const string ParentBatch = "closed";
+
+    /// <summary>The ID of a job that exists in every test namespace.</summary>
+    public const string ParentJob = "parent";
+
     public static DateTimeOffset Future { get; } = new(2040, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     public static JobRequest Plain { get; } = new() { Type = "plain" };
@@ -62,6 +68,13 @@ internal static class JobOptionCases
         new("runbook", """{"runbook": "wiki/job"}""", "--runbook wiki/job", job => job with { Runbook = "wiki/job" }),
         new("batch", """{"batch": "open", "id": "member"}""", "--batch open --id member",
             job => job with { Batch = Batch, Id = "member" }),
+        new("after.jobs", """{"after": {"jobs": ["parent"]}}""", "--after parent",
+            job => job with { After = WaitTargets.ForJobs(ParentJob) }),
+        new("after.batches", """{"after": {"batches": ["closed"]}}""", "--after-batch closed",
+            job => job with { After = WaitTargets.ForBatch(ParentBatch) }),
+        new("after.on_failure", """{"after": {"jobs": ["parent"], "on_failure": "RUN"}}""",
+            "--after parent --on-parent-failure run",
+            job => job with { After = WaitTargets.ForJobs(ParentJob), OnParentFailure = ParentFailure.Run }),
 
         Invalid("unknown option", """{"dealy": "5m"}""", "--dealy 5m", null),
         Invalid("unknown nested option", """{"retry": {"attempts": 3}}""", null, null),
@@ -74,6 +87,9 @@ internal static class JobOptionCases
         Invalid(
             "pauses and backoff", """{"retry": {"delays": "1h", "backoff": "2h"}}""", "--retry-delays 1h --backoff 2h",
             job => job with { Retry = new() { Delays = [Hours(1)], Backoff = Hours(2) } }),
+        Invalid("no parents", """{"after": {"on_failure": "RUN"}}""", "--on-parent-failure run",
+            job => job with { OnParentFailure = ParentFailure.Run }),
+        Invalid("child without a name", """{"parent_lease": "lease"}""", null, null),
         Invalid("header twice", """{"headers": {"h": ["a", "b"]}}""", "--header h=a --header h=b", null),
     ];
 

@@ -13,8 +13,8 @@ namespace Sched.Tests.Integration.Options;
 /// <summary>The entry points for schedule options in the SDK, HTTP and schedctl.</summary>
 internal static class ScheduleEntryPoints
 {
-    // Options that the cluster sets itself on each run.
-    public static readonly string[] OfRun = ["job.id", "job.due", "job.delay", "job.unique", "job.batch"];
+    // Options that the job of a schedule cannot have.
+    public static readonly string[] OfRun = ["job.id", "job.due", "job.delay", "job.unique", "job.batch", "job.after"];
 
     // Job options that 'schedule put' has no flag for, although 'job submit' does.
     private static readonly string[] OnlyInFiles =

@@ -51,6 +51,28 @@ public sealed class NothingDroppedTests : IDisposable
         Assert.Equal(state, (await sched.AssertEnqueuedAsync<Try>()).Job.State);
     }
 
+    [Fact]
+    public async Task A_save_or_a_suspension_with_unsaved_operations_is_rejected()
+    {
+        var application = _notes.NewApplication();
+        application.Services.Configure<SchedOptions>(options => options.OnRun(async (job, services, next) =>
+        {
+            var operations = new List<OutboxOperation>();
+            services.GetRequiredService<IJobClient>().RecordTo(operations.Add).Enqueue(new Countdown(0));
+            await Assert.ThrowsAsync<InvalidOperationException>(() => job.SaveStateAsync(default));
+            await Assert.ThrowsAsync<InvalidOperationException>(
+                () => job.SuspendAsync(default, WaitTargets.ForJobs("child")));
+            operations[0].AllowUnsaved();
+            await next();
+        }));
+        await using var sched = await SchedTest.StartAsync(application, Noon);
+        await JobsOf(sched).EnqueueAsync(new Try("a", 0), cancellationToken: Cancelled);
+
+        await sched.RunDueAsync();
+
+        Assert.Equal(JobState.Succeeded, (await sched.AssertEnqueuedAsync<Try>()).Job.State);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(600)]

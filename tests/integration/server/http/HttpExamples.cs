@@ -26,6 +26,10 @@ internal static class HttpExamples
             {"namespace": "shop", "queue": "other", "session": "5f1b3c7e-0000-4000-8000-000000000001", "worker": "w"}
             """),
         ("RenewSession", """{"session": "5f1b3c7e-0000-4000-8000-000000000001", "slots": 4}"""),
+        ("SaveState", """
+            {"lease": "5f1b3c7e000040008000000000000001.1.2", "number": 1, "state": {"row": 7}, "step": "load"}
+            """),
+        ("ListAwaited", """{"lease": "5f1b3c7e000040008000000000000001.1.2"}"""),
         ("AckLease", """{"lease": "5f1b3c7e000040008000000000000001.1.2", "success": {"pages": 3}}"""),
         ("SendOutput", """
             {"namespace": "shop", "session": "5f1b3c7e000040008000000000000001",

@@ -115,7 +115,8 @@ public sealed class KeySettingsTests(OneNode fixture) : IDisposable
         await _api.PutAsync(new PutNamespaceRequest { Name = Space, Limits = new() { KeyOverrides = 1 } });
         await _api.PutAsync(new PutQueueRequest { Namespace = Space, Name = "q" });
         Task<ChangeKeyResponse> PauseAsync(string key) => _queues.PauseKeyAsync(
-            new() { Namespace = Space, Queue = "q", Key = key }, cancellationToken: Stop).ResponseAsync;
+            new() { Namespace = Space, Queue = "q", Key = key, Source = PauseSource.Application },
+            cancellationToken: Stop).ResponseAsync;
         await PauseAsync("a");
 
         var rejection = await Rejection.OfAsync(PauseAsync("b"));

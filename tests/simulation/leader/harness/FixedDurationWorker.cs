@@ -39,7 +39,8 @@ internal sealed class FixedDurationWorker(
 
     public void SendDrain() => Assert.Fail("No worker is drained.");
 
-    public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+    public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
+        Assert.Fail("Nothing was paused.");
 
     public void OnClosed(string reason) =>
         Assert.Contains(reason, new[] { DisconnectReason.NotLeader, DisconnectReason.SessionExpired });

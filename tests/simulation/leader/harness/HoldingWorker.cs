@@ -13,6 +13,8 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
 
     public List<string> RecalledQueues { get; } = [];
 
+    public List<long> RecalledTokens { get; } = [];
+
     /// <summary>Opens the worker's session, or resumes it, and waits for the leases.</summary>
     public async Task ConnectAsync(int slots)
     {
@@ -26,7 +28,11 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
 
     public void SendLeases(DeliveredBlock block) => Leases.AddRange(block.Runs.Select(static run => run.Lease));
 
-    public void SendRecall(IReadOnlyList<string> queues) => RecalledQueues.AddRange(queues);
+    public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens)
+    {
+        RecalledQueues.AddRange(queues);
+        RecalledTokens.AddRange(tokens);
+    }
 
     public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => Assert.Fail("No job was cancelled.");
 

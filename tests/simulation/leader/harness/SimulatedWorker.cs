@@ -46,7 +46,8 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
 
     public void SendDrain() => Assert.Fail("No worker is drained.");
 
-    public void SendRecall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
+    public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
+        Assert.Fail("Nothing was paused.");
 
     public void OnClosed(string reason)
     {

@@ -42,7 +42,8 @@ public sealed class CronCompatibilityTests : IDisposable
     }
 
     private static bool IsOfJob(KeyValuePair<string, string> variable) =>
-        variable.Key.StartsWith("SCHED_", StringComparison.Ordinal) && variable.Key != "SCHED_RESULT_FILE";
+        variable.Key.StartsWith("SCHED_", StringComparison.Ordinal)
+        && variable.Key is not ("SCHED_RESULT_FILE" or "SCHED_STATE_FILE" or "SCHED_STATE_SOCKET");
 
     private async Task<SortedDictionary<string, string>> VariablesAsync(string options)
     {

@@ -171,7 +171,7 @@ public sealed class WorkerRunTests : IDisposable
         var file = Path.GetTempFileName();
         try
         {
-            var script = $"{{ cat; env | grep ^SCHED_ | grep -v RESULT | sort; }} > {file}; exit 1";
+            var script = $"{{ cat; env | grep ^SCHED_ | grep -Ev 'RESULT|STATE' | sort; }} > {file}; exit 1";
             var result = await RunAsync(script);
 
             Assert.Equal(JobResultKind.Retry, result.Kind);
@@ -186,6 +186,7 @@ public sealed class WorkerRunTests : IDisposable
                 SCHED_JOB_TYPE=mail
                 SCHED_NAMESPACE=ns
                 SCHED_QUEUE=q
+                SCHED_STEP=
 
                 """.ReplaceLineEndings("\n"),
                 await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken));
@@ -299,7 +300,9 @@ public sealed class WorkerRunTests : IDisposable
                 Leases = { new Lease { JobSeq = 1, Attempt = 1, Id = "a" } },
             },
         });
-        Assert.Equal(5, stream.Next(Kind.Release).Release.Items.Single().FencingToken);
+
+        // The handler closes its command's state socket on the thread pool.
+        Assert.Equal(5, stream.WaitForNext(Kind.Release).Release.Items.Single().FencingToken);
         stream.Next(Kind.Goodbye);
         stream.End();
         pump.RunAll();

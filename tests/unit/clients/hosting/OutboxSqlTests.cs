@@ -15,6 +15,7 @@ public sealed class OutboxSqlTests
     [InlineData(OutboxSql.RemoveVersion)]
     [InlineData(OutboxSql.Reject)]
     [InlineData(OutboxSql.Retry)]
+    [InlineData(OutboxSql.BlockDependent)]
     [InlineData(OutboxSql.ReadLastOperation)]
     public void The_SQL_Server_parser_accepts_the_shared_SQL(string sql) => Assert.Empty(ErrorsIn(sql));
 
@@ -25,7 +26,8 @@ public sealed class OutboxSqlTests
         Assert.All(
             [sql.BeforeTable + sql.Tables, sql.RequireTransaction + sql.Add, sql.AddVersioned, sql.Find, sql.Read,
                 sql.ReadRejected, sql.ReadOldVersions, sql.CountRejected, sql.CountForeign, sql.Remove([1, 2]),
-                sql.LockKey, sql.ReadVersion, sql.ReadEarlier([1, 2], hashes: 2), sql.Block([1, 2]), sql.CountBlocked],
+                sql.LockKey, sql.ReadVersion, sql.ReadEarlier([1, 2], hashes: 2), sql.Block([1, 2]), sql.CountBlocked,
+                sql.ReadParents([1, 2], names: 2)],
             static text => Assert.Empty(ErrorsIn(text)));
         Assert.NotEmpty(ErrorsIn(OutboxSql.MySql.Read));
     }

@@ -125,6 +125,8 @@ public sealed class OutboxValidationTests : IDisposable
             Job with { Key = text },
             Job with { ContentType = text },
             Job with { Runbook = text },
+            Job with { After = WaitTargets.ForJobs(text) },
+            Job with { After = WaitTargets.ForBatch(text) },
             Job with { Unique = new UniqueKey { Key = text } },
             Job with { Labels = new Dictionary<string, string> { [text] = "a" } },
         }),
@@ -146,6 +148,10 @@ public sealed class OutboxValidationTests : IDisposable
             Job with { Retry = new() { Delays = [time] } },
         }),
         Job with { Priority = -1 },
+        Job with { After = NewParents(Limits.MaxWaitTargets) },
+        Job with { After = NewParents(Limits.MaxWaitTargets) with { Batches = ["a"] } },
+        Job with { After = WaitTargets.ForJobs("a", "a") },
+        Job with { OnParentFailure = ParentFailure.Run },
         Job with { Headers = NewMap(33) },
         Job with { Payload = new byte[Limits.MaxPayloadBytes] },
         Job with { Payload = new byte[Limits.MaxPayloadBytes], OnSuccess = Job with { Payload = new byte[1] } },
@@ -156,6 +162,8 @@ public sealed class OutboxValidationTests : IDisposable
         NewChain(49, Job with { OnDead = Job }),
         NewChain(49, Job with { OnDead = Job with { OnDead = Job } }),
     ];
+
+    private static WaitTargets NewParents(int count) => WaitTargets.ForJobs(NewMap(count).Keys);
 
     private static JobRequest NewChain(int count, JobRequest job) =>
         count == 1 ? job : job with { OnSuccess = NewChain(count - 1, job) };
@@ -181,6 +189,7 @@ public sealed class OutboxValidationTests : IDisposable
             new() { MisfireThreshold = time }, new() { CatchupWindow = time }, new() { MissedInterval = time },
             new() { LateAfter = time }, new() { Jitter = time },
         }).Select(static policy => Digest with { Policy = policy }),
+        Digest with { Job = Job with { After = NewParents(1) } },
         .. ListTimes().SelectMany(static times => new[]
         {
             Digest with { Times = times },

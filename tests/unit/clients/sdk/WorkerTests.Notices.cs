@@ -128,6 +128,30 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
+    public void A_recall_with_tokens_returns_only_the_listed_jobs_that_wait()
+    {
+        var gate = new TaskCompletionSource();
+        var worker = Run(
+            async (_, _) =>
+            {
+                await gate.Task;
+                return JobResult.Success();
+            },
+            options => options with { Slots = 1 });
+        var stream = _cluster.NextStream();
+        stream.Welcome();
+        stream.Send(Leases(1, 3));
+        Assert.Equal([1], stream.Next(Kind.Started).Started.Tokens);
+
+        stream.Send(new ServerMessage { Recall = new Recall { Queues = { "q" }, Tokens = { 1, 2, 99 } } });
+
+        Assert.Equal(2, stream.Next(Kind.Release).Release.Items.Single().FencingToken);
+        gate.SetResult();
+        Assert.Equal([3], stream.Next(Kind.Started).Started.Tokens);
+        Kill(worker);
+    }
+
+    [Fact]
     public void A_drained_worker_releases_waiting_jobs_and_exits_when_the_rest_finish()
     {
         var gate = new TaskCompletionSource();

@@ -22,10 +22,12 @@ public sealed class AuditTests
         [typeof(OpenSession)] = IsWork,
         [typeof(AckRuns)] = IsWork,
         [typeof(ReleaseRuns)] = IsWork,
+        [typeof(SaveState)] = IsWork,
         [typeof(Genesis)] = IsOwn,
         [typeof(NewTerm)] = IsOwn,
         [typeof(AdvanceTime)] = IsOwn,
         [typeof(GrantLeases)] = IsOwn,
+        [typeof(GrantResumableLeases)] = IsOwn,
         [typeof(ExpireSession)] = IsOwn,
         [typeof(PlanOccurrences)] = IsOwn,
         [typeof(BulkStep)] = IsOwn,
@@ -110,6 +112,20 @@ public sealed class AuditTests
         Assert.Equal(["q", "a"], rows[0].ObjectNames);
         Assert.Equal([new AuditSetting("max_concurrency", "2"), new AuditSetting("weight", "3")], rows[0].NewSettings);
         Assert.Equal([new AuditSetting("application_pause", "1m")], rows[1].NewSettings);
+    }
+
+    [Theory]
+    [InlineData(3_599_998, "1h")]
+    [InlineData(90_400, "90s")]
+    [InlineData(1, "1s")]
+    public void The_length_of_a_pause_is_rounded_to_seconds(long lengthMs, string expected)
+    {
+        using var cluster = new KeyedEngine();
+
+        cluster.Pause("a", untilMs: cluster.ClockMs + lengthMs);
+
+        var row = cluster.Engine.Cluster.ListAuditEvents("default", long.MaxValue, 1)[0];
+        Assert.Equal([new AuditSetting("operator_pause", expected)], row.NewSettings);
     }
 
     [Fact]

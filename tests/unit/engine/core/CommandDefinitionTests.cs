@@ -31,7 +31,7 @@ public sealed class CommandDefinitionTests
         [typeof(SetPause)] = [HasSettings],
         [typeof(DeleteQueue)] = [ExpandsLeases],
         [typeof(DeleteNamespace)] = [ExpandsLeases],
-        [typeof(SubmitJobs)] = [Splits, Prefetches],
+        [typeof(SubmitJobs)] = [Splits, ExpandsLeases, Prefetches],
         [typeof(SubmitBlock)] = [Splits, Prefetches],
         [typeof(CancelJobs)] = [Splits, ExpandsLeases, Prefetches],
         [typeof(CancelByKey)] = [Prefetches],
@@ -66,6 +66,8 @@ public sealed class CommandDefinitionTests
         [typeof(OpenSession)] = [RejectedWhilePaused],
         [typeof(ExpireSession)] = [ExpandsLeases],
         [typeof(GrantLeases)] = [],
+        [typeof(GrantResumableLeases)] = [],
+        [typeof(SaveState)] = [ExpandsLeases, Prefetches],
         [typeof(AckRuns)] = [Splits, ExpandsLeases, Prefetches],
         [typeof(ReleaseRuns)] = [Splits, ExpandsLeases, Prefetches],
     };

@@ -81,7 +81,8 @@ public sealed class CommandEdgeTests
         ["snooze"] = new AckRuns(
             1, default, 0, default, [new AckItem(2, Token, AckType.Snooze, default) { DelayMs = 1 }]),
         ["key rate limited"] = new AckRuns(
-            1, default, 0, default, [new AckItem(2, Token, AckType.KeyRateLimited, default) { DelayMs = 1 }]),
+            1, default, 0, default,
+            [new AckItem(2, Token, AckType.KeyRateLimited, default) { DelayMs = 1, Key = "a"u8.ToArray() }]),
         ["queue rate limited"] = new AckRuns(
             1, default, 0, default, [new AckItem(4, Token.Plus(2), AckType.QueueRateLimited, default)]),
         ["override"] = new SetKeyOverride("default", "q", "eu", new KeyOverride(new(9, new Rate(9, 99, 3)), 5))
@@ -90,6 +91,17 @@ public sealed class CommandEdgeTests
         },
         ["key pause"] = new SetPause("default", "q", "eu", PauseSource.Application, NowMs + 1) { Version = 5 },
         ["queue pause"] = new SetPause("default", "q", "", PauseSource.Operator, NowMs + 1),
+        ["suspension"] = new SaveState(new LeaseRef(1, 4, Token.Plus(2)), 1, "row"u8.ToArray(), "load")
+        {
+            Suspension = new Suspension([new WaitTarget(5, IsBatch: false)], 5_000),
+        },
+        ["dependent child"] = new SubmitJobs(
+            "default", ["q"], [Job with
+            {
+                Spec = Job.Spec with { After = "a"u8.ToArray() },
+                Parents = new Parents([new WaitTarget(2, IsBatch: false)], WaitKind.WaitOnFailure),
+                ChildOf = new LeaseRef(1, 4, Token.Plus(2)),
+            }]),
         ["release"] = new ReleaseRuns(1, [new RunRef(2, Token)]) { Started = [Token] },
         ["new schedule"] = Put(new ScheduleSpec { Name = "new"u8.ToArray(), BackfillAfterMs = 5 }),
         ["schedule"] = Put(new ScheduleSpec { Name = "s"u8.ToArray() }),

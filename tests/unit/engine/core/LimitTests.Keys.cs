@@ -13,6 +13,12 @@ public sealed partial class LimitTests
             var set = new SetKeyOverride("default", "q", "a", new KeyOverride(default, 2));
             return cluster.Apply(set).Code == ResultCode.Done;
         }),
+        [nameof(Limits.MaxKeySettingsForOperatorPause)] = n => InGroup(cluster =>
+        {
+            cluster.KeySettingsInCluster = n - 1;
+            var pause = new SetPause("default", "q", "a", PauseSource.Operator, long.MaxValue);
+            return cluster.Apply(pause).Code == ResultCode.Done;
+        }),
         [nameof(Limits.MaxHandlerPausedKeys)] = n => InGroup(cluster =>
         {
             cluster.HandlerPausedKeysInCluster = n - 1;
@@ -41,13 +47,14 @@ public sealed partial class LimitTests
     private static bool PausesKeyForHandler(NearLimitEngine cluster)
     {
         cluster.Submit(1, new NewJob { Spec = new JobSpec { Key = "a"u8.ToArray() } });
-        return AckRateLimited(cluster) == RunState.Ready && cluster.Engine.Keys.Get(1, "a").Pauses.Length == 1;
+        return AckRateLimited(cluster, "a"u8.ToArray()) == RunState.Ready
+            && cluster.Engine.Keys.Get(1, "a").Pauses.Length == 1;
     }
 
-    private static RunState AckRateLimited(NearLimitEngine cluster)
+    private static RunState AckRateLimited(NearLimitEngine cluster, ReadOnlyMemory<byte> key = default)
     {
         cluster.Grant();
         var item = new AckItem(1, cluster.Effects.GrantedLeases[0].FirstToken, AckType.KeyRateLimited, default);
-        return cluster.Apply(new AckRuns(1, default, 0, default, [item])).Items[0].State;
+        return cluster.Apply(new AckRuns(1, default, 0, default, [item with { Key = key }])).Items[0].State;
     }
 }

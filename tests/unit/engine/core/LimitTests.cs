@@ -379,6 +379,7 @@ public sealed partial class LimitTests
         [nameof(Limits.DefaultQueueQuota)] = nameof(Limits.MaxQueues),
         [nameof(Limits.DefaultKeyOverrideQuota)] = nameof(Limits.MaxKeySettings),
         [nameof(Limits.DefaultMaxHandlerPauseMs)] = nameof(Limits.MaxHandlerPauseMs),
+        [nameof(Limits.DefaultSuspensionMs)] = nameof(Limits.MaxSuspensionMs),
         [nameof(Limits.DefaultScheduleQuota)] = nameof(Limits.MaxSchedules),
         [nameof(Limits.DefaultCatchUpOccurrences)] = nameof(Limits.MaxCatchUpOccurrences),
         [nameof(Limits.DefaultMinScheduleIntervalMs)] = nameof(Limits.MaxScheduleIntervalFloorMs),
@@ -410,7 +411,7 @@ public sealed partial class LimitTests
         var isDefault = Defaults.TryGetValue(name, out var row);
         row ??= name;
         var takes = EngineRows.GetValueOrDefault(row) ?? RequestRows.GetValueOrDefault(row)
-            ?? KeyRows.GetValueOrDefault(row);
+            ?? KeyRows.GetValueOrDefault(row) ?? WaitRows.GetValueOrDefault(row);
         Assert.True(takes is not null, $"Limits.{name} has no row here.");
         Assert.True(takes(limit), $"{limit} is rejected.");
         var beyond = name.StartsWith("Min", StringComparison.Ordinal) ? limit - 1 : limit + 1;

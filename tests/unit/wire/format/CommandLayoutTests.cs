@@ -49,6 +49,9 @@ public sealed class CommandLayoutTests
         Assert.All(Samples.Commands.Concat(Samples.ExtendedCommands).Concat(generated), command =>
         {
             var isNew = CommandLayouts.Of(command).Tag > MaxInitialTag
+                || command is RequeueJobs { StartsOver: true } or StartBulkOperation { Change.Kind: BulkKind.StartOver }
+                || (command is SubmitJobs submit && submit.Jobs.Any(
+                    job => job.Parents is not null || job.ChildOf is not null || !job.Spec.After.IsEmpty))
                 || (command is AckRuns ack && ack.Items.Any(item => item.AckType >= AckType.KeyRateLimited));
             Assert.Equal(isNew ? FeatureLevels.Version1 : FeatureLevels.Initial, command.MinFeatureLevel);
         });

@@ -76,10 +76,30 @@ public static class FormatGenerators
         from kind in Gen.Elements(Enum.GetValues<FollowUpKind>())
         select new FollowUp(seq, number, kind);
 
+    private static readonly Gen<LeaseRef> Lease =
+        from session in UInt from seq in Long from token in Token select new LeaseRef(session, seq, token);
+
+    // A target's number has 63 bits.
+    private static readonly Gen<WaitTarget[]> Targets =
+        Gen.ArrayOf(from seq in Long from isBatch in Bool select new WaitTarget(seq >> 1, isBatch));
+
+    private static readonly Gen<Command> SaveState =
+        from lease in Lease
+        from numbers in Long.Two()
+        from state in Bytes
+        from step in Text
+        from targets in Targets
+        from suspends in Bool
+        select (Command)new SaveState(lease, numbers.Item1, state, step)
+        {
+            Suspension = suspends ? new Suspension(targets, numbers.Item2) : null,
+        };
+
     private static readonly Gen<Command> SubmitJobs =
         from space in Text
         from queues in Gen.NonEmptyListOf(Text)
-        from jobs in Gen.ArrayOf(JobOf(queues.Count))
+        from hasWaits in Bool
+        from jobs in Gen.ArrayOf(hasWaits ? WaitingJobOf(queues.Count) : JobOf(queues.Count))
         select (Command)new SubmitJobs(space, [.. queues], jobs);
 
     private static readonly Gen<AckItem> Item =
@@ -90,7 +110,13 @@ public static class FormatGenerators
         from delay in Long
         from session in UInt
         from runMs in Gen.Choose(0, int.MaxValue)
-        select new AckItem(seq, token, ack, detail) { DelayMs = delay, Session = session, RunMs = runMs };
+        select new AckItem(seq, token, ack, detail)
+        {
+            DelayMs = delay,
+            Session = session,
+            RunMs = runMs,
+            Key = ack == AckType.KeyRateLimited ? detail : default,
+        };
 
     private static readonly Gen<Command> AckRuns =
         from session in UInt
@@ -290,13 +316,16 @@ public static class FormatGenerators
         from session in UInt from started in Gen.ArrayOf(Token) from isStartUnknown in Bool
             select (Command)new ExpireSession(session, started) { IsStartUnknown = isStartUnknown },
         GrantLeases,
+        from session in UInt from slots in Int from jobs in Int from bytes in Long
+            select (Command)new GrantResumableLeases(session, slots, jobs, bytes),
+        SaveState,
         AckRuns,
         from session in UInt from runs in Gen.ArrayOf(Run) from started in Gen.ArrayOf(Token) from isPrefetched in Bool
             select (Command)new ReleaseRuns(session, runs) { Started = started, IsPrefetched = isPrefetched },
         from space in Text from name in Text from isPaused in Bool
             select (Command)new PauseQueue(space, name, isPaused) { Note = space },
-        from space in Text from jobs in Jobs from accepts in Bool
-            select (Command)new RequeueJobs(space, jobs, accepts),
+        from space in Text from jobs in Jobs from accepts in Bool from startsOver in Bool
+            select (Command)new RequeueJobs(space, jobs, accepts) { StartsOver = startsOver },
         from space in Text from jobs in Jobs from due in Long from isDelay in Bool from accepts in Bool
             from isByOwner in Bool
             select (Command)new RescheduleJobs(space, jobs, due, isDelay, accepts) { IsByOwner = isByOwner },
@@ -440,6 +469,20 @@ public static class FormatGenerators
                 OnDead = templates.Item2,
                 Body = body,
             },
+        };
+
+    private static Gen<NewJob> WaitingJobOf(int queues) =>
+        from job in JobOf(queues)
+        from after in Bytes
+        from targets in Targets
+        from kind in Gen.Elements(Enum.GetValues<WaitKind>())
+        from lease in Lease
+        from parts in Gen.Choose(0, 3)
+        select job with
+        {
+            Spec = job.Spec with { After = after },
+            Parents = (parts & 1) == 0 ? null : new Parents(targets, kind),
+            ChildOf = (parts & 2) == 0 ? null : lease,
         };
 
     private static Gen<Proposal> Proposal() =>

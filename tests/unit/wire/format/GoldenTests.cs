@@ -135,6 +135,8 @@ public sealed class GoldenTests
         { nameof(AckNotifications), "25 02 03 ac02" },
         { nameof(SetKeyOverride), "2d 0473686f70 046d61696c 026575 02 0a e807 03 05 ac02" },
         { nameof(SetPause), "2e 0473686f70 046d61696c 026575 02 0504030201000000 03776879 ac02" },
+        { nameof(SaveState), "31 09000000 4d f103000000000000 03 03726f77 046c6f6164 01 02 ac02 07 8827 e807" },
+        { nameof(GrantResumableLeases), "32 09000000 10 8002 808040" },
     };
 
     public static TheoryData<string, string> ExtendedCommands => new()
@@ -150,9 +152,19 @@ public sealed class GoldenTests
         {
             nameof(AckRuns),
             """
-            0b 09000000 0000000000000000 00 00 02 4d f103000000000000 47 03343239 8827 4e f203000000000000 08 00
+            0b 09000000 0000000000000000 00 00 02 4d f103000000000000 47 03343239 8827 026575 4e f203000000000000 08 00
             """
         },
+        {
+            nameof(SubmitJobs),
+            """
+            05 0473686f70 01046d61696c 01 30 0163 0000000000000000 00 00 04 40 026162 00
+            02 02 ac02 07 09000000 4d f103000000000000
+            """
+        },
+        { nameof(RequeueJobs), "0e 0473686f70 01 076f726465722d31 03" },
+        { nameof(StartBulkOperation), "17 0473686f70 056e69676874 05 00 00 00 046d61696c 0201 01 03"
+            + " 0666696c746572 ac02" },
     };
 
     [Theory, MemberData(nameof(Commands))]

@@ -98,6 +98,7 @@ public static class RecordGenerators
         from deadline in Gen.OneOf(Gen.Constant(0L), Long)
         from unique in Unique
         from templates in Bytes.Two()
+        from after in Bytes
         from occurrence in Occurrence
         from template in Template
         from change in Change
@@ -124,6 +125,7 @@ public static class RecordGenerators
                 Unique = unique,
                 OnSuccess = templates.Item1,
                 OnDead = templates.Item2,
+                After = after,
                 Body = body,
             },
         });

@@ -128,6 +128,11 @@ internal static class Samples
 
     public static GrantLeases GrantLeases => new(9, 16, 256, 1 << 20);
 
+    public static SaveState SaveState => new(Lease, 3, "row"u8.ToArray(), "load")
+    {
+        Suspension = new Suspension(Targets, 5_000),
+    };
+
     public static AckRuns AckRuns => new(9, new FencingToken(1_000), 10, new byte[] { 0xFF, 0x01 },
     [
         new AckItem(77, new FencingToken(1_009), AckType.Retry, "boom"u8.ToArray()),
@@ -217,6 +222,10 @@ internal static class Samples
 
     public static RecordAuditEvent RecordAuditEvent => new(AuditAction.AddMember, "node4");
 
+    private static LeaseRef Lease => new(9, 77, new FencingToken(1_009));
+
+    private static WaitTarget[] Targets => [new(150, IsBatch: false), new(3, IsBatch: true)];
+
     private static AlertKey AlertKey => new("shop", "QUEUE_FAILING", "mail");
 
     public static JobBody JobBody => new(
@@ -252,7 +261,7 @@ internal static class Samples
         },
         ChangeAlerts, new SilenceAlert(AlertKey, IsSilenced: true),
         new AckNotifications([3, 300]),
-        SetKeyOverride, SetPause,
+        SetKeyOverride, SetPause, SaveState, new GrantResumableLeases(9, 16, 256, 1 << 20),
     ];
 
     /// <summary>Commands of feature level 1 with the fields and values that level 2 adds.</summary>
@@ -262,8 +271,24 @@ internal static class Samples
         PutQueue with { MaxHandlerPauseMs = 5_000 },
         new AckRuns(9, default, 0, default,
         [
-            new AckItem(77, new FencingToken(1_009), AckType.KeyRateLimited, "429"u8.ToArray()) { DelayMs = 5_000 },
+            new AckItem(77, new FencingToken(1_009), AckType.KeyRateLimited, "429"u8.ToArray())
+            {
+                DelayMs = 5_000,
+                Key = "eu"u8.ToArray(),
+            },
             new AckItem(78, new FencingToken(1_010), AckType.QueueRateLimited, default),
         ]),
+        new SubmitJobs("shop", ["mail"],
+        [
+            new NewJob
+            {
+                Id = "c"u8.ToArray(),
+                Spec = new JobSpec { After = "ab"u8.ToArray() },
+                Parents = new Parents(Targets, WaitKind.CancelOnFailure),
+                ChildOf = Lease,
+            },
+        ]),
+        RequeueJobs with { StartsOver = true },
+        StartBulkOperation with { Change = new BulkAction(BulkKind.StartOver, "") },
     ];
 }

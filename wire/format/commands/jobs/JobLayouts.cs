@@ -15,12 +15,7 @@ internal static class JobLayouts
             IsByOwner = fields.Serialize(cancel.IsByOwner),
             Jobs = SerializeJobs(ref fields, cancel.Jobs),
         }),
-        CommandLayout.FromFields(14, new RequeueJobs("", [], false), static (ref fields, requeue) => requeue with
-        {
-            Namespace = fields.Serialize(requeue.Namespace),
-            Jobs = SerializeJobs(ref fields, requeue.Jobs),
-            AllowDuplicateRun = fields.Serialize(requeue.AllowDuplicateRun),
-        }),
+        CommandLayout.FromFields(14, new RequeueJobs("", [], false), SerializeRequeue),
         CommandLayout.FromFields(15, new RescheduleJobs("", [], 0, false, false), SerializeReschedule),
         CommandLayout.FromFields(16, new MoveJobs("", [], ""), static (ref fields, move) => move with
         {
@@ -45,6 +40,25 @@ internal static class JobLayouts
 
     private static JobRef[] SerializeJobs(ref LayoutFields fields, JobRef[] jobs) => fields.SerializeList(
         jobs, minItemBytes: 1, default(JobRef), static (ref fields, job) => new JobRef(fields.Serialize(job.Id)));
+
+    private static RequeueJobs SerializeRequeue(ref LayoutFields fields, RequeueJobs requeue)
+    {
+        const int AllowDuplicateRun = 1;
+        const int StartsOver = 1 << 1;
+
+        requeue = requeue with
+        {
+            Namespace = fields.Serialize(requeue.Namespace),
+            Jobs = SerializeJobs(ref fields, requeue.Jobs),
+        };
+        var flags = (requeue.AllowDuplicateRun ? AllowDuplicateRun : 0) | (requeue.StartsOver ? StartsOver : 0);
+        flags = fields.SerializeFlags(flags, AllowDuplicateRun | StartsOver);
+        return requeue with
+        {
+            AllowDuplicateRun = (flags & AllowDuplicateRun) != 0,
+            StartsOver = (flags & StartsOver) != 0,
+        };
+    }
 
     private static RescheduleJobs SerializeReschedule(ref LayoutFields fields, RescheduleJobs change)
     {

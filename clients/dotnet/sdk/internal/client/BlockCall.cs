@@ -67,7 +67,8 @@ internal sealed class BlockCall(UnaryCaller caller)
     private static V1.JobBlock? Join(JobRequest[] jobs, Func<int, string> ids)
     {
         var (first, bytes) = (jobs[0], 0);
-        if (jobs.Length < MinCount || !first.NeedsGeneratedId || first.Unique is not null)
+        if (jobs.Length < MinCount || !first.NeedsGeneratedId || first.Unique is not null
+            || first.Proto.After is not null)
         {
             return null;
         }

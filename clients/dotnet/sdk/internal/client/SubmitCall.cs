@@ -13,13 +13,27 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
     {
         var results = new SubmitResult[jobs.Count];
         var open = Enumerable.Range(0, jobs.Count).ToList();
-        var backoff = new Backoff(random);
+        var (backoff, failedParents) = (new Backoff(random), new FailedParents());
         try
         {
             while (true)
             {
-                await SendOpenAsync(namespaceName, jobs, open, results, deadline, cancellationToken);
-                open.RemoveAll(index => results[index].Error is not { IsTransient: true });
+                try
+                {
+                    await SendOpenAsync(namespaceName, jobs, open, results, deadline, cancellationToken);
+                }
+                catch (SchedException error) when (
+                    error.Reason is ErrorReasons.FeatureNotEnabled or ErrorReasons.UnknownField
+                    && open.FindAll(index => NeedsLevel2(jobs[index])) is { Count: > 0 } rejected
+                    && rejected.Count < open.Count)
+                {
+                    // The other jobs may belong to other callers, and an older cluster accepts them.
+                    rejected.ForEach(index => results[index] = new SubmitResult(jobs[index].Id, error));
+                    open = [.. open.Except(rejected)];
+                    continue;
+                }
+
+                open = open.FindAll(index => MustRetry(jobs[index], ref results[index], failedParents));
                 if (open.Count == 0)
                 {
                     return results;
@@ -37,6 +51,25 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
 
             return results;
         }
+    }
+
+    private static bool NeedsLevel2(V1.JobSpec job) => job.After is not null || job.ParentLease.Length > 0;
+
+    // Call it in the order of the jobs. It fails a job whose parent will not be sent again.
+    private static bool MustRetry(V1.JobSpec job, ref SubmitResult result, FailedParents failedParents)
+    {
+        if (result.Error is { IsTransient: true })
+        {
+            if (failedParents.FindError(job) is not { } error)
+            {
+                return true;
+            }
+
+            result = new SubmitResult(job.Id, error);
+        }
+
+        failedParents.AddIfFailed(job, result);
+        return false;
     }
 
     private async Task SendOpenAsync(
@@ -62,7 +95,9 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
 
         for (var i = 0; i < open.Count; i++)
         {
-            results[open[i]] = ToResult(jobs[open[i]].Id, response.Results[i]);
+            // A child is sent with its name, and the cluster derives its ID.
+            var (job, result) = (jobs[open[i]], response.Results[i]);
+            results[open[i]] = ToResult(job.ParentLease.Length > 0 ? result.Submitted?.Id ?? job.Id : job.Id, result);
         }
     }
 

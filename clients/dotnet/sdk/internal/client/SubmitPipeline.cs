@@ -1,8 +1,9 @@
 namespace Sched.Sdk.Internal;
 
 /// <summary>
-/// Sends the requests of one call, concurrently unless they share a key: a queue and fairness key, or a unique key. If
-/// a job fails with an error that invites a retry, the later jobs of its key get that error and are not sent.
+/// Sends the requests of one call, concurrently unless they share a key: a queue and fairness key, or a unique key. A
+/// request with dependents waits for all earlier requests. If a job fails, its dependents are not sent. If its error
+/// invites a retry, the later jobs of its key get that error and are not sent either.
 /// </summary>
 /// <typeparam name="T">A job.</typeparam>
 /// <param name="specOf">Returns a job's fields.</param>
@@ -14,6 +15,7 @@ internal sealed class SubmitPipeline<T>(
     Func<T, SchedException, SubmitResult> fail)
 {
     private readonly Dictionary<OrderKey, SchedException> _failures = [];
+    private readonly FailedParents _failedParents = new();
 
     /// <summary>Returns the results in the order of the jobs.</summary>
     public async Task<IReadOnlyList<SubmitResult>> SendAsync(IEnumerable<T[]> requests)
@@ -23,6 +25,12 @@ internal sealed class SubmitPipeline<T>(
         foreach (var jobs in requests)
         {
             var keys = jobs.SelectMany(KeysOf).ToHashSet();
+            var hasDependents = Array.Exists(jobs, job => specOf(job).After is not null);
+            while (hasDependents && inFlight.TryDequeue(out var earlier))
+            {
+                results.AddRange(await earlier.Results);
+            }
+
             while (inFlight.Count == SubmitLane.MaxRequestsInFlight || inFlight.Any(each => each.Keys.Overlaps(keys)))
             {
                 results.AddRange(await inFlight.Dequeue().Results);
@@ -44,7 +52,7 @@ internal sealed class SubmitPipeline<T>(
         var (results, sent) = (new SubmitResult[jobs.Length], new List<int>(jobs.Length));
         for (var i = 0; i < jobs.Length; i++)
         {
-            if (_failures.Count > 0 && FailureAhead(jobs[i]) is { } error)
+            if ((_failures.Count > 0 || !_failedParents.IsEmpty) && FailureAhead(jobs[i]) is { } error)
             {
                 results[i] = Record(jobs[i], fail(jobs[i], error));
             }
@@ -65,12 +73,13 @@ internal sealed class SubmitPipeline<T>(
         return results;
     }
 
-    private SchedException? FailureAhead(T job) =>
-        KeysOf(job).Select(key => _failures.GetValueOrDefault(key)).FirstOrDefault(static error => error is not null);
+    private SchedException? FailureAhead(T job) => _failedParents.FindError(specOf(job))
+        ?? KeysOf(job).Select(key => _failures.GetValueOrDefault(key)).FirstOrDefault(static each => each is not null);
 
     private SubmitResult Record(T job, SubmitResult result)
     {
-        if (result.Error is { } error && InvitesRetry(error))
+        _failedParents.AddIfFailed(specOf(job), result);
+        if (result.Error is { } error && FailedParents.InvitesRetry(error))
         {
             foreach (var key in KeysOf(job))
             {
@@ -80,10 +89,6 @@ internal sealed class SubmitPipeline<T>(
 
         return result;
     }
-
-    private static bool InvitesRetry(SchedException error) => error.Reason != ErrorReasons.MessageTooLarge
-        && error.Code is ErrorCode.Unavailable or ErrorCode.ResourceExhausted or ErrorCode.DeadlineExceeded
-            or ErrorCode.Internal or ErrorCode.Unknown;
 
     private OrderKey[] KeysOf(T job)
     {

@@ -17,6 +17,7 @@ internal static class JobValidator
     private const int MaxPriority = 7;
     private const int MaxAttempts = 1_000;
     private const int MaxRetryDelays = 16;
+    private const int MaxParents = 100;
     private const long MaxBackoffMs = 30 * DayMs;
     private const string GeneratedIdPrefix = "53636865-6400-8000-8000-";
 
@@ -50,13 +51,46 @@ internal static class JobValidator
             + $"{MaxFollowUpMetadataBytes}.");
         ValidateId(errors, job, $"{path}id");
         ValidateFields(errors, job, path);
+        if (job.After is { } after)
+        {
+            ValidateParents(errors, after, $"{path}after");
+        }
+
         foreach (var (next, nextPath) in followUps)
         {
             errors.AddIf(next.Id.Length > 0, $"{nextPath}id", "it must be empty: the cluster assigns the job's ID.");
             errors.AddIf(next.Batch.Length > 0, $"{nextPath}batch", "it must be empty: it joins its parent's batch.");
             errors.AddIf(
                 next.Unique is { Version: not 0 }, $"{nextPath}unique.version", "a follow-up cannot have a version.");
+            RejectParents(errors, next, nextPath, "a follow-up");
             ValidateFields(errors, next, nextPath);
+        }
+    }
+
+    /// <summary>Rejects the fields that only a directly submitted job can have.</summary>
+    public static void RejectParents(FieldErrors errors, V1.JobSpec job, string path, string kind)
+    {
+        errors.AddIf(job.After is not null, $"{path}after", $"{kind} cannot wait for other jobs. Remove it.");
+        errors.AddIf(job.ParentLease.Length > 0, $"{path}parent_lease", $"{kind} cannot be a child. Remove it.");
+    }
+
+    private static void ValidateParents(FieldErrors errors, V1.Dependencies after, string field)
+    {
+        var count = after.Jobs.Count + after.Batches.Count;
+        errors.AddIf(
+            count is < 1 or > MaxParents, field, $"it has {count} jobs and batches; it must have 1 to {MaxParents}.");
+        errors.CheckEnum($"{field}.on_failure", after.OnFailure);
+        ValidateNames(errors, after.Jobs, $"{field}.jobs");
+        ValidateNames(errors, after.Batches, $"{field}.batches");
+    }
+
+    private static void ValidateNames(FieldErrors errors, IEnumerable<string> names, string field)
+    {
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var name in names)
+        {
+            errors.Add(field, FieldRules.CheckName(name));
+            errors.AddIf(!seen.Add(name), field, $"it lists '{name}' twice. Remove one.");
         }
     }
 

@@ -31,6 +31,7 @@ internal static class ScheduleValidator
             errors.Add(field, problem);
         }
 
+        JobValidator.RejectParents(errors, schedule.Job, "job.", "the job of a schedule");
         JobValidator.Validate(errors, schedule.Job, "job.");
     }
 

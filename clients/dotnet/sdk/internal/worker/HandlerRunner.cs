@@ -97,7 +97,7 @@ internal sealed partial class HandlerRunner(
             // Treat a null result as success.
             result = await handlers.Find(job.Context.Type)!(job.Context, job.Stop.Token) ?? JobResult.Success();
         }
-        catch (OperationCanceledException) when (job.Stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (job.Stop.IsCancellationRequested || job.Context.IsSuspended)
         {
             result = job.Context.StopReason switch
             {
@@ -117,6 +117,12 @@ internal sealed partial class HandlerRunner(
         if (job.Context.StopReason == StopReason.RunTimeout && result.Kind == JobResultKind.Retry)
         {
             result = JobResult.TimedOut(job.Context.RunTimeout, result.Error);
+        }
+
+        if (job.Context.IsSuspended)
+        {
+            // The lease has ended, so the handler's outcome is neither acked nor reported as a failure.
+            (result, thrown) = (JobResult.Release("The job is suspended."), null);
         }
 
         job.RunTime = options.TimeProvider.GetElapsedTime(start);

@@ -11,6 +11,9 @@ internal sealed class LeaseGroup(long firstToken, int count)
     public int Count { get; } = count;
 }
 
+/// <summary>The session that received a lease, and the worker that sends its handler's requests.</summary>
+internal sealed record LeaseHolder(string Session, WorkerLoop Worker);
+
 /// <summary>The states of a lease, in order. A lease can go to <see cref="Gone"/> from any of them.</summary>
 internal enum LeaseState
 {
@@ -31,7 +34,7 @@ internal enum LeaseState
     /// <summary>The ack is waiting to be sent or confirmed.</summary>
     Finished,
 
-    /// <summary>The lease was acked, released or revoked. Its handler may still be running.</summary>
+    /// <summary>The lease was acked, released, revoked or suspended. Its handler may still be running.</summary>
     Gone,
 }
 
@@ -52,7 +55,15 @@ internal sealed class Lease(JobContext context, long run, LeaseGroup? group)
     /// </summary>
     public LeaseGroup? Group { get; set; } = group;
 
+    public LeaseHolder? Holder { get; set; }
+
     public LeaseState State { get; set; }
+
+    /// <summary>How many saves the handler has started.</summary>
+    public int SaveCount { get; set; }
+
+    /// <summary>The handler's latest save, which the next save waits for; null before the first.</summary>
+    public Task? LastSave { get; set; }
 
     /// <summary>
     /// When the job entered its current state (waiting for a slot, or running), as a <see cref="DeadlineTimer.Now"/>

@@ -1,6 +1,6 @@
 namespace Sched.Sdk.Internal;
 
-/// <content>Leases that end without an ack: by revocation, session expiry or timeout.</content>
+/// <content>Leases that end without an ack: by revocation, suspension, session expiry or timeout.</content>
 internal sealed partial class LeaseTracker
 {
     public void Handle(V1.LeaseNotice notice)
@@ -65,9 +65,46 @@ internal sealed partial class LeaseTracker
         _givenBackStarted.Clear();
     }
 
-    /// <summary>Releases the unstarted jobs of queues that are paused or have a paused key.</summary>
-    public void Recall(IReadOnlyCollection<string> queues) =>
-        GiveBackWaiting(job => queues.Contains(job.Context.Queue), ReturnPrefetched);
+    /// <summary>Asks a handler to stop, because of the response to one of its requests.</summary>
+    public void Stop(Lease job, StopReason reason)
+    {
+        if (reason == StopReason.LeaseLost)
+        {
+            Lose(job);
+        }
+
+        runner.Cancel(job, reason);
+    }
+
+    /// <summary>Drops a suspended lease and asks its handler to stop. It keeps the slot until it returns.</summary>
+    public void Suspend(Lease job)
+    {
+        job.Context.IsSuspended = true;
+        runner.Cancel(job, StopReason.Suspended);
+        if (job.State == LeaseState.Running)
+        {
+            _orphanedHandlers.Add(job);
+            var now = deadlineTimer.Now;
+            Limit(job, now + options.RunGrace, now);
+        }
+
+        if (job.State is LeaseState.Running or LeaseState.Expired)
+        {
+            Remove(job);
+        }
+    }
+
+    /// <summary>
+    /// Releases the unstarted jobs with the listed fencing tokens, or all those of the listed queues if there are no
+    /// tokens. The server sends a lease before its recall, so an unknown token belongs to a lease that has ended.
+    /// </summary>
+    public void Recall(V1.Recall recall)
+    {
+        var tokens = recall.Tokens.ToHashSet();
+        GiveBackWaiting(
+            job => tokens.Count > 0 ? tokens.Contains(job.Token) : recall.Queues.Contains(job.Context.Queue),
+            ReturnPrefetched);
+    }
 
     /// <summary>Stops requesting jobs from the server, and releases the jobs that have not started.</summary>
     public void StopTaking()

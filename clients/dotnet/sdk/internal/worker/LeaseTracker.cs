@@ -49,6 +49,9 @@ internal sealed partial class LeaseTracker(
 
     public int Count => _jobs.Count;
 
+    /// <summary>The holder of the leases that arrive next; null before the first session.</summary>
+    public LeaseHolder? Holder { get; set; }
+
     /// <summary>The number of handlers that occupy a slot, including those without a lease.</summary>
     public int Running => _busy;
 
@@ -223,6 +226,7 @@ internal sealed partial class LeaseTracker(
     private void Take(Lease job, bool isCancelling, long runTimeoutMs, long remainingMs, TimeSpan now)
     {
         _jobs.Add(job.Token, job);
+        (job.Holder, job.Context.Lease) = (Holder, job);
         if (isCancelling || _givenBack.Contains(job.Token))
         {
             ReturnPrefetched(job);

@@ -130,6 +130,18 @@ internal sealed class RunOutput(long run, long token)
         }
     }
 
+    /// <summary>Accepts output again after <see cref="WhenKeptAsync"/>, for a handler that may continue.</summary>
+    public void Reopen()
+    {
+        lock (_lock)
+        {
+            if (_kept is { Task.IsCompleted: true })
+            {
+                (_kept, AwaitedAt) = (null, 0);
+            }
+        }
+    }
+
     /// <summary>Stops sending output.</summary>
     public void Close()
     {

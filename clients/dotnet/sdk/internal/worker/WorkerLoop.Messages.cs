@@ -97,6 +97,11 @@ internal sealed partial class WorkerLoop
             JobTypes = { _handlers.AdvertisedTypes },
             ReadsColumns = true,
         };
+        if (_options.ReadsSavedState)
+        {
+            hello.Capabilities.Add(SavedStateCapability);
+        }
+
         if (_session is { } session)
         {
             hello.ResumeSession = session.Id;

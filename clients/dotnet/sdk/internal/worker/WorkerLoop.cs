@@ -19,6 +19,7 @@ internal sealed partial class WorkerLoop : IDisposable
     private readonly TimeProvider _time;
     private readonly SerialExecutor _executor;
     private readonly Connections _connections;
+    private readonly Func<ulong> _random;
     private readonly Backoff _backoff;
     private readonly DeadlineTimer _deadlineTimer;
     private readonly LeaseTracker _leases;
@@ -47,7 +48,8 @@ internal sealed partial class WorkerLoop : IDisposable
         _executor = executor;
         _connections = new Connections(options.Endpoints, options.Connect, new TokenSource(
             options.Token, options.TokenFile, options.TimeProvider), options.CaFile);
-        _backoff = new Backoff(options.Random ?? new RandomBits().Next);
+        _random = options.Random ?? new RandomBits().Next;
+        _backoff = new Backoff(_random);
         _deadlineTimer = new DeadlineTimer(_time, executor, LookAtTimes);
         _leases = new LeaseTracker(
             new HandlerRunner(handlers, options, new Mailbox<FinishedRun>(executor, Finish)),
@@ -193,7 +195,7 @@ internal sealed partial class WorkerLoop : IDisposable
                 Handle(message.Notices);
                 break;
             case V1.ServerMessage.KindOneofCase.Recall:
-                _leases.Recall(message.Recall.Queues);
+                _leases.Recall(message.Recall);
                 break;
             case V1.ServerMessage.KindOneofCase.Drain:
                 Log.Drained(_options.Logger, _leases.Count);
@@ -222,6 +224,7 @@ internal sealed partial class WorkerLoop : IDisposable
         {
             _session = new WorkerSession(
                 welcome.Session, TimeSpan.FromMilliseconds(welcome.TtlMs), _helloAt, _time);
+            _leases.Holder = new LeaseHolder(welcome.Session, this);
             _ = WatchExpiryAsync(_session);
         }
 

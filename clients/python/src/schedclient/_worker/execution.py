@@ -122,6 +122,8 @@ class Execution:
 
     def _failure(self, error: BaseException) -> Json:
         """Never raises, because the slot would stay in use."""
+        if self._lease.is_suspended:
+            return {"suspended": True}  # It is never sent.
         try:
             # A task group wraps the exceptions of its tasks.
             while isinstance(error, BaseExceptionGroup) and error.split((Fail, Snooze, RateLimited))[1] is None:

@@ -1,4 +1,4 @@
-"""The requests for one leased job: heartbeats, output and the ack. They run on the I/O thread."""
+"""The requests for one leased job: heartbeats, output, saves and the ack. They run on the I/O thread."""
 
 import asyncio
 import base64
@@ -7,7 +7,7 @@ import time
 from dataclasses import asdict
 
 from .._codec import UNSTORED_RESULT
-from .._errors import INVALID_ARGUMENT, SchedError
+from .._errors import INVALID_ARGUMENT, JobCancelledError, SchedError, Suspended
 from .._models import Json, parse_seconds
 from .._transport import Transport, back_off
 from .context import JobContext, StopReason
@@ -19,11 +19,14 @@ LOST_REASONS = ("LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIR
 
 OUTPUT_CHUNK_BYTES = 60_000
 
-# How long one heartbeat or ack is retried before the worker reconsiders it.
+# How long one heartbeat, save or ack is retried before the worker reconsiders it.
 RETRY_SECONDS = 5.0
 
 # The minimum interval between two reports of progress or output.
 REPORT_SECONDS = 0.25
+
+# How long Suspended may unwind a coroutine before it is cancelled. The job cannot start again sooner.
+UNWIND_SECONDS = 1.0
 
 # Ten times the interval at which Python code passes the GIL to another thread.
 PROBE_SECONDS = 0.05
@@ -31,14 +34,26 @@ PROBE_SECONDS = 0.05
 
 class Lease:
     def __init__(
-        self, transport: Transport, settings: WorkerSettings, job: Json, queue: str, requested_at: float
+        self,
+        transport: Transport,
+        settings: WorkerSettings,
+        shutdown: asyncio.Event,
+        job: Json,
+        queue: str,
+        requested_at: float,
     ) -> None:
         self.job = job
         self.name: str = job["lease"]
-        self.context = JobContext(job, queue, self._request_report)
+        self.context = JobContext(job, queue, self)
         self.stop_requested = asyncio.Event()
         self.is_left_to_expire = False
         """If set, no ack is sent, so the attempt ends with the session, as if the worker had been killed."""
+        self.is_suspended = False
+        """If set, a suspension has ended the lease, so no ack is sent."""
+        self._is_suspending = False
+        self._save_number = int(job.get("save_number", 0))
+        self._save_lock = asyncio.Lock()
+        self._shutdown = shutdown
         self._transport = transport
         self._settings = settings
         self._loop = asyncio.get_running_loop()
@@ -65,7 +80,10 @@ class Lease:
         if self.context.stop_reason is None:
             self.context.stop_reason = reason
             self.context._stopped.set()
-            self.stop_requested.set()
+            if reason is StopReason.SUSPENDED:
+                self._loop.call_later(UNWIND_SECONDS, self.stop_requested.set)
+            else:
+                self.stop_requested.set()
 
     def interrupted(self, detail: str) -> Json:
         """Returns the ack for a handler that was asked to stop and did not succeed."""
@@ -94,6 +112,10 @@ class Lease:
                 "POST", self._path, body | ({"progress": asdict(progress)} if progress else {}), timeout=RETRY_SECONDS
             )
         except SchedError as error:
+            # A suspension ends the lease, and its response may arrive after this one.
+            if self.is_suspended or (self._is_suspending and error.reason in LOST_REASONS):
+                return
+
             # A failure proves nothing if a handler's C code delayed this thread, because the keep-alives continue.
             if error.reason not in LOST_REASONS and await _is_delayed():
                 return
@@ -103,15 +125,35 @@ class Lease:
                 self.stop(StopReason.LEASE_LOST)
             return
         self._confirmed_at, self._heartbeat_failures = sent_at, 0
-        if response.get("cancelling"):
-            # The cluster starts the run timeout slightly earlier than this worker does.
-            is_timeout = self._deadline is not None and time.monotonic() > self._deadline - 0.5
-            self.stop(StopReason.RUN_TIMEOUT if is_timeout else StopReason.CANCELLED)
+        self._stop_if_cancelling(response)
+
+    async def save(self, request: Json) -> None:
+        """Saves the state. A stopping worker uses the opportunity to release the job, which loses no work."""
+        async with self._save_lock:
+            await self._send_save(request)
+        if self._shutdown.is_set():
+            self.stop(StopReason.WORKER_STOPPING)
+        self.context.raise_if_cancelled()
+
+    async def suspend(self, request: Json) -> None:
+        async with self._save_lock:
+            await self._send_output()
+            self._is_suspending = True
+            try:
+                await self._send_save(request)
+            finally:
+                self._is_suspending = False
+            self.is_suspended = True
+        self.context.raise_if_cancelled()
+        self.stop(StopReason.SUSPENDED)
+
+    async def list_awaited(self) -> Json:
+        return await self._call_for_handler("GET", "awaited")
 
     async def acknowledge(self, ack: Json, stopping: asyncio.Event, fallback: SnoozeFallback) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
         await self._send_output()
-        if self.is_left_to_expire:
+        if self.is_left_to_expire or self.is_suspended:
             return
         give_up_at = time.monotonic() + self._settings.session_ttl
         is_replaced = False
@@ -133,10 +175,43 @@ class Lease:
                     continue
             await back_off(5)
 
-    def _request_report(self) -> None:
+    def request_report(self) -> None:
+        """Schedules a report of the progress and output. It can be called from any thread."""
         if not self._has_report:
             self._has_report = True
             self._loop.call_soon_threadsafe(self._report)
+
+    def _stop_if_cancelling(self, response: Json) -> None:
+        if response.get("cancelling"):
+            # The cluster starts the run timeout slightly earlier than this worker does.
+            is_timeout = self._deadline is not None and time.monotonic() > self._deadline - 0.5
+            self.stop(StopReason.RUN_TIMEOUT if is_timeout else StopReason.CANCELLED)
+
+    async def _send_save(self, request: Json) -> None:
+        self._save_number += 1
+        body = {**request, "number": self._save_number}
+        self._stop_if_cancelling(await self._call_for_handler("POST", "state", body))
+
+    async def _call_for_handler(self, method: str, resource: str, body: Json | None = None) -> Json:
+        """Sends a request at least once, and retries it until the handler should stop."""
+        if self.is_suspended:
+            raise Suspended
+        while True:
+            try:
+                return await self._transport.call(
+                    method,
+                    f"{self._path}/{resource}",
+                    body,
+                    timeout=RETRY_SECONDS,
+                    may_retry=lambda: not self.context.cancelled,
+                )
+            except SchedError as error:
+                if error.reason in LOST_REASONS:
+                    self.stop(StopReason.LEASE_LOST)
+                elif not error.transient:
+                    raise
+                if self.context.cancelled:
+                    raise JobCancelledError(self.context.stop_reason) from error
 
     def _report(self) -> None:
         self._has_report = False

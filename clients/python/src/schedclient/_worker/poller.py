@@ -82,7 +82,8 @@ class QueuePoller:
                     if may_have_expired(job, requested_at):
                         has_skipped_jobs = True  # The next poll redelivers the job if its lease is still held.
                     elif job["lease"] not in self._leases:
-                        lease = Lease(self._core.transport, self._host.settings, job, self.queue, requested_at)
+                        transport, host = self._core.transport, self._host
+                        lease = Lease(transport, host.settings, host.shutdown, job, self.queue, requested_at)
                         self._leases[lease.name] = lease
                         jobs.create_task(self._supervise(lease))
                 if response.get("stop"):
@@ -109,6 +110,7 @@ class QueuePoller:
             "wait": f"{settings.POLL_SECONDS}s",
             "session_ttl": f"{round(self._host.settings.session_ttl * 1_000)}ms",
             "held_leases": [*self._leases, *self._expiring_leases],
+            "capabilities": ["saved_state"],
         }
 
         # A poll with a session is safe to repeat, because it redelivers the leases of a lost response.

@@ -76,7 +76,7 @@ def declare_schedule(core: Core, name: str, job: PreparedJob[Any] | str, options
 
 def _spec_of(core: Core, name: str, job: PreparedJob[Any] | str, options: Json) -> Json:
     template = core.spec_of(job)
-    for option in ("id", "due", "delay", "unique", "batch"):
+    for option in ("id", "due", "delay", "unique", "batch", "after"):
         if option in template:
             raise ValueError(f"The job of the schedule '{name}' cannot have the option '{option}'. Remove it.")
     spec: Json = json.loads(encode_request({**options, "name": name, "job": template}))

@@ -26,6 +26,7 @@ internal sealed class CommandGenerator
     private readonly BatchCommands _batches;
     private readonly KeyCommands? _keys;
     private readonly OverrideCommands? _overrides;
+    private readonly WaitCommands? _waits;
     private readonly bool _isAboutBatches;
     private readonly bool _isAboutOrder;
     private readonly int _queues;
@@ -49,6 +50,7 @@ internal sealed class CommandGenerator
         _queues = _random.Next(1, 5);
         _pace = _random.Next(3);
         _overrides = seed % 5 < 2 && !_isAboutBatches ? new OverrideCommands(new Random(seed + 1), _queues) : null;
+        _waits = IsAboutWaits(seed) ? new WaitCommands(new Random(seed + 2), state) : null;
         _entriesBeforeUpgrade = seed % 5 == 1 ? 40 : 0;
     }
 
@@ -59,6 +61,9 @@ internal sealed class CommandGenerator
 
     /// <summary>Whether this seed replaces most ordinary submits with batch commands.</summary>
     public static bool IsAboutBatches(int seed) => seed % 3 == 2;
+
+    /// <summary>Whether this seed adds saves, suspensions, dependents and children.</summary>
+    public static bool IsAboutWaits(int seed) => seed % 7 is 2 or 3;
 
     /// <summary>
     /// Generates the first log entry: usually the normal bootstrap commands, and sometimes a command that comes before
@@ -86,7 +91,13 @@ internal sealed class CommandGenerator
         var nowMs = Math.Max(clockMs, _state.ClockMs);
         Command[] commands = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => NextVaried(nowMs))];
         _entriesBeforeUpgrade--;
-        return FeatureLevel >= FeatureLevels.Version1 ? _overrides?.Vary(commands, nowMs) ?? commands : commands;
+        if (FeatureLevel < FeatureLevels.Version1)
+        {
+            return commands;
+        }
+
+        commands = _overrides?.Vary(commands, nowMs) ?? commands;
+        return _waits?.Vary(commands) ?? commands;
     }
 
     private Command NextVaried(long clockMs) => _keys?.Vary(NextCommand(clockMs), clockMs) ?? NextCommand(clockMs);

@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 
 namespace Sched.Tests.Engine;
@@ -31,11 +32,19 @@ internal sealed class OverrideCommands(Random random, int queues)
         _ => command,
     };
 
-    private AckItem Throttle(AckItem item) => item with
+    // The engine pauses whichever key the ack names. Without a key, it snoozes the job.
+    private AckItem Throttle(AckItem item)
     {
-        AckType = random.Next(5) == 0 ? AckType.QueueRateLimited : AckType.KeyRateLimited,
-        DelayMs = random.Next(20) == 0 ? 2 * 3_600_000 : random.Next(5_000),
-    };
+        var delayMs = random.Next(20) == 0 ? 2 * 3_600_000 : random.Next(5_000);
+        return random.Next(5) == 0
+            ? item with { AckType = AckType.QueueRateLimited, DelayMs = delayMs }
+            : item with
+            {
+                AckType = AckType.KeyRateLimited,
+                DelayMs = delayMs,
+                Key = Encoding.UTF8.GetBytes(random.Next(4) == 0 ? "" : Key()),
+            };
+    }
 
     private Command Next(long clockMs) => random.Next(20) switch
     {

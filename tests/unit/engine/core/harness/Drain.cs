@@ -88,7 +88,9 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
 
     private void Serve(List<uint> sessions)
     {
-        foreach (var run in engine.State.Queues.SelectMany(static queue => queue.Order.Blocking).ToList())
+        var blocking = engine.State.Queues.SelectMany(static queue => queue.Order.Blocking);
+        var stuck = engine.State.Waits.Unended.Where(IsStuck).Select(static wait => wait.Run);
+        foreach (var run in blocking.Concat(stuck).ToList())
         {
             JobRef[] job = [new(System.Text.Encoding.UTF8.GetBytes(run.Id))];
             Step(ClockMs, new CancelJobs(run.Queue.Namespace, job, false));
@@ -101,7 +103,9 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
             LiftLimits();
         }
 
-        var grants = sessions.Select(session => new GrantLeases(session, 500, 500, 1L << 30));
+        var grants = sessions.Select(session => engine.Engine.FeatureLevel >= FeatureLevels.Version1
+            ? new GrantResumableLeases(session, 500, 500, 1L << 30)
+            : new GrantLeases(session, 500, 500, 1L << 30));
         Step(clockMs, [new AdvanceTime(clockMs), .. grants]);
         var acks = engine.Effects.GrantedLeases.Select(AckAll).ToArray<Command>();
         if (acks.Length > 0)
@@ -109,6 +113,12 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
             Step(clockMs, acks);
         }
     }
+
+    // Nothing here requeues a failed parent, closes a batch or submits its follow-ups. All other waits must end.
+    private bool IsStuck(ModelWait wait) => wait.Kind != WaitKind.Suspension
+        && ((wait.Kind == WaitKind.WaitOnFailure && wait.HasFailedTarget) || engine.State.Batches.Exists(batch =>
+            batch.Status == TargetStatus.Pending && wait.Targets.Contains(batch.AsTarget)
+            && !batch.Members.Any(static run => run.IsLive)));
 
     private static AckRuns AckAll(LeaseBlock block)
     {

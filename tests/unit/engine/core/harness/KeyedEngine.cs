@@ -14,6 +14,7 @@ internal sealed class KeyedEngine : IDisposable
     public const string Namespace = "default";
     public const uint Queue = 1;
 
+    private readonly InMemoryJobStore _store = new();
     private readonly InMemoryJobStore _twinStore = new();
     private JobEngine? _twin;
     private int _featureLevel;
@@ -23,16 +24,18 @@ internal sealed class KeyedEngine : IDisposable
     /// <param name="hasTwin">False for tests with many entries or a large state.</param>
     public KeyedEngine(int featureLevel = FeatureLevels.Version1, bool hasTwin = true)
     {
+        Engine = new JobEngine(_store);
         (_featureLevel, _twin) = (featureLevel, hasTwin ? new JobEngine(_twinStore) : null);
         Apply(ModelCheckedEngine.Genesis with { Level = featureLevel });
         StartSession();
     }
 
-    public JobEngine Engine { get; } = new(new InMemoryJobStore());
+    public JobEngine Engine { get; }
 
     public Effects Effects { get; } = new();
 
-    public long ClockMs { get; private set; } = 1_000;
+    /// <summary>The time of the next entry. Setting it leaves the timing wheel behind.</summary>
+    public long ClockMs { get; set; } = 1_000;
 
     public QueueView QueueView => Engine.Queues.GetView(Queue);
 
@@ -111,8 +114,14 @@ internal sealed class KeyedEngine : IDisposable
     public ItemResult[] Ack(AckType type, params RunRef[] runs) =>
         SendAcks(Array.ConvertAll(runs, run => new AckItem(run.Seq, run.Token, type, default)));
 
-    public ItemResult RateLimit(RunRef run, long delayMs, AckType type = AckType.KeyRateLimited) =>
-        SendAcks([new AckItem(run.Seq, run.Token, type, default) { DelayMs = delayMs }])[0];
+    /// <summary>Sends a rate-limited ack with the job's key, as the leader does.</summary>
+    public ItemResult RateLimit(RunRef run, long delayMs, AckType type = AckType.KeyRateLimited)
+    {
+        var jobs = new JobRecord[1];
+        _store.ReadJobs([run.Seq], jobs);
+        var key = type == AckType.KeyRateLimited ? jobs[0].Spec.Key : default;
+        return SendAcks([new AckItem(run.Seq, run.Token, type, default) { DelayMs = delayMs, Key = key }])[0];
+    }
 
     /// <summary>Releases runs as a worker does after a recall.</summary>
     public void Release(params RunRef[] runs) => Apply(new ReleaseRuns(_session, runs) { IsPrefetched = true });

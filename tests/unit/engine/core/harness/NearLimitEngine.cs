@@ -28,6 +28,10 @@ internal sealed class NearLimitEngine : IDisposable
 
     public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(Part<ReadyRuns>("_readyRuns"), "_subqueues").Count;
 
+    public SavedStateTable SavedStates => Queues.SavedStates;
+
+    public WaitTable Waits => Queues.Waits;
+
     public long ClockMs { get; set; }
 
     public long LiveJobs

@@ -96,7 +96,7 @@ public sealed class KeyOverrideTests : IDisposable
 
         Assert.Equal(RunState.Ready, _cluster.RateLimit(_cluster.Lease(1)[0], 5_000).State);
         Assert.Equal(ResultCode.KeyOverrideQuotaExceeded, _cluster.Override("c", weight: 2));
-        Assert.Equal(ResultCode.KeyOverrideQuotaExceeded, _cluster.Pause("d"));
+        Assert.Equal(ResultCode.KeyOverrideQuotaExceeded, _cluster.Pause("d", PauseSource.Application));
         Assert.Equal(ResultCode.KeyOverrideQuotaExceeded, SetInQueue("new", Heavy));
         Assert.Equal(1, _cluster.Engine.Queues.Count);
         Assert.Equal(ResultCode.Done, _cluster.Pause("a"));
@@ -105,6 +105,30 @@ public sealed class KeyOverrideTests : IDisposable
 
         _cluster.Resume("b", PauseSource.Application);
         Assert.Equal(ResultCode.Done, _cluster.Override("c", weight: 2));
+    }
+
+    [Fact]
+    public void An_operator_can_pause_a_key_when_an_application_has_used_up_the_quota()
+    {
+        _cluster.Apply(new PutNamespace(Namespace, null) { Limits = new NamespaceLimits(KeyOverrides: 1) });
+        _cluster.Pause("a", PauseSource.Application);
+
+        Assert.Equal(ResultCode.Done, _cluster.Pause("b", PauseSource.Operator));
+        Assert.Equal(2, Keys.CountOverrides(Namespace));
+    }
+
+    [Fact]
+    public void A_versioned_removal_in_a_missing_queue_supersedes_older_changes_and_creates_no_queue()
+    {
+        var set = new SetKeyOverride(Namespace, "new", "a", Heavy) { Version = 1 };
+        var pause = new SetPause(Namespace, "new", "a", PauseSource.Application, long.MaxValue) { Version = 1 };
+
+        Assert.Equal(ResultCode.Done, _cluster.Apply(set with { Override = default, Version = 2 }).Code);
+        Assert.Equal(ResultCode.Done, _cluster.Apply(pause with { UntilMs = 0, Version = 2 }).Code);
+
+        Assert.Equal(ResultCode.Superseded, _cluster.Apply(set).Code);
+        Assert.Equal(ResultCode.Superseded, _cluster.Apply(pause).Code);
+        Assert.Equal(1, _cluster.Engine.Queues.Count);
     }
 
     [Fact]

@@ -89,6 +89,67 @@ public sealed class KeyPauseTests : IDisposable
     }
 
     [Fact]
+    public void Jobs_recalled_from_a_paused_queue_keep_their_order()
+    {
+        _cluster.Submit("a", "a", "a", "a", "a");
+        var leases = _cluster.Lease(4);
+        _cluster.Release(leases[3]);
+        _cluster.Pause("");
+        _cluster.Release(leases[1], leases[2]);
+        _cluster.RateLimit(leases[0], 1_000, AckType.QueueRateLimited);
+
+        _cluster.Resume("");
+        _cluster.Advance(1_000);
+
+        Assert.Equal([1, 2, 3, 4, 5], _cluster.LeaseSeqs());
+    }
+
+    [Fact]
+    public void Returned_jobs_of_a_key_at_its_limit_go_before_its_backlog()
+    {
+        _cluster.Submit("a", "a", "a", "a");
+        var leases = _cluster.Lease(3);
+        _cluster.Release(leases[2], leases[1]);
+        _cluster.Override("a", concurrency: 1);
+        _cluster.Submit("b");
+        Assert.Equal([5], _cluster.LeaseSeqs());
+
+        _cluster.Override("a");
+
+        Assert.Equal([2, 3, 4], _cluster.LeaseSeqs());
+    }
+
+    [Fact]
+    public void A_job_that_returns_after_the_resume_does_not_overtake_older_returned_jobs()
+    {
+        _cluster.Submit("a", "a", "a", "a", "a");
+        var leases = _cluster.Lease(4);
+        _cluster.Pause("a");
+        _cluster.Release(leases[3], leases[0], leases[1]);
+        _cluster.Resume("a");
+        Assert.Equal([1], _cluster.LeaseSeqs(1));
+
+        _cluster.Release(leases[2]);
+
+        Assert.Equal([2, 3, 4, 5], _cluster.LeaseSeqs());
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.Initial, 2, 1)]
+    [InlineData(FeatureLevels.Version1, 1, 2)]
+    public void Returned_jobs_go_before_other_keys_and_are_sorted_from_level_2(int level, long first, long second)
+    {
+        using var cluster = new KeyedEngine(level);
+        cluster.Submit("a", "a");
+        var leases = cluster.Lease(2);
+        cluster.Submit("b");
+
+        cluster.Release(leases[1], leases[0]);
+
+        Assert.Equal([first, second, 3], cluster.LeaseSeqs());
+    }
+
+    [Fact]
     public void Cancelled_deleted_and_moved_jobs_leave_a_paused_key()
     {
         _cluster.Submit("a", "a", "a", "a");

@@ -2,7 +2,7 @@ using System.Globalization;
 using Sched.Engine;
 using Sched.Leader;
 
-namespace Sched.Server.Workers;
+namespace Sched.Server.Requests;
 
 /// <summary>
 /// A lease encoded as one string: session ID, fencing token and job sequence number. The session ID is secret, so the
@@ -10,8 +10,15 @@ namespace Sched.Server.Workers;
 /// </summary>
 internal readonly record struct LeaseHandle(string SessionIdText, FencingToken Token, long JobSeq)
 {
+    public SessionId Session => SessionIds.TryParse(SessionIdText, out var id) ? id : default;
+
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{SessionIdText}.{Token.Value}.{JobSeq}");
+
+    /// <summary>Parses the field "lease" of a request, and rejects the request if it is malformed.</summary>
+    public static LeaseHandle Parse(string text) => TryParse(text, out var lease)
+        ? lease
+        : throw ApiErrors.InvalidField("lease", "pass the 'lease' of a job returned by PollJobs.").ToException();
 
     public static bool TryParse(string text, out LeaseHandle lease)
     {

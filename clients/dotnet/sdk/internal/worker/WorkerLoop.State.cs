@@ -1,0 +1,120 @@
+using Grpc.Core;
+using V1Workers = Sched.V1.WorkerService.WorkerServiceClient;
+
+namespace Sched.Sdk.Internal;
+
+/// <content>The requests that handlers make with their leases. The public methods are thread-safe.</content>
+internal sealed partial class WorkerLoop
+{
+    private const string SavedStateCapability = "saved_state";
+
+    // After this time, the request is sent again, because the worker may have found another leader.
+    private static readonly TimeSpan LeaseCallTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Numbers a save, and sends it after the lease's earlier saves. Returns false if the handler was asked to stop.
+    /// </summary>
+    /// <exception cref="SchedException">The cluster rejected the save.</exception>
+    public Task<bool> SaveAsync(Lease job, V1.SaveStateRequest request, CancellationToken cancellationToken) =>
+        _executor.RunAsync(() =>
+        {
+            job.SaveCount++;
+            request.Number = job.Context.SaveNumber + job.SaveCount;
+            var save = SaveAfterAsync(job.LastSave ?? Task.CompletedTask, job, request, cancellationToken);
+            job.LastSave = save;
+            return save;
+        });
+
+    /// <summary>Returns null if the handler was asked to stop.</summary>
+    public Task<V1.ListAwaitedResponse?> ListAwaitedAsync(Lease job, CancellationToken cancellationToken)
+    {
+        var request = new V1.ListAwaitedRequest { Lease = job.Context.LeaseHandle };
+        return _executor.RunAsync(() => CallWithLeaseAsync(
+            job, (workers, options) => workers.ListAwaitedAsync(request, options), cancellationToken));
+    }
+
+    private async Task<bool> SaveAfterAsync(
+        Task previous, Lease job, V1.SaveStateRequest request, CancellationToken cancellationToken)
+    {
+        // The previous save reports its error to its own caller.
+        await Task.WhenAny(previous);
+        var response = await CallWithLeaseAsync(
+            job, (workers, options) => workers.SaveStateAsync(request, options), cancellationToken);
+        if (response is null)
+        {
+            return false;
+        }
+
+        // A suspension ends the lease even if the job is being cancelled.
+        if (request.Wait is not null)
+        {
+            _leases.Suspend(job);
+            return true;
+        }
+
+        if (response.Cancelling || _isStoppingInTime)
+        {
+            _leases.Stop(job, response.Cancelling ? StopReason.Cancelled : StopReason.WorkerStopping);
+            return false;
+        }
+
+        return true;
+    }
+
+    // Retries until the handler is asked to stop, and then returns null. A handler that is already stopping gets one
+    // attempt, so that it can save its position.
+    private async Task<T?> CallWithLeaseAsync<T>(
+        Lease job, Func<V1Workers, CallOptions, AsyncUnaryCall<T>> start, CancellationToken cancellationToken)
+        where T : class
+    {
+        var backoff = new Backoff(_random);
+        while (!_ended.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                return await AttemptAsync(start);
+            }
+            catch (SchedException error) when (error.Reason is ErrorReasons.LeaseLost or ErrorReasons.SessionExpired)
+            {
+                break;
+            }
+            catch (SchedException error) when (error.IsTransient)
+            {
+                // The stream finds the new leader, and the next attempt follows it.
+            }
+
+            if (job.State != LeaseState.Running)
+            {
+                break;
+            }
+
+            if (!await _time.TryWaitAsync(backoff.Next(), job.Stop.Token))
+            {
+                return null;
+            }
+        }
+
+        _leases.Stop(job, StopReason.LeaseLost);
+        _stream?.Wake();
+        return null;
+    }
+
+    private async Task<T> AttemptAsync<T>(Func<V1Workers, CallOptions, AsyncUnaryCall<T>> start)
+    {
+        var endpoint = _connections.Current;
+        using var timeout = new CancellationTokenSource(LeaseCallTimeout, _time);
+        try
+        {
+            using var call = start(
+                new V1Workers(_connections.CurrentInvoker), new CallOptions(cancellationToken: timeout.Token));
+            return await call.ResponseAsync;
+        }
+        catch (Exception error) when (error is RpcException or OperationCanceledException or ObjectDisposedException)
+        {
+            throw error is RpcException rpc && !timeout.IsCancellationRequested && !_ended.IsCancellationRequested
+                ? Errors.From(rpc, endpoint)
+                : new SchedException(ErrorCode.Unavailable, "", $"{endpoint} did not respond.", null, error);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+namespace Sched.Engine;
+
+/// <summary>
+/// Handles saves and suspensions. Unlike an ack, a save needs a lease that has not ended: the next attempt may already
+/// have received the state. Within a lease, the save's number decides, so a delayed save never replaces a later save.
+/// </summary>
+internal sealed class SaveHandler(
+    ApplyContext entry,
+    RunTable runs,
+    QueueTable queues,
+    ReadyRuns ready,
+    BatchTable batches,
+    RunTransitions transitions,
+    RunLookup lookup)
+{
+    public Result Save(SaveState save)
+    {
+        if (!IsWithinBounds(save))
+        {
+            return Result.FromCode(ResultCode.OutOfBounds);
+        }
+
+        var slot = lookup.FindLeasedSlot(save.Lease);
+        if (slot < 0)
+        {
+            return Result.FromCode(IsRepeatedSuspension(save) ? ResultCode.Duplicate : ResultCode.LeaseLost);
+        }
+
+        var run = runs[slot];
+        if (queues.GetRunPolicy(in run).EffectiveMaxAttempts == 1)
+        {
+            return Result.FromCode(ResultCode.SingleAttempt);
+        }
+
+        var row = queues.SavedStates.Find(run.Seq)
+            ?? new SavedStateView(run.Seq, queues[run.QueueId].NamespaceNumber);
+        if (row.SaveToken == save.Lease.Token && save.Number <= row.SaveNumber)
+        {
+            return save.Suspension is null
+                ? Result.FromCode(ResultCode.Duplicate, run.IsCancelling ? 1 : 0)
+                : Result.FromCode(ResultCode.InvalidState);
+        }
+
+        var code = CheckSuspension(in run, row, save.Suspension, out var targets);
+        code = code == ResultCode.Done ? CheckCapacity(row, targets) : code;
+        if (code != ResultCode.Done)
+        {
+            return Result.FromCode(code);
+        }
+
+        // From here on the command cannot fail.
+        Store(row, save);
+        if (save.Suspension is { } suspension)
+        {
+            SuspendOrCancel(slot, row.NamespaceNumber, targets, suspension);
+        }
+
+        return Result.FromCode(ResultCode.Done, run.IsCancelling ? 1 : 0);
+    }
+
+    private static bool IsWithinBounds(SaveState save) =>
+        save is { Number: >= 1, State.Length: <= Limits.MaxSavedStateBytes, Step.Length: <= Limits.MaxNameChars }
+        && (save.Suspension is not { } suspension
+            || (suspension.Targets.Length is > 0 and <= Limits.MaxWaitTargets
+                && suspension is { MinMs: >= Limits.MinSuspensionMs, TimeoutMs: <= Limits.MaxSuspensionMs }
+                && suspension.MinMs <= suspension.TimeoutMs));
+
+    // A suspension ends its lease, so a retry after a lost response finds no lease.
+    private bool IsRepeatedSuspension(SaveState save) =>
+        save.Suspension is not null
+        && queues.SavedStates.Find(save.Lease.Seq) is { SuspendToken.IsNone: false } row
+        && row.SuspendToken == save.Lease.Token
+        && row.SaveNumber == save.Number;
+
+    private ResultCode CheckSuspension(
+        in RunRow run, SavedStateView row, Suspension? suspension, out TargetView[] targets)
+    {
+        targets = [];
+        if (suspension is null)
+        {
+            return ResultCode.Done;
+        }
+
+        if (row.SuspensionCount >= Limits.MaxSuspensionsPerJob)
+        {
+            return ResultCode.TooManySuspensions;
+        }
+
+        // The run's own batch is checked first, because closing it would not make it a valid target.
+        if (batches.FindByJob(run.Seq) is { } batch
+            && Array.IndexOf(suspension.Targets, new WaitTarget(batch.Number, IsBatch: true)) >= 0)
+        {
+            return ResultCode.WaitCycle;
+        }
+
+        var code = lookup.ResolveTargets(suspension.Targets, out targets);
+        return code == ResultCode.Done && IsAnyJobHeldUpBy(in run, suspension.Targets) ? ResultCode.WaitCycle : code;
+    }
+
+    // Whether a target cannot finish before the run: it is the run itself, or is behind the run in its ordered key.
+    private bool IsAnyJobHeldUpBy(in RunRow run, WaitTarget[] targets)
+    {
+        var (seq, keyHash) = (run.Seq, ready.HasOrderedKey(run.Ticket) ? ready.GetKeyHash(run.Seq) : 0);
+        return Array.Exists(targets, target => !target.IsBatch
+            && (target.Seq == seq
+                || (keyHash != 0 && runs.IsLive(target.Seq) && ready.GetKeyHash(target.Seq) == keyHash)));
+    }
+
+    // The first save reserves the maximum size, so that a later save never fails on the quota.
+    private ResultCode CheckCapacity(SavedStateView row, TargetView[] targets)
+    {
+        var addedBytes = Limits.MaxSavedStateBytes - row.QuotaBytes + queues.Waits.GetQuotaBytes(targets);
+        return !queues.SavedStates.HasCapacityFor(row.RunSeq, row.NamespaceNumber) ? ResultCode.TooManySavedStates
+            : !queues.Waits.HasCapacityFor(row.NamespaceNumber, targets) ? ResultCode.TooManyWaitReferences
+            : addedBytes > 0 ? queues.GetNamespace(row.NamespaceNumber).CheckByteQuota(addedBytes)
+            : ResultCode.Done;
+    }
+
+    private void Store(SavedStateView row, SaveState save)
+    {
+        var suspends = save.Suspension is not null;
+        queues.SavedStates.Put(row with
+        {
+            HasState = true,
+            State = save.State.ToArray(),
+            Step = save.Step,
+            SaveToken = save.Lease.Token,
+            SaveNumber = save.Number,
+            SuspendToken = suspends ? save.Lease.Token : row.SuspendToken,
+            SuspensionCount = row.SuspensionCount + (suspends ? 1 : 0),
+        });
+        runs.NotifyWatchers(row.RunSeq);
+    }
+
+    private void SuspendOrCancel(int slot, uint ns, TargetView[] targets, Suspension suspension)
+    {
+        if (runs[slot].IsCancelling)
+        {
+            transitions.FinishRun(slot, RunState.Cancelled, default);
+            return;
+        }
+
+        // The wait comes first, because the transition cancels a run whose unique key was taken, and removes its waits.
+        queues.Waits.Add(runs[slot].Seq, ns, WaitKind.Suspension, targets, entry.SteadyMs + suspension.MinMs);
+        transitions.Suspend(slot, suspension.TimeoutMs);
+    }
+}

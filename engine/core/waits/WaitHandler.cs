@@ -1,0 +1,73 @@
+using System.Text;
+
+namespace Sched.Engine;
+
+/// <summary>
+/// Releases, cancels and wakes the jobs whose waits end. It runs after the commands of every log entry, so that no
+/// transition starts another, and it reads no records. It is a timed part only so that the leader keeps proposing
+/// entries while work is left.
+/// </summary>
+internal sealed class WaitHandler(ApplyContext entry, RunTable runs, QueueTable queues, RunTransitions transitions)
+    : ITimedPart
+{
+    public bool HasLeftoverWork => queues.Waits.HasEvents || queues.Pins.HasLeftoverWork;
+
+    // Never due: the timing wheel tracks the timeouts of suspensions.
+    public long NextDueMs => long.MaxValue;
+
+    public bool DoDueWork() => true;
+
+    /// <summary>Updates up to <see cref="Limits.MaxWaitUpdatesPerEntry"/> waits, and then releases pins.</summary>
+    public void Settle()
+    {
+        for (var left = Limits.MaxWaitUpdatesPerEntry; left > 0 && queues.Waits.HasEvents; left--)
+        {
+            if (queues.Waits.ApplyNextEvent() is not { } wait)
+            {
+                continue;
+            }
+
+            runs.NotifyWatchers(wait.RunSeq);
+            if (wait.HasEnded)
+            {
+                EndWait(wait);
+            }
+        }
+
+        queues.Pins.ContinueReleasing();
+    }
+
+    private void EndWait(WaitView wait)
+    {
+        var hasRow = runs.TryGetSlot(wait.RunSeq, out var slot);
+        Invariant.Holds(hasRow);
+        Invariant.Holds(runs[slot].State == RunState.Scheduled);
+        if (wait.Kind == WaitKind.Suspension)
+        {
+            transitions.Wake(slot, Math.Max(0, wait.NotBeforeSteadyMs - entry.SteadyMs));
+        }
+        else if (WaitRules.FindCancellingParent(wait) is >= 0 and var position)
+        {
+            transitions.FinishRun(slot, RunState.Cancelled, FormatReason(wait.Targets[position], position));
+        }
+        else
+        {
+            transitions.ReleaseHeldRun(slot);
+        }
+    }
+
+    // The engine does not know a parent's ID, so the reason refers to its position in the request.
+    private static byte[] FormatReason(TargetView parent, int position)
+    {
+        var name = parent.Target.IsBatch ? $"batch '{parent.BatchName}'" : $"after.jobs[{position}]";
+        var outcome = parent.Status switch
+        {
+            TargetStatus.Cancelled => "was cancelled",
+            TargetStatus.Expired => "expired",
+            TargetStatus.Deleted => "was deleted",
+            TargetStatus.Gone => "failed and is no longer retained",
+            _ => "failed",
+        };
+        return Encoding.UTF8.GetBytes($"Its parent {name} {outcome}.");
+    }
+}

@@ -1,0 +1,42 @@
+namespace Sched.Engine;
+
+/// <summary>Waits and events in a snapshot. The order of the arguments and initializers defines the format.</summary>
+internal sealed partial class WaitTable
+{
+    public void SerializeFields(ref SnapshotFields fields)
+    {
+        _lastNumber = fields.Serialize(_lastNumber);
+        fields.SerializeImmutable<KeyValuePair<long, WaitView>>(
+            _waitsByNumber, new(0, new WaitView(0, 0, 0, default, [])), SerializeWait, read => Store(null, read.Value));
+        fields.SerializeImmutable<TargetEvent>(_events, default, SerializeEvent, read => _events = _events.Add(read));
+    }
+
+    private static KeyValuePair<long, WaitView> SerializeWait(
+        ref SnapshotFields fields, KeyValuePair<long, WaitView> item)
+    {
+        var wait = new WaitView(
+            fields.Serialize(item.Value.Number),
+            fields.Serialize(item.Value.RunSeq),
+            fields.Serialize(item.Value.NamespaceNumber),
+            fields.Serialize(item.Value.Kind),
+            fields.SerializeList(item.Value.Targets, new TargetView(default, "", default), SerializeTargetView))
+        {
+            HasEnded = fields.Serialize(item.Value.HasEnded),
+            NotBeforeSteadyMs = fields.Serialize(item.Value.NotBeforeSteadyMs),
+            EndedSteadyMs = fields.Serialize(item.Value.EndedSteadyMs),
+        };
+        return new(wait.Number, wait);
+    }
+
+    private static TargetView SerializeTargetView(ref SnapshotFields fields, TargetView view) =>
+        new(SerializeTarget(ref fields, view.Target), fields.Serialize(view.BatchName), fields.Serialize(view.Status));
+
+    private static TargetEvent SerializeEvent(ref SnapshotFields fields, TargetEvent change) => new(
+        SerializeTarget(ref fields, change.Target),
+        fields.Serialize(change.Status),
+        fields.Serialize(change.NextNumber),
+        fields.Serialize(change.LastNumber));
+
+    private static WaitTarget SerializeTarget(ref SnapshotFields fields, WaitTarget target) =>
+        new(fields.Serialize(target.Seq), fields.Serialize(target.IsBatch));
+}

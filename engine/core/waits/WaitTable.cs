@@ -1,0 +1,174 @@
+using System.Collections.Immutable;
+
+namespace Sched.Engine;
+
+/// <summary>
+/// The waits of all jobs that can run again: at most one for a job's parents, and one for its last suspension. Until a
+/// wait ends, its run is Scheduled and has a row. Only <see cref="WaitHandler"/> acts on a target's change.
+/// </summary>
+internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
+{
+    private readonly SortedDictionary<long, WaitView> _parentsByRun = [];
+    private readonly SortedDictionary<long, WaitView> _suspensionsByRun = [];
+    private readonly WaitIndex _index = new();
+
+    // Immutable, so that a snapshot does not copy it.
+    private ImmutableSortedDictionary<long, WaitView> _waitsByNumber = ImmutableSortedDictionary<long, WaitView>.Empty;
+    private long _lastNumber;
+    private long _referenceCount;
+
+    /// <summary>Called with a batch's number when <see cref="NamesBatch"/> may have changed.</summary>
+    public Action<long>? OnBatchReferencesChanged { get; set; }
+
+    public WaitView? FindParents(long seq) => _parentsByRun.GetValueOrDefault(seq);
+
+    public WaitView? FindSuspension(long seq) => _suspensionsByRun.GetValueOrDefault(seq);
+
+    /// <summary>Whether a job still waits for its parents.</summary>
+    public bool IsHeld(long seq) => FindParents(seq) is { HasEnded: false };
+
+    /// <summary>Whether a wait that has not ended has this target.</summary>
+    public bool IsAwaited(WaitTarget target) => _index.FindFirst(target, 0, long.MaxValue) != 0;
+
+    /// <summary>Whether any wait has this batch as a target, even a wait that has ended.</summary>
+    public bool NamesBatch(long number) => _index.NamesBatch(number);
+
+    /// <summary>The time from which a run's maximum age counts: its due time, or the end of its last wait.</summary>
+    public long GetAgeStartMs(long seq, long firstDueMs) => (FindSuspension(seq) ?? FindParents(seq)) is { } wait
+        ? Math.Max(firstDueMs, entry.ClockMs - (wait.HasEnded ? entry.SteadyMs - wait.EndedSteadyMs : 0))
+        : firstDueMs;
+
+    /// <summary>The jobs that are waiting for a target, oldest wait first.</summary>
+    public IEnumerable<long> ListWaiters(WaitTarget target) =>
+        _index.List(target).Select(number => _waitsByNumber[number].RunSeq);
+
+    public IReadOnlyList<BlockedDependents> ListBlocked() => _index.ListBlocked();
+
+    /// <summary>The bytes that a new wait for these targets adds to its namespace's quota usage.</summary>
+    public long GetQuotaBytes(TargetView[] targets) =>
+        ((long)targets.Length * Limits.QuotaBytesPerWaitTarget)
+        + ((long)ListJobs(targets).Distinct().Count(seq => !queues.Pins.IsPinned(seq)) * Limits.MaxResultBytes);
+
+    /// <summary>Whether the limits allow a wait for these targets, which may be none, and a child's pin.</summary>
+    public bool HasCapacityFor(uint ns, TargetView[] targets, bool addsChild = false)
+    {
+        var added = targets.Length + ListJobs(targets).Distinct().Count() + (addsChild ? 1 : 0);
+        return _referenceCount + added <= Limits.MaxWaitReferences
+            && queues.GetNamespace(ns).WaitReferenceCount + added <= Limits.MaxWaitReferencesPerNamespace;
+    }
+
+    /// <summary>Counts targets or pins toward <see cref="Limits.MaxWaitReferences"/>.</summary>
+    public void AdjustReferenceCount(uint ns, long delta)
+    {
+        _referenceCount += delta;
+        queues.GetNamespace(ns).WaitReferenceCount += delta;
+    }
+
+    /// <summary>Starts a wait. A suspension replaces the job's last suspension. No run changes its state.</summary>
+    /// <param name="targets">The targets with their current statuses. The table keeps the array.</param>
+    public void Add(long seq, uint ns, WaitKind kind, TargetView[] targets, long notBeforeSteadyMs = 0)
+    {
+        Invariant.Holds(targets.Length > 0);
+        if (kind == WaitKind.Suspension)
+        {
+            RemoveSuspension(seq);
+        }
+
+        var wait = new WaitView(++_lastNumber, seq, ns, kind, targets) { NotBeforeSteadyMs = notBeforeSteadyMs };
+        wait = kind != WaitKind.Suspension && WaitRules.IsSatisfied(wait) ? End(wait) : wait;
+        Replace(null, wait);
+        foreach (var job in ListJobs(targets))
+        {
+            queues.Pins.Add(seq, wait.Number, ns, job);
+        }
+
+        if (!wait.HasEnded && WaitRules.MustEnd(wait))
+        {
+            var finished = Array.Find(targets, static each => each.Status != TargetStatus.Pending);
+            _events = _events.Add(new TargetEvent(finished.Target, finished.Status, wait.Number, wait.Number));
+        }
+    }
+
+    /// <summary>
+    /// Called when a run becomes due. Returns true if it must still wait for its parents. If it is suspended, this is
+    /// its timeout, which ends the suspension.
+    /// </summary>
+    public bool HoldsDueRun(long seq)
+    {
+        if (_index.IsEmpty)
+        {
+            return false;
+        }
+
+        if (FindSuspension(seq) is { HasEnded: false } suspension)
+        {
+            Replace(suspension, End(suspension));
+        }
+
+        return IsHeld(seq);
+    }
+
+    public void RemoveSuspension(long seq) => Remove(FindSuspension(seq));
+
+    /// <summary>Removes the waits of a job that cannot run again.</summary>
+    public void Remove(long seq)
+    {
+        Remove(FindParents(seq));
+        RemoveSuspension(seq);
+    }
+
+    private void Remove(WaitView? wait)
+    {
+        if (wait is not null)
+        {
+            Replace(wait, null);
+            queues.Pins.Release(wait.RunSeq, wait.Number);
+        }
+    }
+
+    private WaitView End(WaitView wait) => wait with { HasEnded = true, EndedSteadyMs = entry.SteadyMs };
+
+    // Null stands for a wait that does not exist yet, or no longer exists.
+    private void Replace(WaitView? old, WaitView? current)
+    {
+        Store(old, current);
+        entry.XorIntoStateHash((old?.ComputeStateHash() ?? 0) ^ (current?.ComputeStateHash() ?? 0));
+    }
+
+    private void Store(WaitView? old, WaitView? current)
+    {
+        var wait = (current ?? old)!;
+        var byRun = wait.Kind == WaitKind.Suspension ? _suspensionsByRun : _parentsByRun;
+        if (current is null)
+        {
+            _waitsByNumber = _waitsByNumber.Remove(wait.Number);
+            byRun.Remove(wait.RunSeq);
+        }
+        else
+        {
+            _waitsByNumber = _waitsByNumber.SetItem(wait.Number, wait);
+            byRun[wait.RunSeq] = wait;
+        }
+
+        _index.Update(old, current);
+        if (old is null || current is null)
+        {
+            CountTargets(wait, old is null ? 1 : -1);
+        }
+    }
+
+    private void CountTargets(WaitView wait, int sign)
+    {
+        var delta = sign * wait.Targets.Length;
+        queues.GetNamespace(wait.NamespaceNumber).ResumeBytes += delta * Limits.QuotaBytesPerWaitTarget;
+        AdjustReferenceCount(wait.NamespaceNumber, delta);
+        foreach (var (target, _, _) in wait.Targets.Where(static each => each.Target.IsBatch))
+        {
+            _index.AdjustBatchReferences(target.Seq, sign);
+            OnBatchReferencesChanged?.Invoke(target.Seq);
+        }
+    }
+
+    private static IEnumerable<long> ListJobs(TargetView[] targets) =>
+        targets.Where(static each => !each.Target.IsBatch).Select(static each => each.Target.Seq);
+}

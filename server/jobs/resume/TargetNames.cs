@@ -1,0 +1,31 @@
+namespace Sched.Server.Jobs;
+
+/// <summary>The jobs and batches that a request waits for.</summary>
+/// <param name="Jobs">The job IDs.</param>
+/// <param name="Batches">The batch names.</param>
+internal sealed record TargetNames(IReadOnlyList<string> Jobs, IReadOnlyList<string> Batches)
+{
+    /// <summary>Returns a job's parents; null if it has none.</summary>
+    public static TargetNames? FromJob(V1.JobSpec job) =>
+        job.After is { } after ? new(after.Jobs, after.Batches) : null;
+
+    /// <param name="field">The path of the message that contains the two lists.</param>
+    public ApiError? Validate(string field) =>
+        Jobs.Count + Batches.Count is (0 or > Engine.Limits.MaxWaitTargets) and var count
+            ? ApiErrors.InvalidField(
+                field,
+                $"it has {count} jobs and batches, but needs 1 to {Engine.Limits.MaxWaitTargets}. To wait for more "
+                    + "jobs, put them in a batch.")
+            : ValidateList($"{field}.jobs", Jobs, FieldValidator.ValidateId)
+                | ValidateList($"{field}.batches", Batches, FieldValidator.ValidateName);
+
+    private static ApiError? ValidateList(
+        string field, IReadOnlyList<string> names, Func<string, string, ApiError?> validate)
+    {
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        return names
+            .Select(name => validate(field, name)
+                ?? (seen.Add(name) ? null : ApiErrors.InvalidField(field, $"it lists '{name}' twice. Remove one.")))
+            .FirstOrDefault(static error => error is not null);
+    }
+}

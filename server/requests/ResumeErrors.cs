@@ -1,0 +1,71 @@
+using Grpc.Core;
+using Sched.Engine;
+using Sched.V1;
+
+namespace Sched.Server.Requests;
+
+/// <summary>The errors of saves, suspensions, dependents and children.</summary>
+internal static class ResumeErrors
+{
+    /// <summary>Returns null for a code of another feature.</summary>
+    /// <param name="code">The engine's result code.</param>
+    /// <param name="what">The ID or name of the target, if the code is about a target.</param>
+    public static ApiError? FromResultCode(ResultCode code, string what) => code switch
+    {
+        ResultCode.TargetNotFound => new(
+            StatusCode.NotFound, ErrorReason.JobNotFound,
+            $"Cannot wait for job '{what}': it does not exist in this namespace, its retention has expired, or you may "
+                + "not read its result. Submit it first, with the same token name.",
+            ("id", what)),
+        ResultCode.BatchOpen => new(
+            StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+            $"Cannot wait for batch '{what}', because it is open. Close it first.", ("batch", what)),
+        ResultCode.WaitCycle => Cycle(
+            "The job could wait for itself. A job with 'after' cannot join a batch that it or another job waits for, "
+                + "or replace an awaited job by unique key. No job can replace its parent, or wait behind it. Use "
+                + "another batch or key."),
+        ResultCode.SingleAttempt => new(
+            StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+            "A job with only one attempt cannot save state or suspend, because it never starts again. Submit it with "
+                + "AT_LEAST_ONCE delivery and max_attempts of at least 2."),
+        ResultCode.TooManySuspensions => LimitReached(
+            "suspensions",
+            $"The job has reached the limit of {Limits.MaxSuspensionsPerJob:N0} suspensions. Wait for more jobs each "
+                + "time, or continue in a new job."),
+        ResultCode.TooManyChildren => LimitReached(
+            "children",
+            $"The parent has reached the limit of {Limits.MaxChildrenPerJob:N0} children. Use a batch instead."),
+        ResultCode.TooManySavedStates => LimitReached(
+            "saved_states",
+            $"Too many jobs have saved state or children: the limit is {Limits.MaxSavedStatesPerNamespace:N0} per "
+                + $"namespace and {Limits.MaxSavedStates:N0} per cluster. Retry when some have finished, or delete "
+                + "dead jobs."),
+        ResultCode.TooManyWaitReferences => LimitReached(
+            "wait_references",
+            $"Too many jobs are awaited or are children: the limit is {Limits.MaxWaitReferencesPerNamespace:N0} "
+                + $"references per namespace and {Limits.MaxWaitReferences:N0} per cluster. Wait for a batch instead "
+                + "of its jobs, retry when some jobs have finished, or delete dead jobs."),
+        _ => null,
+    };
+
+    public static ApiError LeaseLost(FencingToken token) =>
+        ApiErrors.FromResultCode(ResultCode.LeaseLost, $"{token.Value}")!;
+
+    public static ApiError ParentRejected(string id) => new(
+        StatusCode.NotFound, ErrorReason.JobNotFound,
+        $"Cannot wait for job '{id}', because it was rejected earlier in this request. Fix that job first.",
+        ("id", id));
+
+    public static ApiError SuspensionCycle() => Cycle(
+        "The job would wait for itself. It cannot wait for its own ID, its own batch, or a job with the same key in "
+            + "its ordered queue. Wait for other jobs, or give them another key or queue.");
+
+    public static ApiError StaleSave(long number) => ApiErrors.InvalidField(
+        "number", $"the lease already has a save with the number {number} or a higher one. Use a higher number.");
+
+    private static ApiError Cycle(string message) =>
+        new(StatusCode.FailedPrecondition, ErrorReason.DependencyCycle, message);
+
+    private static ApiError LimitReached(string limit, string message) =>
+        new(StatusCode.ResourceExhausted, ErrorReason.LimitReached, message, ("limit", limit));
+}

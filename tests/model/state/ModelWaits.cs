@@ -1,0 +1,167 @@
+using Sched.Engine;
+
+namespace Sched.Tests.Model;
+
+/// <summary>All waits, saved states and pins, and the changes of targets that the waits have yet to see.</summary>
+internal sealed class ModelWaits
+{
+    private const long BytesPerTarget = 64;
+    private const long BytesPerPin = 4_096;
+
+    private readonly List<ModelWait> _unended = [];
+    private readonly Dictionary<ModelRun, int> _pins = [];
+    private readonly Dictionary<ModelWait, ModelRun[]> _pinsByWait = [];
+    private readonly List<ModelRun> _releasedPins = [];
+
+    /// <summary>The waits that have not ended, oldest first.</summary>
+    public IReadOnlyList<ModelWait> Unended => _unended;
+
+    /// <summary>The runs that have a wait, saved state or children.</summary>
+    public HashSet<ModelRun> Holders { get; } = [];
+
+    /// <summary>Holders whose quota bytes the engine may have freed by the time of the current command.</summary>
+    public HashSet<ModelRun> Uncounted { get; } = [];
+
+    /// <summary>The changes of this log entry, each with a wait that existed when the target changed.</summary>
+    public Queue<(ModelWait Wait, WaitTarget Target, TargetStatus Status)> Changes { get; } = new();
+
+    public bool IsPinned(ModelRun run) => _pins.ContainsKey(run);
+
+    public bool IsAwaited(WaitTarget target) => _unended.Exists(wait => wait.Targets.Contains(target));
+
+    /// <summary>Whether a batch is kept beyond its retention. A failed batch expires, which ends its waits.</summary>
+    public bool Keeps(ModelBatch batch) =>
+        batch.Status != TargetStatus.Failed && _pinsByWait.Keys.Any(wait => wait.Targets.Contains(batch.AsTarget));
+
+    /// <summary>What the waits, saved states and pins of a namespace count toward its byte quota.</summary>
+    public long BytesIn(string space)
+    {
+        bool IsInNamespace(ModelRun run) => run.Queue.Namespace == space && !run.Queue.IsNamespaceDeleted;
+
+        return (_pins.Keys.Count(IsInNamespace) * BytesPerPin) + Holders.Except(Uncounted).Where(IsInNamespace).Sum(
+            static run => (run.HasSavedState ? Limits.MaxSavedStateBytes : 0)
+                + (((run.Parents?.Targets.Count ?? 0) + (run.Suspension?.Targets.Count ?? 0)) * BytesPerTarget));
+    }
+
+    /// <summary>What a wait for this many targets, among them these jobs, adds to the byte quota.</summary>
+    public long BytesFor(int targets, IEnumerable<ModelRun> jobs) =>
+        (targets * BytesPerTarget) + (jobs.Distinct().Count(job => !IsPinned(job)) * BytesPerPin);
+
+    /// <summary>Adds a wait. If it is already decided, its run is cancelled or woken at the end of the entry.</summary>
+    public void Add(ModelWait wait, ModelRun[] jobs, long steadyMs)
+    {
+        if (wait.Kind == WaitKind.Suspension)
+        {
+            Remove(wait.Run.Suspension);
+            wait.Run.Suspension = wait;
+        }
+        else
+        {
+            wait.Run.Parents = wait;
+        }
+
+        Holders.Add(wait.Run);
+        _pinsByWait[wait] = jobs;
+        Array.ForEach(jobs, Pin);
+        _unended.Add(wait);
+        if (wait.IsSatisfied && wait.Kind != WaitKind.Suspension)
+        {
+            End(wait, steadyMs);
+        }
+        else if (wait.IsSatisfied || wait.MustCancel)
+        {
+            Changes.Enqueue((wait, wait.Targets[0], wait.Statuses[0]));
+        }
+    }
+
+    public void End(ModelWait? wait, long steadyMs)
+    {
+        if (wait is { HasEnded: false })
+        {
+            (wait.HasEnded, wait.EndedMs) = (true, steadyMs);
+            _unended.Remove(wait);
+        }
+    }
+
+    public void NoteChange(WaitTarget target, TargetStatus status)
+    {
+        foreach (var wait in _unended.Where(wait => wait.Targets.Contains(target)))
+        {
+            Changes.Enqueue((wait, target, status));
+        }
+    }
+
+    /// <summary>Returns a run's saved state, which is created if it has none.</summary>
+    public ModelSavedState EditSavedState(ModelRun run)
+    {
+        Holders.Add(run);
+        return run.Saved ??= new ModelSavedState();
+    }
+
+    public bool HasCapacityForSavedState(ModelRun run)
+    {
+        ModelRun[] saving = [.. Holders.Where(static holder => holder.Saved is not null)];
+        return run.Saved is not null || (saving.Length < Limits.MaxSavedStates
+            && saving.Count(each => each.Queue.Namespace == run.Queue.Namespace) < Limits.MaxSavedStatesPerNamespace);
+    }
+
+    public void AddChild(ModelRun parent, ModelRun child)
+    {
+        EditSavedState(parent).Children.Add(child);
+        Pin(child);
+    }
+
+    /// <summary>Records that a requeue has reset a run's attempts.</summary>
+    public void NoteRequeue(ModelRun run, bool startsOver)
+    {
+        if (run.Saved is not { } saved)
+        {
+            return;
+        }
+
+        saved.Suspensions = 0;
+        if (startsOver)
+        {
+            _releasedPins.AddRange(saved.Children);
+            Remove(run.Suspension);
+            (run.Saved, run.Suspension) = (new ModelSavedState { Generation = saved.Generation + 1 }, null);
+        }
+    }
+
+    /// <summary>Drops everything that is kept for a run that cannot run again.</summary>
+    public void Forget(ModelRun run)
+    {
+        if (Holders.Remove(run))
+        {
+            Remove(run.Parents);
+            Remove(run.Suspension);
+            _releasedPins.AddRange(run.Saved?.Children ?? []);
+            (run.Parents, run.Suspension, run.Saved) = (null, null, null);
+        }
+    }
+
+    /// <summary>Removes the released pins, which last until the end of their log entry.</summary>
+    public void EndEntry()
+    {
+        foreach (var run in _releasedPins)
+        {
+            if (--_pins[run] == 0)
+            {
+                _pins.Remove(run);
+            }
+        }
+
+        _releasedPins.Clear();
+    }
+
+    private void Pin(ModelRun run) => _pins[run] = _pins.GetValueOrDefault(run) + 1;
+
+    private void Remove(ModelWait? wait)
+    {
+        if (wait is not null && _pinsByWait.Remove(wait, out var jobs))
+        {
+            End(wait, steadyMs: 0);
+            _releasedPins.AddRange(jobs);
+        }
+    }
+}

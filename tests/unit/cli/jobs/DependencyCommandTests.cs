@@ -1,0 +1,70 @@
+using Google.Protobuf;
+using Sched.Cli;
+using Sched.Tests.Fakes;
+using Sched.V1;
+using Xunit;
+
+namespace Sched.Tests.Cli;
+
+/// <summary>Dependencies and saved state in <c>job submit</c>, <c>job get</c> and <c>job requeue</c>.</summary>
+public sealed class DependencyCommandTests
+{
+    private readonly Terminal _terminal = new();
+    private FakeCall? _last;
+
+    [Fact]
+    public async Task Submit_sends_the_parents()
+    {
+        Respond(new SubmitJobsResponse { Results = { new SubmitResult { Submitted = new() } } });
+
+        await _terminal.RunAsync("job submit -t t --after a --after b --after-batch c --on-parent-failure run");
+
+        Assert.Equal(
+            new Dependencies { Jobs = { "a", "b" }, Batches = { "c" }, OnFailure = ParentFailure.Run },
+            Assert.Single(_last!.Request<SubmitJobsRequest>().Jobs).After);
+    }
+
+    [Fact]
+    public async Task A_failure_rule_without_a_parent_is_a_usage_error() =>
+        Assert.Equal(ExitCodes.Usage, await _terminal.RunAsync("job submit -t t --on-parent-failure run"));
+
+    [Fact]
+    public async Task Requeue_can_start_over()
+    {
+        Respond(new ChangeJobsResponse { Results = { new ChangeResult { Changed = new() } } });
+
+        await _terminal.RunAsync("job requeue a --start-over");
+
+        Assert.True(_last!.Request<RequeueJobsRequest>().StartOver);
+    }
+
+    [Fact]
+    public async Task Get_shows_the_state_and_both_directions_of_a_wait()
+    {
+        Respond(new Job
+        {
+            Spec = new JobSpec { Id = "a", Type = "t" },
+            State = JobState.Scheduled,
+            Suspended = true,
+            Step = "resize",
+            SavedState = ByteString.CopyFromUtf8("17"),
+            WaitsFor =
+            {
+                new AwaitedTarget { Job = "b", Status = TargetStatus.TargetFailed },
+                new AwaitedTarget { Batch = "c", Status = TargetStatus.TargetPending },
+            },
+            AwaitedBy = { "d" },
+        });
+
+        await _terminal.RunAsync("job get a");
+
+        Assert.Matches(@"\nwaits for +job b \(FAILED\)\n +batch c \(PENDING\)\nawaited by +d\n", _terminal.Out);
+        Assert.Matches(@"(?s)SCHEDULED \(suspended\).*\nstep +resize\n.*saved state +17\n", _terminal.Out);
+    }
+
+    private void Respond(IMessage response) => _terminal.Cluster.Serve = call =>
+    {
+        _last = call;
+        return response;
+    };
+}
