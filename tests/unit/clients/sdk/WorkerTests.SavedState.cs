@@ -206,11 +206,14 @@ public sealed partial class WorkerTests
     private (Task Worker, FakeWorkerStream Stream) StartHandler(
         Func<JobContext, CancellationToken, Task> handler, string savedState = "", long saveNumber = 0)
     {
-        var worker = Run(async (job, token) =>
-        {
-            await handler(job, token);
-            return JobResult.Success();
-        });
+        // The stop timeout ends before the session, whose keep-alives nobody answers.
+        var worker = Run(
+            async (job, token) =>
+            {
+                await handler(job, token);
+                return JobResult.Success();
+            },
+            static options => options with { StopTimeout = TimeSpan.FromSeconds(4) });
         var stream = _cluster.NextStream();
         stream.Welcome();
         var leases = Leases(1, 1);
