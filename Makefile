@@ -13,7 +13,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray test-guarantees check sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  bench-dashboard bench-keys bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
+  bench-dashboard bench-keys bench-sustained bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
 # only, so that nodes and tests do not inherit them. The numbers are hexadecimal.
@@ -187,6 +187,10 @@ CALLERS ?= 1000
 bench-clients: build node-client
 	@SCHED_BENCH_JOBS=$(JOBS) SCHED_BENCH_CALLERS=$(CALLERS) $(OUTPUT)/Integration/release/Sched.Tests.Integration \
 	  -class "*.ClientBenchmark" -failSkips -showLiveOutput -noLogo
+
+# Measure the cold start and warm latency of ReadyToRun nodes at a constant rate. ARGS="--rate N --secs N --keys N"
+bench-sustained: build publish
+	@SCHED_PROGRAMS="$(DIR)" $(OUTPUT)/ClusterBench/release/cluster-bench sustained $(ARGS)
 
 # Measure one tenant's start latency during another tenant's spike.
 bench-tenants: build

@@ -12,6 +12,8 @@ internal static class BenchCommand
         ["due"] = new(
             DueLoad.MeasureAsync, ["--endpoints", "--jobs", "--rate", "--flood", .. DueWorkers.OptionNames]),
         ["spike"] = new(SpikeBenchmark.MeasureAsync, ["--jobs", "--with", "--settle-secs", .. DueWorkers.OptionNames]),
+        ["sustained"] = new(
+            SustainedBenchmark.MeasureAsync, "--rate", "--secs", "--window-secs", "--keys", "--due-within-secs"),
         ["failover"] = new(Failover.MeasureAsync, "--times"),
         ["idle"] = new(IdleNodes.MeasureAsync, "--minutes"),
         ["fleet"] = new(IdleFleet.MeasureAsync, "--workers", "--secs"),

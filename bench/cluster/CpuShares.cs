@@ -19,7 +19,7 @@ internal sealed class CpuShares(int[] processes)
     public double[] MicrosecondsPer(int jobs) =>
         [.. processes.Select((id, i) => Math.Round((CpuOf(id) - _before[i]).TotalMicroseconds / jobs, 1))];
 
-    private static TimeSpan CpuOf(int id)
+    public static TimeSpan CpuOf(int id)
     {
         using var process = Process.GetProcessById(id);
         return process.TotalProcessorTime;

@@ -15,6 +15,8 @@ const string Usage = """
           Jobs due at the same time, or at --rate per second, with --flood background submits per second.
       spike [--jobs 1000000] [--with ids|batch] [--settle-secs 60] [WORKERS]
           CPU time per job of a spike on the leader, the followers and the client, and the leader's memory.
+      sustained [--rate 10000] [--secs 60] [--window-secs 10] [--keys 0] [--due-within-secs 0]
+          Submits and runs --rate jobs per second on new nodes: cold start, warm latency and cost per job.
       failover [--times 10]                 time from killing the leader to the first acknowledged submit
       idle [--minutes 10]                   resource usage of three idle nodes
       fleet [--workers 2000] [--secs 60]    overhead of idle workers

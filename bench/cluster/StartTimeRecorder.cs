@@ -11,6 +11,9 @@ namespace Sched.ClusterBench;
 /// </summary>
 internal sealed class StartTimeRecorder(DateTimeOffset first, TimeSpan step, int jobs) : IJobObserver
 {
+    // A prime, so that the delays of consecutive jobs are scattered evenly over their range.
+    private const long DelayStrideMs = 7_919;
+
     private readonly long[] _startedUs = new long[jobs];
     private readonly long[] _acceptedUs = new long[jobs];
     private int _accepted;
@@ -21,7 +24,11 @@ internal sealed class StartTimeRecorder(DateTimeOffset first, TimeSpan step, int
 
     public DateTimeOffset First => first;
 
-    public DateTimeOffset Last => DueOf(jobs - 1);
+    /// <summary>The time by which all jobs are due.</summary>
+    public DateTimeOffset Last => PlannedOf(jobs - 1) + DueWithin;
+
+    /// <summary>The range of the delays from a job's planned time until it is due. Default: no delay.</summary>
+    public TimeSpan DueWithin { get; init; }
 
     public int Accepted => Volatile.Read(ref _accepted);
 
@@ -33,9 +40,16 @@ internal sealed class StartTimeRecorder(DateTimeOffset first, TimeSpan step, int
     /// <summary>Whether all jobs have run, none of them early.</summary>
     public bool IsWhole => Accepted == jobs && _early == 0;
 
-    // Returns a job's due time, truncated to milliseconds because that is the resolution of due times on the wire.
-    public DateTimeOffset DueOf(int number) =>
+    // Returns a job's planned time, truncated to milliseconds because that is the resolution of due times on the wire.
+    public DateTimeOffset PlannedOf(int number) =>
         DateTimeOffset.FromUnixTimeMilliseconds((first + (number * step)).ToUnixTimeMilliseconds());
+
+    public DateTimeOffset DueOf(int number) =>
+        PlannedOf(number).AddMilliseconds(number * DelayStrideMs % Math.Max(1, (long)DueWithin.TotalMilliseconds));
+
+    public long StartUsOf(int number) => _startedUs[number];
+
+    public bool IsDone(int number) => _acceptedUs[number] != 0;
 
     public static byte[] PayloadOf(int number, int bytes = sizeof(int))
     {

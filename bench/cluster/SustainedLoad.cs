@@ -1,0 +1,107 @@
+using Sched.JepsenStyle.History;
+using Sched.Sdk;
+
+namespace Sched.ClusterBench;
+
+/// <summary>
+/// Open-loop load: single submits at a constant rate, without waiting for responses. Latency counts from the planned
+/// submit time, or from the due time for a start, to avoid coordinated omission.
+/// </summary>
+/// <param name="keys">The number of fairness keys, or 0 for jobs without a key.</param>
+internal sealed class SustainedLoad(StartTimeRecorder recorder, string queue, int keys)
+{
+    private const int PayloadBytes = 100;
+
+    // Each job's submit latency. Zero means that the submit has not succeeded.
+    private readonly long[] _submitUs = new long[recorder.Jobs];
+    private int _failed;
+
+    /// <summary>The number of submits that failed.</summary>
+    public int Failed => _failed;
+
+    /// <summary>Counts the jobs that were acknowledged but have not finished.</summary>
+    public int CountLost() => Numbers(..).Count(number => _submitUs[number] != 0 && !recorder.IsDone(number));
+
+    public async Task RunAsync(string[] endpoints, CancellationToken cancellation)
+    {
+        using var client = new SchedClient(new SchedClientOptions { Endpoints = endpoints });
+
+        // A dedicated thread keeps the pace when the thread pool is busy, and sleeps more precisely than a timer.
+        var pending = await Task.Factory.StartNew(
+            () => SubmitAll(client, cancellation),
+            cancellation,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
+        await Task.WhenAll(pending);
+    }
+
+    /// <summary>Returns the sorted latencies of the successful submits in a range of jobs.</summary>
+    public long[] SubmitsUs(Range jobs) => Sorted(Numbers(jobs).Select(number => _submitUs[number]));
+
+    /// <summary>Returns the sorted start latencies in a range of jobs, without the jobs that never started.</summary>
+    public long[] StartsUs(Range jobs) => Sorted(Numbers(jobs).Select(recorder.StartUsOf));
+
+    /// <summary>
+    /// Returns a percentile of lateness: the greater of a job's submit and start latencies, because a due time in the
+    /// future hides a slow submit. A job that never started counts as later than all others.
+    /// </summary>
+    public double LatenessMs(Range jobs, int percent) => Percentile.Ms(
+        Sorted(Numbers(jobs).Select(number =>
+            recorder.StartUsOf(number) is var us && us != 0 ? Math.Max(us, _submitUs[number]) : long.MaxValue)),
+        percent);
+
+    private static long[] Sorted(IEnumerable<long> timesUs) => [.. timesUs.Where(static us => us != 0).Order()];
+
+    private IEnumerable<int> Numbers(Range jobs)
+    {
+        var (first, count) = jobs.GetOffsetAndLength(recorder.Jobs);
+        return Enumerable.Range(first, count);
+    }
+
+    // Returns the submits that may not have completed yet.
+    private Queue<Task> SubmitAll(SchedClient client, CancellationToken cancellation)
+    {
+        var pending = new Queue<Task>();
+        for (var number = 0; number < recorder.Jobs; number++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            while (TimeProvider.System.GetUtcNow() < recorder.PlannedOf(number))
+            {
+                Thread.Sleep(1);
+            }
+
+            pending.Enqueue(SubmitAsync(client, number));
+            while (pending.TryPeek(out var oldest) && oldest.IsCompletedSuccessfully)
+            {
+                _ = pending.Dequeue();
+            }
+        }
+
+        return pending;
+    }
+
+    private async Task SubmitAsync(SchedClient client, int number)
+    {
+        var job = new JobRequest
+        {
+            Type = "noop",
+            Queue = queue,
+            Key = keys == 0 ? null : $"key-{number % keys}",
+            Due = recorder.DueWithin == TimeSpan.Zero ? null : recorder.DueOf(number),
+            Payload = StartTimeRecorder.PayloadOf(number, PayloadBytes),
+        };
+        try
+        {
+            await client.SubmitAsync(job);
+            var latency = TimeProvider.System.GetUtcNow() - recorder.PlannedOf(number);
+            _submitUs[number] = Math.Max(1, (long)latency.TotalMicroseconds);
+        }
+        catch (SchedException rejected)
+        {
+            if (Interlocked.Increment(ref _failed) == 1)
+            {
+                await Console.Error.WriteLineAsync($"A submit failed: {rejected.Message}");
+            }
+        }
+    }
+}
