@@ -36,8 +36,9 @@ internal static class SaveCommand
         State = value switch
         {
             null when step is null => throw new UsageException("The state is missing. Specify it, or use --step."),
+            null => ByteString.Empty,
             "-" => ByteString.CopyFrom(InputFile.ReadBytes(environment, value, "state")),
-            _ => ByteString.CopyFromUtf8(value ?? ""),
+            _ => ByteString.CopyFromUtf8(value),
         },
     };
 

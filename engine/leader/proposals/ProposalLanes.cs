@@ -247,7 +247,12 @@ internal sealed partial class ProposalLanes : IDisposable
     // Lengthens a snooze, a pause or a requested retry delay by the time that the coming jump will skip.
     private static AckItem ExtendAckDelay(AckItem item, long lagMs)
     {
-        var delayMs = item.AckType == AckType.Snooze ? Math.Max(item.DelayMs, Limits.MinSnoozeMs) : item.DelayMs;
+        var delayMs = item.AckType switch
+        {
+            AckType.Snooze => Math.Max(item.DelayMs, Limits.MinSnoozeMs),
+            AckType.KeyRateLimited or AckType.QueueRateLimited => Math.Max(item.DelayMs, Limits.MinHandlerPauseMs),
+            _ => item.DelayMs,
+        };
         return delayMs > 0 ? item with { DelayMs = Math.Min(delayMs + lagMs, Limits.MaxDueMs) } : item;
     }
 

@@ -13,6 +13,12 @@ internal sealed class KeyActor(Application app, JobGenerator generator)
     /// <summary>The queue's default, which the overrides replace in both directions.</summary>
     public const int MaxConcurrencyPerKey = 3;
 
+    /// <summary>
+    /// Above <see cref="Script.RateLimitTime"/>, because the leader adds the lag of cluster time to a pause, and the
+    /// queue's maximum applies to the sum.
+    /// </summary>
+    public const int MaxHandlerPauseMs = 10_000;
+
     private const int HandlerMs = 150;
 
     private static readonly PauseSource[] Sources = [PauseSource.Operator, PauseSource.Application];

@@ -46,7 +46,7 @@ internal sealed class Workload
                 Limits = hasKeySettings ? new() { MaxConcurrencyPerKey = KeyActor.MaxConcurrencyPerKey } : null,
 
                 // This also bounds a pause that began while the clocks were ahead.
-                MaxHandlerPause = hasKeySettings ? JobGenerator.Ms((long)Script.RateLimitTime.TotalMilliseconds) : null,
+                MaxHandlerPause = hasKeySettings ? JobGenerator.Ms(KeyActor.MaxHandlerPauseMs) : null,
             });
         }
     }

@@ -186,7 +186,7 @@ internal sealed partial class WorkerActor : IWorkerActor, IJobObserver
         }
 
         var random = new SeededRandom(_world.Options.Seed, $"rate limit {job.FencingToken}");
-        var isLong = _world.Options.HasShortHandlerPauses && _space == "default" && random.Happens(1, 3);
+        var isLong = _world.Options.HasShortHandlerPauses && random.Happens(1, 3);
         var delay = TimeSpan.FromMilliseconds(isLong ? 1_800_000 : random.Between(1, 2_000));
         var perMille = wasStopped ? 500 : job.Key.Length > 0 ? 30 : 5;
         return random.Happens(1, 1_000) ? JobResult.RateLimited(delay, wholeQueue: true)

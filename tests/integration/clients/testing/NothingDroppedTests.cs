@@ -59,9 +59,11 @@ public sealed class NothingDroppedTests : IDisposable
         {
             var operations = new List<OutboxOperation>();
             services.GetRequiredService<IJobClient>().RecordTo(operations.Add).Enqueue(new Countdown(0));
-            await Assert.ThrowsAsync<InvalidOperationException>(() => job.SaveStateAsync(default));
             await Assert.ThrowsAsync<InvalidOperationException>(
-                () => job.SuspendAsync(default, WaitTargets.ForJobs("child")));
+                () => job.SaveStateAsync(default, "", TestContext.Current.CancellationToken));
+            await Assert.ThrowsAsync<InvalidOperationException>(
+                () => job.SuspendAsync(
+                    default, WaitTargets.ForJobs("child"), null, "", TestContext.Current.CancellationToken));
             operations[0].AllowUnsaved();
             await next();
         }));
