@@ -10,7 +10,7 @@ public static class FeatureLevels
     /// <summary>The behavior of version 0.1.</summary>
     public const int Initial = 1;
 
-    /// <summary>Version 1.0: key overrides, timed pauses and rate-limited acks.</summary>
+    /// <summary>Key overrides, timed pauses, rate-limited acks, saved state, dependencies and suspension.</summary>
     public const int Version1 = 2;
 
     /// <summary>The highest feature level that this build supports.</summary>
