@@ -33,7 +33,7 @@ internal sealed partial class JobEndpoint
                 Restrictions = await AuthorizeBatchesAsync(ns, [request.Job.Batch], caller, token),
             };
             V1.JobSpec[] jobs = [request.Job];
-            var (response, rejection) = (await SubmitInPartsAsync(submit, jobs, jobs, caller, token))[0];
+            var (response, rejection) = (await SubmitInPartsAsync(submit, jobs, jobs, caller, null, token))[0];
             ThrowIf(rejection);
             return response!;
         }
@@ -79,7 +79,8 @@ internal sealed partial class JobEndpoint
         {
             var submit = new SubmitJobs(ns, requests.QueueNames, specs) { Restrictions = restrictions };
             V1.JobSpec[] jobs = [.. positions.Select(i => request.Jobs[i])];
-            var ended = await SubmitInPartsAsync(submit, jobs, request.Jobs, caller, context.CancellationToken);
+            var ended = await SubmitInPartsAsync(
+                submit, jobs, request.Jobs, caller, context, context.CancellationToken);
             foreach (var (position, (submitted, error)) in positions.Zip(ended))
             {
                 results[position] = ToSubmitResult(submitted, error);

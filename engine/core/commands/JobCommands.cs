@@ -32,7 +32,7 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
         {
             if (job.ChildOf is { } lease)
             {
-                leases.CreateRunRows(lease.Token);
+                leases.CreateRunRows(lease);
             }
         }
     }

@@ -65,20 +65,19 @@ internal sealed partial class LeaseTable
     /// </summary>
     public void CreateRunRows(FencingToken token)
     {
-        var (from, to) = (0, _plainSlotsByFirstToken.Count);
-        while (from < to)
+        if (FindPlainBlock(token) is >= 0 and var slot)
         {
-            var middle = (from + to) / 2;
-            (from, to) =
-                _plainSlotsByFirstToken.GetKeyAtIndex(middle) <= token.Value ? (middle + 1, to) : (from, middle);
+            CreateRunRows(slot);
         }
+    }
 
-        var candidateSlot = from > 0 ? _plainSlotsByFirstToken.GetValueAtIndex(from - 1) : -1;
-        if (candidateSlot >= 0
-            && token.Value
-                < _blocks.GetReadOnly(candidateSlot).FirstFencingToken + _blocks.GetReadOnly(candidateSlot).RunCount)
+    /// <summary>Like <see cref="CreateRunRows(FencingToken)"/>, but ignores the blocks of other sessions.</summary>
+    public void CreateRunRows(LeaseRef lease)
+    {
+        if (FindPlainBlock(lease.Token) is >= 0 and var slot
+            && _blocks.GetReadOnly(slot).SessionNumber == lease.Session)
         {
-            CreateRunRows(candidateSlot);
+            CreateRunRows(slot);
         }
     }
 
@@ -153,6 +152,25 @@ internal sealed partial class LeaseTable
 
         row = default;
         return false;
+    }
+
+    // Returns the slot of the plain block that contains this fencing token, or -1.
+    private int FindPlainBlock(FencingToken token)
+    {
+        var (from, to) = (0, _plainSlotsByFirstToken.Count);
+        while (from < to)
+        {
+            var middle = (from + to) / 2;
+            (from, to) =
+                _plainSlotsByFirstToken.GetKeyAtIndex(middle) <= token.Value ? (middle + 1, to) : (from, middle);
+        }
+
+        var candidateSlot = from > 0 ? _plainSlotsByFirstToken.GetValueAtIndex(from - 1) : -1;
+        return candidateSlot >= 0
+            && token.Value
+                < _blocks.GetReadOnly(candidateSlot).FirstFencingToken + _blocks.GetReadOnly(candidateSlot).RunCount
+            ? candidateSlot
+            : -1;
     }
 
     private void ListPlainBlockLeases(uint session, List<LeaseView> into)

@@ -17,7 +17,7 @@ public sealed record SaveState(LeaseRef Lease, long Number, ReadOnlyMemory<byte>
 
     internal override Result Apply(JobEngine engine) => engine.SaveHandler.Save(this);
 
-    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateRunRows(Lease.Token);
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateRunRows(Lease);
 
     internal override void Prefetch(RunLookup lookup) => lookup.RequestTargets(Suspension?.Targets ?? []);
 }

@@ -10,10 +10,11 @@ namespace Sched.Engine;
 internal sealed class WaitHandler(ApplyContext entry, RunTable runs, QueueTable queues, RunTransitions transitions)
     : ITimedPart
 {
-    public bool HasLeftoverWork => queues.Waits.HasEvents || queues.Pins.HasLeftoverWork;
+    // Leftover work would postpone a rewind. Events and pins hold no cluster times, so they need not.
+    public bool HasLeftoverWork => false;
 
-    // Never due: the timing wheel tracks the timeouts of suspensions.
-    public long NextDueMs => long.MaxValue;
+    // The timing wheel tracks the timeouts of suspensions.
+    public long NextDueMs => queues.Waits.HasEvents || queues.Pins.HasLeftoverWork ? 0 : long.MaxValue;
 
     public bool DoDueWork() => true;
 

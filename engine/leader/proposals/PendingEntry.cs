@@ -11,6 +11,12 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 {
+    /// <summary>
+    /// The most wait targets in one entry. A target takes few bytes, but applying it may read the store. This is far
+    /// above <see cref="Limits.MaxWaitTargets"/>, so one job or save always fits.
+    /// </summary>
+    public const int MaxWaitTargetsPerEntry = 4_096;
+
     // The bytes reserved in each entry for the leader's own commands: enough for one time advance and 64 grants of 34
     // bytes each.
     private const int BytesReservedForLeaderCommands = 4 * 1024;
@@ -18,6 +24,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     private readonly List<Proposal> _proposals = [];
     private readonly Dictionary<uint, int> _freedLeasesBySession = [];
     private bool _hasClientCommand;
+    private int _waitTargetCount;
 
     public long Term => term;
     public long NowMs => nowMs;
@@ -106,12 +113,15 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
     private bool TryEncodeProposal(Proposal proposal, int reservedBytes)
     {
-        if (!writer.TryAdd(proposal.Id, proposal.Caller, proposal.Command, reservedBytes))
+        var targets = CountWaitTargets(proposal.Command);
+        if (_waitTargetCount + targets > MaxWaitTargetsPerEntry
+            || !writer.TryAdd(proposal.Id, proposal.Caller, proposal.Command, reservedBytes))
         {
             return false;
         }
 
         _proposals.Add(proposal);
+        _waitTargetCount += targets;
         _hasClientCommand |= reservedBytes > 0;
         TrackCommand(proposal.Command);
         return true;
@@ -144,6 +154,13 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
     private void AddFreedLeases(uint session, int count) =>
         _freedLeasesBySession[session] = CountLeasesFreedBy(session) + count;
+
+    private static int CountWaitTargets(Command command) => command switch
+    {
+        SubmitJobs submit => submit.Jobs.Sum(static job => job.Parents?.Targets.Length ?? 0),
+        SaveState save => save.Suspension?.Targets.Length ?? 0,
+        _ => 0,
+    };
 
     private static int CountSetBits(ReadOnlySpan<byte> bitmap)
     {

@@ -9,8 +9,10 @@ namespace Sched.Server.Jobs;
 /// <summary>Submits dependents and children, whose references must be resolved first.</summary>
 internal sealed partial class JobEndpoint
 {
+    // The context is null for a single job, whose lookups are never expensive.
     private async Task<(V1.SubmitJobResponse? Response, ApiError? Error)[]> SubmitInPartsAsync(
-        SubmitJobs submit, V1.JobSpec[] jobs, IEnumerable<V1.JobSpec> requested, Caller caller, CancellationToken token)
+        SubmitJobs submit, V1.JobSpec[] jobs, IEnumerable<V1.JobSpec> requested, Caller caller,
+        ServerCallContext? context, CancellationToken token)
     {
         // Check the level first, because the first part may not need it.
         await node.Runtime.ReadBarrierAsync(token);
@@ -21,11 +23,15 @@ internal sealed partial class JobEndpoint
 
         var resolver = new TargetResolver(node, submit.Namespace, caller);
         var parts = new SubmitParts(submit, jobs, requested, node.CreateNamespaceErrors(submit.Namespace));
+        var expensiveCall = TargetResolver.IsExpensive(jobs) ? context : null;
         foreach (var part in parts.List())
         {
             try
             {
-                var accepted = await ResolvePartAsync(submit, jobs, part, parts, resolver, token);
+                var accepted = await (expensiveCall is null
+                    ? ResolvePartAsync(submit, jobs, part, parts, resolver, token)
+                    : _expensiveCallLimiter.RunLimitedAsync(
+                        expensiveCall, () => ResolvePartAsync(submit, jobs, part, parts, resolver, token)));
                 await ProposePartAsync(submit, jobs, accepted, parts, resolver, caller);
             }
             catch (Exception error) when (

@@ -82,6 +82,48 @@ public sealed class LargeRequestTests : IDisposable
     }
 
     [Fact]
+    public void Dependents_with_many_targets_are_split_in_order()
+    {
+        const int Count = 100;
+        var parent = new NewJob { Spec = new JobSpec() };
+        Propose(new SubmitJobs("default", ["q"], [.. Enumerable.Repeat(parent, Limits.MaxWaitTargets)]));
+        WaitTarget[] targets =
+            [.. Enumerable.Range(1, Limits.MaxWaitTargets).Select(static seq => new WaitTarget(seq, IsBatch: false))];
+        var job = new NewJob
+        {
+            Spec = new JobSpec { After = new byte[1] },
+            Parents = new Parents(targets, WaitKind.WaitOnFailure),
+        };
+        _entries.Clear();
+
+        var results = Propose(new SubmitJobs("default", ["q"], [.. Enumerable.Repeat(job, Count)])).Result.Items;
+
+        Assert.All(results, static item => Assert.Equal(ResultCode.Done, item.Code));
+        Assert.Equal(
+            Enumerable.Range(targets.Length + 1, Count).Select(static seq => (long)seq),
+            results.Select(static item => item.RunSeq));
+        Assert.All(_entries, static entry => Assert.InRange(
+            entry.Results.Sum(static result => result.Items.Length) * Limits.MaxWaitTargets,
+            0, PendingEntry.MaxWaitTargetsPerEntry));
+    }
+
+    [Fact]
+    public void Suspensions_count_toward_the_targets_of_an_entry()
+    {
+        var save = new SaveState(new LeaseRef(1, 1, new FencingToken(1)), 1, default, "")
+        {
+            Suspension = new Suspension(
+                [.. Enumerable.Repeat(new WaitTarget(1, IsBatch: false), Limits.MaxWaitTargets)], 5_000),
+        };
+        var entry = new PendingEntry(1, 0, new EntryWriter());
+        entry.Writer.Begin(1, 0, FeatureLevels.Version1, 0);
+
+        var added = Enumerable.Range(1, 100).Count(id => entry.TryAddClientProposal(new((ulong)id, "test", save)));
+
+        Assert.Equal(PendingEntry.MaxWaitTargetsPerEntry / Limits.MaxWaitTargets, added);
+    }
+
+    [Fact]
     public void Pending_schedule_changes_use_bounded_memory()
     {
         var put = Largest[nameof(PutSchedules)].Slice(..60);

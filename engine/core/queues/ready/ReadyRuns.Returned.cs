@@ -9,6 +9,12 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class ReadyRuns
 {
+    /// <summary>The most tickets that one sort visits. A subqueue with more returned runs is sorted in parts.</summary>
+    public const int MaxTicketsPerSort = 4 * Limits.MaxLeasesPerSession;
+
+    // The largest sort takes a quarter of a log entry's work budget, which leaves enough for grants.
+    private const int SortedTicketsPerWorkUnit = 4;
+
     private void ReturnKeyedRun(QueueState queue, int key, in Ticket ticket)
     {
         if (_keyRows.GetReadOnly(key).IsThrottled)
@@ -40,23 +46,28 @@ internal sealed partial class ReadyRuns
     /// <summary>Like <see cref="TryPeekValidTicket"/>, for a subqueue that is about to be served.</summary>
     private bool TryPeekNextTicket(int subqueue, out Ticket head)
     {
-        SortReturnedRuns(subqueue);
+        if (entry.WorkUnitsLeft > 0)
+        {
+            entry.SpendWorkUnits(SortReturnedRuns(subqueue) / SortedTicketsPerWorkUnit);
+        }
+
         return TryPeekValidTicket(subqueue, out head);
     }
 
-    // Merges the unsorted tickets into the sorted tickets behind them, oldest first. This ignores the work budget,
-    // because the order must be right before the next grant. It is bounded by the number of runs that were leased.
-    private void SortReturnedRuns(int subqueue)
+    // Merges the unsorted tickets into the sorted tickets behind them, oldest first. Returns how many it visited.
+    private int SortReturnedRuns(int subqueue)
     {
         ref var tickets = ref _subqueues[subqueue].Tickets;
         if (tickets.Count == 0 || tickets.First().ReturnMark != ReturnMark.Unsorted)
         {
-            return;
+            return 0;
         }
 
         var returned = new List<((long, long) Place, Ticket Ticket)>();
         var lastPlace = (0L, 0L);
-        while (tickets.Count > 0 && tickets.First() is { ReturnMark: not ReturnMark.None } ticket)
+        var visited = 0;
+        while (visited < MaxTicketsPerSort && tickets.Count > 0
+            && tickets.First() is { ReturnMark: not ReturnMark.None } ticket)
         {
             if (IsInSubqueue(in ticket))
             {
@@ -72,11 +83,13 @@ internal sealed partial class ReadyRuns
             }
 
             tickets.RemoveFirst(pool);
+            visited++;
         }
 
         PrependTickets(
             subqueue, [.. returned.OrderBy(static run => run.Place).Select(static run => run.Ticket)],
             ReturnMark.Sorted);
+        return visited;
     }
 
     private (long FirstDueMs, long Seq) GetOriginalPlace(in Ticket ticket) =>
