@@ -109,8 +109,8 @@ public sealed partial class JobContext
             var isSuspended = await worker.SaveAsync(lease, request, UnlessStopping(cancellationToken));
 
             // The token is cancelled in both cases, but a suspension has its own exception.
-            var stopped = ThrowWhenStoppedAsync(lease);
-            await (isSuspended ? Task.WhenAny(stopped) : stopped);
+            await ThrowWhenStoppedAsync(lease).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext
+                | (isSuspended ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None));
         }
 
         throw new JobSuspendedException(Id);

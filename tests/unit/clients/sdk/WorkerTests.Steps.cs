@@ -106,7 +106,8 @@ public sealed partial class WorkerTests
         var observed = default((StopReason, bool));
         var (worker, _) = StartHandler(async (job, token) =>
         {
-            await Task.WhenAny(job.SuspendAsync(default, Child, null, "", token));
+            await job.SuspendAsync(default, Child, null, "", token).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             observed = (job.StopReason, token.IsCancellationRequested);
         });
 
@@ -122,7 +123,8 @@ public sealed partial class WorkerTests
     {
         var (worker, stream) = StartHandler(static async (job, token) =>
         {
-            await Task.WhenAny(Task.Delay(Timeout.Infinite, token));
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             await job.SaveStateAsync("a"u8.ToArray(), "", token);
         });
         _pump.RunAll();

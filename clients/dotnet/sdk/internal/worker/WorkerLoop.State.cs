@@ -37,7 +37,8 @@ internal sealed partial class WorkerLoop
         Task previous, Lease job, V1.SaveStateRequest request, CancellationToken cancellationToken)
     {
         // The previous save reports its error to its own caller.
-        await Task.WhenAny(previous);
+        await previous.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var response = await CallWithLeaseAsync(
             job, (workers, options) => workers.SaveStateAsync(request, options), cancellationToken);
         if (response is null)
