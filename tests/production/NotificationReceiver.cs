@@ -41,17 +41,23 @@ internal sealed class NotificationReceiver : IDisposable
         {
             try
             {
+                // The request of a sender that was killed may never end, or fail in any way. It must not block others.
                 var context = await _listener.GetContextAsync();
-                using var body = new MemoryStream();
-                await context.Request.InputStream.CopyToAsync(body);
-                Record(context.Request, body.ToArray());
-                context.Response.Close();
+                _ = Task.Run(() => RespondAsync(context));
             }
             catch (Exception e) when (e is HttpListenerException or IOException or ObjectDisposedException)
             {
-                // The sender was killed, or the listener was closed.
+                // The listener was closed.
             }
         }
+    }
+
+    private async Task RespondAsync(HttpListenerContext context)
+    {
+        using var body = new MemoryStream();
+        await context.Request.InputStream.CopyToAsync(body);
+        Record(context.Request, body.ToArray());
+        context.Response.Close();
     }
 
     private void Record(HttpListenerRequest request, byte[] body)

@@ -285,8 +285,10 @@ async def test_an_old_lease_is_confirmed_before_its_handler_starts(
     handle = await working.job(queue=name, name="t")(lambda: runs.append(len(heartbeats(proxy)))).submit()
     create = lease.Lease.__init__
 
-    def create_after_a_pause(self: lease.Lease, transport: Any, options: Any, job: Any, queue: str, at: float) -> None:
-        create(self, transport, options, job, queue, at - options.session_ttl)
+    def create_after_a_pause(
+        self: lease.Lease, transport: Any, options: Any, shutdown: Any, job: Any, queue: str, at: float
+    ) -> None:
+        create(self, transport, options, shutdown, job, queue, at - options.session_ttl)
 
     def revoke(request: Request) -> None:
         if is_revoked and "heartbeat" in request.body:
