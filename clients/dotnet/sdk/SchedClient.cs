@@ -313,7 +313,8 @@ public sealed partial class SchedClient : IDisposable
     {
         var pipeline = new SubmitPipeline<V1.JobSpec>(
             static job => job,
-            async some => await _core.Submit.SendAsync(Namespace, some, _core.Caller.NewDeadline(), cancellationToken),
+            async some => await _core.Submit.SendAsync(
+                Namespace, some, CallDeadline.At(_core.Caller.NewDeadline()), cancellationToken),
             static (job, error) => new SubmitResult(job.Id, error));
         var results = await pipeline.SendAsync(
             RequestChunker.Cut(jobs, _core.Options.MaxJobsPerRequest).Select(static some => some.ToArray()));

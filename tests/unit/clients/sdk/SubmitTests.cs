@@ -287,6 +287,28 @@ public sealed class SubmitTests
     }
 
     [Fact]
+    public void A_submission_that_times_out_does_not_cut_short_the_request_that_it_shares()
+    {
+        using var client = NewClient(static options => options with { Timeout = TimeSpan.FromSeconds(4) });
+        _ = client.SubmitAsync(Mail, Cancelled);
+        var first = _cluster.NextCall();
+        var older = client.SubmitAsync(Mail with { Id = "older" }, Cancelled);
+        _time.Advance(TimeSpan.FromSeconds(3));
+        var newer = client.SubmitAsync(Mail with { Id = "newer" }, Cancelled);
+        _pump.RunAll();
+        first.Answer.SetResult(Accept(first));
+        var shared = _cluster.NextCall();
+        var sentAt = _time.GetUtcNow();
+
+        Assert.Equal(ErrorCode.Unavailable, Assert.Throws<SchedException>(() => Finish(older)).Code);
+        Assert.InRange(_time.GetUtcNow() - sentAt, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1.2));
+
+        shared.Answer.SetResult(Accept(shared));
+        Assert.Equal("newer", _pump.Run(newer).Id);
+        Assert.False(_cluster.HasCall);
+    }
+
+    [Fact]
     public void A_job_with_due_and_delay_is_rejected_before_anything_is_sent()
     {
         using var client = NewClient();

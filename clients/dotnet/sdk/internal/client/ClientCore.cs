@@ -98,7 +98,7 @@ internal sealed class ClientCore : IDisposable
                 _lanes.Remove(idle);
             }
 
-            lane = new SubmitLane(namespaceName, Submit, Inbox, Executor, Options.MaxQueuedSubmits);
+            lane = new SubmitLane(namespaceName, Submit, Inbox, Executor, Options);
             _lanes.Add(namespaceName, lane);
         }
 

@@ -12,8 +12,10 @@ internal sealed class RetryingInvoker(ClientCore core) : CallInvoker
         Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => new(
             core.Executor.RunAsync(async () => await core.Caller.CallAsync(
                 (invoker, own) => invoker.AsyncUnaryCall(method, host, own, request),
-                core.Caller.NewDeadline(),
-                request is V1.ApplyScheduleSetRequest ? ScheduleSetExtraTime : TimeSpan.Zero,
+                CallDeadline.At(core.Caller.NewDeadline()) with
+                {
+                    ExtraTime = request is V1.ApplyScheduleSetRequest ? ScheduleSetExtraTime : TimeSpan.Zero,
+                },
                 options.CancellationToken)),
             Task.FromResult(new Metadata()),
             static () => Status.DefaultSuccess,

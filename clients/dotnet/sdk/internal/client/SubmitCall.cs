@@ -6,10 +6,11 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
 {
-    public bool HasTime(long deadline) => caller.Remaining(deadline) > TimeSpan.Zero;
-
     public async Task<SubmitResult[]> SendAsync(
-        string namespaceName, IReadOnlyList<V1.JobSpec> jobs, long deadline, CancellationToken cancellationToken)
+        string namespaceName,
+        IReadOnlyList<V1.JobSpec> jobs,
+        CallDeadline deadline,
+        CancellationToken cancellationToken)
     {
         var results = new SubmitResult[jobs.Count];
         var open = Enumerable.Range(0, jobs.Count).ToList();
@@ -39,7 +40,7 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
                     return results;
                 }
 
-                await caller.PauseAsync(backoff.Next(), deadline, results[open[0]].Error!, cancellationToken);
+                await caller.PauseAsync(backoff.Next(), deadline.Start, results[open[0]].Error!, cancellationToken);
             }
         }
         catch (SchedException error)
@@ -77,7 +78,7 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
         IReadOnlyList<V1.JobSpec> jobs,
         List<int> open,
         SubmitResult[] results,
-        long deadline,
+        CallDeadline deadline,
         CancellationToken cancellationToken)
     {
         var request = new V1.SubmitJobsRequest { Namespace = namespaceName };

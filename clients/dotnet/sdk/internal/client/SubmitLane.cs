@@ -5,13 +5,16 @@ namespace Sched.Sdk.Internal;
 /// Otherwise it joins the next request, which is sent when it is full or when the current request completes.
 /// </summary>
 internal sealed class SubmitLane(
-    string namespaceName, SubmitCall call, SubmitInbox inbox, SerialExecutor executor, int maxQueued)
+    string namespaceName, SubmitCall call, SubmitInbox inbox, SerialExecutor executor, SchedClientOptions options)
 {
     // The maximum number of concurrent requests. Two allow one request to be in transit while the cluster commits
     // another; more would only make each request smaller.
     public const int MaxRequestsInFlight = 2;
     private const int MaxJobsPerRequest = 256;
     private const int MaxBytesPerRequest = 1 << 20;
+
+    // How long a caller may wait beyond its deadline. It lets the request end first, with a more informative error.
+    private static readonly TimeSpan DeadlineTolerance = TimeSpan.FromMilliseconds(100);
 
     private readonly LinkedList<PendingSubmit> _queue = new();
     private int _inFlight;
@@ -27,12 +30,13 @@ internal sealed class SubmitLane(
 
     public void Add(PendingSubmit submit)
     {
-        if (_queue.Count >= maxQueued)
+        if (_queue.Count >= options.MaxQueuedSubmits)
         {
             submit.Fail(new SchedException(
                 ErrorCode.ResourceExhausted,
                 ErrorReasons.Overloaded,
-                $"{maxQueued} submissions are waiting (SchedClientOptions.MaxQueuedSubmits). Submit more slowly."));
+                $"{options.MaxQueuedSubmits} submissions are waiting (SchedClientOptions.MaxQueuedSubmits). "
+                + "Submit more slowly."));
             submit.Complete();
             return;
         }
@@ -91,12 +95,17 @@ internal sealed class SubmitLane(
         _inFlight++;
         try
         {
-            // Submissions are in call order, so the first deadline is the earliest.
-            var results = await call.SendAsync(
+            // Submissions are in call order. No attempt starts after the first deadline, so a job that was reported as
+            // rejected is not sent again. The response is awaited until the last deadline: otherwise, with many callers,
+            // every request would contain a job that leaves it no time.
+            var sent = block.Count;
+            var sending = call.SendAsync(
                 namespaceName,
                 [.. block.Select(static submit => submit.Spec)],
-                block[0].Deadline,
+                new CallDeadline(block[0].Deadline, block[^1].Deadline),
                 CancellationToken.None);
+            await ExpireUntilAsync(sending, block);
+            var results = (await sending)[(sent - block.Count)..];
 
             // Iterate backward, so that submissions returned to the front of the queue keep their order.
             for (var i = block.Count - 1; i >= 0; i--)
@@ -122,16 +131,40 @@ internal sealed class SubmitLane(
         PlanPump();
     }
 
+    // Fails the submissions whose deadline passes during the request, and removes them from the front of the block.
+    private async Task ExpireUntilAsync(Task sending, List<PendingSubmit> block)
+    {
+        while (block.Count > 0 && Remaining(block[0]) + DeadlineTolerance is var wait && wait < Remaining(block[^1]))
+        {
+            await sending.WaitAsync(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, options.TimeProvider).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            if (sending.IsCompleted)
+            {
+                return;
+            }
+
+            List<PendingSubmit> expired = [.. block.TakeWhile(submit => Remaining(submit) <= TimeSpan.Zero)];
+            block.RemoveRange(0, expired.Count);
+            expired.ForEach(submit => submit.Fail(new SchedException(
+                ErrorCode.Unavailable,
+                "",
+                $"No node confirmed the submission within {options.Timeout.TotalSeconds:0.###} s.")));
+            await inbox.CompleteAllAsync(expired);
+        }
+    }
+
+    private TimeSpan Remaining(PendingSubmit submit) =>
+        options.TimeProvider.GetElapsedTime(options.TimeProvider.GetTimestamp(), submit.Deadline);
+
     private bool TryComplete(PendingSubmit submit, SubmitResult result)
     {
         if (result.Job is { } job)
         {
             submit.Succeed(job);
         }
-        else if (result.Error is { IsTransient: true } && call.HasTime(submit.Deadline))
+        else if (result.Error is { IsTransient: true } && Remaining(submit) > TimeSpan.Zero)
         {
-            // The request used the earliest deadline of all its submissions. This submission's own deadline has not
-            // passed, so it can be sent again.
+            // The retries ended at the earliest deadline of the request, which is not this submission's.
             return false;
         }
         else

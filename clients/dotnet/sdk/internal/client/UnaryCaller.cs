@@ -39,23 +39,15 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
 
     public Task<TResponse> CallAsync<TResponse>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start, CancellationToken cancellationToken) =>
-        CallAsync(start, NewDeadline(), cancellationToken);
+        CallAsync(start, CallDeadline.At(NewDeadline()), cancellationToken);
 
     public Task<TResponse> CallAsync<TResponse>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
-        long deadline,
-        CancellationToken cancellationToken) =>
-        CallAsync(start, deadline, TimeSpan.Zero, cancellationToken);
-
-    /// <summary>Gives each attempt <paramref name="extraTime"/> more. No attempt starts after the deadline.</summary>
-    public Task<TResponse> CallAsync<TResponse>(
-        Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
-        long deadline,
-        TimeSpan extraTime,
+        CallDeadline deadline,
         CancellationToken cancellationToken) =>
         _ordering is { } declaration && MustDeclareBefore(start)
-            ? DeclareOrderingAndCallAsync(declaration, start, deadline, extraTime, cancellationToken)
-            : RetryAsync(start, deadline, extraTime, cancellationToken);
+            ? DeclareOrderingAndCallAsync(declaration, start, deadline, cancellationToken)
+            : RetryAsync(start, deadline, cancellationToken);
 
     // Every change waits, because many can create a queue: submissions, moves, batches and schedules. The only read
     // that waits is GetQueueOrdering, from which a submitter decides whether to send a key's jobs concurrently.
@@ -68,8 +60,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
     private async Task<TResponse> DeclareOrderingAndCallAsync<TResponse>(
         V1.DeclareQueueOrderingRequest declaration,
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
-        long deadline,
-        TimeSpan extraTime,
+        CallDeadline deadline,
         CancellationToken cancellationToken)
     {
         try
@@ -77,8 +68,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             var response = await RetryAsync(
                 (invoker, call) =>
                     new V1.QueueService.QueueServiceClient(invoker).DeclareQueueOrderingAsync(declaration, call),
-                deadline,
-                TimeSpan.Zero,
+                deadline with { ExtraTime = TimeSpan.Zero },
                 cancellationToken);
             if (response.MissingQueues.Count == 0)
             {
@@ -90,13 +80,12 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             // A submission would be rejected for the same reason, but this request may be of another kind.
         }
 
-        return await RetryAsync(start, deadline, extraTime, cancellationToken);
+        return await RetryAsync(start, deadline, cancellationToken);
     }
 
     private async Task<TResponse> RetryAsync<TResponse>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
-        long deadline,
-        TimeSpan extraTime,
+        CallDeadline deadline,
         CancellationToken cancellationToken)
     {
         // Retries reuse this call ID, so that the server can recognize a change made by an earlier attempt.
@@ -119,8 +108,10 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             var endpoint = connections.Current;
             try
             {
-                var timeout = TimeSpan.FromTicks(Math.Min(Remaining(deadline).Ticks, options.PerNodeTimeout.Ticks));
-                return await AttemptAsync(endpoint, headers, Start, timeout + extraTime, failure, cancellationToken);
+                var remaining = Remaining(deadline.Response);
+                var timeout = (remaining < options.PerNodeTimeout ? remaining : options.PerNodeTimeout)
+                    + deadline.ExtraTime;
+                return await AttemptAsync(endpoint, headers, Start, timeout, failure, cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {
@@ -150,7 +141,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 throw failure;
             }
 
-            await PauseAsync(backoff.Next(), deadline, failure, cancellationToken);
+            await PauseAsync(backoff.Next(), deadline.Start, failure, cancellationToken);
         }
     }
 
