@@ -161,7 +161,7 @@ format: restore
 # KEEP=1 updates docs/concepts/benchmarks.md.
 KEEP ?=
 ARGS ?=
-bench: build publish ## Compare Sched with other schedulers (15 minutes).
+bench: build publish ## Compare Sched with other schedulers (40 minutes).
 	@! command -v npm >/dev/null || \
 	  npm ci --prefix bench/bullmq --ignore-scripts --no-audit --no-fund --loglevel error >/dev/null
 	@SCHED_PROGRAMS="$(DIR)" $(OUTPUT)/ClusterBench/release/cluster-bench compare --chart artifacts/bench.svg $(ARGS) \

@@ -15,6 +15,7 @@ internal static class BenchCommand
         ["sustained"] = new(
             SustainedBenchmark.MeasureAsync, "--rate", "--secs", "--window-secs", "--keys", "--due-within-secs"),
         ["failover"] = new(Failover.MeasureAsync, "--times"),
+        ["startup"] = new(StartupBenchmark.MeasureAsync, "--times"),
         ["idle"] = new(IdleNodes.MeasureAsync, "--minutes"),
         ["fleet"] = new(IdleFleet.MeasureAsync, "--workers", "--secs"),
         ["tenants"] = new(TenantIsolationBenchmark.MeasureAsync, "--jobs", "--ready"),

@@ -8,8 +8,9 @@ const string Usage = """
     Benchmarks. Each prints JSON and fails if it exceeds its budget.
       compare [--systems A,B] [--rows A,B] [--rounds 3] [--secs 2] [--size full|smoke] [--baseline DIR] [--chart FILE]
           Compares Sched with other schedulers, or with the build in DIR (instead of --against). Prints Markdown.
-          Systems: sched, hangfire, quartz, bullmq, redis, postgresql, etcd. Rows: submit, rpc, serial, batch, light,
-          steady, spike, schedules, failover, and on request many-schedules. See docs/concepts/benchmarks.md.
+          Systems: sched, hangfire, quartz, bullmq, redis, postgresql, etcd. Rows: cold, submit, rpc, serial, batch,
+          light, steady, sustained, spike, schedules, failover, and on request latency and many-schedules.
+          See docs/concepts/benchmarks.md.
       submits [--clients 64] [--block 1] [--secs 10] [--to leader|follower]
       due [--jobs 100000] [--rate 0] [--flood 0] [WORKERS]
           Jobs due at the same time, or at --rate per second, with --flood background submits per second.
@@ -18,6 +19,7 @@ const string Usage = """
       sustained [--rate 10000] [--secs 60] [--window-secs 10] [--keys 0] [--due-within-secs 0]
           Submits and runs --rate jobs per second on new nodes: cold start, warm latency and cost per job.
       failover [--times 10]                 time from killing the leader to the first acknowledged submit
+      startup [--times 10]                  time from restarting three nodes to the first acknowledged submit
       idle [--minutes 10]                   resource usage of three idle nodes
       fleet [--workers 2000] [--secs 60]    overhead of idle workers
       tenants [--jobs 200] [--ready 100000] one tenant's latency during another tenant's spike

@@ -45,7 +45,10 @@ internal sealed class StartTimeRecorder(DateTimeOffset first, TimeSpan step, int
         DateTimeOffset.FromUnixTimeMilliseconds((first + (number * step)).ToUnixTimeMilliseconds());
 
     public DateTimeOffset DueOf(int number) =>
-        PlannedOf(number).AddMilliseconds(number * DelayStrideMs % Math.Max(1, (long)DueWithin.TotalMilliseconds));
+        PlannedOf(number).AddMilliseconds(DelayMsOf(number, (long)DueWithin.TotalMilliseconds));
+
+    /// <summary>Returns a job's delay, which is less than the range, or 0 if the range is 0.</summary>
+    public static long DelayMsOf(long number, long rangeMs) => number * DelayStrideMs % Math.Max(1, rangeMs);
 
     public long StartUsOf(int number) => _startedUs[number];
 

@@ -2,7 +2,7 @@ using Sched.ClusterBench.Peers;
 
 namespace Sched.Drivers;
 
-/// <summary>Runs a <see cref="Submission"/>: each caller waits for a response before its next request.</summary>
+/// <summary>Runs a <see cref="Submission"/> without a rate: each caller submits as soon as it has a response.</summary>
 internal sealed class Callers(IDriver driver, Submission load)
 {
     private readonly DateTimeOffset _start = TimeProvider.System.GetUtcNow();
@@ -20,33 +20,16 @@ internal sealed class Callers(IDriver driver, Submission load)
         while (Elapsed.TotalSeconds < load.MaxSeconds
             && Interlocked.Add(ref _claimed, load.BatchSize) - load.BatchSize is var first && first < load.MaxJobs)
         {
-            var jobs = load.JobsPerSecond > 0
-                ? [await PaceAsync(first)]
-                : Job.Range(first, (int)Math.Min(load.BatchSize, load.MaxJobs - first), load.DueMs);
+            var jobs = Job.Range(first, (int)Math.Min(load.BatchSize, load.MaxJobs - first), load.DueMs);
             await (load switch
             {
                 { BatchSize: > 1 } => driver.SubmitBatchAsync(jobs),
-                { MayCoalesce: true } => driver.SubmitAsync(jobs[0]),
+                { MayCoalesce: true } => driver.SubmitAsync(jobs[0].WithKeyAndDelay(load)),
                 _ => driver.SubmitUncoalescedAsync(jobs[0]),
             });
             acknowledged += jobs.Length;
         }
 
         return acknowledged;
-    }
-
-    // Waits until a job's planned submit time. If that time has already passed because no caller was free, the job's
-    // latency is measured from the planned time, to avoid coordinated omission. Otherwise it is measured from the end
-    // of the wait, to exclude timer inaccuracy.
-    private async Task<Job> PaceAsync(long number)
-    {
-        var planned = TimeSpan.FromSeconds((double)number / load.JobsPerSecond);
-        if (planned - Elapsed is var wait && wait > TimeSpan.Zero)
-        {
-            await Task.Delay(wait);
-            planned = Elapsed;
-        }
-
-        return new Job(number, _start + planned, IsDelayed: false);
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using Sched.ClusterBench;
 using Sched.ClusterBench.Peers;
 
 namespace Sched.Drivers;
@@ -11,6 +12,9 @@ namespace Sched.Drivers;
 internal readonly record struct Job(long Number, DateTimeOffset Due, bool IsDelayed)
 {
     private const int TicksDigits = 18;
+
+    /// <summary>The fairness key, or null. Of the compared schedulers, only Sched has keys.</summary>
+    public string? Key { get; init; }
 
     public string PayloadText => Encoding.ASCII.GetString(Payload());
 
@@ -24,6 +28,14 @@ internal readonly record struct Job(long Number, DateTimeOffset Due, bool IsDela
         new(long.Parse(payload[..TicksDigits], CultureInfo.InvariantCulture), TimeSpan.Zero);
 
     public static DateTimeOffset DueOf(string payload) => DueOf(Encoding.ASCII.GetBytes(payload));
+
+    /// <summary>Adds the key and the delay that a load specifies, if any.</summary>
+    public Job WithKeyAndDelay(Submission load) => this with
+    {
+        Key = load.Keys == 0 ? null : $"key-{Number % load.Keys}",
+        Due = Due.AddMilliseconds(StartTimeRecorder.DelayMsOf(Number, load.DueWithinMs)),
+        IsDelayed = IsDelayed || load.DueWithinMs > 0,
+    };
 
     public byte[] Payload()
     {

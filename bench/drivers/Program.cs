@@ -25,17 +25,22 @@ while (Console.ReadLine() is { } line)
     {
         "version" => FileVersionInfo.GetVersionInfo(driver.Library.Location).ProductVersion!.Split('+')[0],
         "work" => await DoneAsync(driver.StartWorkersAsync()),
+        "submit" when request.Submission is { JobsPerSecond: > 0 } load => await new OpenLoop(driver, load).RunAsync(),
         "submit" => await new Callers(driver, request.Submission!).RunAsync(),
+        "time" => await TimeAsync(driver, request.Submission!),
         "schedule" => await DoneAsync(driver.PutSchedulesAsync(Job.Range(0, request.Count, request.DueMs))),
         "count" => await driver.CountUnfinishedAsync(),
         "wait" => await DoneAsync(StartLog.WaitForAsync(request.Count)),
-        "starts" => StartLog.Take(),
+        "starts" => StartLog.Take(request.Window),
         _ => throw new ArgumentException($"Unknown operation '{request.Operation}'."),
     };
     Console.WriteLine(JsonSerializer.Serialize(response, JsonSerializerOptions.Web));
 }
 
 return 0;
+
+static Task<SubmitStats> TimeAsync(IDriver client, Submission submission) => SubmitTimer.RunAsync(
+    submission.MaxSeconds, number => client.SubmitAsync(Job.Range(number, 1, submission.DueMs)[0]));
 
 static async Task<bool> DoneAsync(Task operation)
 {

@@ -85,7 +85,7 @@ internal sealed class SchedDriver(string[] endpoints) : IDriver
         url, new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false } }));
 
     private static JobRequest ToRequest(Job job) =>
-        new() { Type = JobType, Due = job.IsDelayed ? job.Due : null, Payload = job.Payload() };
+        new() { Type = JobType, Key = job.Key, Due = job.IsDelayed ? job.Due : null, Payload = job.Payload() };
 
     private static ScheduleRequest ToSchedule(Job job) => new()
     {

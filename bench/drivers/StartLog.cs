@@ -9,14 +9,14 @@ internal static class StartLog
 
     // Guards the list.
     private static readonly Lock Gate = new();
-    private static readonly List<double> LatenciesMs = [];
+    private static readonly List<(long DueMs, double LatencyMs)> Starts = [];
 
     public static void Record(DateTimeOffset due)
     {
         var latency = TimeProvider.System.GetUtcNow() - due;
         lock (Gate)
         {
-            LatenciesMs.Add(latency.TotalMilliseconds);
+            Starts.Add((due.ToUnixTimeMilliseconds(), latency.TotalMilliseconds));
         }
     }
 
@@ -29,25 +29,36 @@ internal static class StartLog
     }
 
     /// <summary>Summarizes and clears the log.</summary>
-    public static StartStats Take()
+    public static StartStats Take(DueWindow? window)
     {
         lock (Gate)
         {
-            LatenciesMs.Sort();
-            var starts = new StartStats(LatenciesMs.Count, Percentile(0.5), Percentile(0.99));
-            LatenciesMs.Clear();
-            return starts;
+            var measured = Starts.FindAll(
+                start => window is null || (start.DueMs >= window.FromMs && start.DueMs < window.ToMs));
+            double[] sortedMs = [.. measured.Select(static start => start.LatencyMs).Order()];
+            double[] mediansMs = window is null ? [] : MediansMs(measured, window.FromMs);
+            var stats = new StartStats(Starts.Count, Percentile(sortedMs, 0.5), Percentile(sortedMs, 0.99), mediansMs);
+            Starts.Clear();
+            return stats;
         }
-
-        static double Percentile(double share) =>
-            LatenciesMs.ElementAtOrDefault((int)Math.Ceiling(share * LatenciesMs.Count) - 1);
     }
+
+    private static double[] MediansMs(List<(long DueMs, double LatencyMs)> starts, long fromMs) =>
+    [
+        .. starts
+            .GroupBy(start => (start.DueMs - fromMs) / 1_000, static start => start.LatencyMs)
+            .OrderBy(static second => second.Key)
+            .Select(static second => Percentile([.. second.Order()], 0.5)),
+    ];
+
+    private static double Percentile(double[] sorted, double share) =>
+        sorted.ElementAtOrDefault((int)Math.Ceiling(share * sorted.Length) - 1);
 
     private static int Count()
     {
         lock (Gate)
         {
-            return LatenciesMs.Count;
+            return Starts.Count;
         }
     }
 }

@@ -36,7 +36,7 @@ internal sealed class Comparison(Results results, double seconds, bool isSmoke)
         using var scratch = new TemporaryDirectory("sched-");
         var machine = Machine.Describe(scratch.Path);
         var succeeded = await new Comparison(results, seconds, isSmoke).RunAsync(rounds, cancellation);
-        Console.WriteLine($"{machine}Rounds: {rounds}. Time-limited workloads run for {seconds} s per round.\n");
+        Console.WriteLine($"{machine}Rounds: {rounds}. Submit and steady workloads run for {seconds} s per round.\n");
         Console.Write(new Report(results).ToMarkdown());
         if (options.Text("--chart") is { } path)
         {
@@ -113,7 +113,7 @@ internal sealed class Comparison(Results results, double seconds, bool isSmoke)
         int round, SystemProfile profile, Workload[] workloads, string directory, CancellationToken cancellation)
     {
         // Limit the duration, because waiting for a lost job would otherwise block the benchmark forever.
-        var timeout = TimeSpan.FromMinutes(isSmoke ? 2 : 10);
+        var timeout = TimeSpan.FromMinutes(isSmoke ? 2 : 15);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(timeout);
         var (step, start) = ("start", TimeProvider.System.GetTimestamp());
@@ -122,7 +122,13 @@ internal sealed class Comparison(Results results, double seconds, bool isSmoke)
         {
             results.SetVersion(profile, await system.StartAsync(deadline.Token));
             var experiment = new Experiment(system, profile, seconds, isSmoke, deadline.Token);
+            step = "warm-up";
             await experiment.PrepareAsync(workloads[0].Stage);
+            if (experiment.WarmUpRates.Count > 0)
+            {
+                Log($"jobs/s in each second: {string.Join(' ', experiment.WarmUpRates.Select(Summary.Format))}");
+            }
+
             foreach (var workload in workloads)
             {
                 step = workload.Id;

@@ -7,8 +7,8 @@ namespace Sched.ClusterBench.Peers;
 /// handlers with the number of submitted jobs, and throws <see cref="InvalidOperationException"/> if they differ.
 /// </summary>
 /// <param name="seconds">The duration of a time-limited measurement.</param>
-/// <param name="isSmoke">True for a smoke test, which skips the warm-ups and uses a smaller spike.</param>
-internal sealed class Experiment(
+/// <param name="isSmoke">True for a smoke test, which skips the warm-ups and uses smaller loads.</param>
+internal sealed partial class Experiment(
     ISystemUnderTest system, SystemProfile profile, double seconds, bool isSmoke, CancellationToken cancellation)
 {
     private const int Callers = 64;
@@ -19,42 +19,14 @@ internal sealed class Experiment(
 
     private static long TomorrowMs => Now.AddDays(1).ToUnixTimeMilliseconds();
 
-    private bool NeedsWarmUp => profile.WarmUpFactor > 0 && !isSmoke;
-
-    public async Task PrepareAsync(Stage stage)
-    {
-        var hasWorkers = stage is Stage.Execution or Stage.ColdStart;
-        if (hasWorkers)
-        {
-            await system.StartWorkersAsync(cancellation);
-        }
-
-        if (stage is Stage.Submission or Stage.Execution && NeedsWarmUp)
-        {
-            var load = new Submission(Callers) { MaxSeconds = profile.WarmUpFactor * seconds };
-            var jobs = await system.SubmitAsync(load with { DueMs = hasWorkers ? 0 : TomorrowMs }, cancellation);
-            if (hasWorkers)
-            {
-                await DrainAsync(jobs, new UsageMeter());
-            }
-        }
-    }
-
     /// <summary>Measures how fast the system stores jobs that are due in a day.</summary>
     public async Task<Measurement[]> SubmitAsync(Submission load)
     {
-        load = load with { DueMs = TomorrowMs, MaxSeconds = seconds };
-
-        // The clients of plain data stores do not coalesce requests. For a fair comparison, mimic Sched's SDK, which
-        // combines the jobs of 64 callers into about two requests.
-        if (profile.IsReference && load is { MayCoalesce: true, BatchSize: 1, Callers: > 1 })
+        load = StoreOnly(load);
+        if (!isSmoke)
         {
-            load = load with { Callers = 2, BatchSize = load.Callers / 2 };
-        }
-
-        if (NeedsWarmUp)
-        {
-            await system.SubmitAsync(load with { MaxSeconds = seconds / 4 }, cancellation);
+            // The stage's warm-up has not run the code that only this request shape uses.
+            await system.SubmitAsync(load with { MaxSeconds = seconds / 2 }, cancellation);
         }
 
         var before = await system.CountUnfinishedAsync(cancellation);
@@ -65,7 +37,18 @@ internal sealed class Experiment(
         return [usage.Throughput(jobs), usage.Cpu(jobs)];
     }
 
-    /// <summary>Measures the time from the submit call to the handler's start, at a fixed rate.</summary>
+    /// <summary>Measures the time from a single caller's submit call to its response.</summary>
+    public async Task<Measurement[]> TimeSubmitsAsync()
+    {
+        var load = StoreOnly(new Submission(Callers: 1));
+        await system.TimeSubmitsAsync(load with { MaxSeconds = seconds / 2 }, cancellation);
+        var before = await system.CountUnfinishedAsync(cancellation);
+        var submits = await system.TimeSubmitsAsync(load, cancellation);
+        Verify("stored jobs", before + submits.Count, await system.CountUnfinishedAsync(cancellation));
+        return [new(new("p50 submit latency", "ms"), submits.P50Ms)];
+    }
+
+    /// <summary>Measures the time from the planned submit time to the handler's start, at a fixed rate.</summary>
     public async Task<Measurement[]> SteadyAsync(int jobsPerSecond)
     {
         var (planned, limit) = ((int)(jobsPerSecond * seconds), seconds + 1);
@@ -124,7 +107,7 @@ internal sealed class Experiment(
             var meter = new UsageMeter();
             await system.ConsumeAsync(count, cancellation);
             cpuUs[minute] = meter.Read().Cpu(count).Value;
-            var starts = (await system.TakeStartsAsync(cancellation))!;
+            var starts = (await system.TakeStartsAsync(window: null, cancellation))!;
             Verify("handler starts", count, starts.Count);
 
             // Handlers measure latency from the due time in the payload, which is always the first fire time, so
@@ -132,12 +115,14 @@ internal sealed class Experiment(
             p99Ms[minute] = starts.P99Ms - TimeSpan.FromMinutes(minute).TotalMilliseconds;
         }
 
+        Measurement[] second = minutes > 2 ? [new(new("p99 start latency, second minute", "ms"), p99Ms[1])] : [];
         Measurement[] later = minutes > 1
             ? [new(new("p99 start latency, later minutes", "ms", IsCharted: true), p99Ms[1..].Average())]
             : [];
         return
         [
             new(new("p99 start latency, first minute", "ms", IsCharted: true), p99Ms[0]),
+            .. second,
             .. later,
             new(Metric.Cpu, cpuUs.Average()),
         ];
@@ -162,6 +147,18 @@ internal sealed class Experiment(
         {
             throw new InvalidOperationException($"Expected {expected:N0} {what}, but found {actual:N0}.");
         }
+    }
+
+    // Turns a load into a time-limited load of jobs that are due in a day.
+    private Submission StoreOnly(Submission load)
+    {
+        load = load with { DueMs = TomorrowMs, MaxSeconds = seconds };
+
+        // The clients of plain data stores do not coalesce requests. For a fair comparison, mimic Sched's SDK, which
+        // combines the jobs of 64 callers into about two requests.
+        return profile.IsReference && load is { MayCoalesce: true, BatchSize: 1, Callers: > 1 }
+            ? load with { Callers = 2, BatchSize = load.Callers / 2 }
+            : load;
     }
 
     // Runs one spike. Returns null stats if the jobs became due before all of them had been submitted.
@@ -214,7 +211,8 @@ internal sealed class Experiment(
             : throw new InvalidOperationException($"Creating {count:N0} schedules took over {lead.TotalSeconds:F0} s.");
     }
 
-    private async Task<(Usage Usage, StartStats? Starts)> DrainAsync(int jobs, UsageMeter meter)
+    private async Task<(Usage Usage, StartStats? Starts)> DrainAsync(
+        int jobs, UsageMeter meter, DueWindow? window = null)
     {
         await system.ConsumeAsync(jobs, cancellation);
         while (await system.CountUnfinishedAsync(cancellation) > 0)
@@ -223,7 +221,7 @@ internal sealed class Experiment(
         }
 
         var usage = meter.Read();
-        var starts = await system.TakeStartsAsync(cancellation);
+        var starts = await system.TakeStartsAsync(window, cancellation);
         Verify("handler starts", jobs, starts?.Count ?? jobs);
         return (usage, starts);
     }

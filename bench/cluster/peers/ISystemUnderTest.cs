@@ -12,6 +12,10 @@ internal interface ISystemUnderTest : IAsyncDisposable
     /// <summary>Submits the jobs of a load, and returns the number of jobs that were acknowledged.</summary>
     Task<int> SubmitAsync(Submission load, CancellationToken cancellation);
 
+    /// <summary>Submits the jobs of a load one at a time, and measures each call.</summary>
+    Task<SubmitStats> TimeSubmitsAsync(Submission load, CancellationToken cancellation) =>
+        throw new NotSupportedException();
+
     /// <summary>Reads from the server how many stored jobs have not succeeded.</summary>
     Task<long> CountUnfinishedAsync(CancellationToken cancellation);
 
@@ -21,7 +25,8 @@ internal interface ISystemUnderTest : IAsyncDisposable
     Task ConsumeAsync(int jobs, CancellationToken cancellation) => throw new NotSupportedException();
 
     /// <summary>Returns and resets the recorded handler starts; null if the system has no handlers.</summary>
-    Task<StartStats?> TakeStartsAsync(CancellationToken cancellation) => Task.FromResult<StartStats?>(null);
+    Task<StartStats?> TakeStartsAsync(DueWindow? window, CancellationToken cancellation) =>
+        Task.FromResult<StartStats?>(null);
 
     /// <summary>Creates or replaces schedules that fire every minute. The first firing is within a minute.</summary>
     Task PutSchedulesAsync(int count, DateTimeOffset first, CancellationToken cancellation) =>

@@ -6,6 +6,8 @@ namespace Sched.ClusterBench.Peers;
 /// <param name="Create">Creates an instance that keeps its data in the given directory.</param>
 internal sealed record SystemProfile(string Id, string Name, string Setup, Func<string, ISystemUnderTest> Create)
 {
+    public const string ExternalLoadGenerator = "The load generator is an external program, whose calls are not timed.";
+
     /// <summary>
     /// True for a plain data store, as opposed to a scheduler. Data stores do not support due times, and the report
     /// lists them in a separate table.
@@ -17,8 +19,11 @@ internal sealed record SystemProfile(string Id, string Name, string Setup, Func<
     /// </summary>
     public int SpikeJobs { get; init; }
 
-    /// <summary>The length of the warm-up for just-in-time compilation, as a multiple of <c>--secs</c>.</summary>
-    public double WarmUpFactor { get; init; }
+    /// <summary>
+    /// The number of submissions that may await a response in the sustained workload. The default suits a client
+    /// library that needs a database connection for each submission.
+    /// </summary>
+    public int MaxPendingSubmits { get; init; } = 64;
 
     /// <summary>The programs that must be installed, or absolute paths of files that must exist.</summary>
     public IReadOnlyList<string> Requires { get; init; } = [];
@@ -30,14 +35,14 @@ internal sealed record SystemProfile(string Id, string Name, string Setup, Func<
     public Dictionary<string, string> NotApplicable { get; init; } = [];
 
     /// <summary>
-    /// Builds <see cref="NotApplicable"/> for a data store. It lists the given workload and every workload that needs
+    /// Builds <see cref="NotApplicable"/> for a data store. It lists the given workloads and every workload that needs
     /// workers or schedules.
     /// </summary>
-    public static Dictionary<string, string> DataStoreGaps(string workload, string reason)
+    public static Dictionary<string, string> DataStoreGaps(params (string Workload, string Reason)[] others)
     {
-        string[] timed = ["light", "steady", "schedules", "many-schedules"];
+        string[] timed = ["light", "steady", "sustained", "schedules", "many-schedules"];
         var gaps = timed.ToDictionary(static id => id, static _ => "A data store has no workers and no schedules.");
-        gaps.Add(workload, reason);
+        Array.ForEach(others, gap => gaps.Add(gap.Workload, gap.Reason));
         return gaps;
     }
 }

@@ -31,16 +31,22 @@ internal sealed record Workload(string Id, string Title, Stage Stage, Func<Exper
         var (few, many) = isSmoke ? (20, 500) : (1_000, 50_000);
         return
         [
+            new("cold", "Cold start: submit to new servers, 64 callers", Stage.Submission,
+                static run => Task.FromResult(run.DescribeColdStart())),
             new("submit", "Submit through the client library, 64 callers", Stage.Submission,
                 static run => run.SubmitAsync(new Submission(Callers: 64))),
             new("rpc", "Submit with one request per job, 64 callers", Stage.Submission,
                 static run => run.SubmitAsync(new Submission(Callers: 64) { MayCoalesce = false })),
             new("serial", "Submit through the client library, 1 caller", Stage.Submission,
                 static run => run.SubmitAsync(new Submission(Callers: 1))),
+            new("latency", "Submit latency, 1 caller", Stage.Submission,
+                static run => run.TimeSubmitsAsync()) { IsDefault = false },
             new("batch", "Submit 1,000 jobs per request, 4 callers", Stage.Submission,
                 static run => run.SubmitAsync(new Submission(Callers: 4, BatchSize: 1_000))),
             new("light", "Steady 100 jobs/s", Stage.Execution, static run => run.SteadyAsync(100)),
             new("steady", "Steady 1,000 jobs/s", Stage.Execution, static run => run.SteadyAsync(1_000)),
+            new("sustained", "Sustained load with keys and delays", Stage.Execution,
+                static run => run.SustainedAsync()),
             new("spike", "Drain a spike of delayed jobs due together", Stage.Execution, static run => run.SpikeAsync()),
             new("schedules", $"{few:N0} schedules every minute", Stage.Execution,
                 run => run.SchedulesAsync(few, minutes: 1)),
@@ -50,6 +56,6 @@ internal sealed record Workload(string Id, string Title, Stage Stage, Func<Exper
         ];
     }
 
-    /// <summary>False for slow workloads, which run only when selected with <c>--rows</c>.</summary>
+    /// <summary>False for workloads that run only when selected with <c>--rows</c>.</summary>
     public bool IsDefault { get; init; } = true;
 }

@@ -44,6 +44,31 @@ public sealed class BenchmarkReportTests
             (double)svg.Descendants().Single(each => (string?)each.Attribute("class") == style).Attribute("width")!;
     }
 
+    [Fact]
+    public void A_system_that_held_no_rate_has_no_latency_in_the_table_or_the_chart()
+    {
+        var sustained = Workload.All(isSmoke: false).Single(static workload => workload.Id == "sustained");
+        var (rate, p99) = (new Metric("rate", "jobs/s", IsCharted: true), new Metric("p99", "ms", IsCharted: true));
+        var results = new Results([Ours, Slow], [sustained]);
+        results.Add(Ours, sustained, [new(rate, 10_000), new(p99, 86)]);
+        results.Add(Slow, sustained, [new(rate, 0), new(p99, double.PositiveInfinity)]);
+
+        var report = new Report(results).ToMarkdown();
+        var panels = XDocument.Parse(Chart.ToSvg(results)).Descendants().Where(each => each.Name.LocalName == "g");
+
+        Assert.Matches(@"\| rate \(jobs/s\) +\| 10,000 +\| 0\.00 +\|", report);
+        Assert.Matches(@"\| p99 \(ms\) +\| 86\.0 +\| overloaded +\|", report);
+        Assert.Equal([2, 1], panels.Select(panel => panel.Elements().Count(each => each.Name.LocalName == "rect")));
+    }
+
+    [Fact]
+    public void Data_stores_skip_every_workload_that_needs_workers_except_the_spike() => Assert.Equal(
+        Workload.All(isSmoke: false)
+            .Where(static workload => workload.Stage is Stage.Execution or Stage.ColdStart && workload.Id != "spike")
+            .Select(static workload => workload.Id)
+            .Order(),
+        SystemProfile.DataStoreGaps().Keys.Order());
+
     private static Results Sample()
     {
         var results = new Results([Ours, Slow, Limited, Broken], [Batch]);

@@ -14,7 +14,7 @@ internal sealed class BullMqSystem(string directory) : DriverSystem
         static directory => new BullMqSystem(directory))
     {
         SpikeJobs = 20_000,
-        WarmUpFactor = 3,
+        MaxPendingSubmits = 1_000,
         Requires = ["redis-server", "node", Path.Combine(Project, "node_modules", "bullmq", "package.json")],
         InstallCommand = "apt-get install redis-server nodejs npm && npm ci --prefix bench/bullmq",
         NotApplicable = { ["rpc"] = NoCoalescing, ["failover"] = NoFailover },

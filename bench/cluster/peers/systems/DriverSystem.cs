@@ -35,6 +35,9 @@ internal abstract class DriverSystem : ISystemUnderTest
     public Task<int> SubmitAsync(Submission load, CancellationToken cancellation) =>
         CallAsync<int>(new("submit", load), cancellation);
 
+    public Task<SubmitStats> TimeSubmitsAsync(Submission load, CancellationToken cancellation) =>
+        CallAsync<SubmitStats>(new("time", load), cancellation);
+
     public Task<long> CountUnfinishedAsync(CancellationToken cancellation) =>
         CallAsync<long>(new("count"), cancellation);
 
@@ -43,8 +46,8 @@ internal abstract class DriverSystem : ISystemUnderTest
     public Task ConsumeAsync(int jobs, CancellationToken cancellation) =>
         CallAsync<bool>(new("wait", Count: jobs), cancellation);
 
-    public Task<StartStats?> TakeStartsAsync(CancellationToken cancellation) =>
-        CallAsync<StartStats?>(new("starts"), cancellation);
+    public Task<StartStats?> TakeStartsAsync(DueWindow? window, CancellationToken cancellation) =>
+        CallAsync<StartStats?>(new("starts", Window: window), cancellation);
 
     public Task PutSchedulesAsync(int count, DateTimeOffset first, CancellationToken cancellation) =>
         CallAsync<bool>(new("schedule", Count: count, DueMs: first.ToUnixTimeMilliseconds()), cancellation);

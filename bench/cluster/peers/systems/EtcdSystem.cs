@@ -33,10 +33,9 @@ internal sealed class EtcdSystem(string directory) : ISystemUnderTest
         static directory => new EtcdSystem(directory))
     {
         IsReference = true,
-        WarmUpFactor = 0.5,
         Requires = ["etcd"],
         InstallCommand = "apt-get install etcd-server",
-        NotApplicable = SystemProfile.DataStoreGaps("spike", "etcd has no queue operations."),
+        NotApplicable = SystemProfile.DataStoreGaps(("spike", "etcd has no queue operations.")),
     };
 
     public async Task<string> StartAsync(CancellationToken cancellation)
@@ -75,6 +74,9 @@ internal sealed class EtcdSystem(string directory) : ISystemUnderTest
         }));
         return jobs;
     }
+
+    public Task<SubmitStats> TimeSubmitsAsync(Submission load, CancellationToken cancellation) =>
+        SubmitTimer.RunAsync(load.MaxSeconds, _ => CallAsync(0, "Put", NewPut(), cancellation));
 
     public async Task<long> CountUnfinishedAsync(CancellationToken cancellation)
     {

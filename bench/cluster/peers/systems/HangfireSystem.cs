@@ -12,7 +12,6 @@ internal sealed class HangfireSystem(string directory) : DriverSystem
         static directory => new HangfireSystem(directory))
     {
         SpikeJobs = 1_000,
-        WarmUpFactor = 3,
         Requires = [.. PostgreSqlSystem.Profile.Requires, DotnetDriver],
         InstallCommand = "apt-get install postgresql && make build",
         NotApplicable =

@@ -56,7 +56,8 @@ internal sealed partial class PostgreSqlSystem(string directory) : ISystemUnderT
         SpikeJobs = 200_000,
         Requires = ["postgres", "initdb", "psql", "pgbench"],
         InstallCommand = "apt-get install postgresql",
-        NotApplicable = SystemProfile.DataStoreGaps("failover", "The server has one node here."),
+        NotApplicable = SystemProfile.DataStoreGaps(
+            ("failover", "The server has one node here."), ("latency", SystemProfile.ExternalLoadGenerator)),
     };
 
     public string Port { get; } = $"{Ports.Hold()}";

@@ -12,7 +12,6 @@ internal sealed class QuartzSystem(string directory) : DriverSystem
         static directory => new QuartzSystem(directory))
     {
         SpikeJobs = 3_000,
-        WarmUpFactor = 3,
         Requires = [.. PostgreSqlSystem.Profile.Requires, DotnetDriver],
         InstallCommand = "apt-get install postgresql && make build",
         NotApplicable = { ["rpc"] = NoCoalescing, ["failover"] = NoFailover },

@@ -24,7 +24,8 @@ internal sealed class RedisSystem(string directory) : ISystemUnderTest
         SpikeJobs = 200_000,
         Requires = ["redis-server", "redis-benchmark", "redis-cli"],
         InstallCommand = "apt-get install redis-server",
-        NotApplicable = SystemProfile.DataStoreGaps("failover", "The server has one node here."),
+        NotApplicable = SystemProfile.DataStoreGaps(
+            ("failover", "The server has one node here."), ("latency", SystemProfile.ExternalLoadGenerator)),
     };
 
     public string Port { get; } = $"{Ports.Hold()}";

@@ -16,7 +16,7 @@ internal sealed class SchedSystem(string schedd, string directory) : DriverSyste
         directory => new SchedSystem(Path.GetFullPath(schedd), directory))
     {
         SpikeJobs = 1_000_000,
-        WarmUpFactor = 3,
+        MaxPendingSubmits = 1_000,
         Requires = [Path.GetFullPath(schedd), DotnetDriver],
         InstallCommand = "make build publish",
     };
