@@ -8,7 +8,6 @@ namespace Sched.Bench;
 /// <summary>An engine on the real store in a temporary directory, checkpointed like a node.</summary>
 internal sealed class StoredEngine : IDisposable
 {
-    private const long LogBytesPerIndex = 256L << 20;
 
     // The number of bytes of the store log that a node verifies before it opens the store.
     private const long LogBytesRead = 1L << 30;
@@ -22,7 +21,6 @@ internal sealed class StoredEngine : IDisposable
     private readonly List<StoreCheckpoint> _kept = [];
     private JobStore _store;
     private LogCompactor _compactor;
-    private long _indexedAt;
 
     public StoredEngine(long expectedJobs = 1_000_000)
     {
@@ -79,9 +77,7 @@ internal sealed class StoredEngine : IDisposable
     // neither of them needs.
     public async Task MakeCheckpointAsync()
     {
-        var isIndexDue = _store.BytesWritten - _indexedAt >= LogBytesPerIndex;
-        _indexedAt = isIndexDue ? _store.BytesWritten : _indexedAt;
-        _store.BeginCheckpoint(Host.AppliedIndex, isIndexDue);
+        _store.BeginCheckpoint(Host.AppliedIndex, _store.IsIndexSaveDue);
         using (var file = File.Create(EngineFile))
         {
             Host.WriteSnapshot(file);

@@ -13,6 +13,8 @@ public sealed partial class JobStore
     // demand.
     private const int PagesToPreload = 1;
 
+    private const long CheckpointBytesPerSecond = 100L << 20;
+
     /// <summary>
     /// Opens the store from a checkpoint, or creates an empty store if none is given. Call
     /// <see cref="VerifyCheckpoint"/> on the checkpoint first. Creating an empty store deletes any existing store
@@ -32,11 +34,12 @@ public sealed partial class JobStore
         PrepareDirectory(directory, checkpoint);
         var latch = new FaultLatch();
         var log = new MonitoredDevice(options.OpenFile(StoreDirectory.GetLogPath(directory)), latch);
+        var pacer = new WritePacer(CheckpointBytesPerSecond, TimeProvider.System);
         var checkpointManager = new DeviceLogCommitCheckpointManager(
-            new MonitoredDeviceFactory(latch, options.OpenFile),
+            new MonitoredDeviceFactory(latch, options.OpenFile, pacer),
             new DefaultCheckpointNamingScheme(StoreDirectory.GetCheckpointsDir(directory)),
             removeOutdated: false);
-        checkpoint = checkpoint is not null && NeedsIndexResize(options, checkpoint)
+        checkpoint = checkpoint is not null && NeedsLargerIndex(options, checkpoint)
             ? WithIndexRebuild(options, checkpoint)
             : checkpoint;
         var faster =
@@ -48,7 +51,7 @@ public sealed partial class JobStore
 
         var checkpoints =
             new StoreCheckpointer(faster, checkpointManager, latch, directory, options.CheckpointTimeout, checkpoint);
-        var store = new JobStore(latch, new HangDetector(latch, options.CallTimeout), log, faster, checkpoints);
+        var store = new JobStore(latch, new HangDetector(latch, options.CallTimeout), log, faster, checkpoints, pacer);
         latch.SetFaultCallback(onFault);
         return store;
     }
@@ -80,13 +83,10 @@ public sealed partial class JobStore
         string directory, StoreCheckpoint checkpoint, StoreCheckpoint opened) =>
         checkpoint with { Files = CheckpointFiles.RehashSegmentsFrom(directory, checkpoint, opened.LastPageAddress) };
 
-    // Whether the hash index must be rebuilt at a different size. FASTER cannot shrink an index in place, and growing
-    // it duplicates the index entry of every on-disk record.
-    private static bool NeedsIndexResize(JobStoreOptions options, StoreCheckpoint checkpoint)
-    {
-        var buckets = ComputeIndexBuckets(options, checkpoint);
-        return buckets > checkpoint.IndexBucketCount * 2 || buckets < checkpoint.IndexBucketCount / 4;
-    }
+    // Growing an index in place would duplicate the entry of every record on disk, so it is rebuilt. It must never
+    // shrink: two keys could then share an entry although their records are not linked, which loses the older record.
+    private static bool NeedsLargerIndex(JobStoreOptions options, StoreCheckpoint checkpoint) =>
+        ComputeIndexBuckets(options, checkpoint) > checkpoint.IndexBucketCount * 2;
 
     private static long ComputeIndexBuckets(JobStoreOptions options, StoreCheckpoint checkpoint) =>
         Math.Max(options.MinIndexBuckets, JobStoreOptions.ComputeIndexBuckets(checkpoint.IndexEntryCount));

@@ -22,6 +22,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
     private readonly SuccessReader _successReader;
     private readonly BlockReader _blockReader;
     private readonly StoreCheckpointer _checkpointer;
+    private readonly WritePacer _checkpointPacer;
 
     // Prevents compaction from copying records while a checkpoint is determining its end address. A record copied at
     // that moment could land below the end address, and recovery would then have to modify the log.
@@ -31,8 +32,9 @@ public sealed partial class JobStore : IJobStore, IDisposable
     private byte[] _encodeBuffer = new byte[1024];
 
     private JobStore(FaultLatch faultLatch, HangDetector detector, MonitoredDevice log, Faster faster,
-        StoreCheckpointer checkpoints)
+        StoreCheckpointer checkpoints, WritePacer checkpointPacer)
     {
+        _checkpointPacer = checkpointPacer;
         _faultLatch = faultLatch;
         _hangDetector = detector;
         _logDevice = log;
@@ -46,6 +48,9 @@ public sealed partial class JobStore : IJobStore, IDisposable
 
     /// <summary>The total number of bytes ever written.</summary>
     public long BytesWritten => _faster.Log.TailAddress;
+
+    /// <inheritdoc cref="StoreCheckpointer.IsIndexSaveDue"/>
+    public bool IsIndexSaveDue => _checkpointer.IsIndexSaveDue;
 
     public void Put(in JobRecord record)
     {
@@ -177,7 +182,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// Begins a checkpoint that contains everything stored so far. Call this on the apply thread, between two entries.
     /// </summary>
     /// <param name="index">The index of the last applied entry.</param>
-    /// <param name="withIndex">Also writes the hash index. The first checkpoint of a store always does.</param>
+    /// <param name="withIndex">Also writes the hash index. A small index is written if none is on disk.</param>
     public void BeginCheckpoint(long index, bool withIndex)
     {
         lock (_checkpointStartLock)
@@ -203,6 +208,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
 
     public void Dispose()
     {
+        _checkpointPacer.Dispose();
         _hangDetector.Dispose();
         _fasterSession.Dispose();
         _faster.Dispose();

@@ -11,7 +11,7 @@ namespace Sched.Store;
 /// </summary>
 public sealed record JobStoreOptions
 {
-    private const int BucketBytes = 64;
+    internal const int BucketBytes = 64;
 
     // The target number of index entries per hash bucket. A bucket holds only seven entries and spills the rest into
     // overflow buckets, but an average of twelve used the least memory and CPU time in benchmarks.
@@ -22,11 +22,13 @@ public sealed record JobStoreOptions
     private const int IndexEntriesPerJob = 2;
 
     private const long MinIndexBytes = 4 << 20;
-    private const long DefaultExpectedJobs = 1_000_000;
+
+    /// <summary>Gives a 64 MB index, the largest that version 0.1 does not shrink after a rollback.</summary>
+    public const long DefaultExpectedJobs = 5_000_000;
 
     /// <summary>
     /// The number of jobs the index is initially sized for. A store that holds many more gets a larger index when it is
-    /// opened. Default: 1,000,000.
+    /// opened. Default: 5,000,000.
     /// </summary>
     public long ExpectedJobs { get; init; } = DefaultExpectedJobs;
 
@@ -48,7 +50,7 @@ public sealed record JobStoreOptions
 
     /// <summary>
     /// A checkpoint that takes longer than this is treated as a disk fault. The default of 10 min leaves ample margin,
-    /// because writing the largest index takes about a minute.
+    /// because writing the largest index takes about four minutes.
     /// </summary>
     public TimeSpan CheckpointTimeout { get; init; } = TimeSpan.FromMinutes(10);
 

@@ -8,11 +8,11 @@ namespace Sched.Store;
 /// complete. FASTER's requests to delete segments are ignored, because they come before the checkpoint is committed;
 /// the store deletes segments itself later.
 /// </summary>
-internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : IDevice
+internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch, WritePacer? pacer = null) : IDevice
 {
     // The maximum bytes per transfer. A larger transfer is split into pieces that run one at a time, so that it does
     // not stall the Raft log's fsyncs on the same disk.
-    private const uint MaxTransferBytes = 64 << 20;
+    private const uint MaxTransferBytes = 4 << 20;
 
     private readonly ReadAheadCache _readAheadCache = new(read => Read(inner, faultLatch, read));
 
@@ -125,7 +125,10 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         read.ByteCount, isRead: true, read.OnCompleted, read.Context);
 
     private void Write(Transfer transfer, uint count, DeviceIOCompletionCallback done, object context) =>
-        RunTransfer(inner, faultLatch, transfer, count, isRead: false, done, context);
+        RunTransfer(
+            inner, faultLatch,
+            pacer is null ? transfer : (at, piece, then) => pacer.Run(piece, () => transfer(at, piece, then)),
+            count, isRead: false, done, context);
 
     private void Read(Transfer transfer, uint count, DeviceIOCompletionCallback done, object context) =>
         RunTransfer(inner, faultLatch, transfer, count, isRead: true, done, context);

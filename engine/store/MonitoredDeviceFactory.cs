@@ -2,8 +2,8 @@ using FASTER.core;
 
 namespace Sched.Store;
 
-/// <summary>Opens checkpoint files with the same fault monitoring as the log.</summary>
-internal sealed class MonitoredDeviceFactory(FaultLatch faultLatch, Func<string, IDevice> openFile)
+/// <summary>Opens checkpoint files with the same fault monitoring as the log, and paces their writes.</summary>
+internal sealed class MonitoredDeviceFactory(FaultLatch faultLatch, Func<string, IDevice> openFile, WritePacer pacer)
     : INamedDeviceFactory
 {
     private readonly LocalStorageNamedDeviceFactory _innerFactory = new();
@@ -15,8 +15,8 @@ internal sealed class MonitoredDeviceFactory(FaultLatch faultLatch, Func<string,
         _innerFactory.Initialize(baseName);
     }
 
-    public IDevice Get(FileDescriptor fileInfo) =>
-        new MonitoredDevice(openFile(Path.Combine(_directory, fileInfo.directoryName, fileInfo.fileName)), faultLatch);
+    public IDevice Get(FileDescriptor fileInfo) => new MonitoredDevice(
+        openFile(Path.Combine(_directory, fileInfo.directoryName, fileInfo.fileName)), faultLatch, pacer);
 
     public void Delete(FileDescriptor fileInfo) => _innerFactory.Delete(fileInfo);
 

@@ -90,7 +90,7 @@ internal sealed record NodeSettings
     public NodeKeyFiles NodeKeys { get; init; } = new();
     public int ElectionTimeoutLowerMs { get; init; } = 300;
     public int ElectionTimeoutUpperMs { get; init; } = 500;
-    public long ExpectedJobs { get; init; } = 1_000_000;
+    public long? ExpectedJobs { get; init; }
     public long MaxWaiters { get; init; } = 50_000;
     public CheckpointBounds CheckpointBounds { get; init; } = new();
     public LogBounds LogBounds { get; init; } = new();

@@ -169,7 +169,8 @@ internal static class SettingKeys
 
     /// <summary>
     /// Count finished jobs that are still retained. The index takes about 11 bytes of memory per job. More jobs are
-    /// possible, but slower. Range: 1,000 to 1,000,000,000.
+    /// possible, but slower. The default is lower below 4 GB of memory. The index never shrinks, even in backups.
+    /// Range: 1,000 to 1,000,000,000.
     /// </summary>
     public const string ExpectedJobs = "expected-jobs";
 
@@ -278,7 +279,7 @@ internal static class SettingKeys
         new(RaftListener, "HOST:PORT", "127.0.0.1:7071", "Listener for the replicated log. With --member it "
             + "defaults to this node's member address; set it to bind elsewhere, such as 0.0.0.0:7071."),
         new(PeerListener, "HOST:PORT", "127.0.0.1:7072", "Listener for peer RPCs. Follows --member like --raft."),
-        new(ExpectedJobs, "NUMBER", "1000000", "Expected number of stored jobs. Sets the index size."),
+        new(ExpectedJobs, "NUMBER", "5000000", "Expected number of stored jobs. Sets the index size."),
         new(MaxWaiters, "NUMBER", "50000", "Maximum number of open waits and watches for jobs and batches."),
         new(CheckpointEntries, "NUMBER", "250000", "Number of log entries between checkpoints."),
         new(CheckpointMinInterval, "NUMBER", "30000", "Minimum interval between checkpoints, in milliseconds."),

@@ -68,7 +68,9 @@ internal sealed class SettingsValidator(RawSettings raw)
             NodeKeys = nodeKeys,
             ElectionTimeoutLowerMs = lower,
             ElectionTimeoutUpperMs = upper,
-            ExpectedJobs = ReadNumber(SettingKeys.ExpectedJobs, 1_000, 1_000_000_000),
+            ExpectedJobs = raw.GetValue(SettingKeys.ExpectedJobs) is null
+                ? null
+                : ReadNumber(SettingKeys.ExpectedJobs, 1_000, 1_000_000_000),
             MaxWaiters = ReadNumber(SettingKeys.MaxWaiters, 4, 1_000_000),
             CheckpointBounds = checkpoints,
             LogBounds = ReadLogBounds(checkpoints),

@@ -18,15 +18,10 @@ internal sealed class StoreCheckpointPart(
     // CheckpointScrubber verifies the rest later.
     private const long LogBytesVerifiedOnOpen = 1L << 30;
 
-    // A checkpoint includes the store's index if this many bytes have been written since the index was last saved. This
-    // limits log replay at startup to about a second.
-    private const long LogBytesPerIndexSave = 256L << 20;
-
     private const string DirectoryName = "store";
 
     private readonly string _directory = Path.Combine(dataDirectory, DirectoryName);
     private JobStore? _store;
-    private long _bytesWrittenAtIndexSave;
     private bool _isClosed;
 
     /// <summary>Raised before the store is closed, so that readers stop using it.</summary>
@@ -53,17 +48,7 @@ internal sealed class StoreCheckpointPart(
                 + "build a larger index.");
     }
 
-    public void CaptureState(long index)
-    {
-        var bytes = Store.BytesWritten;
-        var isIndexDue = bytes - _bytesWrittenAtIndexSave >= LogBytesPerIndexSave;
-        if (isIndexDue)
-        {
-            _bytesWrittenAtIndexSave = bytes;
-        }
-
-        Store.BeginCheckpoint(index, isIndexDue);
-    }
+    public void CaptureState(long index) => Store.BeginCheckpoint(index, Store.IsIndexSaveDue);
 
     public async Task<PartManifest> WriteStateAsync(string checkpointDirectory, CancellationToken token)
     {
@@ -85,7 +70,6 @@ internal sealed class StoreCheckpointPart(
 
         var from = manifest is null ? null : StoreCheckpoint.FromBytes(manifest.Metadata.Span);
         _store = JobStore.Open(options, _directory, from, failed);
-        _bytesWrittenAtIndexSave = _store.BytesWritten;
         host.ResetWithStore(_store);
         if (_isClosed)
         {

@@ -16,12 +16,30 @@ internal sealed class StoreCheckpointer(
     Faster faster, ICheckpointManager checkpointManager, FaultLatch faultLatch, string directory,
     TimeSpan checkpointTimeout, StoreCheckpoint? openedCheckpoint)
 {
+    // Replaying this much of the log takes about a second.
+    private const long MinLogBytesPerIndexSave = 256L << 20;
+    private const long SmallIndexBuckets = (16L << 20) / JobStoreOptions.BucketBytes;
+
     private volatile RunningCheckpoint? _runningCheckpoint;
     private volatile StoreCheckpoint? _lastCheckpoint = openedCheckpoint;
 
     // The newest hash index on disk, which the next checkpoint refers to. Without one, opening the store reads the
     // whole log.
     private volatile IndexFiles _latestIndexFiles = IndexFiles.FromCheckpoint(openedCheckpoint);
+
+    // The end of the log when the hash index was last written or loaded.
+    private long _indexSaveAddress = IndexFiles.FromCheckpoint(openedCheckpoint) == IndexFiles.None
+        ? faster.Log.BeginAddress
+        : faster.Log.TailAddress;
+
+    /// <summary>
+    /// Whether the log has grown by twice the size of the hash index since that was written. The cost of writing it is
+    /// then independent of the number of jobs.
+    /// </summary>
+    public bool IsIndexSaveDue =>
+        faster.Log.TailAddress - _indexSaveAddress >= Math.Max(MinLogBytesPerIndexSave, 2 * IndexBytes);
+
+    private long IndexBytes => (faster.IndexSize + faster.OverflowBucketCount) * JobStoreOptions.BucketBytes;
 
     /// <summary>
     /// Begins a checkpoint that contains everything stored so far and nothing later. Returns as soon as the
@@ -49,8 +67,8 @@ internal sealed class StoreCheckpointer(
         }
 
         WaitForEndAddress(version, session);
-        _runningCheckpoint = new RunningCheckpoint(
-            index, token, _latestIndexFiles, begin, withIndex || _latestIndexFiles.Token == Guid.Empty);
+        withIndex |= _latestIndexFiles == IndexFiles.None && faster.IndexSize <= SmallIndexBuckets;
+        _runningCheckpoint = new RunningCheckpoint(index, token, _latestIndexFiles, begin, withIndex);
     }
 
     /// <summary>Waits until the checkpoint is complete, then syncs and hashes its files.</summary>
@@ -66,6 +84,7 @@ internal sealed class StoreCheckpointer(
         if (running.ShouldWriteHashIndex)
         {
             _latestIndexFiles = await WriteHashIndexAsync(cancellationToken).ConfigureAwait(false);
+            _indexSaveAddress = checkpoint.LogEndAddress;
         }
 
         _runningCheckpoint = null;

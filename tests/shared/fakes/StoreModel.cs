@@ -168,7 +168,7 @@ internal static class StoreModel
         return Encoding.UTF8.GetBytes(seq % 2 == 0 ? new Guid(uuid, bigEndian: true).ToString() : $"order {seq}");
     }
 
-    private static NameRecord NameOf(long seq) => new()
+    public static NameRecord NameOf(long seq) => new()
     {
         LookupKey = NameKeyOf(seq),
         JobSeq = seq,

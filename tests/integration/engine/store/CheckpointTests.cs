@@ -1,4 +1,6 @@
+using Sched.Engine;
 using Sched.Store;
+using Sched.Tests.Fakes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Store;
@@ -35,7 +37,7 @@ public sealed class CheckpointTests : IDisposable
     [Theory]
     [InlineData(10_000, 2_000_000)]
     [InlineData(2_000_000, 10_000)]
-    public async Task An_index_of_the_wrong_size_is_rebuilt_on_opening(int jobsAtFirst, int jobsExpected)
+    public async Task An_index_grows_on_opening_and_never_shrinks(int jobsAtFirst, int jobsExpected)
     {
         StoreCheckpoint first, second;
         using (var store = Stores.Open(_directory.Path, options: new JobStoreOptions { ExpectedJobs = jobsAtFirst }))
@@ -54,9 +56,28 @@ public sealed class CheckpointTests : IDisposable
             second = await store.CheckpointAsync(4_000);
         }
 
-        Assert.Equal(other.MinIndexBuckets, second.IndexBucketCount);
+        Assert.Equal(Math.Max(first.IndexBucketCount, other.MinIndexBuckets), second.IndexBucketCount);
         using var opened = Stores.Open(_directory.Path, second, other);
         opened.MustMatchModel(4_000);
+    }
+
+    [Fact]
+    public async Task No_record_is_lost_when_fewer_jobs_are_expected_than_before()
+    {
+        // So many keys that some share a bucket and a tag in a smaller index.
+        const int Count = 50_000;
+        var names = Enumerable.Range(1, Count).Select(static seq => StoreModel.NameOf(seq)).ToArray();
+        StoreCheckpoint checkpoint;
+        using (var store = Stores.Open(_directory.Path, options: new JobStoreOptions()))
+        {
+            Array.ForEach(names, name => store.Put(name));
+            checkpoint = await store.CheckpointAsync(1);
+        }
+
+        using var opened = Stores.Open(_directory.Path, checkpoint, JobStoreOptions.SmallPreset);
+        var found = new NameRecord[Count];
+        opened.ReadNames([.. names.Select(static name => name.LookupKey)], found);
+        Assert.Equal(0, names.Zip(found).Count(static pair => pair.First.JobSeq != pair.Second.JobSeq));
     }
 
     [Fact]
@@ -170,6 +191,26 @@ public sealed class CheckpointTests : IDisposable
             Assert.Empty(JobStore.VerifyCheckpoint(_directory.Path, second));
             store.MustMatchModel(200);
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_small_store_opens_with_or_without_its_large_index(bool withIndex)
+    {
+        StoreCheckpoint second;
+        using (var store = Stores.Open(_directory.Path, options: new JobStoreOptions()))
+        {
+            store.Apply(0, 100);
+            Assert.False(store.IsIndexSaveDue);
+            await store.CheckpointAsync(100, withIndex);
+            store.Apply(100, 200);
+            second = await store.CheckpointAsync(200);
+        }
+
+        Assert.Equal(withIndex, second.IndexToken != Guid.Empty);
+        using var opened = Stores.Open(_directory.Path, second);
+        opened.MustMatchModel(200);
     }
 
     [Fact]
