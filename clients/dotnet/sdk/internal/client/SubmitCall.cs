@@ -6,13 +6,14 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
 {
+    /// <summary>Fills <paramref name="results"/> as responses arrive, and returns it.</summary>
     public async Task<SubmitResult[]> SendAsync(
         string namespaceName,
         IReadOnlyList<V1.JobSpec> jobs,
         CallDeadline deadline,
+        SubmitResult[] results,
         CancellationToken cancellationToken)
     {
-        var results = new SubmitResult[jobs.Count];
         var open = Enumerable.Range(0, jobs.Count).ToList();
         var (backoff, failedParents) = (new Backoff(random), new FailedParents());
         try

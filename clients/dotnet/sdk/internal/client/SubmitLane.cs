@@ -87,7 +87,8 @@ internal sealed class SubmitLane(
             bytes += node.Value.Size;
         }
 
-        return block;
+        // The leftovers of two requests may have returned in either order. Sorting restores the call order.
+        return [.. block.OrderBy(static submit => submit.Deadline)];
     }
 
     private async Task SendAsync(List<PendingSubmit> block)
@@ -95,22 +96,24 @@ internal sealed class SubmitLane(
         _inFlight++;
         try
         {
-            // Submissions are in call order. No attempt starts after the first deadline, so a job that was reported as
-            // rejected is not sent again. The response is awaited until the last deadline: otherwise, with many callers,
-            // every request would contain a job that leaves it no time.
-            var sent = block.Count;
+            // No retry starts after the first deadline, so a job that was reported as rejected is not sent again. The
+            // response is awaited until the last deadline: otherwise, with many callers, every request would contain a
+            // job that leaves it no time.
+            var results = new SubmitResult[block.Count];
             var sending = call.SendAsync(
                 namespaceName,
                 [.. block.Select(static submit => submit.Spec)],
                 new CallDeadline(block[0].Deadline, block[^1].Deadline),
+                results,
                 CancellationToken.None);
-            await ExpireUntilAsync(sending, block);
-            var results = (await sending)[(sent - block.Count)..];
+            await ExpireUntilAsync(sending, block, results);
+            await sending;
 
             // Iterate backward, so that submissions returned to the front of the queue keep their order.
+            var expiredCount = results.Length - block.Count;
             for (var i = block.Count - 1; i >= 0; i--)
             {
-                if (!TryComplete(block[i], results[i]))
+                if (!TryComplete(block[i], results[expiredCount + i]))
                 {
                     _queue.AddFirst(block[i]);
                     block.RemoveAt(i);
@@ -131,8 +134,8 @@ internal sealed class SubmitLane(
         PlanPump();
     }
 
-    // Fails the submissions whose deadline passes during the request, and removes them from the front of the block.
-    private async Task ExpireUntilAsync(Task sending, List<PendingSubmit> block)
+    // Completes the submissions whose deadline passes during the request, and removes them from the front of the block.
+    private async Task ExpireUntilAsync(Task sending, List<PendingSubmit> block, SubmitResult?[] results)
     {
         while (block.Count > 0 && Remaining(block[0]) + DeadlineTolerance is var wait && wait < Remaining(block[^1]))
         {
@@ -144,14 +147,19 @@ internal sealed class SubmitLane(
             }
 
             List<PendingSubmit> expired = [.. block.TakeWhile(submit => Remaining(submit) <= TimeSpan.Zero)];
+            foreach (var (submit, result) in expired.Zip(results[^block.Count..]))
+            {
+                // A transient error is from an earlier attempt, and the current attempt may still succeed.
+                TryComplete(submit, result is null or { Error.IsTransient: true } ? TimeoutOf(submit) : result);
+            }
+
             block.RemoveRange(0, expired.Count);
-            expired.ForEach(submit => submit.Fail(new SchedException(
-                ErrorCode.Unavailable,
-                "",
-                $"No node confirmed the submission within {options.Timeout.TotalSeconds:0.###} s.")));
             await inbox.CompleteAllAsync(expired);
         }
     }
+
+    private SubmitResult TimeoutOf(PendingSubmit submit) => new(submit.Spec.Id, new SchedException(
+        ErrorCode.Unavailable, "", $"No node confirmed the submission within {options.Timeout.TotalSeconds:0.###} s."));
 
     private TimeSpan Remaining(PendingSubmit submit) =>
         options.TimeProvider.GetElapsedTime(options.TimeProvider.GetTimestamp(), submit.Deadline);
