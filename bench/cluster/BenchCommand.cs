@@ -8,10 +8,15 @@ internal static class BenchCommand
 {
     private static readonly Dictionary<string, HarnessRunKind> Measurements = new(StringComparer.Ordinal)
     {
-        ["submits"] = new(SubmitLoad.MeasureAsync, "--endpoints", "--clients", "--block", "--secs", "--to"),
+        ["submits"] = new(
+            SubmitLoad.MeasureAsync,
+            ["--endpoints", "--clients", "--block", "--secs", "--to", .. LoadKeys.OptionNames]),
         ["due"] = new(
-            DueLoad.MeasureAsync, ["--endpoints", "--jobs", "--rate", "--flood", .. DueWorkers.OptionNames]),
-        ["spike"] = new(SpikeBenchmark.MeasureAsync, ["--jobs", "--with", "--settle-secs", .. DueWorkers.OptionNames]),
+            DueLoad.MeasureAsync,
+            ["--endpoints", "--jobs", "--rate", "--flood", .. LoadKeys.OptionNames, .. DueWorkers.OptionNames]),
+        ["spike"] = new(
+            SpikeBenchmark.MeasureAsync,
+            ["--jobs", "--with", "--settle-secs", .. LoadKeys.OptionNames, .. DueWorkers.OptionNames]),
         ["sustained"] = new(
             SustainedBenchmark.MeasureAsync, "--rate", "--secs", "--window-secs", "--keys", "--due-within-secs"),
         ["failover"] = new(Failover.MeasureAsync, "--times"),

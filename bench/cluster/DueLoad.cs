@@ -28,6 +28,8 @@ internal sealed class DueLoad(string[] endpoints, DueWorkers workers)
     /// <summary>The batch that all jobs belong to, or null.</summary>
     public string? Batch { get; init; }
 
+    public LoadKeys Keys { get; init; }
+
     public int PayloadBytes { get; init; } = sizeof(int);
 
     /// <summary>How far the nodes' clocks are ahead of this process's clock.</summary>
@@ -36,7 +38,10 @@ internal sealed class DueLoad(string[] endpoints, DueWorkers workers)
     public static async Task<bool> MeasureAsync(HarnessRun harness, CancellationToken cancellation)
     {
         var endpoints = await harness.FindEndpointsAsync(cancellation);
-        var load = new DueLoad(endpoints, DueWorkers.From(harness.Options, leadSecs: 10));
+        var load = new DueLoad(endpoints, DueWorkers.From(harness.Options, leadSecs: 10))
+        {
+            Keys = LoadKeys.From(harness.Options),
+        };
         return await load.PrintAsync(
             harness,
             harness.Options.Number("--jobs", 100_000, 1, 20_000_000),
@@ -63,6 +68,7 @@ internal sealed class DueLoad(string[] endpoints, DueWorkers workers)
         {
             jobs,
             rate,
+            keys = Keys.Count,
             start_p50_ms = recorder.StartMs(50),
             start_p99_ms = recorder.StartMs(99),
             start_max_ms = recorder.StartMs(100),
@@ -83,6 +89,7 @@ internal sealed class DueLoad(string[] endpoints, DueWorkers workers)
     {
         var step = rate == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(1) / rate;
         var recorder = new StartTimeRecorder(TimeProvider.System.GetUtcNow() + workers.Lead, step, jobs);
+        var jobsPerKey = Keys.Count == 0 ? jobs : (jobs + Keys.Count - 1) / Keys.Count;
         using var client = new SchedClient(
             new SchedClientOptions { Endpoints = endpoints, Namespace = Namespace, MaxJobsPerRequest = JobsPerCall });
         await Parallel.ForEachAsync(
@@ -110,6 +117,7 @@ internal sealed class DueLoad(string[] endpoints, DueWorkers workers)
             Type = "noop",
             Queue = Queue,
             Id = HasIds ? $"{number}" : null,
+            Key = Keys.KeyOf(number, jobsPerKey),
             Batch = Batch,
             Due = recorder.DueOf(number) + ClocksAhead,
             Payload = StartTimeRecorder.PayloadOf(number, PayloadBytes),

@@ -11,10 +11,10 @@ const string Usage = """
           Systems: sched, hangfire, quartz, bullmq, redis, postgresql, etcd. Rows: cold, submit, rpc, serial, batch,
           light, steady, sustained, spike, schedules, failover, and on request latency and many-schedules.
           See docs/concepts/benchmarks.md.
-      submits [--clients 64] [--block 1] [--secs 10] [--to leader|follower]
-      due [--jobs 100000] [--rate 0] [--flood 0] [WORKERS]
+      submits [--clients 64] [--block 1] [--secs 10] [--to leader|follower] [FAIRNESS]
+      due [--jobs 100000] [--rate 0] [--flood 0] [FAIRNESS] [WORKERS]
           Jobs due at the same time, or at --rate per second, with --flood background submits per second.
-      spike [--jobs 1000000] [--with ids|batch] [--settle-secs 60] [WORKERS]
+      spike [--jobs 1000000] [--with ids|batch] [--settle-secs 60] [FAIRNESS] [WORKERS]
           CPU time per job of a spike on the leader, the followers and the client, and the leader's memory.
       sustained [--rate 10000] [--secs 60] [--window-secs 10] [--keys 0] [--due-within-secs 0]
           Submits and runs --rate jobs per second on new nodes: cold start, warm latency and cost per job.
@@ -30,6 +30,7 @@ const string Usage = """
           Response times of the dashboard's views and tabs, three requests each.
       year [--days 365]                     soak test with daily restarts, clock skew and address changes
       waiting [--jobs 100000000] [--fill-mins 60] [--spike 1000000]
+    FAIRNESS: [--keys 0] [--key-order round-robin|grouped]
     WORKERS: [--lead-secs 10] [--workers 3] [--slots 16] [--prefetch N] [--limit-secs 120]
 
     All take --schedd PATH, --against PATH (another build to alternate with) and --rounds N. 'submits' and 'due'

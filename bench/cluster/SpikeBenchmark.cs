@@ -28,6 +28,7 @@ internal static class SpikeBenchmark
         {
             HasIds = harness.Options.Text("--with") is "ids" or "batch",
             Batch = harness.Options.Text("--with") == "batch" ? "spike" : null,
+            Keys = LoadKeys.From(harness.Options),
         };
         if (load.Batch is { } batch)
         {
@@ -51,6 +52,7 @@ internal static class SpikeBenchmark
         harness.Print("spike", new
         {
             jobs,
+            keys = load.Keys.Count,
             submit_us = submitUs,
             submit_us_sum = Math.Round(submitUs.Sum(), 1),
             run_us = runUs,

@@ -22,11 +22,15 @@ internal sealed class SubmitLoad(string[] endpoints)
 
     private readonly ByteString _payload = ByteString.CopyFrom(new byte[PayloadBytes]);
     private readonly DateTimeOffset _dueFrom = TimeProvider.System.GetUtcNow().AddDays(1);
+    private long _jobCount;
 
     public int Clients { get; init; } = 64;
 
     /// <summary>The number of jobs per request.</summary>
     public int Block { get; init; } = 1;
+
+    /// <summary>If the keys are grouped, each request has one key.</summary>
+    public LoadKeys Keys { get; init; }
 
     /// <summary>Whether to send to a follower, which forwards the submits.</summary>
     public bool AsksFollower { get; init; }
@@ -45,6 +49,7 @@ internal sealed class SubmitLoad(string[] endpoints)
         {
             Clients = harness.Options.Number("--clients", 64, 1, 4_096),
             Block = harness.Options.Number("--block", 1, 1, 1_000),
+            Keys = LoadKeys.From(harness.Options),
             AsksFollower = harness.Options.Text("--to") == "follower",
             Measured = TimeSpan.FromSeconds(harness.Options.Number("--secs", 10, 1, 3_600)),
         }.PrintAsync(harness, cancellation);
@@ -57,6 +62,7 @@ internal sealed class SubmitLoad(string[] endpoints)
         {
             clients = Clients,
             block = Block,
+            keys = Keys.Count,
             jobs_per_s = Math.Round(timesUs.Length * Block / Measured.TotalSeconds),
             p50_ms = Percentile.Ms(timesUs, 50),
             p99_ms = Percentile.Ms(timesUs, 99),
@@ -130,7 +136,8 @@ internal sealed class SubmitLoad(string[] endpoints)
 
     private async Task SubmitManyAsync(SchedClient client, CancellationToken cancellation)
     {
-        JobRequest[] jobs = [.. Enumerable.Range(0, Block).Select(_ => NewRequest())];
+        var first = TakeJobNumbers(Block);
+        JobRequest[] jobs = [.. Enumerable.Range(0, Block).Select(i => NewRequest(first + i))];
         var results = await client.SubmitManyAsync(jobs, cancellation);
         if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } rejected)
         {
@@ -143,17 +150,21 @@ internal sealed class SubmitLoad(string[] endpoints)
         Id = Guid.CreateVersion7().ToString(),
         Type = "noop",
         Queue = "load",
+        Key = Keys.KeyOf(TakeJobNumbers(1), groupJobs: 1) ?? "",
         Due = NewDue().ToTimestamp(),
         Payload = _payload,
     };
 
-    private JobRequest NewRequest() => new()
+    private JobRequest NewRequest(long number) => new()
     {
         Type = "noop",
         Queue = "load",
+        Key = Keys.KeyOf(number, Block),
         Due = NewDue(),
         Payload = _payload.Memory,
     };
+
+    private long TakeJobNumbers(int count) => Interlocked.Add(ref _jobCount, count) - count;
 
     private DateTimeOffset NewDue() => _dueFrom + (Spread * Random.Shared.NextDouble());
 }

@@ -37,13 +37,16 @@ internal sealed class CachingStore(IJobStore store, JobCache jobCache) : IJobSto
         // Cache the jobs of a block only if they are already due. If they are due later, reading the block back from
         // the store is cheaper than caching each job.
         var isDue = jobCache.IsEnabled && record.DueMs <= record.SubmittedMs;
+
+        // The shared fields are slices of the log entry, so the jobs share one copy. Their bodies are already copies.
+        var shared = isDue ? record.Jobs.SharedSpec.DeepCopy() : default;
         for (var i = 0; i < record.JobCount && (isDue || TestHooks.BeforePutJob is not null); i++)
         {
             var job = record.GetJobRecord(i);
             TestHooks.BeforePutJob?.Invoke(job);
             if (isDue)
             {
-                jobCache.Add(job.HasDefaultOptions ? job : job.DeepCopy());
+                jobCache.Add(job with { Spec = shared with { Body = job.Spec.Body } });
             }
         }
     }

@@ -28,8 +28,9 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private long _appliedTerm;
     private volatile bool _reportsStateChanges;
 
-    public EngineHost(IJobStore store)
+    public EngineHost(IJobStore store, long maxJobCacheBytes = JobCache.DefaultMaxBytes)
     {
+        JobCache = new JobCache(maxJobCacheBytes);
         _store = new CachingStore(store, JobCache);
         _engine = new JobEngine(_store);
     }
@@ -58,7 +59,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     public DigestHistory Digests { get; } = new();
 
     /// <summary>Jobs that will soon be leased. The leader starts and stops this cache.</summary>
-    public JobCache JobCache { get; init; } = new();
+    public JobCache JobCache { get; }
 
     /// <summary>
     /// Whether entries fill <see cref="Effects.StateChanges"/>. After this is set, each change is either reported or

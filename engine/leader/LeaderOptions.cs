@@ -7,6 +7,8 @@ public sealed record LeaderOptions
 {
     public const long DefaultMaxQueuedSubmitBytes = 256L * 1024 * 1024;
 
+    public static readonly TimeSpan ProductionAckDelay = TimeSpan.FromMilliseconds(20);
+
     /// <summary>
     /// The maximum number of log entries being replicated at a time. A higher limit would only spread the same commands
     /// over more, smaller entries.
@@ -50,6 +52,14 @@ public sealed record LeaderOptions
     /// The maximum number of lease grants per log entry. Workers that do not get one are served by the next entry.
     /// </summary>
     public int MaxLeaseGrantsPerEntry { get; init; } = 64;
+
+    /// <summary>
+    /// How long acks of successes may wait to share a log entry. Zero disables the wait, which a test clock never ends.
+    /// </summary>
+    public TimeSpan MaxAckDelay { get; init; }
+
+    /// <summary>How many acks go without waiting, at first and after waiting has proved useless.</summary>
+    public int AcksBetweenDelayTrials { get; init; } = 256;
 
     /// <summary>A keep-alive is acknowledged only if a quorum responded to this node within this time.</summary>
     public TimeSpan MaxQuorumContactAge { get; init; } = TimeSpan.FromSeconds(1);

@@ -126,7 +126,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     public void Start()
     {
         _timeReceivedAtTicks = _timeProvider.BootTicks();
-        _engineHost.EntryApplied += _appliedEntryMailbox.Post;
+        _engineHost.EntryApplied += PostIfOwnEntry;
         _replicatedLog.LeadershipAcquired += OnLeadershipAcquired;
         _replicatedLog.LeadershipLost += OnLeadershipLost;
     }
@@ -274,7 +274,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         _replicatedLog.LeadershipAcquired -= OnLeadershipAcquired;
         _replicatedLog.LeadershipLost -= OnLeadershipLost;
-        _engineHost.EntryApplied -= _appliedEntryMailbox.Post;
+        _engineHost.EntryApplied -= PostIfOwnEntry;
         await _scheduler.Factory.StartNew(() => EndTerm(Term));
         _sessionTracker.Dispose();
         _prefetcher.Dispose();
@@ -417,6 +417,16 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         {
             NeedsTokens = _options.RequiresApiTokens,
         };
+    }
+
+    // Runs on the apply thread, and saves a follower a thread switch for each entry. Term is set before the term's
+    // first entry is proposed, so reading it here misses none.
+    private void PostIfOwnEntry(AppliedEntry applied)
+    {
+        if (applied.ProposerContext is not null || applied.Term == Term)
+        {
+            _appliedEntryMailbox.Post(applied);
+        }
     }
 
     private void OnApplied(AppliedEntry applied)

@@ -11,10 +11,10 @@ using LeaseBlock = Sched.V1.LeaseBlock;
 namespace Sched.Server.Workers;
 
 /// <summary>
-/// Encodes first-attempt leases as <see cref="LeaseColumns"/>, if they differ only in job ID, sequence number and
-/// payload.
+/// Encodes first-attempt leases as <see cref="LeaseColumns"/>, if they differ only in job ID, sequence number, key
+/// and payload.
 /// </summary>
-internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDisposable
+internal sealed class LeaseColumnsWriter(DeliveredRun first, int count, bool mayUseKeyColumn) : IDisposable
 {
     private const int UuidBytes = 16;
 
@@ -23,17 +23,21 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
     private readonly byte[] _jobIdBytes = new byte[count * UuidBytes];
     private readonly ProtobufOutput _payloads = new();
     private readonly ReadOnlyMemory<byte> _firstJobBody = first.Job.Spec.Body;
+
+    // Null until a job has a key.
+    private ReadOnlyMemory<byte>[]? _keys;
     private int _addedCount;
 
     /// <summary>Writes nothing and returns false if the leases do not fit into columns.</summary>
-    public static bool TryWrite(ProtobufOutput output, DeliveredBlock block, long epochUnixMs)
+    public static bool TryWrite(ProtobufOutput output, DeliveredBlock block, long epochUnixMs, bool mayUseKeyColumn)
     {
         if (block.FirstToken.IsNone || block.RunCount < ColumnarLeases.MinLeaseCount)
         {
             return false;
         }
 
-        using var columns = new LeaseColumnsWriter(block.ColumnarLeases?.FirstRun ?? block.Runs[0], block.RunCount);
+        using var columns = new LeaseColumnsWriter(
+            block.ColumnarLeases?.FirstRun ?? block.Runs[0], block.RunCount, mayUseKeyColumn);
         var fits = block.ColumnarLeases is { } columnar
             ? columns.TryAddLeases(columnar)
             : block.Runs.All(columns.TryAddLeases);
@@ -56,7 +60,7 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
             && JobIds.IsUuid(job.Id.Span)
             && Utf8Parser.TryParse(job.Id.Span, out Guid id, out _)
             && id.TryWriteBytes(NextJobIdBuffer, bigEndian: true, out _)
-            && TryAddLeases(run.Lease, job.DueMs, job.Spec.Body.Span);
+            && TryAddLeases(run.Lease, job.DueMs, job.Spec.Key, job.Spec.Body.Span);
     }
 
     private bool TryAddLeases(ColumnarLeases columnar)
@@ -64,7 +68,7 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
         Span<byte> body = stackalloc byte[JobBody.MaxKeptPayload];
         foreach (ref readonly var slice in columnar.JobSlices.AsSpan())
         {
-            var (jobs, shared) = (slice.Jobs, slice.Jobs.SharedSpec.Body.Length);
+            var (jobs, shared, key) = (slice.Jobs, slice.Jobs.SharedSpec.Body.Length, slice.Jobs.SharedSpec.Key);
             if (!CanShareColumns(jobs.SharedSpec) || !jobs.SharedSpec.Body.Span.TryCopyTo(body))
             {
                 return false;
@@ -78,7 +82,7 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
                 var suffix = jobs.GetBodySuffix(i);
                 if (!suffix.TryCopyTo(body[shared..])
                     || !TryAddLeases(
-                        columnar.Leases[_addedCount], slice.DueMs + jobs.GetDueOffsetMs(i),
+                        columnar.Leases[_addedCount], slice.DueMs + jobs.GetDueOffsetMs(i), key,
                         body[..(shared + suffix.Length)]))
                 {
                     return false;
@@ -92,9 +96,9 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
     private Span<byte> NextJobIdBuffer => _jobIdBytes.AsSpan(_addedCount * UuidBytes);
 
     private bool CanShareColumns(in Engine.JobSpec spec) =>
-        spec.Priority == first.Job.Spec.Priority && spec.Key.IsEmpty;
+        spec.Priority == first.Job.Spec.Priority && (mayUseKeyColumn || spec.Key.IsEmpty);
 
-    private bool TryAddLeases(in LeaseView lease, long dueMs, ReadOnlySpan<byte> body)
+    private bool TryAddLeases(in LeaseView lease, long dueMs, ReadOnlyMemory<byte> key, ReadOnlySpan<byte> body)
     {
         if (lease.Run is not { Attempt: 1, IsCancelling: false }
             || lease.RunTimeoutMs != first.Lease.RunTimeoutMs
@@ -105,6 +109,12 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
             || !contentType.SequenceEqual(firstContentType))
         {
             return false;
+        }
+
+        if (!key.IsEmpty)
+        {
+            _keys ??= new ReadOnlyMemory<byte>[_jobSeqs.Length];
+            _keys[_addedCount] = key;
         }
 
         (_jobSeqs[_addedCount], _payloadLengths[_addedCount]) = (lease.Run.Seq, payload.Length);
@@ -132,6 +142,14 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
         output.Write(LeaseColumns.IdsFieldNumber, _jobIdBytes);
         output.Write(LeaseColumns.LengthsFieldNumber, MemoryMarshal.AsBytes(_payloadLengths.AsSpan()));
         output.Write(LeaseColumns.PayloadsFieldNumber, _payloads.Written);
+        foreach (var key in _keys ?? [])
+        {
+            // Write would omit an empty key, and so shift the later keys.
+            var item = output.Begin(LeaseColumns.KeysFieldNumber);
+            output.Append(key.Span);
+            output.End(item);
+        }
+
         output.End(columns);
     }
 }

@@ -53,6 +53,7 @@ internal sealed partial class WorkerConnection(
     private SessionConnection? _session;
     private long _epochUnixMs;
     private bool _supportsColumnarLeases;
+    private bool _supportsKeyColumn;
     private long _pendingRequestBytes;
     private long _unreadResponseBytes;
     private int _pendingAckCount;
@@ -87,7 +88,7 @@ internal sealed partial class WorkerConnection(
 
     public void SendLeases(DeliveredBlock block) =>
         EnqueueMessage(output => LeaseMessageWriter.Write(
-            output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases));
+            output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases, _supportsKeyColumn));
 
     public void SendLeaseNotices(IReadOnlyList<Engine.LeaseNotice> notices) =>
         EnqueueMessage(WorkerMapper.MapMessage(notices));
@@ -125,6 +126,7 @@ internal sealed partial class WorkerConnection(
 
         ApiErrors.ThrowIf(AuthorizeHello(hello));
         _supportsColumnarLeases = hello.ReadsColumns;
+        _supportsKeyColumn = hello.Capabilities.Contains(WorkerMapper.KeyColumnCapability);
 
         // During an election, wait for the result. That is faster than having the worker try the other nodes.
         if (!route.IsLocalLeader

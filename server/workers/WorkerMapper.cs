@@ -14,6 +14,7 @@ namespace Sched.Server.Workers;
 internal static class WorkerMapper
 {
     public const string SavedStateCapability = "saved_state";
+    public const string KeyColumnCapability = "key_column";
 
     private const int MaxItemsPerMessage = Limits.MaxLeasesPerSession;
     private const long DefaultCreditBytes = 16L << 20;

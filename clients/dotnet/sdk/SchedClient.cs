@@ -158,6 +158,10 @@ public sealed partial class SchedClient : IDisposable
     /// the failed jobs keeps the order. The same holds for a job and the later jobs that name it in
     /// <see cref="JobRequest.After"/>. After any other error, those fail with <see cref="ErrorReasons.JobNotFound"/>.
     /// </para>
+    /// <para>
+    /// Adjacent jobs without an ID that differ only in due time and payload are sent and stored together. For the
+    /// highest throughput, group the list by <see cref="JobRequest.Key"/>.
+    /// </para>
     /// </summary>
     /// <param name="requests">The jobs.</param>
     /// <param name="cancellationToken">Cancels the request. Some of the jobs may still be submitted.</param>
@@ -289,7 +293,7 @@ public sealed partial class SchedClient : IDisposable
         var begun = _core.Options.TimeProvider.GetTimestamp();
         var pipeline = new SubmitPipeline<JobRequest>(
             static request => request.Proto, some => SubmitSomeAsync(some, cancellationToken), FailUnsent);
-        var results = await pipeline.SendAsync(requests.Chunk(_core.Options.MaxJobsPerRequest));
+        var results = await pipeline.SendAsync(BlockCall.SplitIntoRequests(requests, _core.Options.MaxJobsPerRequest));
         Telemetry.MeasureSubmit(_core.Options.TimeProvider.GetElapsedTime(begun), error: null);
         return results;
     }
@@ -314,7 +318,8 @@ public sealed partial class SchedClient : IDisposable
         var pipeline = new SubmitPipeline<V1.JobSpec>(
             static job => job,
             async some => await _core.Submit.SendAsync(
-                Namespace, some, CallDeadline.At(_core.Caller.NewDeadline()), cancellationToken),
+                Namespace, some, CallDeadline.At(_core.Caller.NewDeadline()), new SubmitResult[some.Length],
+                cancellationToken),
             static (job, error) => new SubmitResult(job.Id, error));
         var results = await pipeline.SendAsync(
             RequestChunker.Cut(jobs, _core.Options.MaxJobsPerRequest).Select(static some => some.ToArray()));

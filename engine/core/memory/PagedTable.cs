@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Sched.Engine;
@@ -180,16 +181,16 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
         return GetWritablePage(page);
     }
 
-    private RowPage<T> GetWritablePage(int page)
-    {
-        if (page < _isPageSharedWithSnapshot.Length && _isPageSharedWithSnapshot[page])
-        {
-            _snapshotOnlyPages.Add(_pages[page]);
-            _pages[page] = CopyPage(_pages[page]);
-            _isPageSharedWithSnapshot[page] = false;
-        }
+    // The copy is a separate method, because its native calls would give every access an expensive prologue.
+    private RowPage<T> GetWritablePage(int page) =>
+        page < _isPageSharedWithSnapshot.Length && _isPageSharedWithSnapshot[page] ? UnsharePage(page) : _pages[page];
 
-        return _pages[page];
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private RowPage<T> UnsharePage(int page)
+    {
+        _snapshotOnlyPages.Add(_pages[page]);
+        _isPageSharedWithSnapshot[page] = false;
+        return _pages[page] = CopyPage(_pages[page]);
     }
 
     private void RecordRowAdded(int page)

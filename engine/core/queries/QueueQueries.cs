@@ -54,6 +54,9 @@ public sealed class QueueQueries
 
     public uint GetNamespaceNumber(uint queue) => _queues[queue].NamespaceNumber;
 
+    /// <summary>Whether a queue has ready runs, including those that a pause, a limit or a key blocks.</summary>
+    public bool HasReadyRuns(uint queue) => _queues[queue].ReadOnlyRow.ReadyCount > 0;
+
     /// <summary>Whether a queue has retained dead runs.</summary>
     public bool HasDeadRuns(uint queue) => _queues[queue].DeadRunLists is { Count: > 0 };
 

@@ -123,9 +123,10 @@ internal sealed partial class RunTransitions(
         int runMs = 0)
     {
         Invariant.Holds(state > RunState.Leased);
+        var scheduleId = runs.GetScheduleId(runs[slot].Seq);
         if (runs[slot].State == RunState.Leased)
         {
-            runMs = runMs > 0 || runs.GetScheduleId(runs[slot].Seq) == 0
+            runMs = runMs > 0 || scheduleId == 0
                 ? runMs
                 : (int)Math.Clamp(entry.ClockMs - runs[slot].LeasedAtMs, 1, int.MaxValue);
             leases.RemoveLeases(slot, state == RunState.Succeeded);
@@ -151,7 +152,7 @@ internal sealed partial class RunTransitions(
             LastAttemptToken = new FencingToken(row.LastAttemptToken),
             IsDeleted = isDeleted,
             ReplacedBySeq = replacedBy,
-            ScheduleId = runs.GetScheduleId(row.Seq),
+            ScheduleId = scheduleId,
             DurationMs = runMs,
             MayHaveRunTwice = row.MayHaveRunTwice,
             ResultOrError = detail,

@@ -41,7 +41,7 @@ internal sealed partial class PayloadSource(
         {
             try
             {
-                FillMissingJobs(jobs, await reader.ReadJobsAsync(missing));
+                FillMissingJobs(leases, jobs, missing, await reader.ReadJobsAsync(missing));
                 break;
             }
             catch (Exception error)
@@ -114,7 +114,8 @@ internal sealed partial class PayloadSource(
     // they must be read one by one.
     private async ValueTask<ColumnarLeases?> TryReadColumnarAsync(LeaseView[] leases)
     {
-        if (leases.Length < ColumnarLeases.MinLeaseCount || host.JobCache.Contains(leases[0].Run.Seq))
+        if (leases.Length < ColumnarLeases.MinLeaseCount || host.JobCache.Contains(leases[0].Run.Seq)
+            || AreScattered(leases))
         {
             return null;
         }
@@ -131,6 +132,21 @@ internal sealed partial class PayloadSource(
         }
     }
 
+    // Whether few jobs follow their predecessor in submit order, as when keys alternated in the submission. Such jobs
+    // form no slices, and the attempt to read slices would cost two lookups per job.
+    private static bool AreScattered(LeaseView[] leases)
+    {
+        var adjacentCount = 0;
+        for (var i = 1; i < leases.Length; i++)
+        {
+            adjacentCount += leases[i].Run.Seq == leases[i - 1].Run.Seq + 1 ? 1 : 0;
+        }
+
+        return adjacentCount < leases.Length / 2;
+    }
+
+    // Returns the uncached jobs in submit order, so that records adjacent on disk are read together. Leases are in
+    // another order if keys take turns.
     private long[] FillFromCache(LeaseView[] leases, JobRecord[] jobs)
     {
         var missing = new List<long>();
@@ -143,17 +159,17 @@ internal sealed partial class PayloadSource(
             }
         }
 
+        missing.Sort();
         return [.. missing];
     }
 
-    private static void FillMissingJobs(JobRecord[] jobs, JobRecord[] read)
+    private static void FillMissingJobs(LeaseView[] leases, JobRecord[] jobs, long[] sortedSeqs, JobRecord[] read)
     {
-        var next = 0;
         for (var i = 0; i < jobs.Length; i++)
         {
             if (jobs[i].Seq == 0)
             {
-                jobs[i] = read[next++];
+                jobs[i] = read[Array.BinarySearch(sortedSeqs, leases[i].Run.Seq)];
             }
         }
     }

@@ -7,9 +7,9 @@ namespace Sched.Leader;
 
 /// <summary>
 /// Batches commands from many callers into log entries. Commands wait in two lanes: the bulk lane holds submits and the
-/// control lane holds everything else. Control commands go first, and submits fill the rest of the entry. There is no
-/// batching timer: commands that arrive while entries are in flight go into the next one. An entry with an unknown
-/// outcome is never proposed again; its callers get an error.
+/// control lane holds everything else. Control commands go first, and submits fill the rest of the entry. Commands that
+/// arrive while entries are in flight go into the next one, and only acks wait longer. An entry with an unknown outcome
+/// is never proposed again; its callers get an error.
 /// </summary>
 internal sealed partial class ProposalLanes : IDisposable
 {
@@ -22,6 +22,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private readonly Queue<Proposal> _controlQueue = new();
     private long _controlQueueBytes;
     private readonly SubmitBacklog _submitBacklog;
+    private readonly AckDelay _ackDelay;
 
     // Commands that did not fit into the last entry, and the remaining parts of commands that are too large for one
     // entry.
@@ -44,6 +45,7 @@ internal sealed partial class ProposalLanes : IDisposable
     {
         (_replicatedLog, _backgroundTasks, _clock, _options, _logger) = (log, tasks, clock, options, logger);
         _submitBacklog = new SubmitBacklog(options);
+        _ackDelay = new AckDelay(options, tasks, ScheduleFlush);
         _resumeTimer = tasks.CreateTimer(ResumeProposing);
         for (var i = 0; i < options.MaxEntriesInFlight; i++)
         {
@@ -94,6 +96,7 @@ internal sealed partial class ProposalLanes : IDisposable
         _controlQueue.Clear();
         _controlQueueBytes = 0;
         _submitBacklog.Clear();
+        _ackDelay.Clear();
         foreach (var proposal in waiting)
         {
             proposal.Fail(new NotLeaderException());
@@ -144,6 +147,14 @@ internal sealed partial class ProposalLanes : IDisposable
 
     public Task<AppliedCommand> ProposeAsync(Command command) => ProposeAsync(EntryHeader.LeaderCallerName, command);
 
+    /// <summary>Proposes acks that may wait for the next entry while they are not urgent.</summary>
+    public Task<AppliedCommand> ProposeDelayableAsync(AckRuns ack, Func<bool> isUrgent)
+    {
+        var applied = ProposeAsync(ack);
+        _ackDelay.Add(isUrgent);
+        return applied;
+    }
+
     /// <summary>Proposes commands in a log entry of their own, bypassing all queued commands.</summary>
     public async Task<ProposalOutcome> ProposeInOwnEntryAsync(long nowMs, int level, Command[] commands)
     {
@@ -187,7 +198,11 @@ internal sealed partial class ProposalLanes : IDisposable
         }
     }
 
-    public void Dispose() => _resumeTimer.Dispose();
+    public void Dispose()
+    {
+        _resumeTimer.Dispose();
+        _ackDelay.Dispose();
+    }
 
     private bool NeedsAdjustedDueTimes(JobBlock jobs) => jobs.DueIsDelay
         ? _clock.AgreedMsIfBehind is not null && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty)
@@ -336,7 +351,11 @@ internal sealed partial class ProposalLanes : IDisposable
             _carryOverQueue.Dequeue();
         }
 
-        AddControlCommands(entry);
+        if (!_ackDelay.KeepsWaiting(_controlQueue.Count, entry.Proposals.Count > 0 || !_submitBacklog.IsEmpty))
+        {
+            AddControlCommands(entry);
+        }
+
         if (canAddSubmits && _submitBacklog.FillEntry(entry) is { } overflow)
         {
             _carryOverQueue.Enqueue(overflow);

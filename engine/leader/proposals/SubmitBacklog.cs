@@ -16,6 +16,8 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     private readonly Dictionary<string, BacklogSize> _sizesByNamespace = [];
     private BacklogSize _totalSize;
 
+    public bool IsEmpty => _queuedProposals.Count == 0;
+
     /// <exception cref="OverloadedException">
     /// The backlog is full and the namespace has used up its share of it.
     /// </exception>

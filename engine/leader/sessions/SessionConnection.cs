@@ -90,7 +90,7 @@ public sealed class SessionConnection
             notEnabled = [.. byEnabled[false].Select(static item => item.Token)];
         }
 
-        var applied = await _tracker.ProposeAcksAsync(ack);
+        var applied = await _tracker.ProposeStreamedAcksAsync(_session, ack);
         var outcome = AckOutcome.FromResult(ack, applied.Result) with { NotEnabledTokens = notEnabled };
         _session.RecordAck(ack, applied.ClockMs);
         return outcome;

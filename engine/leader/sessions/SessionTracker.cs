@@ -155,6 +155,16 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             ? ProposeWithKeysAsync(ack)
             : ProposeAsync(ack);
 
+    /// <summary>
+    /// Proposes the acks of a worker that does not wait for the response. Successes are urgent only if the worker's
+    /// queues have ready jobs, which may wait for the slot, a concurrency limit or an ordered key.
+    /// </summary>
+    public Task<AppliedCommand> ProposeStreamedAcksAsync(LiveSession session, AckRuns ack) =>
+        Array.TrueForAll(ack.Items, static item => item.AckType == AckType.Success)
+            ? _proposalLanes.ProposeDelayableAsync(
+                ack, () => _engineHost.Read(engine => session.QueueIds.Any(engine.Queues.HasReadyRuns)))
+            : ProposeAcksAsync(ack);
+
     /// <summary>Resumes the requested session, or opens one with a new ID.</summary>
     public async Task<SessionConnection> OpenOrResumeAsync(
         string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)

@@ -180,6 +180,18 @@ public sealed class EngineHostTests : IDisposable
         Assert.Equal("small"u8.ToArray(), id.Array);
     }
 
+    [Fact]
+    public void A_job_cache_with_a_custom_size_receives_submitted_jobs()
+    {
+        using var host = new EngineHost(_store, maxJobCacheBytes: 1 << 20);
+        host.RestoreSnapshot(Snapshot(_host));
+        host.JobCache.Enable();
+
+        Apply(host, Submit("a", 0));
+
+        Assert.Equal((1L << 20, true), (host.JobCache.MaxBytes, host.JobCache.Contains(1)));
+    }
+
     private static SubmitJobs Submit(string id, long dueMs) => new(
         "default", ["q"], [new NewJob
         {

@@ -310,6 +310,8 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         new LeaderOptions
         {
             FireTimeCalculator = new ShortDayCalendar(),
+            MaxAckDelay = LeaderOptions.ProductionAckDelay,
+            AcksBetweenDelayTrials = 4,
             DiskStatus = new UnlimitedDisk(_diskState),
             MemberClocks = new MemberClocks(_replica, _peers, _reports),
             BulkStepSource = new BulkSearch(_replica),

@@ -71,7 +71,7 @@ public sealed partial class JobContext
     public string Queue { get; }
 
     /// <summary>The job's fairness key, as in <see cref="JobRequest.Key"/>; empty if it has none.</summary>
-    public string Key => Proto.Key;
+    public string Key => _columns?.KeyOf(_position) ?? Proto.Key;
 
     /// <summary>The submitted data, up to 64 KiB.</summary>
     public ReadOnlyMemory<byte> Payload => _columns?.PayloadOf(_position) ?? Proto.Payload.Memory;

@@ -29,7 +29,8 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     /// </param>
     public FaultFreeLeader(
         ICalendar? calendar = null, IJobStore? ownStore = null, int? level = null,
-        Func<EngineHost, IPayloadReader>? readerOf = null, Func<BulkView, Task<BulkStep>>? nextBulkStep = null)
+        Func<EngineHost, IPayloadReader>? readerOf = null, Func<BulkView, Task<BulkStep>>? nextBulkStep = null,
+        TimeSpan maxAckDelay = default)
     {
         var random = new Random(1);
         var store = ownStore ?? new InMemoryJobStore();
@@ -43,6 +44,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
                 FireTimeCalculator = calendar,
                 BulkStepSource = nextBulkStep is null ? null : new ScriptedBulkSteps(nextBulkStep),
                 Bootstrap = level is { } initial ? new LevelBootstrap(initial) : null,
+                MaxAckDelay = maxAckDelay,
                 DiskStatus = this,
                 MemberClocks = this,
             },

@@ -267,6 +267,36 @@ public sealed class SubmitTests
         Assert.False(_cluster.HasCall);
     }
 
+    [Theory]
+    [InlineData(400, false, "block 256, block 144, block 256, block 144")]
+    [InlineData(128, false, "block 128, block 128")]
+    [InlineData(127, false, "list 254")]
+    [InlineData(300, false, "block 256, list 256, block 88")]
+    [InlineData(400, true, "list 256, list 256, list 256, list 32")]
+    public void A_half_full_block_ends_where_the_key_changes(int jobsPerKey, bool hasIds, string expected)
+    {
+        List<string> sent = [];
+        _cluster.Serve = call =>
+        {
+            var request = call.Request<SubmitJobsRequest>();
+            sent.Add(request.Block is { } block ? $"block {block.Lengths.Count}" : $"list {request.Jobs.Count}");
+            return request.Block is null
+                ? Accept(call)
+                : new SubmitJobsResponse { BlockResult = new SubmitJobResponse { DueAt = request.Block.Common.Due } };
+        };
+        using var client = NewClient();
+        JobRequest[] jobs =
+        [
+            .. Enumerable.Range(0, 2 * jobsPerKey).Select(i =>
+                Mail with { Id = hasIds ? $"{i}" : null, Key = $"{i / jobsPerKey}", Due = DateTimeOffset.UnixEpoch }),
+        ];
+
+        var results = Finish(client.SubmitManyAsync(jobs, Cancelled));
+
+        Assert.Equal(expected, string.Join(", ", sent));
+        Assert.Equal(jobs.Length, results.Count(static result => result.Job is not null));
+    }
+
     [Fact]
     public void A_submit_cancelled_while_queued_sends_nothing()
     {
@@ -290,14 +320,7 @@ public sealed class SubmitTests
     public void A_submission_that_times_out_does_not_cut_short_the_request_that_it_shares()
     {
         using var client = NewClient(static options => options with { Timeout = TimeSpan.FromSeconds(4) });
-        _ = client.SubmitAsync(Mail, Cancelled);
-        var first = _cluster.NextCall();
-        var older = client.SubmitAsync(Mail with { Id = "older" }, Cancelled);
-        _time.Advance(TimeSpan.FromSeconds(3));
-        var newer = client.SubmitAsync(Mail with { Id = "newer" }, Cancelled);
-        _pump.RunAll();
-        first.Answer.SetResult(Accept(first));
-        var shared = _cluster.NextCall();
+        var shared = ShareRequest(client, out var older, out var newer);
         var sentAt = _time.GetUtcNow();
 
         Assert.Equal(ErrorCode.Unavailable, Assert.Throws<SchedException>(() => Finish(older)).Code);
@@ -306,6 +329,19 @@ public sealed class SubmitTests
         shared.Answer.SetResult(Accept(shared));
         Assert.Equal("newer", _pump.Run(newer).Id);
         Assert.False(_cluster.HasCall);
+    }
+
+    [Fact]
+    public void An_accepted_job_succeeds_even_if_its_timeout_passes_while_its_neighbour_is_retried()
+    {
+        using var client = NewClient(static options => options with { Timeout = TimeSpan.FromSeconds(4) });
+        var shared = ShareRequest(client, out var older, out _);
+        var busy = new ItemError { Code = (int)StatusCode.ResourceExhausted, Reason = ErrorReasons.Overloaded };
+
+        shared.Answer.SetResult(Accept(shared, job => job.Id == "newer" ? busy : null));
+
+        Assert.Equal("older", Finish(older).Id);
+        Assert.Equal("newer", Assert.Single(_cluster.NextCall().Request<SubmitJobsRequest>().Jobs).Id);
     }
 
     [Fact]
@@ -341,6 +377,19 @@ public sealed class SubmitTests
         }
 
         return response;
+    }
+
+    // Returns one request with two jobs that were submitted three seconds apart.
+    private FakeCall ShareRequest(SchedClient client, out Task<SubmittedJob> older, out Task<SubmittedJob> newer)
+    {
+        _ = client.SubmitAsync(Mail, Cancelled);
+        var first = _cluster.NextCall();
+        older = client.SubmitAsync(Mail with { Id = "older" }, Cancelled);
+        _time.Advance(TimeSpan.FromSeconds(3));
+        newer = client.SubmitAsync(Mail with { Id = "newer" }, Cancelled);
+        _pump.RunAll();
+        first.Answer.SetResult(Accept(first));
+        return _cluster.NextCall();
     }
 
     private T Finish<T>(Task<T> task)

@@ -146,6 +146,26 @@ public sealed class LeaseMessageTests
         Assert.Equal(Encode(leases, isColumnar: false), fromColumns);
     }
 
+    [Theory]
+    [InlineData("eu", "zürich")]
+    [InlineData("", "eu")]
+    [InlineData("eu", "")]
+    [InlineData("", "")]
+    public void A_worker_that_supports_the_key_column_receives_keys_in_columns(string first, string second)
+    {
+        var leases = Columnar(
+            BlockOf(20, new Sched.Engine.JobSpec { Key = Text(first) }),
+            BlockOf(20, new Sched.Engine.JobSpec { Key = Text(second) }));
+        string[] expected = first.Length + second.Length == 0
+            ? []
+            : [.. Enumerable.Repeat(first, 15), .. Enumerable.Repeat(second, 15)];
+
+        var fromColumns = Encode(leases, isColumnar: true, mayUseKeyColumn: true);
+
+        Assert.Equal(expected, fromColumns.Columns.Keys.ToArray());
+        Assert.Equal(Encode(leases, isColumnar: false, mayUseKeyColumn: true), fromColumns);
+    }
+
     // Each job's payload is a single byte containing its position in the block.
     private static BlockRecord BlockOf(int count, Sched.Engine.JobSpec spec = default, string type = "pay")
     {
@@ -177,14 +197,14 @@ public sealed class LeaseMessageTests
         return new ColumnarLeases([.. leases], slices, ReadAtMs: 61_000);
     }
 
-    private static LeaseBlock Encode(ColumnarLeases leases, bool isColumnar)
+    private static LeaseBlock Encode(ColumnarLeases leases, bool isColumnar, bool mayUseKeyColumn = false)
     {
         var block = new DeliveredBlock(1, "payments", "bank", Token, isColumnar ? [] : leases.ToDeliveredRuns())
         {
             ColumnarLeases = isColumnar ? leases : null,
         };
         using var output = new ProtobufOutput();
-        LeaseMessageWriter.Write(output, block, Epoch, ZoneData.Embedded, mayUseColumns: true);
+        LeaseMessageWriter.Write(output, block, Epoch, ZoneData.Embedded, mayUseColumns: true, mayUseKeyColumn);
         return ServerMessage.Parser.ParseFrom(output.Written).Leases;
     }
 

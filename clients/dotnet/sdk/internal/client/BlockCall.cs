@@ -14,6 +14,31 @@ internal sealed class BlockCall(UnaryCaller caller)
     private const int MaxBytes = 3 << 20;
 
     /// <summary>
+    /// Splits jobs into requests, in order. A block has only one fairness key, so a request ends where the key changes
+    /// if it is at least half full by then. Shorter requests would cost more than their blocks save.
+    /// </summary>
+    public static IEnumerable<JobRequest[]> SplitIntoRequests(IReadOnlyList<JobRequest> jobs, int maxJobs)
+    {
+        for (var start = 0; start < jobs.Count;)
+        {
+            var (first, count, sameKeyCount) = (jobs[start], Math.Min(maxJobs, jobs.Count - start), 1);
+            while (sameKeyCount < count && jobs[start + sameKeyCount].Proto.Key == first.Proto.Key)
+            {
+                sameKeyCount++;
+            }
+
+            var endsWithKey = sameKeyCount >= Math.Max(MinCount, maxJobs / 2) && CanBeInBlock(first);
+            var request = new JobRequest[endsWithKey ? sameKeyCount : count];
+            for (var i = 0; i < request.Length; i++)
+            {
+                request[i] = jobs[start++];
+            }
+
+            yield return request;
+        }
+    }
+
+    /// <summary>
     /// Submits the jobs as a block. Returns null if they cannot form a block or if any job failed with a transient
     /// error. The caller then submits them as ordinary jobs with the same IDs.
     /// </summary>
@@ -64,11 +89,13 @@ internal sealed class BlockCall(UnaryCaller caller)
                 : result);
     }
 
+    private static bool CanBeInBlock(JobRequest job) =>
+        job.NeedsGeneratedId && job.Proto.Unique is null && job.Proto.After is null;
+
     private static V1.JobBlock? Join(JobRequest[] jobs, Func<int, string> ids)
     {
         var (first, bytes) = (jobs[0], 0);
-        if (jobs.Length < MinCount || !first.NeedsGeneratedId || first.Unique is not null
-            || first.Proto.After is not null)
+        if (jobs.Length < MinCount || !CanBeInBlock(first))
         {
             return null;
         }

@@ -17,26 +17,28 @@ internal sealed class SubmitPipeline<T>(
     private readonly Dictionary<OrderKey, SchedException> _failures = [];
     private readonly FailedParents _failedParents = new();
 
+    // The buffer of ShareKey.
+    private readonly HashSet<OrderKey> _earlierKeys = [];
+
     /// <summary>Returns the results in the order of the jobs.</summary>
     public async Task<IReadOnlyList<SubmitResult>> SendAsync(IEnumerable<T[]> requests)
     {
         var results = new List<SubmitResult>();
-        var inFlight = new Queue<(HashSet<OrderKey> Keys, Task<SubmitResult[]> Results)>();
+        var inFlight = new Queue<(T[] Jobs, Task<SubmitResult[]> Results)>();
         foreach (var jobs in requests)
         {
-            var keys = jobs.SelectMany(KeysOf).ToHashSet();
             var hasDependents = Array.Exists(jobs, job => specOf(job).After is not null);
             while (hasDependents && inFlight.TryDequeue(out var earlier))
             {
                 results.AddRange(await earlier.Results);
             }
 
-            while (inFlight.Count == SubmitLane.MaxRequestsInFlight || inFlight.Any(each => each.Keys.Overlaps(keys)))
+            while (inFlight.Count == SubmitLane.MaxRequestsInFlight || inFlight.Any(each => ShareKey(each.Jobs, jobs)))
             {
                 results.AddRange(await inFlight.Dequeue().Results);
             }
 
-            inFlight.Enqueue((keys, SendOneAsync(jobs)));
+            inFlight.Enqueue((jobs, SendOneAsync(jobs)));
         }
 
         while (inFlight.TryDequeue(out var last))
@@ -45,6 +47,28 @@ internal sealed class SubmitPipeline<T>(
         }
 
         return results;
+    }
+
+    // Avoids KeysOf, which would allocate for every job.
+    private bool ShareKey(T[] earlier, T[] later)
+    {
+        _earlierKeys.Clear();
+        foreach (var job in earlier)
+        {
+            if (FairnessKeyOf(job) is { } key)
+            {
+                _earlierKeys.Add(key);
+            }
+
+            if (UniqueKeyOf(job) is { } unique)
+            {
+                _earlierKeys.Add(unique);
+            }
+        }
+
+        return _earlierKeys.Count > 0 && Array.Exists(later, job =>
+            (FairnessKeyOf(job) is { } key && _earlierKeys.Contains(key))
+            || (UniqueKeyOf(job) is { } unique && _earlierKeys.Contains(unique)));
     }
 
     private async Task<SubmitResult[]> SendOneAsync(T[] jobs)
@@ -92,12 +116,14 @@ internal sealed class SubmitPipeline<T>(
 
     private OrderKey[] KeysOf(T job)
     {
-        var spec = specOf(job);
-        OrderKey[] unique = spec.Unique is { } rule ? [new OrderKey(Queue: null, rule.Key)] : [];
-        return spec.Key.Length == 0
-            ? unique
-            : [new OrderKey(spec.Queue.OrNull() ?? "default", spec.Key), .. unique];
+        OrderKey[] unique = UniqueKeyOf(job) is { } uniqueKey ? [uniqueKey] : [];
+        return FairnessKeyOf(job) is { } key ? [key, .. unique] : unique;
     }
+
+    private OrderKey? FairnessKeyOf(T job) =>
+        specOf(job) is { Key.Length: > 0 } spec ? new OrderKey(spec.Queue.OrNull() ?? "default", spec.Key) : null;
+
+    private OrderKey? UniqueKeyOf(T job) => specOf(job).Unique is { } rule ? new OrderKey(Queue: null, rule.Key) : null;
 
     // A unique key has no queue.
     private readonly record struct OrderKey(string? Queue, string Key);

@@ -6,6 +6,9 @@ namespace Sched.Sdk.Internal;
 /// <summary>A block of leases in columnar format. Each job's fields are decoded on demand.</summary>
 internal sealed class LeaseColumns
 {
+    /// <summary>The capability with which a worker accepts jobs with keys in this format.</summary>
+    public const string KeyCapability = "key_column";
+
     private const int UuidBytes = 16;
 
     private readonly int[] _starts;
@@ -34,6 +37,8 @@ internal sealed class LeaseColumns
 
     public long RunOf(int position) => MemoryMarshal.Cast<byte, long>(Common.JobSeqs.Span)[position];
 
+    public string KeyOf(int position) => Common.Keys.Count == 0 ? "" : Common.Keys[position];
+
     public ReadOnlyMemory<byte> PayloadOf(int position) =>
         Common.Payloads.Memory[_starts[position].._starts[position + 1]];
 
@@ -53,6 +58,7 @@ internal sealed class LeaseColumns
             LeasedMs = Common.LeasedMs,
             ExecutionId = $"{Namespace}/{id}",
             Priority = Common.Priority,
+            Key = KeyOf(position),
             RunTimeoutMs = Common.RunTimeoutMs,
             RemainingMs = Common.RemainingMs,
         };

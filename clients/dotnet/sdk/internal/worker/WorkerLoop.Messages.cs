@@ -96,6 +96,7 @@ internal sealed partial class WorkerLoop
             Version = _options.Version,
             JobTypes = { _handlers.AdvertisedTypes },
             ReadsColumns = true,
+            Capabilities = { LeaseColumns.KeyCapability },
         };
         if (_options.ReadsSavedState)
         {
