@@ -68,8 +68,9 @@ internal static class JobJsonParser
         }
 
         // If there are several due-time fields, the last one wins, so that a script can override the due time in a 'job
-        // list' line by appending a field.
-        var due = dues.LastOrDefault();
+        // list' line by appending a field. The "due_at" of a suspended job is only the timeout of its suspension.
+        var isSuspended = job.TryGetProperty("suspended", out var flag) && flag.ValueKind == JsonValueKind.True;
+        var due = dues.LastOrDefault(name => !isSuspended || name != "due_at");
         var output = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(output, new JsonWriterOptions { SkipValidation = true }))
         {

@@ -7,4 +7,8 @@ namespace Sched.Cli.Jobs;
 /// <param name="Job">The job to submit.</param>
 /// <param name="State">The job's state when it was listed; unspecified unless <c>job list</c> wrote the line.</param>
 /// <param name="Attempts">The job's attempts when it was listed.</param>
-internal sealed record JobLine(int Number, JobRequest Job, JobState State = default, int Attempts = 0);
+internal sealed record JobLine(int Number, JobRequest Job, JobState State = default, int Attempts = 0)
+{
+    /// <summary>The ID by which a dependent names the job; empty if the line has none.</summary>
+    public string FullId => string.IsNullOrEmpty(Job.Batch) ? Job.Id ?? "" : $"{Job.Batch}/{Job.Id}";
+}

@@ -37,10 +37,68 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
         IReadOnlyList<JobLine> lines, CancellationToken stop)
     {
         _singleAttemptQueues ??= await PrepareAsync(stop);
-        var originals = await Task.WhenAll(lines.Select(line => FindAsync(line.Job.Id, stop)));
-        var skips = lines.Zip(originals, WhySkip).ToArray();
-        var sent = lines.Where((_, i) => skips[i] is null).ToArray();
-        var results = await context.Client.SubmitManyAsync([.. sent.Select(static line => CopyOf(line.Job))], stop);
+        var sent = new List<(JobLine, SubmitResult)>();
+        foreach (var part in SplitAfterParents(lines))
+        {
+            sent.AddRange(await SubmitPartAsync(part, stop));
+        }
+
+        return [.. sent];
+    }
+
+    /// <summary>Returns the ID of a job's copy. It depends only on the old ID, so a recovery is idempotent.</summary>
+    public static string NewIdOf(string id)
+    {
+        if (Prefix.Length + id.Length <= MaxIdChars)
+        {
+            return Prefix + id;
+        }
+
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)).AsSpan(0, HashBytes));
+        return $"{Prefix}{id[..(MaxIdChars - Prefix.Length - hash.Length)]}{hash}";
+    }
+
+    /// <summary>Returns null if there is no such job.</summary>
+    public static async Task<JobInfo?> FindAsync(SchedClient client, string? id, CancellationToken stop)
+    {
+        try
+        {
+            return string.IsNullOrEmpty(id) ? null : await client.GetAsync(id, stop);
+        }
+        catch (SchedException error) when (error.Reason == ErrorReasons.JobNotFound)
+        {
+            return null;
+        }
+    }
+
+    // A dependent can be recovered only when it is known whether its parents have copies.
+    private static IEnumerable<List<JobLine>> SplitAfterParents(IReadOnlyList<JobLine> lines)
+    {
+        var (part, ids) = (new List<JobLine>(), new HashSet<string?>());
+        foreach (var line in lines)
+        {
+            if (ids.Overlaps(line.Job.After?.Jobs ?? []))
+            {
+                yield return part;
+                (part, ids) = ([], []);
+            }
+
+            part.Add(line);
+            ids.Add(line.Job.Id);
+        }
+
+        yield return part;
+    }
+
+    private async Task<IEnumerable<(JobLine, SubmitResult)>> SubmitPartAsync(
+        List<JobLine> lines, CancellationToken stop)
+    {
+        var originals = await Task.WhenAll(lines.Select(line => FindAsync(context.Client, line.Job.Id, stop)));
+        var parents = await Task.WhenAll(lines.Select(line => RecoveredParents.FindAsync(context.Client, line, stop)));
+        var skips = lines.Select((line, i) => WhySkip(line, originals[i]) ?? WhyReject(parents[i])).ToArray();
+        var sent = lines.Index().Where(each => skips[each.Index] is null).ToArray();
+        var results = await context.Client.SubmitManyAsync(
+            [.. sent.Select(each => CopyOf(each.Item.Job, parents[each.Index]))], stop);
         var next = 0;
         for (var i = 0; i < lines.Count; i++)
         {
@@ -48,7 +106,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             Report(lines[i], result, skips[i] ?? await OutcomeOfAsync(result!, originals[i], stop));
         }
 
-        return [.. sent.Zip(results)];
+        return sent.Select(static each => each.Item).Zip(results);
     }
 
     private async Task<HashSet<string>> PrepareAsync(CancellationToken stop)
@@ -76,6 +134,11 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             : null,
     };
 
+    private static Outcome? WhyReject(RecoveredParents parents) => parents.Gone is null ? null : new(
+        IsRejected, "PARENT_GONE",
+        $"It waits for {parents.Gone}, which was cancelled or deleted and has no copy. Recover the parent first, or "
+        + "remove it from \"after\" in the file.");
+
     private static Outcome MayHaveRun(string why) => new(
         IsSkipped, "MAY_HAVE_RUN", $"It must not start twice, and {why}. To recover it, add --allow-duplicate-run.");
 
@@ -84,23 +147,12 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
 
     // The cluster already has the listed version of a unique key, and would ignore it. And a job that holds the key now
     // may be newer than the listed job, so it must not be replaced.
-    private static JobRequest CopyOf(JobRequest job) => job with
+    private static JobRequest CopyOf(JobRequest job, RecoveredParents parents) => job with
     {
+        After = parents.Targets,
         Id = job.Id is { } id ? NewIdOf(id) : null,
         Unique = job.Unique is { } key ? key with { Version = 0, OnConflict = UniqueConflict.ReturnExisting } : null,
     };
-
-    // The new ID depends only on the old ID, which makes the command safe to repeat.
-    private static string NewIdOf(string id)
-    {
-        if (Prefix.Length + id.Length <= MaxIdChars)
-        {
-            return Prefix + id;
-        }
-
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)).AsSpan(0, HashBytes));
-        return $"{Prefix}{id[..(MaxIdChars - Prefix.Length - hash.Length)]}{hash}";
-    }
 
     private static string NameOf(JobState state) => state.ToString().ToUpperInvariant();
 
@@ -121,7 +173,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
 
         if (job.IsDuplicate)
         {
-            return await FindAsync(job.Id, stop) is { State: not JobState.Cancelled }
+            return await FindAsync(context.Client, job.Id, stop) is { State: not JobState.Cancelled }
                 ? new(IsSkipped, "ALREADY_RECOVERED", $"It was already submitted as '{job.Id}'.")
                 : new(
                     IsRejected, "COPY_CANCELLED",
@@ -131,18 +183,6 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
         return original is { Batch.Length: > 0 }
             ? new(IsCreated, "LEFT_BATCH", $"It is now '{job.Id}', and no longer belongs to batch '{original.Batch}'.")
             : new(IsCreated, "RECOVERED", $"It is now '{job.Id}'.");
-    }
-
-    private async Task<JobInfo?> FindAsync(string? id, CancellationToken stop)
-    {
-        try
-        {
-            return string.IsNullOrEmpty(id) ? null : await context.Client.GetAsync(id, stop);
-        }
-        catch (SchedException error) when (error.Reason == ErrorReasons.JobNotFound)
-        {
-            return null;
-        }
     }
 
     private void Report(JobLine line, SubmitResult? result, Outcome outcome)

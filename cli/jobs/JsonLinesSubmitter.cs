@@ -18,6 +18,9 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(50);
 
     private readonly List<JobLine> _round = [];
+
+    // A dependent of a rejected job must not be sent in a later round: it would wait for an older job with that ID.
+    private readonly HashSet<string> _rejectedIds = [];
     private readonly string _name = InputFile.NameOf(from);
     private Task _sendBy = Task.CompletedTask;
     private int _taken;
@@ -84,6 +87,15 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         {
             while (await ReadNextAsync(lines, report, stop))
             {
+                if (lines.Current.Job.After?.Jobs.FirstOrDefault(_rejectedIds.Contains) is { } parent)
+                {
+                    await SendRoundAsync(report, stop);
+                    RejectDependent(lines.Current, parent);
+                    report(1);
+                    continue;
+                }
+
+                _rejectedIds.Remove(lines.Current.FullId);
                 _sendBy = _round.Count == 0 ? Task.Delay(MaxWait, commandContext.Environment.Time, stop) : _sendBy;
                 _round.Add(lines.Current);
                 if (_round.Count == LinesPerRound)
@@ -137,7 +149,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         {
             foreach (var (line, result) in await (recovery?.SubmitAsync(_round, stop) ?? SubmitRoundAsync(stop)))
             {
-                Tally(line.Number, line.Job, result);
+                Tally(line, result);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested && _round.Count > 0)
@@ -153,58 +165,62 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private async Task<(JobLine Line, SubmitResult Result)[]> SubmitRoundAsync(CancellationToken stop) =>
         [.. _round.Zip(await commandContext.Client.SubmitManyAsync([.. _round.Select(static it => it.Job)], stop))];
 
-    private void Tally(int line, JobRequest request, SubmitResult result)
+    private void Tally(JobLine line, SubmitResult result)
     {
-        _firstFailedLine ??= result.Job is null ? line : null;
-        if (result.Job is { IsExisting: true } or { Superseded: true })
+        if (result.Job is not { } job)
         {
-            _skipped++;
-        }
-        else if (result.Job is { } job)
-        {
-            _taken++;
-            _duplicates += job.IsDuplicate ? 1 : 0;
-        }
-        else if (ExitCodes.Of(result.Error!) == ExitCodes.Unavailable)
-        {
-            _unknown++;
-            _resumeLine ??= line;
-            Warn(line, result, isFirst: _unknown == 1);
-        }
-        else
-        {
-            _rejected++;
-            Warn(line, result, isFirst: _rejected <= MaxWarnings);
-            if (result.Error!.Code == ErrorCode.ResourceExhausted && request is not { Key: null, Unique: null })
-            {
-                _resumeLine ??= line;
-            }
+            TallyError(line, result.Id, result.Error!);
+            return;
         }
 
+        var isSkipped = job.IsExisting || job.Superseded;
+        _skipped += isSkipped ? 1 : 0;
+        _taken += isSkipped ? 0 : 1;
+        _duplicates += !isSkipped && job.IsDuplicate ? 1 : 0;
         if (recovery is null && commandContext.Printer.IsJson)
         {
-            commandContext.Environment.Out.WriteLine(result.Job is { } taken
-                ? Printer.Line(SubmitCommand.ToMessage(taken))
-                : Printer.Line(ToJson(result, line)));
+            commandContext.Environment.Out.WriteLine(Printer.Line(SubmitCommand.ToMessage(job)));
         }
     }
 
-    private void Warn(int line, SubmitResult result, bool isFirst)
+    private void RejectDependent(JobLine line, string parent) => TallyError(line, line.FullId, new SchedException(
+        ErrorCode.NotFound,
+        ErrorReasons.JobNotFound,
+        $"Cannot wait for job '{parent}', because an earlier line with that ID was rejected. Fix that line first."));
+
+    private void TallyError(JobLine line, string id, SchedException error)
     {
-        if (isFirst && recovery is null && !commandContext.Printer.IsJson)
+        var isUnknown = ExitCodes.Of(error) == ExitCodes.Unavailable;
+        var isFirst = isUnknown ? ++_unknown == 1 : ++_rejected <= MaxWarnings;
+        _firstFailedLine ??= line.Number;
+        if (isUnknown || (error.Code == ErrorCode.ResourceExhausted && line.Job is not { Key: null, Unique: null }))
+        {
+            _resumeLine ??= line.Number;
+        }
+
+        // A recovery reports its lines itself, and looks up their parents.
+        if (recovery is not null)
+        {
+            return;
+        }
+
+        _rejectedIds.Add(line.FullId);
+        if (commandContext.Printer.IsJson)
+        {
+            commandContext.Environment.Out.WriteLine(Printer.Line(new JsonObject
+            {
+                ["id"] = id,
+                ["line"] = line.Number,
+                ["reason"] = error.Reason,
+                ["message"] = error.Message,
+            }));
+        }
+        else if (isFirst)
         {
             commandContext.Environment.Error.WriteLine(
-                $"{_name}, line {line}: job '{result.Id}': {ErrorReport.Of(result.Error!)}");
+                $"{_name}, line {line.Number}: job '{id}': {ErrorReport.Of(error)}");
         }
     }
-
-    private static JsonObject ToJson(SubmitResult rejected, int line) => new()
-    {
-        ["id"] = rejected.Id,
-        ["line"] = line,
-        ["reason"] = rejected.Error!.Reason,
-        ["message"] = rejected.Error.Message,
-    };
 
     private JsonObject SummaryAsJson()
     {

@@ -156,6 +156,9 @@ public readonly record struct RunView(
     /// The sequence number of the older run with the same unique key that this run is waiting for; 0 for none.
     /// </summary>
     public long BlockedByRunSeq { get; init; }
+
+    /// <summary>Whether the run's handler waits for other jobs. <see cref="DueMs"/> is then the timeout.</summary>
+    public bool IsSuspended { get; init; }
 }
 
 /// <summary>A schedule that needs more occurrences planned.</summary>

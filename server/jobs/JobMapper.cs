@@ -38,6 +38,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         var message = ToMessage(job, queue);
         message.State = (JobState)run.State;
         message.Cancelling = run.IsCancelling;
+        message.Suspended = run.IsSuspended;
         message.Attempts = run.Attempts;
         message.DueAt = Times.ToTimestamp(EpochUnixMs, run.DueMs);
         message.FencingToken = run.LeaseToken.Value;

@@ -250,6 +250,8 @@ internal sealed partial class RunLookup(
             FailedAtMs = RunTable.GetFailureTimeMs(row.FailureId),
             MayHaveRunTwice = row.MayHaveRunTwice,
             LostWorkerCount = row.LostWorkerCount,
+            IsSuspended =
+                row.State == RunState.Scheduled && queues.Waits.FindSuspension(row.Seq) is { HasEnded: false },
             BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover)
                 && takeover.NewerMustWait
                 ? takeover.OlderRunSeq

@@ -26,7 +26,6 @@ internal sealed class WaitReader(Replica node)
         }
 
         var ids = await ReadVisibleIdsAsync(wait.Targets.Select(static each => each.Target.Seq), caller);
-        message.Suspended = wait.Kind == WaitKind.Suspension;
         message.WaitsFor.Add(wait.Targets
             .Where(each => ids[each.Target.Seq].Length > 0 || (each.Target.IsBatch && !caller.IsLimitedToOwnJobs))
             .Select(each => ToMessage(each, ids[each.Target.Seq])));

@@ -53,6 +53,77 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
+    public async Task A_dependent_waits_for_the_copy_of_its_parent_and_a_suspended_job_starts_over()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var (node, lines) = (cluster[0], cluster.PathOf("deleted.jsonl"));
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, secret: null);
+        await node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "b" });
+        await SubmitAsync(api, "member", ",'batch':'b'");
+        await RunAsync(node.Address, "batch", "close", "b");
+        (string Id, string Fields)[] jobs =
+        [
+            ("parent", ""), ("kept", ""), ("unlisted", ""), ("suspended", ""),
+            ("both", After("'jobs':['parent','kept']")), ("orphan", After("'jobs':['unlisted']")),
+            ("of-batch", After("'batches':['b']")),
+        ];
+        foreach (var (id, fields) in jobs)
+        {
+            await SubmitAsync(api, id, fields);
+        }
+
+        await api.MustAsync(
+            $"POST /v1/leases/{await LeaseAsync(api, "suspended")}/state", "{'number':1,'wait':{'jobs':['kept']}}");
+        var listed = (await RunAsync(node.Address, "job", "list", "-o", "json")).Out.Split('\n');
+        await File.WriteAllLinesAsync(
+            lines,
+            listed.Where(static line => !line.Contains("\"id\":\"unlisted\"", StringComparison.Ordinal)),
+            TestContext.Current.CancellationToken);
+        await node.Api.DeleteJobsAsync("both", "orphan", "of-batch", "parent", "unlisted", "suspended", "b/member");
+
+        var (code, outcomes) = await RecoverAsync(node, lines);
+
+        string[] expected =
+        [
+            "b/member created LEFT_BATCH", "both created RECOVERED", "kept skipped STILL_EXISTS",
+            "of-batch rejected PARENT_GONE", "orphan rejected PARENT_GONE", "parent created RECOVERED",
+            "suspended created RECOVERED",
+        ];
+        Assert.Equal(expected, outcomes);
+        Assert.Equal(1, code);
+        var both = await node.Api.GetAsync("again-both");
+        Assert.Equal(["again-parent", "kept"], both.WaitsFor.Select(static target => target.Job));
+        Assert.Equal(V1.ParentFailure.Run, both.Spec.After.OnFailure);
+        Assert.Equal(JobState.Ready, (await node.Api.GetAsync("again-suspended")).State);
+
+        static string After(string parents) => $",'after':{{{parents},'on_failure':'RUN'}}";
+    }
+
+    [Fact]
+    public async Task A_dependent_of_a_rejected_line_is_rejected_in_a_later_round()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var (node, lines) = (cluster[0], cluster.PathOf("jobs.jsonl"));
+        await node.Api.SubmitManyAsync([new JobSpec { Id = "p", Type = "older" }, new() { Id = "d", Type = "older" }]);
+        string[] jobs =
+        [
+            "{'id':'p','type':'t'}", .. Enumerable.Repeat("{'type':'t'}", 4_000),
+            "{'id':'d','type':'t','after':{'jobs':['p']}}", "{'id':'e','type':'t','after':{'jobs':['d']}}",
+        ];
+        await File.WriteAllLinesAsync(
+            lines, jobs.Select(static job => job.Replace('\'', '"')), TestContext.Current.CancellationToken);
+
+        var result = await RunAsync(node.Address, "job", "submit", "--from", lines, "-o", "json");
+
+        var errors = result.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line => JsonNode.Parse(line)!).Where(static row => row["reason"] is not null);
+        Assert.Equal(
+            ["p JOB_ID_REUSED", "d JOB_NOT_FOUND", "e JOB_NOT_FOUND"],
+            errors.Select(static row => $"{row["id"]} {row["reason"]}"));
+    }
+
+    [Fact]
     public async Task A_superseded_line_does_not_count_as_submitted()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -105,7 +176,8 @@ public sealed class JobRecoveryTests
         api.MustAsync("POST /v1/jobs", $"{{'id':'{id}','type':'t','queue':'{id}'{fields}}}");
 
     private static async Task<string> LeaseAsync(JsonApi api, string queue) => (string)(await api.MustAsync(
-        $"POST /v1/queues/{queue}:poll", $"{{'session':'{Guid.NewGuid()}','wait':'20s'}}"))["jobs"]![0]!["lease"]!;
+        $"POST /v1/queues/{queue}:poll",
+        $"{{'session':'{Guid.NewGuid()}','wait':'20s','capabilities':['saved_state']}}"))["jobs"]![0]!["lease"]!;
 
     private static async Task<(int Code, string[] Outcomes)> RecoverAsync(ScheddNode node, string lines)
     {

@@ -188,10 +188,7 @@ public sealed class JobInfo(V1.Job message)
     /// </summary>
     public IReadOnlyList<AwaitedTarget> WaitsFor => Messages.ToAwaited(Proto.WaitsFor);
 
-    /// <summary>
-    /// True if the handler waits for <see cref="WaitsFor"/>, at most until <see cref="DueAt"/>. Not set in list
-    /// results.
-    /// </summary>
+    /// <summary>True if the handler waits for <see cref="WaitsFor"/>, at most until <see cref="DueAt"/>.</summary>
     public bool IsSuspended => Proto.Suspended;
 
     /// <summary>The IDs of up to 100 jobs that are waiting for this job. Not set in list results.</summary>
