@@ -21,8 +21,7 @@ internal sealed partial class SubmitHandler
             return code;
         }
 
-        var ownBatch = new WaitTarget(batch.Number, IsBatch: true);
-        return HasTarget(parents, ownBatch) || queues.Waits.IsAwaited(ownBatch)
+        return IsParentOrAwaited(parents, new WaitTarget(batch.Number, IsBatch: true))
             ? ResultCode.WaitCycle
             : ResultCode.Done;
     }
@@ -32,25 +31,20 @@ internal sealed partial class SubmitHandler
         + (request.ChildOf is null ? 0 : Limits.MaxResultBytes);
 
     private ResultCode CheckParentRules(uint ns, in NewJob request, in UniqueKeyClaim claim, TargetView[] parents) =>
-        MayTakeKeyFromAncestor(in request, in claim) ? ResultCode.WaitCycle
+        MayBeAncestor(in request, claim.ReplacedJobSeq) || MayBeAncestor(in request, claim.LeasedHolderSeq)
+            ? ResultCode.WaitCycle
         : !queues.Waits.HasCapacityFor(ns, parents, addsChild: request.ChildOf is not null)
             ? ResultCode.TooManyWaitReferences
         : request.ChildOf is { } lease ? queues.SavedStates.CheckChild(lease.Seq, ns)
         : ResultCode.Done;
 
-    // A search for a dependent's ancestors would be unbounded, so any awaited job counts as one.
-    private bool MayTakeKeyFromAncestor(in NewJob request, in UniqueKeyClaim claim) =>
-        IsParent(in request, claim.ReplacedJobSeq) || IsParent(in request, claim.LeasedHolderSeq)
-        || (request.Parents is not null
-            && queues.Waits.IsAwaited(new WaitTarget(claim.ReplacedJobSeq, IsBatch: false)));
-
-    // Whether a job is the new job's parent, or belongs to one of its parent batches.
-    private bool IsParent(in NewJob request, long seq) => seq > 0
+    // A search for a dependent's ancestors would be unbounded, so any awaited job or batch counts as one.
+    private bool MayBeAncestor(in NewJob request, long seq) => seq > 0
         && (request.ChildOf?.Seq == seq
-            || HasTarget(request.Parents, new WaitTarget(seq, IsBatch: false))
+            || IsParentOrAwaited(request.Parents, new WaitTarget(seq, IsBatch: false))
             || (history.Batches.FindByJob(seq) is { } batch
-                && HasTarget(request.Parents, new WaitTarget(batch.Number, IsBatch: true))));
+                && IsParentOrAwaited(request.Parents, new WaitTarget(batch.Number, IsBatch: true))));
 
-    private static bool HasTarget(Parents? parents, WaitTarget target) =>
-        parents is not null && Array.IndexOf(parents.Targets, target) >= 0;
+    private bool IsParentOrAwaited(Parents? parents, WaitTarget target) =>
+        parents is not null && (Array.IndexOf(parents.Targets, target) >= 0 || queues.Waits.IsAwaited(target));
 }

@@ -9,8 +9,8 @@ using Sched.Wire.Api.Json;
 namespace Sched.Server.Http;
 
 /// <summary>
-/// Makes a job that cannot be parsed fail alone in a request for several jobs. The job is replaced with an empty one,
-/// which the leader rejects like any invalid job, and the response then gets the parse error at that position.
+/// Makes a job that cannot be parsed fail alone in a request for several jobs. Only the job's ID remains, so the
+/// leader rejects it and its dependents like any invalid job. The response then gets the parse error at that position.
 /// </summary>
 internal sealed class MalformedJobs
 {
@@ -19,7 +19,10 @@ internal sealed class MalformedJobs
 
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = Nesting.MaxLevels };
 
-    private readonly List<(int Position, JsonFieldException Error)> _errors = [];
+    // The fields that relate a job to the others in its request.
+    private static readonly string[] SharedFields = ["id", "batch", "queue", "key"];
+
+    private readonly List<(int Position, JobSpec Parsed, JsonFieldException Error)> _errors = [];
 
     /// <summary>Builds a request from the body, without its malformed jobs if there are any.</summary>
     /// <exception cref="JsonFieldException">The request fails as a whole.</exception>
@@ -36,6 +39,11 @@ internal sealed class MalformedJobs
                 && route.CreateRequest(path, query, replaced) is SubmitJobsRequest request
                 && request.Jobs.Count == jobCount)
             {
+                foreach (var (position, job, _) in _errors)
+                {
+                    request.Jobs[position] = new() { Id = job.Id, Batch = job.Batch, ParentLease = job.ParentLease };
+                }
+
                 return request;
             }
 
@@ -46,7 +54,7 @@ internal sealed class MalformedJobs
     /// <summary>Puts the parse errors into the response to the request.</summary>
     public void SetErrors(IMessage response)
     {
-        foreach (var (position, error) in _errors)
+        foreach (var (position, _, error) in _errors)
         {
             ((SubmitJobsResponse)response).Results[position].Error = JsonTranscoder.ToItemError(error);
         }
@@ -68,15 +76,15 @@ internal sealed class MalformedJobs
             var (replaced, fieldErrors) = (body.ToArray(), 0);
             foreach (var (position, job) in jobs.EnumerateArray().Index())
             {
-                var path = $"jobs[{position}]";
-                if (FindError(job, path) is not { } error)
+                var (path, parsed) = ($"jobs[{position}]", new JobSpec());
+                if (TryRead(job, parsed, path) is not { } error)
                 {
                     continue;
                 }
 
                 fieldErrors += error.All.Count;
                 var json = JsonMarshal.GetRawUtf8Value(job);
-                if (fieldErrors > MaxFieldErrors || IsKeyOrQueueUnreadable(error, path)
+                if (fieldErrors > MaxFieldErrors || IsSharedFieldUnreadable(error, path)
                     || !body.Span.Overlaps(json, out var offset))
                 {
                     return null;
@@ -84,7 +92,7 @@ internal sealed class MalformedJobs
 
                 // Only the braces remain.
                 replaced.AsSpan(offset + 1, json.Length - 2).Fill((byte)' ');
-                _errors.Add((position, error));
+                _errors.Add((position, parsed, error));
             }
 
             return (replaced, jobs.GetArrayLength());
@@ -96,11 +104,12 @@ internal sealed class MalformedJobs
         }
     }
 
-    private static JsonFieldException? FindError(JsonElement job, string path)
+    // Reads the valid fields, and returns the error of the others.
+    private static JsonFieldException? TryRead(JsonElement job, JobSpec parsed, string path)
     {
         try
         {
-            JsonReader.Read(job, new JobSpec(), path);
+            JsonReader.Read(job, parsed, path);
             return null;
         }
         catch (JsonFieldException error)
@@ -110,6 +119,6 @@ internal sealed class MalformedJobs
     }
 
     // Also true if the job is not an object.
-    private static bool IsKeyOrQueueUnreadable(JsonFieldException error, string path) =>
-        error.All.Any(each => each.Path == path || each.Path == $"{path}.key" || each.Path == $"{path}.queue");
+    private static bool IsSharedFieldUnreadable(JsonFieldException error, string path) =>
+        error.All.Any(each => each.Path == path || SharedFields.Any(field => each.Path == $"{path}.{field}"));
 }

@@ -22,16 +22,17 @@ internal sealed partial class SubmitRules
     // A job cannot take a unique key from its parent. A job that replaces another also inherits that job's predecessor.
     private ResultCode CheckKeyAndChildLimits(ModelNamespace space, NewJob spec, ModelRun? last)
     {
-        var takesKeyFromParent = last is not null && state.Keys.JobsOf(space.Name, spec.Spec.Unique!.Key)
-            .Take(last.IsWaiting ? 2 : 1).Any(other => IsParentOf(spec, other));
-        var replacesAwaited =
-            spec.Parents is not null && last is { IsWaiting: true } && state.Waits.IsAwaited(last.AsTarget);
-        return takesKeyFromParent || replacesAwaited ? ResultCode.WaitCycle
+        var takesKeyFromAncestor = last is not null && state.Keys.JobsOf(space.Name, spec.Spec.Unique!.Key)
+            .Take(last.IsWaiting ? 2 : 1).Any(other => IsParentOf(spec, other) || MayBeAncestorOf(spec, other));
+        return takesKeyFromAncestor ? ResultCode.WaitCycle
             : spec.ChildOf is not { Seq: var parent } ? ResultCode.Done
             : state.Runs[parent].Saved?.Children.Count >= Limits.MaxChildrenPerJob ? ResultCode.TooManyChildren
             : state.Waits.HasCapacityForSavedState(state.Runs[parent]) ? ResultCode.Done
             : ResultCode.TooManySavedStates;
     }
+
+    private bool MayBeAncestorOf(NewJob spec, ModelRun run) => spec.Parents is not null
+        && (state.Waits.IsAwaited(run.AsTarget) || (run.Batch is { } batch && state.Waits.IsAwaited(batch.AsTarget)));
 
     private static bool IsParentOf(NewJob spec, ModelRun run) => spec.ChildOf?.Seq == run.Seq
         || (spec.Parents?.Targets ?? []).Any(target => target == run.AsTarget || target == run.Batch?.AsTarget);

@@ -32,12 +32,22 @@ public sealed class MalformedJobsTests
     [Theory]
     [InlineData("{'jobs': [{'type': 'a'}, {'delay': 'soon'}")]
     [InlineData("{'jobs': [{'type': 'a'}, {'key': 1}]}")]
+    [InlineData("{'jobs': [{'type': 'a'}, {'id': 1}]}")]
+    [InlineData("{'jobs': [{'type': 'a'}, {'batch': 1}]}")]
     [InlineData("{'jobs': [{'type': 'a'}, {'queue': 1}]}")]
     [InlineData("{'jobs': [{'type': 'a'}, 1]}")]
     [InlineData("{'jobs': [{'type': 'a'}, {'delay': 'soon'}], 'unknown': 1}")]
     [InlineData("{'jobs': [{'delay': 'soon'}]}")]
     public void Other_errors_fail_the_whole_request(string json) =>
         Assert.Throws<JsonFieldException>(() => CreateRequest(json));
+
+    [Fact]
+    public void A_malformed_job_keeps_the_ID_by_which_its_dependents_name_it()
+    {
+        var request = CreateRequest("{'jobs': [{'delay': 'soon', 'id': 'p', 'batch': 'b', 'type': 'a'}, {}]}");
+
+        Assert.Equal(new JobSpec { Id = "p", Batch = "b" }, request.Jobs[0]);
+    }
 
     private SubmitJobsRequest CreateRequest(string json) => (SubmitJobsRequest)_malformedJobs.CreateRequest(
         HttpRoute.AllRoutes.Single(static route => route.PathTemplate == "/v1/jobs:submit"),

@@ -206,6 +206,29 @@ public sealed class DependentRunTests : IDisposable
         Assert.Equal(ResultCode.Done, _cluster.SubmitOne(unique).Code);
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void A_dependent_cannot_take_the_key_of_a_grandparent_that_is_leased_or_in_a_batch(
+        bool isLeased, bool isInBatch)
+    {
+        var rule = new UniqueRule(new byte[1], UniqueScope.WhileActive, UniqueConflict.Latest);
+        var (name, grandparent) = ("b"u8.ToArray(), Job("") with { Spec = Job("").Spec with { Unique = rule } });
+        _cluster.Apply(new OpenBatch(Namespace, new NewJob { Id = name }));
+        _cluster.Submit(isInBatch ? grandparent with { BatchName = name } : grandparent);
+        _cluster.Apply(new CloseBatch(Namespace, "b"));
+        _cluster.Submit(isInBatch ? AfterBatch(1) : After(2));
+        if (isLeased)
+        {
+            Assert.Equal([2], _cluster.LeaseSeqs());
+        }
+
+        var result = _cluster.SubmitOne(After(3) with { Spec = After(3).Spec with { Unique = rule } });
+
+        Assert.Equal(ResultCode.WaitCycle, result.Code);
+    }
+
     [Fact]
     public void A_released_dependent_does_not_overtake_an_overdue_job_of_its_ordered_key()
     {
