@@ -202,7 +202,7 @@ public static class Limits
     public const int MaxSavedStateBytes = 4_096;
 
     /// <summary>The maximum number of jobs in a cluster that have saved state or children.</summary>
-    /// <remarks>Saved state is kept in memory, so this is up to 1 GB.</remarks>
+    /// <remarks>Saved state is kept in memory, so this is up to 1 GB. A small leader lowers it.</remarks>
     public const int MaxSavedStates = 250_000;
 
     /// <summary>The maximum number of jobs in a namespace that have saved state or children.</summary>
@@ -212,7 +212,7 @@ public static class Limits
     /// The maximum number of wait references in a cluster. Each wait holds two per job and one per batch, and each
     /// parent holds one per child.
     /// </summary>
-    /// <remarks>A reference is a target or a pin. They are kept in memory, so this is about 1 GB.</remarks>
+    /// <remarks>A reference is a target or a pin, and uses about 100 bytes. A small leader lowers the limit.</remarks>
     public const int MaxWaitReferences = 10_000_000;
 
     /// <summary>The maximum number of wait references in a namespace.</summary>

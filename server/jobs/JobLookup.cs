@@ -144,7 +144,7 @@ internal sealed class JobLookup(Replica node)
     /// rejected for lack of capacity, because a retried submission must get the original response.
     /// </summary>
     public async Task<ApiError?[]> GetSubmitRejectionsAsync(
-        string ns, IReadOnlyList<NewJob> jobs, CancellationToken token)
+        string ns, IReadOnlyList<NewJob> jobs, CancellationToken token, ApiError? limitError = null)
     {
         var rejections = new ApiError?[jobs.Count];
         if (node.Runtime.FailedRequestHashes() is { Count: > 0 } failed)
@@ -162,7 +162,7 @@ internal sealed class JobLookup(Replica node)
             rejections[i] ??= await CheckForCorruptionAsync(ns, jobs[i]);
         }
 
-        if (SubmitRejectionError is not { } rejection)
+        if ((SubmitRejectionError ?? limitError) is not { } rejection)
         {
             return rejections;
         }

@@ -2,6 +2,7 @@ using Sched.Calendar;
 using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server.Health;
+using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 using Sched.Server.Tls;
@@ -58,6 +59,11 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
 
     /// <summary>True when this node has found a corrupt record in its store.</summary>
     public bool IsStoreCorrupt => status.Alerts.IsFiring(NodeAlerts.RecordCorrupt);
+
+    /// <summary>Scales limits to this node's memory. By default they have their full sizes.</summary>
+    public MemoryBudget MemoryBudget { get; init; } = new(limitBytes: 0);
+
+    public ResumeLimiter ResumeLimiter => field ??= new ResumeLimiter(Host, MemoryBudget);
 
     /// <summary>Jobs that workers keep releasing or snoozing.</summary>
     public ReleasedJobTracker ReleasedJobs => field ??= new ReleasedJobTracker(Host, Time);

@@ -35,18 +35,22 @@ internal static class ResumeErrors
         ResultCode.TooManyChildren => LimitReached(
             "children",
             $"The parent has reached the limit of {Limits.MaxChildrenPerJob:N0} children. Use a batch instead."),
-        ResultCode.TooManySavedStates => LimitReached(
-            "saved_states",
-            $"Too many jobs have saved state or children: the limit is {Limits.MaxSavedStatesPerNamespace:N0} per "
-                + $"namespace and {Limits.MaxSavedStates:N0} per cluster. Retry when some have finished, or delete "
-                + "dead jobs."),
-        ResultCode.TooManyWaitReferences => LimitReached(
-            "wait_references",
-            $"Too many jobs are awaited or are children: the limit is {Limits.MaxWaitReferencesPerNamespace:N0} "
-                + $"references per namespace and {Limits.MaxWaitReferences:N0} per cluster. Wait for a batch instead "
-                + "of its jobs, retry when some jobs have finished, or delete dead jobs."),
+        ResultCode.TooManySavedStates => TooManySavedStates(Limits.MaxSavedStates, Limits.MaxSavedStatesPerNamespace),
+        ResultCode.TooManyWaitReferences =>
+            TooManyWaitReferences(Limits.MaxWaitReferences, Limits.MaxWaitReferencesPerNamespace),
         _ => null,
     };
+
+    public static ApiError TooManySavedStates(long maxInCluster, long maxInNamespace) => LimitReached(
+        "saved_states",
+        $"Too many jobs have saved state or children: the limit is {maxInNamespace:N0} per namespace and "
+            + $"{maxInCluster:N0} per cluster. Retry when some have finished, or delete dead jobs.");
+
+    public static ApiError TooManyWaitReferences(long maxInCluster, long maxInNamespace) => LimitReached(
+        "wait_references",
+        $"Too many jobs are awaited or are children: the limit is {maxInNamespace:N0} references per namespace and "
+            + $"{maxInCluster:N0} per cluster. Wait for a batch instead of its jobs, retry when some jobs have "
+            + "finished, or delete dead jobs.");
 
     public static ApiError LeaseLost(FencingToken token) =>
         ApiErrors.FromResultCode(ResultCode.LeaseLost, $"{token.Value}")!;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Sched.Engine;
 using Sched.Server.Jobs;
+using Sched.Server.Membership;
 using Sched.V1;
 
 namespace Sched.Server.Workers;
@@ -55,6 +56,8 @@ internal sealed partial class WorkerEndpoint
             };
         }
 
+        using var reservation = ReserveMemory(ns, lease, names);
+        ApiErrors.ThrowIf(reservation.Rejection);
         var result = await node.Runtime.SaveStateAsync(lease.Session, save);
         var code = result.Code == ResultCode.Duplicate && names is null ? CheckDuplicate(save) : result.Code;
         await ThrowIfFailedAsync(
@@ -72,6 +75,16 @@ internal sealed partial class WorkerEndpoint
             Cancelling = result.ReturnValue == 1,
             Duplicate = code == ResultCode.Duplicate,
         };
+    }
+
+    // A save with a lease that has ended adds nothing, and may repeat a suspension that has succeeded.
+    private ResumeLimiter.Reservation ReserveMemory(string ns, LeaseHandle lease, TargetNames? names)
+    {
+        var (isLeased, hasRow) = node.Host.Read(engine => (
+            engine.Runs.FindStartedRun(lease.JobSeq) is { State: RunState.Leased } run && run.LeaseToken == lease.Token,
+            engine.SavedStates.Find(lease.JobSeq) is not null));
+        return node.ResumeLimiter.Reserve(
+            ns, references: isLeased ? names?.ReferenceCount ?? 0 : 0, savedStates: isLeased && !hasRow ? 1 : 0);
     }
 
     // The engine also reports a lower number as a duplicate, but the worker must not take such a save as stored.

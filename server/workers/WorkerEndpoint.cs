@@ -19,7 +19,7 @@ internal sealed partial class WorkerEndpoint(
     private const long MaxPendingBytes = 512L << 20;
 
     private readonly PerClientQuota _streamQuota = new(Limits.MaxSessions);
-    private readonly PerClientQuota _pendingBytesQuota = new(MaxPendingBytes);
+    private readonly PerClientQuota _pendingBytesQuota = new(node.MemoryBudget.ScaleToMemoryLimit(MaxPendingBytes));
 
     // The open worker streams and the tasks that serve them. Used only on the scheduler.
     private readonly Dictionary<WorkerConnection, Task> _serveTaskByConnection = [];

@@ -23,6 +23,14 @@ public sealed class WaitQueries
     /// <summary>The namespaces in which dependents wait for a failed parent to be requeued.</summary>
     public IReadOnlyList<BlockedDependents> ListBlocked() => _queues.Waits.ListBlocked();
 
+    /// <summary>What counts toward <see cref="Limits.MaxWaitReferences"/> and the namespace's limit.</summary>
+    public (long InCluster, long InNamespace) CountReferences(string ns) =>
+        (_queues.Waits.ReferenceCount, _queues.TryFindNamespace(ns, out var state) ? state.WaitReferenceCount : 0);
+
+    /// <summary>What counts toward <see cref="Limits.MaxSavedStates"/> and the namespace's limit.</summary>
+    public (long InCluster, long InNamespace) CountSavedStates(string ns) =>
+        (_queues.SavedStates.Count, _queues.TryFindNamespace(ns, out var state) ? state.SavedStateCount : 0);
+
     /// <summary>Whether a job's ID and outcome are kept beyond its retention, as a target or a child.</summary>
     public bool IsPinned(long seq) => _queues.Pins.IsPinned(seq);
 }

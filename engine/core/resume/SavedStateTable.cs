@@ -12,6 +12,8 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues)
     private ImmutableSortedDictionary<long, SavedStateView> _rowsBySeq =
         ImmutableSortedDictionary<long, SavedStateView>.Empty;
 
+    public int Count => _rowsBySeq.Count;
+
     public SavedStateView? Find(long seq) =>
         !_rowsBySeq.IsEmpty && _rowsBySeq.TryGetValue(seq, out var row) ? row : null;
 

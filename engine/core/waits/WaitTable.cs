@@ -15,7 +15,9 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
     // Immutable, so that a snapshot does not copy it.
     private ImmutableSortedDictionary<long, WaitView> _waitsByNumber = ImmutableSortedDictionary<long, WaitView>.Empty;
     private long _lastNumber;
-    private long _referenceCount;
+
+    /// <summary>The targets and pins of all namespaces.</summary>
+    public long ReferenceCount { get; private set; }
 
     /// <summary>Called with a batch's number when <see cref="NamesBatch"/> may have changed.</summary>
     public Action<long>? OnBatchReferencesChanged { get; set; }
@@ -53,14 +55,14 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
     public bool HasCapacityFor(uint ns, TargetView[] targets, bool addsChild = false)
     {
         var added = targets.Length + ListJobs(targets).Distinct().Count() + (addsChild ? 1 : 0);
-        return _referenceCount + added <= Limits.MaxWaitReferences
+        return ReferenceCount + added <= Limits.MaxWaitReferences
             && queues.GetNamespace(ns).WaitReferenceCount + added <= Limits.MaxWaitReferencesPerNamespace;
     }
 
     /// <summary>Counts targets or pins toward <see cref="Limits.MaxWaitReferences"/>.</summary>
     public void AdjustReferenceCount(uint ns, long delta)
     {
-        _referenceCount += delta;
+        ReferenceCount += delta;
         queues.GetNamespace(ns).WaitReferenceCount += delta;
     }
 

@@ -21,6 +21,8 @@ internal sealed partial class JobEndpoint
             throw new FeatureNotEnabledException(FeatureLevels.Version1, level);
         }
 
+        // The whole request is admitted or rejected, so that a later part does not overtake a rejected one.
+        using var reservation = node.ResumeLimiter.Reserve(submit.Namespace, jobs.Sum(CountReferences));
         var resolver = new TargetResolver(node, submit.Namespace, caller);
         var parts = new SubmitParts(submit, jobs, requested, node.CreateNamespaceErrors(submit.Namespace));
         var expensiveCall = TargetResolver.IsExpensive(jobs) ? context : null;
@@ -28,10 +30,12 @@ internal sealed partial class JobEndpoint
         {
             try
             {
+                Task<int[]> ResolveAsync() =>
+                    ResolvePartAsync(submit, jobs, part, parts, resolver, reservation.Rejection, token);
+
                 var accepted = await (expensiveCall is null
-                    ? ResolvePartAsync(submit, jobs, part, parts, resolver, token)
-                    : _expensiveCallLimiter.RunLimitedAsync(
-                        expensiveCall, () => ResolvePartAsync(submit, jobs, part, parts, resolver, token)));
+                    ? ResolveAsync()
+                    : _expensiveCallLimiter.RunLimitedAsync(expensiveCall, ResolveAsync));
                 await ProposePartAsync(submit, jobs, accepted, parts, resolver, caller);
             }
             catch (Exception error) when (
@@ -45,10 +49,13 @@ internal sealed partial class JobEndpoint
         return parts.Results;
     }
 
+    private static long CountReferences(V1.JobSpec job) =>
+        (TargetNames.FromJob(job)?.ReferenceCount ?? 0) + (job.ParentLease.Length > 0 ? 1 : 0);
+
     // Resolves the part's jobs in place. Returns the positions of the jobs to propose, and rejects the others.
     private async Task<int[]> ResolvePartAsync(
         SubmitJobs submit, V1.JobSpec[] jobs, int[] part, SubmitParts parts, TargetResolver resolver,
-        CancellationToken token)
+        ApiError? limitError, CancellationToken token)
     {
         int[] open = [.. part.Where(i => !parts.TryRejectAfterLimit(i))];
         await resolver.LookUpAsync(open.Select(i => TargetNames.FromJob(jobs[i])).OfType<TargetNames>());
@@ -58,7 +65,7 @@ internal sealed partial class JobEndpoint
         }
 
         var rejections = await _jobLookup.GetSubmitRejectionsAsync(
-            submit.Namespace, Array.ConvertAll(open, i => submit.Jobs[i]), token);
+            submit.Namespace, Array.ConvertAll(open, i => submit.Jobs[i]), token, limitError);
         foreach (var (i, rejection) in open.Zip(rejections))
         {
             parts.SetResult(i, ResultCode.None, null, rejection);

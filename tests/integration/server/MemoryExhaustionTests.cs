@@ -152,6 +152,37 @@ public sealed class MemoryExhaustionTests
         }
     });
 
+    // Each request is 500 KB, and would add 20 MB to the engine.
+    [Fact]
+    public async Task Dependents_with_many_parents_do_not_exhaust_memory()
+    {
+        using var cluster = new ScheddCluster(1);
+        var node = await StartWithCappedHeapAsync(cluster);
+        string[] parents = [.. Enumerable.Range(0, Engine.Limits.MaxWaitTargets).Select(static i => $"{i}")];
+        await node.Api.SubmitManyAsync(parents.Select(static id => new JobSpec { Id = id, Type = "t" }));
+        var first = new JobSpec { Id = "first", Type = "t", After = new() { Jobs = { parents } } };
+        await node.Api.SubmitAsync(first);
+        var dependents = Enumerable.Repeat(new JobSpec(first) { Id = "" }, 1_000).ToArray();
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => node.Api.SubmitManyAsync(dependents)));
+        var repeated = await node.Api.SubmitManyAsync([first, .. dependents[1..]]);
+
+        Assert.Equal(
+            ["", "LIMIT_REACHED"],
+            responses.SelectMany(static each => each.Results).Select(static result => result.Error?.Reason ?? "")
+                .Distinct().Order(StringComparer.Ordinal));
+        Assert.True(repeated.Results[0].Submitted.Duplicate);
+        Assert.Equal("LIMIT_REACHED", repeated.Results[1].Error.Reason);
+        await SubmitFromElsewhereAsync(node);
+    }
+
+    private static async Task<ScheddNode> StartWithCappedHeapAsync(ScheddCluster cluster)
+    {
+        cluster[0].Environment["DOTNET_GCHeapHardLimit"] = MaxHeapBytes;
+        cluster[0].Start([.. cluster.Members, "--bootstrap"]);
+        return await cluster.LeaderAsync();
+    }
+
     private static async Task SendHalvesAsync(RawHttp2 client, string method, byte[]? hello)
     {
         foreach (var stream in Streams)
@@ -185,10 +216,7 @@ public sealed class MemoryExhaustionTests
     private static async Task OutlastsAsync(int connections, Func<RawHttp2, Task> attack)
     {
         using var cluster = new ScheddCluster(1);
-        var node = cluster[0];
-        node.Environment["DOTNET_GCHeapHardLimit"] = MaxHeapBytes;
-        node.Start([.. cluster.Members, "--bootstrap"]);
-        await cluster.LeaderAsync();
+        var node = await StartWithCappedHeapAsync(cluster);
         var clients = await Task.WhenAll(
             Enumerable.Range(0, connections).Select(_ => RawHttp2.ConnectAsync(node.Address)));
         try
