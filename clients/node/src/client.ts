@@ -37,7 +37,7 @@ export type SchedOptions = Optional<{
   token: string;
   /**
    * A PEM file with the only CAs to trust for `https` URLs. Other connections of the process are not affected.
-   * Default: `SCHED_CA_FILE`, or the CAs of Node.js.
+   * It is reloaded when it changes. Default: `SCHED_CA_FILE`, or the CAs of Node.js.
    */
   caFile: string;
   /** Default: `SCHED_NAMESPACE`, or the API token's only namespace, or `default`. */

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import http from "node:http";
 import https from "node:https";
 import { urlToHttpOptions } from "node:url";
+import type { CaFile } from "./ca-file.js";
 import { lookup } from "./lookup.js";
 
 /** A node that has sent no response for this long gets a health check, with a timeout of half this duration. */
@@ -12,14 +13,14 @@ const AVOID_MS = 30_000;
 
 /** One node's URL, and what is known about its health. */
 export class Endpoint {
-  readonly #ca: string | undefined;
+  readonly #ca: CaFile | undefined;
   #respondedAt = -Infinity;
   #failedAt = -Infinity;
   #check: Promise<boolean> | undefined;
 
   constructor(
     readonly url: string,
-    ca: string | undefined,
+    ca: CaFile | undefined,
   ) {
     this.#ca = ca;
   }
@@ -30,7 +31,7 @@ export class Endpoint {
 
   /** Opens a request that trusts the client's CA. Redirects are not followed: the API token is only for this URL. */
   request(url: URL, options: http.RequestOptions): http.ClientRequest {
-    return (url.protocol === "https:" ? https : http).request(url, { ...options, lookup, ca: this.#ca });
+    return (url.protocol === "https:" ? https : http).request(url, { ...options, lookup, ca: this.#ca?.pem });
   }
 
   /** Detects a frozen node, whose connections stay open. All requests that wait for the node share one check. */
@@ -71,7 +72,7 @@ export class Endpoints {
   readonly #all: Endpoint[];
   #current: Endpoint;
 
-  constructor(urls: readonly string[], ca: string | undefined) {
+  constructor(urls: readonly string[], ca: CaFile | undefined) {
     this.#all = urls.map((url) => new Endpoint(normalize(url), ca));
     if (!this.#all[0]) throw new TypeError('urls is empty. Write urls: ["http://127.0.0.1:7070"].');
     this.#current = this.#all[0];

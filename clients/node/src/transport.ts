@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import type { RequestOptions as HttpOptions, IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { CaFile } from "./ca-file.js";
 import { Deadline } from "./deadline.js";
 import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
 import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
@@ -53,8 +54,8 @@ export interface RequestOptions {
 export class Transport {
   readonly endpoints: Endpoints;
   readonly timeoutMs: number;
-  /** The CA certificates in PEM format, or undefined for those of Node.js. */
-  readonly ca: string | undefined;
+  /** Undefined for the CAs of Node.js. */
+  readonly caFile: CaFile | undefined;
   /** The ordering of each declared queue. */
   readonly orderings = new Map<string, string>();
   readonly #orderingDue = new Map<string, number>();
@@ -62,8 +63,8 @@ export class Transport {
   readonly #namespace: string | undefined;
 
   constructor(settings: TransportSettings) {
-    this.ca = settings.caFile ? readCa(settings.caFile) : undefined;
-    this.endpoints = new Endpoints(settings.urls, this.ca);
+    this.caFile = settings.caFile ? new CaFile(settings.caFile) : undefined;
+    this.endpoints = new Endpoints(settings.urls, this.caFile);
     this.timeoutMs = settings.timeoutMs;
     this.#token = settings.token;
     this.#namespace = settings.namespace;
@@ -201,18 +202,6 @@ export async function backOff(failures: number, signal?: AbortSignal, deadline?:
   const delayMs = Math.min(2_000, 100 * 1.3 ** failures) * (0.5 + Math.random() / 2);
   const remainingMs = Math.max(0, (deadline?.retryUntil ?? Infinity) - performance.now());
   await sleep(Math.min(delayMs, remainingMs), undefined, { signal }).catch(() => signal?.throwIfAborted());
-}
-
-// Node.js would treat an empty file as a request for its default CAs.
-function readCa(file: string): string {
-  try {
-    const pem = readFileSync(file, "utf8");
-    if (pem.includes("-----BEGIN CERTIFICATE-----")) return pem;
-    throw new Error("The file has no certificate in PEM format.");
-  } catch (cause) {
-    const message = `Cannot read certificates from '${file}' (caFile or SCHED_CA_FILE): ${messageOf(cause)}`;
-    throw new Error(message, { cause });
-  }
 }
 
 async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {

@@ -1,4 +1,5 @@
 import { Worker as Thread } from "node:worker_threads";
+import { PEM_END } from "../ca-file.js";
 import { SILENCE_MS } from "../endpoints.js";
 import { messageOf } from "../errors.js";
 import { LOOKUP_OPTIONS } from "../lookup.js";
@@ -17,8 +18,8 @@ import https from "node:https";
 import { json } from "node:stream/consumers";
 import { parentPort, workerData } from "node:worker_threads";
 
-const { ticks, sessionTtlMs, ownsProcess, headers, tokenFile, ca, hosts } = workerData;
-let { urls, token } = workerData;
+const { ticks, sessionTtlMs, ownsProcess, headers, tokenFile, caFile, hosts } = workerData;
+let { urls, token, ca } = workerData;
 const [sessions, jobs] = [new Map(), new Map()];
 parentPort.on("message", ([kind, name, value]) => {
   const map = kind === "session" ? sessions : jobs;
@@ -85,13 +86,19 @@ function watchEventLoop() {
   }
 }
 
-setInterval(() => {
+// If a file is being replaced, the previous API token or CA may still be valid.
+function tryRead(file) {
   try {
-    if (tokenFile) token = readFileSync(tokenFile, "utf8");
+    return file ? readFileSync(file, "utf8") : undefined;
   } catch {
-    // The previous API token may still be valid.
+    return undefined;
   }
+}
 
+setInterval(() => {
+  token = tryRead(tokenFile) ?? token;
+  const pem = tryRead(caFile);
+  if (pem?.includes("${PEM_END}")) ca = pem;
   for (const [session, body] of sessions) post("/v1/sessions/" + session + ":renew", body);
   watchEventLoop();
   for (const host of hosts) resolveHost(host);
@@ -118,7 +125,8 @@ export class KeepAliveThread {
     // Without execArgv, the thread would also load the application's preloaded modules.
     const url = new URL(`data:text/javascript,${encodeURIComponent(SOURCE)}`);
     const { urls, hosts } = transport.endpoints;
-    const connection = { urls, hosts, ca: transport.ca, headers: HEADERS, ...transport.credentials };
+    const { path: caFile, pem: ca } = transport.caFile ?? {};
+    const connection = { urls, hosts, caFile, ca, headers: HEADERS, ...transport.credentials };
     this.#thread = new Thread(url, { workerData: { ticks, sessionTtlMs, ownsProcess, ...connection }, execArgv: [] });
     this.ready = new Promise((resolve) => this.#thread.once("message", resolve).once("exit", resolve));
     this.#thread.on("error", (error) => {

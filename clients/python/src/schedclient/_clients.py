@@ -73,7 +73,7 @@ class _Client:
             urls: The nodes. Default: SCHED_ENDPOINTS (comma-separated), or http://127.0.0.1:7070.
             token: The API token, or "" for none. Default: the content of SCHED_TOKEN_FILE, or SCHED_TOKEN.
             ca_file: A PEM file with the only CAs to trust for https URLs. Other connections of the process are not
-                affected. Default: SCHED_CA_FILE, or the system's CAs.
+                affected. It is reloaded when it changes. Default: SCHED_CA_FILE, or the system's CAs.
             namespace: Default: SCHED_NAMESPACE, or the API token's only namespace.
             name: The application's name, which identifies its schedule set. Required to declare schedules or queues.
             timeout: The longest duration of a call, with its retries, in seconds. ``submit_many`` has this long for

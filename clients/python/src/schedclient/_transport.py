@@ -11,7 +11,6 @@ import ssl
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
@@ -90,6 +89,8 @@ class Transport:
         self._ordering_due: dict[str, float] = {}
         self._nodes = [_Node(url) for url in self.urls]
         self._node = self._nodes[0]
+        self._trust: ssl.SSLContext | None = None
+        self._trusted_pem = b""
 
     async def call(
         self,
@@ -206,20 +207,24 @@ class Transport:
         self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
     ) -> aiohttp.ClientResponse:
         url = URL(node.url + path, encoded=True)
-        trust = self._trust if url.scheme == "https" else True
+        trust = self._load_trust() if url.scheme == "https" else True
 
         # Redirects are not followed, because the API token is only for this URL.
         return await io_thread().session.request(
             method, url, data=data, headers=headers, allow_redirects=False, ssl=trust
         )
 
-    @cached_property
-    def _trust(self) -> ssl.SSLContext:
+    def _load_trust(self) -> ssl.SSLContext:
+        """Reloads the CA file when it changes, so that the CA can be rotated. A half-written file is ignored."""
         try:
-            return ssl.create_default_context(cafile=self.ca_file or None)
+            pem = Path(self.ca_file).read_bytes() if self.ca_file else b""
+            if self._trust is None or pem != self._trusted_pem:
+                self._trust, self._trusted_pem = ssl.create_default_context(cafile=self.ca_file or None), pem
         except OSError as error:
-            message = f"Cannot read certificates from '{self.ca_file}' (ca_file or SCHED_CA_FILE): {error}."
-            raise SchedError(message) from error
+            if self._trust is None:
+                message = f"Cannot read certificates from '{self.ca_file}' (ca_file or SCHED_CA_FILE): {error}."
+                raise SchedError(message) from error
+        return self._trust
 
     async def _while_alive(self, node: _Node, operation: Awaitable[T], timeout: float) -> T:
         """Waits for an operation, but gives up early on a node that is frozen while its connections stay open."""

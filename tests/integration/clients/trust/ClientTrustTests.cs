@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Http;
 using Sched.Sdk;
 using Sched.Tests.Integration.Programs;
 using Sched.Tests.Nodes;
@@ -33,6 +35,27 @@ public sealed class ClientTrustTests : IDisposable
         const [url, caFile] = process.argv.slice(1);
         await new Sched({ urls: [url], caFile, timeout: 2000 }).trigger("a").catch(() => {});
         get(url).on("error", () => console.log("{{Rejected}}"));
+        """;
+
+    // Each script calls the client, replaces its CA file, and calls it again.
+    private const string PythonRotation = """
+        import contextlib, shutil, sys
+        from schedclient import Sched, SchedError
+        sched = Sched(*sys.argv[1:], ca_file="ca.pem", timeout=3)
+        for name in "old", "new":
+            with contextlib.suppress(SchedError):
+                sched.trigger(name)
+            shutil.copy("new.pem", "ca.pem")
+        """;
+
+    private const string NodeRotation = """
+        import { copyFileSync } from "node:fs";
+        import { Sched } from "schedclient";
+        const sched = new Sched({ urls: process.argv.slice(1), caFile: "ca.pem", timeout: 3000 });
+        for (const name of ["old", "new"]) {
+          await sched.trigger(name).catch(() => {});
+          copyFileSync("new.pem", "ca.pem");
+        }
         """;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("trust-");
@@ -80,6 +103,32 @@ public sealed class ClientTrustTests : IDisposable
         Assert.Empty(misnamed.Requests);
     }
 
+    [Theory]
+    [InlineData("python", PythonRotation)]
+    [InlineData("node", NodeRotation)]
+    public async Task A_running_client_trusts_only_the_CA_that_is_in_its_file_now(string client, string script)
+    {
+        using var newAuthority = TlsSite.NewAuthority();
+        await using var old = await TlsSite.StartAsync(_authority);
+        await using var current = await TlsSite.StartAsync(newAuthority);
+        var requests = new ConcurrentQueue<string>();
+        (old.Respond, current.Respond) = (RecordAs("old"), RecordAs("new"));
+        await File.WriteAllTextAsync($"{_directory}/ca.pem", _authority.ExportCertificatePem(), Stop);
+        await File.WriteAllTextAsync($"{_directory}/new.pem", newAuthority.ExportCertificatePem(), Stop);
+
+        var command = Install(client, _directory.FullName, script, old.Url, current.Url);
+        using var program = new RunningProgram(command[0], command[1..], old.Url, _directory.FullName);
+        await program.EndAsync();
+
+        Assert.Equal(["old /v1/schedules/old", "new /v1/schedules/new"], requests.Distinct());
+
+        RequestDelegate RecordAs(string site) => context =>
+        {
+            requests.Enqueue($"{site} {context.Request.Path}");
+            return Task.CompletedTask;
+        };
+    }
+
     private async Task CallAsync(string client, string url, bool isOption)
     {
         var (directory, file) = (_directory.CreateSubdirectory($"{Guid.NewGuid()}").FullName, $"{_directory}/ca.pem");
@@ -94,7 +143,7 @@ public sealed class ClientTrustTests : IDisposable
             return;
         }
 
-        var command = Install(client, directory, url, isOption ? file : "");
+        var command = Install(client, directory, client == "python" ? Python : Node, url, isOption ? file : "");
         using var program = new RunningProgram(
             command[0], command[1..], url, directory,
             ("SCHED_TOKEN", Token), ("SCHED_CA_FILE", isOption ? null : file));
@@ -102,16 +151,16 @@ public sealed class ClientTrustTests : IDisposable
         Assert.True(client == "schedctl" || end.Out.Contains(Rejected, StringComparison.Ordinal), end.Text);
     }
 
-    private static string[] Install(string client, string directory, params string[] arguments)
+    private static string[] Install(string client, string directory, string script, params string[] arguments)
     {
         switch (client)
         {
             case "python":
                 PythonPackage.LinkInto(directory);
-                return ["python3", "-c", Python, .. arguments];
+                return ["python3", "-c", script, .. arguments];
             case "node":
                 NodePackage.LinkInto(directory);
-                return ["node", "--input-type=module", "-e", Node, .. arguments];
+                return ["node", "--input-type=module", "-e", script, .. arguments];
             default:
                 return [Checkout.Schedctl, "whoami"];
         }

@@ -18,10 +18,12 @@ from urllib.parse import urlsplit
 
 TIMEOUT_SECONDS = 3
 
+system_trust = functools.cache(ssl.create_default_context)
 
-@functools.cache
+
 def trust(ca_file: str) -> ssl.SSLContext:
-    return ssl.create_default_context(cafile=ca_file or None)
+    """Reads the CA file every time, so that the CA can be rotated."""
+    return ssl.create_default_context(cafile=ca_file) if ca_file else system_trust()
 
 
 def send_keep_alive(url: str, session: str, slots: int, token: str, ca_file: str) -> bool:
