@@ -21,6 +21,9 @@ public sealed record JobStoreOptions
     // not counted, because retention limits their number.
     private const int IndexEntriesPerJob = 2;
 
+    // FASTER opens a handle for each concurrent read or write of a segment, up to this many, and never closes it.
+    internal const int MaxHandlesPerFile = 8;
+
     private const long MinIndexBytes = 4 << 20;
 
     /// <summary>Gives a 64 MB index, the largest that version 0.1 does not shrink after a rollback.</summary>
@@ -66,5 +69,5 @@ public sealed record JobStoreOptions
 
     /// <summary>Opens a file. Tests replace this to inject faults. Reads use the OS page cache.</summary>
     internal Func<string, IDevice> OpenFile { get; init; } =
-        path => new ManagedLocalStorageDevice(path, osReadBuffering: true);
+        path => new ManagedLocalStorageDevice(path, osReadBuffering: true) { ThrottleLimit = MaxHandlesPerFile };
 }

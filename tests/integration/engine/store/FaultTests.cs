@@ -1,4 +1,3 @@
-using FASTER.core;
 using Sched.Engine;
 using Sched.Store;
 using Sched.Tests.Fakes;
@@ -25,7 +24,7 @@ public sealed class FaultTests : IDisposable
 
     private JobStoreOptions Options => JobStoreOptions.SmallPreset with
     {
-        OpenFile = path => new FaultyDevice(new ManagedLocalStorageDevice(path, osReadBuffering: true), _plan),
+        OpenFile = path => new FaultyDevice(new JobStoreOptions().OpenFile(path), _plan),
     };
 
     public void Dispose()
