@@ -22,6 +22,9 @@ internal static class PeerChannel
             {
                 ConnectTimeout = TimeSpan.FromSeconds(1),
 
+                // Kestrel occasionally loses the response after one that exceeded the window (dotnet/aspnetcore#53736).
+                InitialHttp2StreamWindowSize = FieldValidator.MaxMessageBytes,
+
                 // Forwarded requests carry their trace context explicitly, because submissions share one stream.
                 ActivityHeadersPropagator = null,
 

@@ -63,6 +63,9 @@ internal sealed class ScheddNode : NodeLocation, IDisposable
         // A new node's first TLS handshake can take seconds on a busy machine.
         handler.ConnectTimeout = TimeSpan.FromSeconds(address.StartsWith("https", StringComparison.Ordinal) ? 20 : 2);
         handler.EnableMultipleHttp2Connections = true;
+
+        // As in the SDK, which avoids dotnet/aspnetcore#53736 this way.
+        handler.InitialHttp2StreamWindowSize = 4 << 20;
         return GrpcChannel.ForAddress(address, new GrpcChannelOptions
         {
             HttpHandler = handler,

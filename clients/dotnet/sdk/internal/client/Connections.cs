@@ -157,6 +157,9 @@ internal sealed class Connections : IDisposable
         HttpHandler = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
+
+            // Kestrel occasionally loses the response after one that exceeded the window (dotnet/aspnetcore#53736).
+            InitialHttp2StreamWindowSize = 4 << 20,
             ConnectTimeout = TimeSpan.FromSeconds(2),
             SslOptions = new SslClientAuthenticationOptions
             {
