@@ -25,6 +25,7 @@ internal static class NodeAlertCatalog
         (ClockJump, Critical, "Running jobs continue.", "schedctl cluster accept-time"),
         (RecordCorrupt, Critical, "Other jobs, and the copies on other nodes, are not affected.", ClusterStatusCommand),
         (DiskLow, Warning, NoJobsLostNote, ClusterStatusCommand),
+        (DataDiskFillingUp, Warning, NoJobsLostNote, ClusterStatusCommand),
         (MemoryLow, Warning, NoJobsLostNote, ClusterStatusCommand),
         (NodeRestarting, Warning, NoJobsLostNote, ClusterStatusCommand),
         (RedundancyLow, Warning, "The cluster works while all its members do.", ClusterStatusCommand),

@@ -87,6 +87,16 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string DiskLow = "DISK_LOW";
 
     /// <summary>
+    /// At its recent growth, this node's disk will reach <c>--disk-reserve-mb</c> within six hours. The alert resolves
+    /// half an hour after that is no longer true.
+    /// </summary>
+    /// <remarks>
+    /// Compare the disk with the <see href="docs/operate/capacity-planning.md">space that your load needs</see>. If it
+    /// is too small, enlarge it, or run waiting jobs and shorten the retention.
+    /// </remarks>
+    public const string DataDiskFillingUp = "DATA_DISK_FILLING_UP"; // A DISK_ prefix would mark the node as unfit.
+
+    /// <summary>
     /// Too few members have free disk space to form a quorum. Submissions are rejected, and schedules start no runs.
     /// </summary>
     /// <remarks>

@@ -23,6 +23,7 @@ internal sealed partial class DiskMonitor(
     private readonly ILogger _logger = node.Loggers.CreateLogger<DiskMonitor>();
     private readonly long _reserveBytes = node.Settings.DiskReserveBytes;
     private readonly LowDiskSpaceDetector _lowSpaceDetector = new(node.Settings.DiskReserveBytes, node.Time);
+    private readonly DiskSpaceForecast _forecast = new(node.Settings.DiskReserveBytes, node.Time);
 
     // Completes when the node needs a restart. The result is true if it must first wait for free disk space.
     private readonly TaskCompletionSource<bool> _restartSignal =
@@ -90,6 +91,9 @@ internal sealed partial class DiskMonitor(
         }
 
         alerts.RaiseOrResolve(NodeAlerts.NoSpaceForCheckpoint, raft.FetchBlockedReason);
+        alerts.RaiseOrResolve(NodeAlerts.DataDiskFillingUp, _forecast.Update(free) is not { } left ? null
+            : $"At its recent growth, the disk of '{node.Settings.DataDirectory}' will reach its reserve in about "
+                + $"{left.TotalMinutes:F0} minutes. Enlarge it, or run waiting jobs and shorten the retention.");
         disk.IsLowOnSpace = _lowSpaceDetector.IsLow(free);
         if (disk.IsLowOnSpace)
         {
