@@ -3,6 +3,7 @@ using Sched.JepsenStyle.Demo;
 using Sched.JepsenStyle.Durability;
 using Sched.JepsenStyle.Gray;
 using Sched.JepsenStyle.Guarantees;
+using Sched.JepsenStyle.Soak;
 using Sched.JepsenStyle.Workers;
 
 const string Usage = """
@@ -35,6 +36,11 @@ const string Usage = """
       guarantees [--seed 1] [--secs 60] [--rounds 1] [--clients DIR] [--dotnet-driver PATH]
           A random workload through every client and an outbox, under kills, suspensions, partitions and dropped
           connections. Each round has a new cluster and the next seed. Requires Python, Node.js and PostgreSQL.
+      soak [--minutes 120] [--rate 3000] [--retention-hours 1] [--probe-secs 60] [--out artifacts/soak]
+          A mixed load with kills and a backup, at the rate or half of what a probe sustains, whichever is lower.
+          --probe-secs 0 skips the probe. Checks the history, and that the nodes stop growing. Requires the same.
+      soak-check [--out artifacts/soak]
+          Repeats the plot and the checks from the files of a finished soak.
 
     All take --schedd PATH. Demos also take --against PATH, another build to alternate with, and --rounds N.
 
@@ -47,6 +53,8 @@ return await CommandHost.RunAsync("jepsen-style", Usage, args, static (command, 
     "durability" => DurabilityCommand.RunAsync(words, stop),
     "gray" => GrayCommand.RunAsync(words, stop),
     "guarantees" => GuaranteesCommand.RunAsync(words, stop),
+    "soak" => SoakCommand.RunAsync(words, stop),
+    "soak-check" => SoakCommand.CheckAsync(words, stop),
     WorkerProgram.Name => WorkerProgram.RunAsync(words, stop),
     _ => null,
 });

@@ -1,4 +1,5 @@
 using Sched.JepsenStyle;
+using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Demo;
 using Sched.Sdk;
 

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Sched.Sdk;
 using Sched.Tests.Nodes;
 using Sched.Tests.Production;
 
@@ -7,22 +6,21 @@ namespace Sched.JepsenStyle.Durability;
 
 /// <summary>
 /// Performs rolling upgrades and rollbacks under load, killing the leader after each. Finally it finalizes the upgrade
-/// and checks that the old version can no longer start.
+/// and checks that the old version can no longer start. From the baseline, it also runs the old clients throughout, and
+/// probes the new features before and after the finalization.
 /// </summary>
 /// <param name="schedd">The path of the old version of schedd.</param>
 /// <param name="next">The path of the new version.</param>
 /// <param name="forgotten">
 /// The path of a new version that wrongly leaves the feature level unchanged; null if the old version is the baseline.
 /// </param>
-internal sealed class UpgradeSuite(string schedd, string next, string? forgotten)
+/// <param name="oldSchedctl">The path of the baseline's schedctl; null if the old version is this build.</param>
+internal sealed class UpgradeSuite(string schedd, string next, string? forgotten, string? oldSchedctl)
 {
     public const string Kind = "upgrade";
 
     private const int Submitters = 16;
-
-    // A rollout usually pauses submissions for about a second, but a split vote or a slow machine adds seconds. The
-    // report has the measured pause; only a stall fails the round.
-    private const int MaxGapMs = 10_000;
+    private const int MaxGapMs = 2_000;
     private const int NeedsOtherVersion = 72;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
@@ -30,16 +28,24 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
     // The response fields that the baseline lacks.
     private static readonly string[] NewFields = ["pauses", "key_overrides", "max_handler_pause"];
 
+    private long _longestGapMs;
+
     private bool IsFromBaseline => forgotten is null;
 
     /// <summary>Upgrades this build to the version that <c>mutants next</c> has written to a directory.</summary>
     public static UpgradeSuite ToNextVersion(string schedd, string directory) => new(
         schedd,
         Path.GetFullPath(Path.Combine(directory, "next/schedd")),
-        Path.GetFullPath(Path.Combine(directory, "forgotten/schedd")));
+        Path.GetFullPath(Path.Combine(directory, "forgotten/schedd")),
+        oldSchedctl: null);
 
     /// <summary>Upgrades a build of the commit in <c>tests/upgrade-baseline</c> to this build.</summary>
-    public static UpgradeSuite FromBaseline(string baseline, string schedd) => new(baseline, schedd, forgotten: null);
+    /// <param name="baseline">The directory <c>artifacts/bin</c> of that build.</param>
+    public static UpgradeSuite FromBaseline(string baseline, string schedd) => new(
+        Path.GetFullPath(Path.Combine(baseline, "Server/release/schedd")),
+        schedd,
+        forgotten: null,
+        Path.GetFullPath(Path.Combine(baseline, "Cli/release/schedctl")));
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string place)
     {
@@ -50,15 +56,16 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
             IgnoredFields = IsFromBaseline ? NewFields : [],
         };
         await cluster.StartAsync(CancellationToken.None);
+        using var old = oldSchedctl is null ? null : new OldClients(oldSchedctl, cluster);
         for (var i = 0; i < rounds; i++)
         {
-            yield return await RollOutAsync(cluster, seed + i, next, "upgrade");
+            yield return await RollOutAsync(cluster, old, seed + i, next, "upgrade");
             if (IsFromBaseline)
             {
-                yield return await OverrideKeyAsync(cluster, seed + i, ErrorReasons.FeatureNotEnabled);
+                yield return await ProbeAsync(cluster, seed + i, isEnabled: false);
             }
 
-            yield return await RollOutAsync(cluster, seed + i, schedd, "rollback");
+            yield return await RollOutAsync(cluster, old, seed + i, schedd, "rollback");
         }
 
         if (forgotten is not null)
@@ -66,36 +73,31 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
             yield return await ForgetAsync(cluster, seed, forgotten);
         }
 
-        yield return await RollOutAsync(cluster, seed + rounds, next, "upgrade");
-        yield return await FinishAsync(cluster, seed);
+        yield return await RollOutAsync(cluster, old, seed + rounds, next, "upgrade");
+        yield return await FinishAsync(cluster, old, seed);
         if (IsFromBaseline)
         {
-            yield return await OverrideKeyAsync(cluster, seed, expectedReason: "");
+            yield return await ProbeAsync(cluster, seed, isEnabled: true);
+            yield return await RollOutAsync(cluster, old, seed, next, "restart");
         }
+
+        yield return new Round(Kind, seed, RoundResult.Held, $"longest pause: {_longestGapMs} ms without a submit");
     }
 
-    // Uses a feature of the new level, which must be rejected for as long as a rollback is possible.
-    private static async Task<Round> OverrideKeyAsync(ProductionCluster cluster, int seed, string expectedReason)
+    // The new features must be rejected for as long as a rollback is possible.
+    private static async Task<Round> ProbeAsync(ProductionCluster cluster, int seed, bool isEnabled)
     {
-        using var client = cluster.NewClient();
-        var reason = "";
-        try
-        {
-            await client.Queues().PutKeyOverrideAsync(
-                new() { Queue = "later", Key = "tenant", Limits = new() { Weight = 2 } });
-        }
-        catch (SchedException e)
-        {
-            reason = e.Reason;
-        }
-
-        var end = reason == expectedReason ? RoundResult.Held : RoundResult.Failed;
-        return new Round(Kind, seed, end, $"key override: {(reason.Length == 0 ? "accepted" : reason)}");
+        using var grpc = new LevelTwoProbe(cluster, ApiTransports.SendGrpcAsync, isEnabled);
+        using var json = new LevelTwoProbe(cluster, ApiTransports.SendJsonAsync, isEnabled);
+        var requests = $"{await grpc.RunAsync()} gRPC and {await json.RunAsync()} JSON requests for new features";
+        return new Round(Kind, seed, RoundResult.Held, $"{requests} {(isEnabled ? "took effect" : "were rejected")}");
     }
 
-    private static async Task<Round> RollOutAsync(ProductionCluster cluster, int seed, string program, string where)
+    private async Task<Round> RollOutAsync(
+        ProductionCluster cluster, OldClients? old, int seed, string program, string where)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}{where}", Submitters);
+        old?.StartSubmitting();
         await traffic.ReachAsync(500, 50, CancellationToken.None);
         foreach (var node in cluster.Nodes)
         {
@@ -109,8 +111,7 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
         await StartAsync(leader, program);
         await traffic.ReachAsync(500, 50, CancellationToken.None);
         var gap = traffic.WorstGapMs;
-        var round = await ConvergenceCheck.CheckAsync(
-            Kind, seed, $"{where}, {gap} ms without a submit", cluster, traffic, CancellationToken.None);
+        var round = await CheckAsync(cluster, old, traffic, seed, $"{where}, {gap} ms without a submit");
         return gap <= MaxGapMs ? round : round with { End = RoundResult.Failed };
     }
 
@@ -138,9 +139,10 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
         return code == NeedsOtherVersion ? round : round with { End = RoundResult.Failed };
     }
 
-    private async Task<Round> FinishAsync(ProductionCluster cluster, int seed)
+    private async Task<Round> FinishAsync(ProductionCluster cluster, OldClients? old, int seed)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}level", Submitters);
+        old?.StartSubmitting();
         await traffic.ReachAsync(500, 50, CancellationToken.None);
         using var client = cluster.NewClient();
         var level = (await client.Cluster().FinalizeUpgradeAsync(new())).FeatureLevel;
@@ -155,9 +157,17 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
         var last = node.LastLines(1);
         var isRejected = node.ExitCode == NeedsOtherVersion && MessageData.Has(last, "schedd:", $"{level}");
         await StartAsync(node, next);
-        var round = await ConvergenceCheck.CheckAsync(
-            Kind, seed, $"level {level}, then the old version: {last}", cluster, traffic, CancellationToken.None);
+        var round = await CheckAsync(cluster, old, traffic, seed, $"level {level}, then the old version: {last}");
         return isRejected ? round : round with { End = RoundResult.Failed };
+    }
+
+    // The old clients stop first, because the members' digests are compared while the log is idle.
+    private async Task<Round> CheckAsync(
+        ProductionCluster cluster, OldClients? old, BackgroundLoad traffic, int seed, string what)
+    {
+        _longestGapMs = Math.Max(_longestGapMs, traffic.WorstGapMs);
+        var summary = old is null ? what : $"{what}; old clients ran {await old.CheckAsync()} jobs";
+        return await ConvergenceCheck.CheckAsync(Kind, seed, summary, cluster, traffic, CancellationToken.None);
     }
 
     // Starts a node and waits for its readiness notification, as systemd would, so that the next node is not stopped

@@ -12,8 +12,9 @@ namespace Sched.JepsenStyle.Guarantees;
 /// <summary>
 /// A conformance driver in its workload mode: a client and a worker. tests/conformance/DESIGN.md has the protocol.
 /// </summary>
+/// <param name="recorderOf">Returns the receiver of the lines that a new process prints about its handlers.</param>
 internal sealed class DriverClient(
-    string name, string[] command, string directory, string endpoints, Tests.BlackBox.History history)
+    string name, string[] command, string directory, string endpoints, Func<WorkerProcess, Action<string>> recorderOf)
     : IClient, IOutboxClient, IDisposable
 {
     // The workload moves on after this time. The call may still take effect.
@@ -21,7 +22,6 @@ internal sealed class DriverClient(
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<int, TaskCompletionSource<JsonNode>> _pending = [];
-    private readonly ConcurrentDictionary<long, HandlerRun> _runs = [];
     private WorkerProcess? _worker;
     private int _lives;
     private int _requests;
@@ -37,9 +37,11 @@ internal sealed class DriverClient(
     public void Start()
     {
         Process?.Dispose();
-        var worker = _worker = history.AddWorker($"{name}-{++_lives}", Slots);
+        var worker = _worker = new WorkerProcess($"{name}-{++_lives}", Slots);
+        var takeLine = recorderOf(worker);
         Process = RunningProgram.WithLines(
-            command[0], [.. command[1..], "--workload", worker.Name], endpoints, directory, line => Read(worker, line));
+            command[0], [.. command[1..], "--workload", worker.Name], endpoints, directory,
+            line => Read(takeLine, line));
     }
 
     public async Task WaitUntilReadyAsync() =>
@@ -101,11 +103,6 @@ internal sealed class DriverClient(
 
     private static JsonNode? NodeOf(JobSpec job) => JsonNode.Parse(SdkClient.JsonOf(job));
 
-    private static DateTimeOffset TimeOf(string unixMs) =>
-        DateTimeOffset.UnixEpoch.AddMilliseconds(double.Parse(unixMs, CultureInfo.InvariantCulture));
-
-    private static long NumberOf(string text) => long.Parse(text, CultureInfo.InvariantCulture);
-
     // Returns null if the driver does not respond.
     private async Task<JsonNode?> SendAsync(JsonObject request, TimeSpan timeout)
     {
@@ -127,36 +124,15 @@ internal sealed class DriverClient(
         }
     }
 
-    private void Read(WorkerProcess worker, string line)
+    private void Read(Action<string> takeLine, string line)
     {
-        switch (line.Split(' '))
+        if (line.Split(' ', 2) is [['#', .. var number], var response])
         {
-            case [['#', .. var number], ..]:
-                _pending[(int)NumberOf(number)].SetResult(JsonNode.Parse(line[(number.Length + 2)..])!);
-                break;
-            case ["start", var token, var at, var attempt, var queue, var id]:
-                _runs[NumberOf(token)] = history.AddRun(
-                    new HandlerRun(worker, id, queue, NumberOf(token), (int)NumberOf(attempt), TimeOf(at)));
-                break;
-            case ["state", var token, var received]:
-                _runs[NumberOf(token)].ReceivedSave = NumberOf(received);
-                break;
-            case ["saved", var token, var sent]:
-                _runs[NumberOf(token)].AcceptedSaveSent = TimeOf(sent);
-                break;
-            case ["child", var token, var child, var id, var kind]:
-                history.AddChild(new ChildSubmission(_runs[NumberOf(token)], child, id, kind == "duplicate"));
-                break;
-            case ["end", var token, var at, var outcome]:
-                var run = _runs[NumberOf(token)];
-                (run.End, run.Outcome) = (TimeOf(at), System.Enum.Parse<HandlerOutcome>(outcome));
-                break;
-            case ["accepted", var token, var at]:
-                _runs[NumberOf(token)].SuccessAccepted = TimeOf(at);
-                break;
-            case ["rejected", var token, var reason]:
-                _runs.GetValueOrDefault(NumberOf(token))?.AckRejection = reason;
-                break;
+            _pending[int.Parse(number, CultureInfo.InvariantCulture)].SetResult(JsonNode.Parse(response)!);
+        }
+        else
+        {
+            takeLine(line);
         }
     }
 }

@@ -1,4 +1,6 @@
+using Sched.Tests.BlackBox;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Guarantees;
 
@@ -14,7 +16,7 @@ internal sealed class DriverSet : IDisposable
     private const int JobsPerRequest = 1_000;
 
     public DriverSet(
-        HarnessRun harness, Tests.BlackBox.History history, string endpoints, string[] launcher,
+        HarnessRun harness, Func<WorkerProcess, Action<string>> recorderOf, string endpoints, string[] launcher,
         LocalPostgreSql database)
     {
         var directory = harness.Directory;
@@ -38,7 +40,7 @@ internal sealed class DriverSet : IDisposable
         ];
 
         DriverClient New(string name, string[] command, int slots, int jobsPerRequest) =>
-            new(name, [.. launcher, .. command], directory, endpoints, history)
+            new(name, [.. launcher, .. command], directory, endpoints, recorderOf)
             {
                 Slots = slots,
                 JobsToSplit = jobsPerRequest + 1,
@@ -48,6 +50,14 @@ internal sealed class DriverSet : IDisposable
     public DriverClient[] WithOutbox { get; }
 
     public DriverClient[] All { get; }
+
+    /// <summary>The start of a command line that gives a program its token and the cluster's CA.</summary>
+    public static string[] LauncherOf(ProductionCluster cluster, string directory)
+    {
+        var tokenFile = Path.Combine(directory, "workload.token");
+        File.WriteAllText(tokenFile, cluster.Tokens.Workload);
+        return ["/usr/bin/env", $"SCHED_TOKEN_FILE={tokenFile}", $"SCHED_CA_FILE={cluster.CaFile}"];
+    }
 
     /// <summary>Starts the drivers, and waits until each responds.</summary>
     public async Task StartAsync()

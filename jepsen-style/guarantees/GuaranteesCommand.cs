@@ -40,7 +40,8 @@ internal static class GuaranteesCommand
         using var cluster = new ProductionCluster(harness.Schedd, harness.Directory);
         cluster.Nodes.ToList().ForEach(network.Attach);
         await cluster.StartAsync(cancellation);
-        var (endpoints, launcher) = (string.Join(',', network.Endpoints), LauncherOf(cluster, harness.Directory));
+        var endpoints = string.Join(',', network.Endpoints);
+        var launcher = DriverSet.LauncherOf(cluster, harness.Directory);
         await using var database = await LocalPostgreSql.StartAsync()
             ?? throw new UsageException("PostgreSQL is not installed. Run .ci/install, or apt-get install postgresql.");
         using var sdk = new SdkClient(
@@ -51,7 +52,8 @@ internal static class GuaranteesCommand
                 Namespace = WorkloadRunner.Namespace,
                 MaxJobsPerRequest = new SchedClientOptions().MaxJobsPerRequest,
             });
-        using var drivers = new DriverSet(harness, history, endpoints, launcher, database);
+        using var drivers = new DriverSet(
+            harness, worker => new HandlerRecorder(history, worker).Record, endpoints, launcher, database);
         var app = new Application(seed)
         {
             History = history,
@@ -77,14 +79,6 @@ internal static class GuaranteesCommand
         var findings = await cluster.CheckAsync(cancellation);
         Array.ForEach(findings, finding => Console.WriteLine($"seed {seed}: {finding}"));
         return Report(harness, seed, history, unrest) && findings.Length == 0;
-    }
-
-    // The start of a command line that gives a program its token and the cluster's CA.
-    private static string[] LauncherOf(ProductionCluster cluster, string directory)
-    {
-        var tokenFile = Path.Combine(directory, "workload.token");
-        File.WriteAllText(tokenFile, cluster.Tokens.Workload);
-        return ["/usr/bin/env", $"SCHED_TOKEN_FILE={tokenFile}", $"SCHED_CA_FILE={cluster.CaFile}"];
     }
 
     private static bool Report(HarnessRun harness, int seed, Tests.BlackBox.History history, string? unrest)

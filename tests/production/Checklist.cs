@@ -19,7 +19,8 @@ internal static class Checklist
         {
             // No test reaches these quotas.
             await root.PutNamespaceAsync(
-                name, new() { Queues = 100, Schedules = 100, Jobs = 10_000_000, Bytes = 10L << 30, Submits = 100_000 });
+                name,
+                new() { Queues = 100, Schedules = 10_000, Jobs = 10_000_000, Bytes = 10L << 30, Submits = 100_000 });
         }
 
         await receiver.SubscribeAsync(root, Channel);

@@ -149,13 +149,11 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
         return findings;
     }
 
-    // Returns the error. On a busy machine, a node may respond before the delivery, so it gets a second try.
+    // Returns the error.
     private static async Task<string> TestChannelAsync(SchedClient client, CancellationToken cancellation)
     {
         var request = new V1.TestNotificationChannelRequest { Name = Checklist.Channel };
         var response = await client.Alerts().TestNotificationChannelAsync(request, cancellationToken: cancellation);
-        return response.Error.Length == 0
-            ? ""
-            : (await client.Alerts().TestNotificationChannelAsync(request, cancellationToken: cancellation)).Error;
+        return response.Error;
     }
 }

@@ -21,7 +21,7 @@ internal static class Machine
             """;
     }
 
-    // Returns the abbreviated commit hash, which the .NET SDK appends to the assembly version, as in 0.1.0+6e2107d2...
+    // Returns the abbreviated commit hash, which the .NET SDK appends to the assembly version, as in 1.2.3+6e2107d2...
     private static string Commit()
     {
         var version = typeof(Machine).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!;

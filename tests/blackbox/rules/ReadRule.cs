@@ -44,7 +44,8 @@ internal static class ReadRule
         }
     }
 
-    private static long RevisionOf(Call call) => call.Response switch
+    /// <summary>The revision that a response reflects; 0 if it has none.</summary>
+    public static long RevisionOf(Call call) => call.Response switch
     {
         Job job => job.Revision,
         SubmitJobsResponse response => response.Results.Max(static result => result.Submitted?.Revision ?? 0),

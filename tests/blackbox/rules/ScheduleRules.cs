@@ -5,6 +5,8 @@ namespace Sched.Tests.BlackBox;
 /// <summary>Fixed delays and the history of a schedule's definitions.</summary>
 internal static class ScheduleRules
 {
+    // The guarantee's conditions.
+    private const int RetainedChanges = 100;
     private static readonly TimeSpan DefinitionRetention = TimeSpan.FromDays(30);
 
     public static IEnumerable<Finding> FixedDelay(Observations seen) =>
@@ -59,9 +61,10 @@ internal static class ScheduleRules
                     == ScheduleHistory.DefinitionOf(Find(changed.Etag, schedule)!.After.Job);
         }
 
-        var replaced = schedule.Changes.SkipWhile(change => change.Change != revision).Skip(1)
-            .FirstOrDefault(static change => change.Kind is ScheduleChangeKind.Put or ScheduleChangeKind.Delete);
-        return call.End - replaced?.At.ToDateTimeOffset() > DefinitionRetention - TimeSpan.FromDays(1);
+        var later = schedule.Changes.SkipWhile(change => change.Change != revision).Skip(1).ToList();
+        var replaced = later.Find(static change => change.Kind is ScheduleChangeKind.Put or ScheduleChangeKind.Delete);
+        return call.End - replaced?.At.ToDateTimeOffset() > DefinitionRetention - TimeSpan.FromDays(1)
+            || later.Count(change => change.At.ToDateTimeOffset() <= call.End) >= RetainedChanges;
     }
 
     private static ScheduleChange? Find(string id, ScheduleHistory schedule) =>

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Sched.ClusterBench;
+namespace Sched.JepsenStyle.Cluster;
 
 /// <summary>Measures the CPU time of processes since construction.</summary>
 internal sealed class CpuShares(int[] processes)

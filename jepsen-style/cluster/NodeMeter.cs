@@ -1,20 +1,29 @@
 using System.Globalization;
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Nodes;
 
-namespace Sched.ClusterBench;
+namespace Sched.JepsenStyle.Cluster;
 
-/// <summary>A node's CPU time and context switches since it started, and its current memory and disk usage.</summary>
-internal readonly record struct NodeUsage(TimeSpan Cpu, long ContextSwitches, long ResidentBytes, long DiskBytes);
+/// <summary>A node's CPU time and context switches since it started, and what it currently uses.</summary>
+internal readonly record struct NodeUsage(
+    TimeSpan Cpu, long ContextSwitches, long ResidentBytes, long AnonymousBytes, long DiskBytes, int FileDescriptors,
+    int Threads);
 
 /// <summary>Reads the resource usage of a running node.</summary>
-internal sealed class NodeMeter(LocalNode node)
+internal sealed class NodeMeter(NodeProcess node)
 {
     // Linux counts context switches per thread. The last count of each thread is kept, so that the sum does not fall
     // when a thread exits.
     private readonly Dictionary<string, long> _switches = [];
 
-    public NodeUsage Read() => new(
-        CpuShares.CpuOf(node.ProcessId), ContextSwitches(), ProcessMemory.Of(node.ProcessId).Resident, DiskBytes());
+    public NodeUsage Read()
+    {
+        var memory = ProcessMemory.Of(node.ProcessId);
+        return new NodeUsage(
+            CpuShares.CpuOf(node.ProcessId), ContextSwitches(), memory.Resident, memory.Anonymous, DiskBytes(),
+            CountEntries("fd"), CountEntries("task"));
+    }
+
+    private int CountEntries(string name) => Directory.GetFileSystemEntries($"/proc/{node.ProcessId}/{name}").Length;
 
     private long ContextSwitches()
     {

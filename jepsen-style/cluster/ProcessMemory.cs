@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Sched.ClusterBench;
+namespace Sched.JepsenStyle.Cluster;
 
 /// <summary>A process's memory in bytes. Anonymous memory is not file-backed.</summary>
 internal readonly record struct ProcessMemory(long Resident, long Anonymous)

@@ -1,0 +1,53 @@
+using System.Globalization;
+using Sched.Tests.BlackBox;
+
+namespace Sched.JepsenStyle.Guarantees;
+
+/// <summary>Adds a worker to a history, and then the lines that its driver prints about its handlers.</summary>
+internal sealed class HandlerRecorder
+{
+    private readonly Dictionary<long, HandlerRun> _runs = [];
+    private readonly Tests.BlackBox.History _history;
+    private readonly WorkerProcess _worker;
+
+    public HandlerRecorder(Tests.BlackBox.History history, WorkerProcess worker)
+    {
+        (_history, _worker) = (history, worker);
+        history.Workers.Add(worker);
+    }
+
+    public void Record(string line)
+    {
+        switch (line.Split(' '))
+        {
+            case ["start", var token, var at, var attempt, var queue, var id]:
+                _runs[NumberOf(token)] = _history.AddRun(
+                    new HandlerRun(_worker, id, queue, NumberOf(token), (int)NumberOf(attempt), TimeOf(at)));
+                break;
+            case ["state", var token, var received]:
+                _runs[NumberOf(token)].ReceivedSave = NumberOf(received);
+                break;
+            case ["saved", var token, var sent]:
+                _runs[NumberOf(token)].AcceptedSaveSent = TimeOf(sent);
+                break;
+            case ["child", var token, var child, var id, var kind]:
+                _history.AddChild(new ChildSubmission(_runs[NumberOf(token)], child, id, kind == "duplicate"));
+                break;
+            case ["end", var token, var at, var outcome]:
+                var run = _runs[NumberOf(token)];
+                (run.End, run.Outcome) = (TimeOf(at), Enum.Parse<HandlerOutcome>(outcome));
+                break;
+            case ["accepted", var token, var at]:
+                _runs[NumberOf(token)].SuccessAccepted = TimeOf(at);
+                break;
+            case ["rejected", var token, var reason]:
+                _runs.GetValueOrDefault(NumberOf(token))?.AckRejection = reason;
+                break;
+        }
+    }
+
+    private static DateTimeOffset TimeOf(string unixMs) =>
+        DateTimeOffset.UnixEpoch.AddMilliseconds(double.Parse(unixMs, CultureInfo.InvariantCulture));
+
+    private static long NumberOf(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,63 @@
+namespace Sched.JepsenStyle.Soak;
+
+/// <summary>A series' peaks in the two halves of the window. A half without samples has the peak NaN.</summary>
+/// <param name="Limit">The highest peak that the second half may have.</param>
+internal sealed record Growth(string Metric, string Series, double First, double Second, double Limit)
+{
+    public bool IsTolerated => Second <= Limit;
+
+    public override string ToString() => $"{Metric} of {Series}: {First:F0}, then {Second:F0} (limit {Limit:F0})"
+        + (IsTolerated ? "" : ", EXCEEDED");
+}
+
+/// <summary>
+/// Compares the peaks in the two halves of the run's last 45 minutes. Each half contains both kinds of kill.
+/// </summary>
+internal static class GrowthRule
+{
+    // Usage that grows from the start, as with a leak, gains 23% from minute 97.5 to minute 120. The tolerance is less
+    // than half of that. It covers the timing of garbage collections and compactions, and the batches, which are
+    // retained for a day.
+    private const double MaxUsageRatio = 1.1;
+
+    // Latency depends on the machine's other work, whereas a growing backlog multiplies it.
+    private const double MaxLatencyRatio = 2;
+
+    // The slack covers steps that are large for a small value: a heap region, a checkpoint's log, a reconnection of all
+    // clients, a burst of pool threads, and an fsync.
+    private static readonly (Metric Metric, double Ratio, double Slack)[] Tolerances =
+    [
+        (Metric.Memory, MaxUsageRatio, 32),
+        (Metric.Disk, MaxUsageRatio, 256),
+        (Metric.FileDescriptors, MaxUsageRatio, 16),
+        (Metric.Threads, MaxUsageRatio, 8),
+        (Metric.StartLatency, MaxLatencyRatio, 50),
+    ];
+
+    public static Growth[] Check(IReadOnlyList<Sample> samples, SoakPlan plan)
+    {
+        var (end, half) = (plan.Duration.TotalSeconds, plan.Window.TotalSeconds / 2);
+        return
+        [
+            .. from tolerance in Tolerances
+               let measured = samples.Where(sample => sample.Metric == tolerance.Metric.Name).ToArray()
+               from series in measured.Select(static sample => sample.Series).Distinct().DefaultIfEmpty("nothing")
+               let first = PeakOf(measured, series, end - (2 * half), end - half)
+               let second = PeakOf(measured, series, end - half, end)
+               select new Growth(
+                   tolerance.Metric.Name, series, first, second, (first * tolerance.Ratio) + tolerance.Slack),
+        ];
+    }
+
+    // The highest latency is the random length of an election. Each latency sample is a percentile of its own interval,
+    // so the median sample is compared instead.
+    private static double PeakOf(Sample[] measured, string series, double afterSeconds, double untilSeconds)
+    {
+        var sorted = measured
+            .Where(each => each.Series == series && afterSeconds < each.Seconds && each.Seconds <= untilSeconds)
+            .OrderBy(static each => each.Value).ToArray();
+        return sorted.Length == 0 ? double.NaN
+            : sorted[0].Metric == Metric.StartLatency.Name ? sorted[sorted.Length / 2].Value
+            : sorted[^1].Value;
+    }
+}

@@ -1,0 +1,73 @@
+using Sched.Tests.BlackBox;
+using Sched.V1;
+
+namespace Sched.JepsenStyle.Soak;
+
+/// <summary>Applies the black-box checker to every group of a history that does not fit in memory.</summary>
+internal sealed class PartitionedCheck
+{
+    // Each thread holds one partition in memory.
+    private const int MaxThreads = 4;
+
+    // Guards all other members while the check runs.
+    private readonly Lock _lock = new();
+    private readonly CrossGroupRules _crossGroup = new();
+    private readonly Dictionary<string, Violation> _violations = [];
+    private int _partitions;
+
+    /// <summary>The number of jobs that were read.</summary>
+    public long Jobs { get; private set; }
+
+    /// <summary>The number of handler runs of each client.</summary>
+    public SortedDictionary<string, long> HandlerRuns { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>One finding of each violated rule, with the number of its findings in all groups.</summary>
+    public IReadOnlyCollection<Violation> Violations => _violations.Values;
+
+    /// <param name="progress">Receives the number of partitions that have been checked.</param>
+    public static PartitionedCheck Run(string directory, Action<int> progress, CancellationToken cancellation)
+    {
+        var check = new PartitionedCheck();
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = Math.Min(MaxThreads, Environment.ProcessorCount),
+            CancellationToken = cancellation,
+        };
+        Parallel.For(0, PartitionFormat.Partitions, options, partition =>
+        {
+            foreach (var history in PartitionReader.Read(PartitionFormat.PathOf(directory, partition)))
+            {
+                check.Add(history, GuaranteeChecker.Check(history));
+            }
+
+            progress(Interlocked.Increment(ref check._partitions));
+        });
+        check.Merge(check._crossGroup.Check());
+        return check;
+    }
+
+    private void Add(Tests.BlackBox.History group, Violation[] violations)
+    {
+        lock (_lock)
+        {
+            Merge(violations);
+            _crossGroup.Add(group);
+            Jobs += group.Calls.Select(static call => call.Request).OfType<GetJobRequest>()
+                .DistinctBy(static read => read.Id).Count();
+            foreach (var (client, count) in group.Runs.CountBy(static run => run.Worker.Name.Split('-')[0]))
+            {
+                HandlerRuns[client] = HandlerRuns.GetValueOrDefault(client) + count;
+            }
+        }
+    }
+
+    private void Merge(IEnumerable<Violation> violations)
+    {
+        foreach (var violation in violations)
+        {
+            _violations[violation.Rule] = _violations.TryGetValue(violation.Rule, out var first)
+                ? first with { Count = first.Count + violation.Count }
+                : violation;
+        }
+    }
+}

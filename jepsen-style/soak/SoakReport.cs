@@ -1,0 +1,59 @@
+namespace Sched.JepsenStyle.Soak;
+
+/// <summary>Plots and checks a finished soak. It needs only the files of the run.</summary>
+internal static class SoakReport
+{
+    private const int PartitionsPerMessage = 32;
+
+    private static readonly string[] Clients = ["dotnet", "python", "node"];
+
+    /// <summary>Prints the results, and returns whether the soak passed.</summary>
+    public static bool Run(string directory, CancellationToken cancellation)
+    {
+        var (plan, samples) = (SoakPlan.Read(directory), SampleFile.Read(directory));
+        var chart = Path.Combine(directory, "soak.svg");
+        File.WriteAllText(chart, new SoakChart(samples, plan).ToSvg());
+        Console.WriteLine($"The plot is {chart}.");
+        var isStable = CheckGrowth(samples, plan);
+        var isCorrect = CheckHistory(directory, cancellation);
+        return isStable && isCorrect;
+    }
+
+    private static bool CheckGrowth(Sample[] samples, SoakPlan plan)
+    {
+        var growths = GrowthRule.Check(samples, plan);
+        Console.WriteLine($"Peaks in the two halves of the last {plan.Window.TotalMinutes:0.##} minutes:");
+        Array.ForEach(growths, static growth => Console.WriteLine($"  {growth}"));
+        if (!plan.ReachesSteadyState)
+        {
+            Console.WriteLine($"These limits do not apply, because jobs expire only after {plan.RetentionHours} h.");
+        }
+
+        return !plan.ReachesSteadyState || Array.TrueForAll(growths, static growth => growth.IsTolerated);
+    }
+
+    private static bool CheckHistory(string directory, CancellationToken cancellation)
+    {
+        var check = PartitionedCheck.Run(directory, PrintProgress, cancellation);
+        foreach (var violation in check.Violations)
+        {
+            Console.WriteLine(violation);
+        }
+
+        var runs = string.Join(", ", check.HandlerRuns.Select(static each => $"{each.Key} {each.Value}"));
+        var violations = check.Violations.Sum(static each => each.Count);
+        Console.WriteLine($"Checked {check.Jobs} jobs: {violations} violations. Handler runs: {runs}.");
+        var idle = Array.FindAll(
+            Clients, client => !check.HandlerRuns.Keys.Any(name => name.StartsWith(client, StringComparison.Ordinal)));
+        Array.ForEach(idle, static client => Console.WriteLine($"No {client} worker ran a job."));
+        return violations == 0 && idle.Length == 0;
+    }
+
+    private static void PrintProgress(int partitions)
+    {
+        if (partitions % PartitionsPerMessage == 0)
+        {
+            Console.WriteLine($"Checked {partitions} of {PartitionFormat.Partitions} partitions of the history.");
+        }
+    }
+}
