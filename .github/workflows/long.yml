@@ -6,12 +6,15 @@ on:
 permissions: {contents: read}
 jobs:
   run:
+    strategy:
+      fail-fast: false
+      matrix: {part: [tests, upgrade, chaos, gray, guarantees, sim, mutants, soak]}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/long
+      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/long ${{ matrix.part }}

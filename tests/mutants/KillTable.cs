@@ -6,10 +6,13 @@ namespace Sched.Tests.Mutants;
 /// <summary>The result of testing one mutant.</summary>
 internal sealed record MutantResult(Mutant Mutant, IReadOnlyList<SeedRangeResult> Tries)
 {
+    /// <summary>Why the mutant could not be tested, such as a compiler error; null if it was tested.</summary>
+    public string? Error { get; init; }
+
     public int Kills => Tries.Count(static each => each.Property is not null);
 
     /// <summary>Whether at least nine in ten tries killed the mutant.</summary>
-    public bool IsKilled => Kills * 10 >= Tries.Count * 9;
+    public bool IsKilled => Error is null && Kills * 10 >= Tries.Count * 9;
 }
 
 /// <summary>Writes the results as a Markdown table.</summary>

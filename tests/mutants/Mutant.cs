@@ -48,6 +48,9 @@ internal sealed record Mutant(string Name, string Breaks, string Expect, TestNam
     /// <summary>If set, only a violation of the black-box rule in <see cref="Expect"/> kills the mutant.</summary>
     public BlackBoxFeed? BlackBox { get; private init; }
 
+    /// <summary>Whether simulator seeds detect the mutant, instead of a test or real processes.</summary>
+    public bool IsSimulated => Test is null && BlackBox != BlackBoxFeed.Processes;
+
     public static Mutant[] ReadAll(string directory) =>
         [.. Directory.EnumerateFiles(directory, "*.mutant").Order(StringComparer.Ordinal).Select(Read)];
 

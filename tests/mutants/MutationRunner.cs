@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Sched.Tests.Mutants;
 
 /// <summary>Injects mutants into copies of this checkout's binaries.</summary>
@@ -7,38 +9,47 @@ internal sealed class MutationRunner(string root)
     // nine out of ten.
     private const int MaxSurvivals = 2;
 
+    // These seeds only show that a recompiled project works. 'make sim' tests the unmutated code.
+    private const int ControlSeeds = 3;
+
     private readonly BlackBoxRunner _blackBox = new(root);
     private readonly Dictionary<string, ProjectCompiler> _compilers = new(StringComparer.Ordinal);
+    private readonly Lock _compilersLock = new();
+    private readonly ConcurrentDictionary<(ProjectCompiler, TestName?), Lazy<SeedRangeResult>> _controls = new();
     private readonly string _scratch = Path.Combine(root, "artifacts/mutants");
 
     public string Mutated { get; } = Path.Combine(root, "tests/mutants/cases");
 
-    /// <summary>
-    /// Control run: runs the seeds and the mutants' tests against the recompiled but unmutated projects. Black-box
-    /// mutants have their own control runs.
-    /// </summary>
-    public SeedRangeResult RunUnchanged(IReadOnlyCollection<Mutant> mutants, int seeds)
+    /// <summary>Tests a mutant. Thread-safe. An invalid mutant gives a result with an error.</summary>
+    public MutantResult Run(Mutant mutant, int tries, int seeds)
     {
-        var last = new SeedRangeResult(null, "", 0, 0);
-        foreach (var group in mutants.Where(static each => each.BlackBox is null).GroupBy(static each => each.Test))
+        try
         {
-            using var workspace = NewWorkspace("control", group.Key?.Project);
-            foreach (var compiler in group.Select(mutant => CompilerOf(mutant.Path)).Distinct())
-            {
-                workspace.Put(compiler.AssemblyFile, compiler.Compile(new Dictionary<string, string>()));
-            }
-
-            last = group.Key is null ? workspace.Run(1, seeds) : workspace.Test(group.Key);
-            if (last.Property is not null)
-            {
-                break;
-            }
+            // Black-box mutants have their own control runs.
+            return mutant.BlackBox is null && RunUnchanged(mutant) is { Property: not null } control
+                ? new MutantResult(mutant, []) { Error = $"The unmutated code fails too: {control.Message}" }
+                : RunMutated(mutant, tries, seeds);
         }
-
-        return last;
+        catch (InvalidDataException e)
+        {
+            return new MutantResult(mutant, []) { Error = e.Message };
+        }
     }
 
-    public MutantResult Run(Mutant mutant, int tries, int seeds)
+    // The control run, with the recompiled but unmutated project. If it fails, a kill would prove nothing.
+    private SeedRangeResult RunUnchanged(Mutant mutant)
+    {
+        var compiler = CompilerOf(mutant.Path);
+        return _controls.GetOrAdd((compiler, mutant.Test), _ => new Lazy<SeedRangeResult>(() =>
+        {
+            var assembly = compiler.Compile(new Dictionary<string, string>());
+            using var workspace = NewWorkspace($"{mutant.Name}-control", mutant.Test?.Project);
+            workspace.Put(compiler.AssemblyFile, assembly);
+            return mutant.Test is null ? workspace.Run(1, ControlSeeds) : workspace.Test(mutant.Test);
+        })).Value;
+    }
+
+    private MutantResult RunMutated(Mutant mutant, int tries, int seeds)
     {
         if (mutant.BlackBox == BlackBoxFeed.Processes)
         {
@@ -113,12 +124,15 @@ internal sealed class MutationRunner(string root)
             directory = Path.GetDirectoryName(directory)!;
         }
 
-        if (!_compilers.TryGetValue(directory, out var compiler))
+        lock (_compilersLock)
         {
-            compiler = ProjectCompiler.Of(Directory.GetFiles(directory, "*.csproj")[0]);
-            _compilers.Add(directory, compiler);
-        }
+            if (!_compilers.TryGetValue(directory, out var compiler))
+            {
+                compiler = ProjectCompiler.Of(Directory.GetFiles(directory, "*.csproj")[0]);
+                _compilers.Add(directory, compiler);
+            }
 
-        return compiler;
+            return compiler;
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 
 namespace Sched.Tests.Mutants;
@@ -9,7 +10,6 @@ namespace Sched.Tests.Mutants;
 internal static class Program
 {
     private const int SeedsPerTry = 200;
-    private const int ControlSeeds = 20;
 
     private const string Usage = """
         mutants [--tries N] [--seeds N] [NAME ...]     test the mutants; NAME may be a prefix: M04 S
@@ -45,43 +45,56 @@ internal static class Program
         }
 
         var runner = new MutationRunner(NextVersion.Root);
-        var mutants = Mutant.ReadAll(runner.Mutated)
-            .Where(mutant => names.Count == 0
-                || names.Exists(name => mutant.Name.StartsWith(name, StringComparison.Ordinal)))
-            .ToArray();
-        if (names.Find(name => !mutants.Any(it => it.Name.StartsWith(name, StringComparison.Ordinal))) is { } unknown)
+        var all = Mutant.ReadAll(runner.Mutated);
+        if (names.Find(name => Select(all, name).Length == 0) is { } unknown)
         {
             Console.Error.WriteLine($"No mutant in {runner.Mutated} has a name that starts with '{unknown}'.");
             return 2;
         }
 
+        Mutant[] mutants = names.Count == 0 ? all : [.. names.SelectMany(name => Select(all, name)).Distinct()];
         return Run(runner, mutants, tries, seeds) ? 0 : 1;
     }
 
+    // A full name selects one mutant, even if it is also a prefix of other names.
+    private static Mutant[] Select(Mutant[] all, string name) => Array.Find(all, it => it.Name == name) is { } mutant
+        ? [mutant]
+        : Array.FindAll(all, it => it.Name.StartsWith(name, StringComparison.Ordinal));
+
     private static bool Run(MutationRunner mutationRunner, Mutant[] mutants, int tries, int seeds)
     {
-        // Run the unmutated projects first. If they fail, a kill would prove nothing.
-        var control = mutationRunner.RunUnchanged(mutants, ControlSeeds);
-        if (control.Property is not null)
+        var results = new ConcurrentQueue<MutantResult>();
+
+        // Seeds only compute, so mutants with one try share the cores. Tests and real processes have time limits, and
+        // run alone.
+        var concurrent = mutants.Where(mutant => mutant.IsSimulated && tries == 1).ToArray();
+        Parallel.ForEach(
+            Partitioner.Create(concurrent, EnumerablePartitionerOptions.NoBuffering),
+            new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
+            TestMutant);
+        foreach (var serial in mutants.Except(concurrent))
         {
-            Console.Error.WriteLine($"Without any mutation, seed {control.Seeds} fails: {control.Message}");
-            return false;
+            TestMutant(serial);
         }
 
-        var results = new List<MutantResult>();
-        foreach (var mutant in mutants)
+        Console.WriteLine(KillTable.Write(results.OrderBy(static each => each.Mutant.Name, StringComparer.Ordinal)));
+        foreach (var result in results.Where(static each => !each.IsKilled))
         {
-            results.Add(mutationRunner.Run(mutant, tries, seeds));
-            Console.Error.WriteLine(KillTable.RowOf(results[^1]));
-            foreach (var kill in results[^1].Tries.Where(static each => each.Property is not null).Take(1))
-            {
-                Console.Error.WriteLine($"    {kill.Property}: {kill.Message}");
-            }
+            Console.WriteLine(
+                result.Error is null ? $"Survived: {result.Mutant.Name}" : $"Invalid: {result.Mutant.Name}");
         }
 
-        Console.WriteLine(KillTable.Write(results));
-        Console.WriteLine($"{results.Count(static result => result.IsKilled)} of {results.Count} mutants killed.");
-        return results.TrueForAll(static result => result.IsKilled);
+        Console.WriteLine($"{results.Count(static each => each.IsKilled)} of {results.Count} mutants killed.");
+        return results.All(static each => each.IsKilled);
+
+        void TestMutant(Mutant mutant)
+        {
+            var tested = mutationRunner.Run(mutant, tries, seeds);
+            results.Enqueue(tested);
+            var kill = tested.Tries.FirstOrDefault(static each => each.Property is not null);
+            var detail = tested.Error ?? (kill is null ? "Survived." : $"{kill.Property}: {kill.Message}");
+            Console.Error.WriteLine($"{KillTable.RowOf(tested)}\n    {detail}");
+        }
     }
 
     private static void WriteNext(string directory)

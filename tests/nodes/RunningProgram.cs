@@ -123,6 +123,14 @@ internal sealed partial class RunningProgram : IDisposable
         }
     }
 
+    /// <summary>Returns the stacks of the .NET processes in a process tree. Each pauses for its dump.</summary>
+    public static async Task<string> DumpStacksAsync(int process)
+    {
+        using var stacks = new RunningProgram(Path.Combine(Checkout.Root, "tests", "stacks"), [$"{process}"]);
+        await stacks.ExitAsync(CancellationToken.None);
+        return stacks.Text;
+    }
+
     public void WriteLine(string line)
     {
         lock (_input)
@@ -166,7 +174,8 @@ internal sealed partial class RunningProgram : IDisposable
         var ended = _process.WaitForExitAsync(timeout.Token);
         if (await Task.WhenAny(awaited.Task, ended) == ended && !awaited.Task.IsCompleted)
         {
-            throw new InvalidOperationException($"The process did not print '{description}'. Output:\n{Text}");
+            throw new InvalidOperationException(
+                $"The process did not print '{description}'. Output:\n{Text}{await DumpStacksAsync()}");
         }
     }
 
@@ -189,7 +198,7 @@ internal sealed partial class RunningProgram : IDisposable
         }
         catch (OperationCanceledException e)
         {
-            throw new TimeoutException($"The process did not exit. Output:\n{Text}", e);
+            throw new TimeoutException($"The process did not exit. Output:\n{Text}{await DumpStacksAsync()}", e);
         }
 
         return new ProcessResult(ExitCode, _said.ToString(), _hasWarned.ToString());
@@ -231,7 +240,7 @@ internal sealed partial class RunningProgram : IDisposable
     public Task KillAsync()
     {
         _process.Kill();
-        return _process.WaitForExitAsync();
+        return EndAsync();
     }
 
     /// <summary>Limits the program's file size. Writes beyond the limit fail.</summary>
@@ -275,6 +284,8 @@ internal sealed partial class RunningProgram : IDisposable
 
         return start;
     }
+
+    private Task<string> DumpStacksAsync() => HasExited ? Task.FromResult("") : DumpStacksAsync(Id);
 
     private void Hear(StringBuilder heard, string? line)
     {

@@ -17,7 +17,7 @@ public sealed class AlertMonitorTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Scheduled")]
     public void A_week_with_minor_faults_and_one_outage_fires_one_alert()
     {
         var worker = Start("mail", TimeSpan.FromSeconds(2));

@@ -15,7 +15,7 @@ public sealed class CampaignTests
 
     [Theory]
     [InlineData(1, 1)]
-    [InlineData(20, 4, Traits = ["Category", "Slow"])]
+    [InlineData(20, 4, Traits = ["Category", "Scheduled"])]
     public async Task Seeds_violate_no_guarantee_and_give_the_same_result_in_another_process(int seeds, int repeated)
     {
         var elsewhere = RangeElsewhereAsync(repeated);
