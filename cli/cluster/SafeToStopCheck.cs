@@ -30,7 +30,7 @@ internal static class SafeToStopCheck
             context.Environment.Out.WriteLine(
                 may ? $"The cluster keeps quorum without {name}."
                 : cluster.Leader.Length == 0 ? "The cluster currently has no leader."
-                : $"The cluster would lose quorum without {name}: it needs {needed} nodes"
+                : $"The cluster would lose quorum without {name}: it needs {NumberText.Count(needed, "node")}"
                     + (absent.Length == 0 ? "."
                         : $", and {string.Join(", ", absent)} is unreachable, lagging, or has a bad disk."));
         }

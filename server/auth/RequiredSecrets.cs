@@ -22,7 +22,7 @@ internal static class RequiredSecrets
         return needs.Length == 0 ? null : string.Join(' ', needs)
             + " If the nodes have another secret, add this one as the second line of their secret file until "
             + "SETTING_UNREADABLE resolves. If it has leaked, configure the settings again instead. A fingerprint is "
-            + "the start of: head -1 SECRET-FILE | sha256sum";
+            + "the start of the output of 'head -1 SECRET-FILE | sha256sum'.";
     }
 
     private static string FormatNameList(string[] names) => string.Join(", ", names.Take(MaxListedSettings))

@@ -75,7 +75,8 @@ internal static class ApiErrors
         var names = string.Join(", ", unreachable);
         var why = members - unreachable.Count > members / 2
             ? "Try again soon."
-            : $"It needs {(members / 2) + 1} of its {members} members, but cannot reach {names}. Start them.";
+            : $"It needs {(members / 2) + 1} of its {members} members, but cannot reach {names}. Start them. If their "
+                + "data is lost, see 'schedd force-quorum --help'.";
         return new(
             StatusCode.Unavailable, ErrorReason.NoLeader, $"The cluster has no leader right now. {why}",
             ("retry_after_ms", RetryAfterMs), ("unreachable", names));

@@ -100,8 +100,7 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
         }
         catch (Exception e) when (e is InvalidDataException or CryptographicException or IOException)
         {
-            _alerts.RaiseOrResolve(
-                NodeAlerts.CredentialReloadFailed, $"{e.Message} This node will keep using its old keys.");
+            _alerts.RaiseOrResolve(NodeAlerts.CredentialReloadFailed, e.Message);
         }
     }
 
