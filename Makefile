@@ -12,8 +12,9 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
-  test-kubernetes test-gray test-guarantees check sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  bench-dashboard bench-keys bench-sustained bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
+  test-kubernetes test-gray test-guarantees soak soak-check check sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
+  bench-dashboard bench-keys bench-sustained bench-clients test-python test-node node-client packages docs docs-reference format public-api \
+  record-release sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
 # only, so that nodes and tests do not inherit them. The numbers are hexadecimal.
@@ -114,7 +115,7 @@ sim-black-box: build ## Run the simulator with the black-box checker: SEEDS=200
 
 MUTANTS ?=
 TRIES ?= 10
-mutants: build ## Run mutation tests: MUTANTS=all TRIES=10
+mutants: build ## Run mutation tests: MUTANTS="M04 S" TRIES=10
 	@$(OUTPUT)/Mutants/release/Sched.Tests.Mutants --tries $(TRIES) --seeds $(SEEDS) $(MUTANTS)
 
 MODE ?= long
@@ -129,14 +130,26 @@ test-guarantees: build ## Check the guarantees through every client, under fault
 	@test -f clients/node/dist/index.js || $(MAKE) --no-print-directory node-client
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style guarantees --secs $(SECS) --rounds $(ROUNDS) $(if $(SEED),--seed $(SEED))
 
+MINUTES ?= 120
+RATE ?= 3000
+SOAK ?= artifacts/soak
+soak: build ## Run a mixed load with kills, and plot the nodes' usage: MINUTES=120 RATE=3000 SOAK=artifacts/soak
+	@test -f clients/node/dist/index.js || $(MAKE) --no-print-directory node-client
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style soak --minutes $(MINUTES) --rate $(RATE) --out $(SOAK) $(ARGS)
+
+# Repeat the plot and the checks of the finished soak in SOAK.
+soak-check: build
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style soak-check --out $(SOAK)
+
 ROUNDS ?= 3
 # Upgrades this build to a simulated next version. FROM=baseline upgrades the commit in tests/upgrade-baseline to this build.
 test-upgrade: build ## Test a rolling upgrade and a rollback: ROUNDS=3 FROM=baseline
 ifeq ($(FROM),baseline)
 	@rm -rf artifacts/baseline && git worktree prune && git worktree add --detach artifacts/baseline $$(cat tests/upgrade-baseline)
-	@cd artifacts/baseline && $(DOTNET) build server/Server.csproj $(FAST) --property:RestoreLockedMode=true
-	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --rounds $(ROUNDS) \
-	  --baseline $(CURDIR)/artifacts/baseline/$(OUTPUT)/Server/release/schedd
+	@cd artifacts/baseline && for program in server/Server.csproj cli/Cli.csproj; do \
+	  $(DOTNET) build $$program $(FAST) --property:RestoreLockedMode=true || exit 1; \
+	done
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --rounds $(ROUNDS) --baseline artifacts/baseline/$(OUTPUT)
 	@git worktree remove --force artifacts/baseline
 else ifdef FROM
 	$(error FROM must be 'baseline' or unset, not '$(FROM)')
@@ -256,6 +269,12 @@ test-clients: build
 	@cd artifacts/release && SCHED_NODE=$(CURDIR)/$(OUTPUT)/Server/release/schedd \
 	  $(OUTPUT)/Integration/release/Sched.Tests.Integration $(CLIENTS)
 	@git worktree remove --force artifacts/release
+
+# Record this version's log, protocol, .NET API, data directory and backup, with which later builds must be compatible.
+record-release: export SCHED_RECORD = $(shell sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' Directory.Build.props)
+record-release: build
+	@$(OUTPUT)/Unit/release/Sched.Tests.Unit -class "*.FeatureLevelTests" -class "*.ProtocolTests" -class "*.PublicApiTests"
+	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -class "*.ReleasedDirectoryTests"
 
 # Update the PublicAPI.*.txt baselines.
 public-api: restore

@@ -24,12 +24,17 @@ publish() {
     cp "$dotnet/ThirdPartyNotices.txt" "$3/DOTNET-THIRD-PARTY.txt"
 }
 
+# archive DIR NAME: writes the directory to NAME.tar.gz, without this machine's users, umask and times.
+archive() {
+    tar --create --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@$SOURCE_DATE_EPOCH" \
+        --directory "$(dirname "$1")" "$(basename "$1")" | gzip --no-name >"$out/$2.tar.gz"
+}
+
 # schedctl RUNTIME OPTION...: writes an archive with schedctl alone, a single file.
 schedctl() {
     publish cli/Cli.csproj "$1" "$work/$1/schedctl" "${@:2}"
     cp LICENSE "$work/$1/schedctl"
-    tar --create --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" \
-        --directory "$work/$1" schedctl | gzip --no-name >"$out/schedctl-$version-$1.tar.gz"
+    archive "$work/$1/schedctl" "schedctl-$version-$1"
 }
 
 # The node brings its own .NET. schedctl is machine code, which can only be made for the system of this machine. For the
@@ -37,7 +42,8 @@ schedctl() {
 publish server/Server.csproj "$runtime" "$work/schedd" --self-contained --property:PublishReadyToRun=true
 schedctl "$runtime" --property:PublishAot=true
 if [[ $runtime == linux-x64 ]]; then
-    cp artifacts/packages/{*."$version".nupkg,schedclient-"$version"{-py3-none-any.whl,.tgz}} "$out"
+    cp artifacts/packages/{*."$version".nupkg,schedclient-"$version".tgz} "$out"
+    cp "artifacts/packages/schedclient-${version/-rc./rc}-py3-none-any.whl" "$out" # Python writes 1.2.3rc1.
     for other in osx-arm64 win-x64; do
         schedctl $other --self-contained --property:PublishReadyToRun=true --property:PublishReadyToRunComposite=false \
             --property:PublishSingleFile=true --property:EnableCompressionInSingleFile=true
@@ -45,6 +51,14 @@ if [[ $runtime == linux-x64 ]]; then
 fi
 
 native=$work/$runtime/schedctl/schedctl
+
+# The server archive unpacks to 'sched', because the units expect the programs in /opt/sched.
+cp -r "$work/schedd" "$work/sched"
+cp "$native" deploy/*.service LICENSE "$work/sched"
+find "$work/sched" -type f -exec chmod 644 {} +
+chmod 755 "$work"/sched/{schedd,schedctl}
+archive "$work/sched" "sched-$version-$runtime"
+
 deploy/deb/build.sh "$work/schedd" "$native" "$version" "$out"
 deploy/image/build.py "$work/schedd" "$native" "$version" \
     "$out/sched-$version-$runtime-image.tar"

@@ -1,17 +1,35 @@
-# A tag such as v0.1.0 becomes a draft release with all packages. A maintainer reviews and publishes it.
-# Publishing pushes the image to ghcr.io/OWNER/sched and the chart to ghcr.io/OWNER/charts/sched.
+# A tag such as v1.2.3 or v1.2.3-rc.1 becomes a draft release with all packages. A maintainer reviews and publishes it.
+# Publishing pushes the image and the chart to the GitHub container registry of this repository's owner.
 name: release
 on:
   push: {tags: ["v*"]}
   release: {types: [published]}
 permissions: {contents: write}
 jobs:
-  draft:
+  check:
     if: github.event_name == 'push'
     runs-on: ubuntu-24.04
+    permissions: {contents: read}
     steps:
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes-from-tag
-        env: {GH_TOKEN: "${{ github.token }}"}
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/setup-dotnet@v4
+        with: {global-json-file: global.json}
+      - name: Check that the tag is the version
+        run: |
+          version=$(dotnet msbuild server/Server.csproj -getProperty:Version)
+          [[ $GITHUB_REF_NAME == "v$version" ]] ||
+            { echo "The tag is $GITHUB_REF_NAME, but Directory.Build.props has $version. Tag v$version." >&2; exit 1; }
+      - run: .ci/audit
+  draft:
+    needs: check
+    runs-on: ubuntu-24.04
+    steps:
+      # gh reads the notes from the tag in a local clone.
+      - uses: actions/checkout@v4
+        with: {ref: "${{ github.ref }}", persist-credentials: false}
+      - run: gh release create "$GITHUB_REF_NAME" --draft --prerelease="$PRERELEASE" --verify-tag --notes-from-tag
+        env: {GH_TOKEN: "${{ github.token }}", PRERELEASE: "${{ contains(github.ref_name, '-') }}"}
   packages:
     needs: draft
     strategy:
@@ -28,7 +46,19 @@ jobs:
       # 'gh attestation verify FILE' then shows which commit and workflow built a file.
       - uses: actions/attest-build-provenance@v2
         with: {subject-path: "artifacts/dist/*"}
-      - run: gh release upload "$GITHUB_REF_NAME" artifacts/dist/* --clobber
+      # There is no signing key: Sigstore certifies this workflow and tag. See docs/operate/install.md.
+      - uses: sigstore/cosign-installer@v4.0.0
+      - name: Sign the checksums, and verify the signature
+        working-directory: artifacts/dist
+        run: |
+          for checksums in SHA256SUMS-*; do
+            bundle=$RUNNER_TEMP/$checksums.sigstore.json
+            cosign sign-blob "$checksums" --bundle "$bundle" --yes
+            cosign verify-blob "$checksums" --bundle "$bundle" \
+              --certificate-identity "$GITHUB_SERVER_URL/$GITHUB_WORKFLOW_REF" \
+              --certificate-oidc-issuer https://token.actions.githubusercontent.com
+          done
+      - run: gh release upload "$GITHUB_REF_NAME" artifacts/dist/* "$RUNNER_TEMP"/*.sigstore.json --clobber
         env: {GH_TOKEN: "${{ github.token }}"}
   registry:
     if: github.event_name == 'release'

@@ -86,6 +86,14 @@ internal static class BackupCommands
         }
     }
 
+    /// <summary>The last minor version that can restore a backup: two after the version that wrote it.</summary>
+    /// <param name="version">A semantic version, such as <c>1.2.3-rc.1+27b8be95af</c>.</param>
+    /// <returns>A major and a minor version, such as <c>1.4</c>; empty if the version is invalid.</returns>
+    internal static string LastVersionFor(string version) =>
+        !Version.TryParse(version.Split('-', '+')[0], out var made) ? ""
+        : made.Major == 0 ? "1.1" // 1.0 directly follows 0.1.
+        : $"{made.Major}.{made.Minor + 2}";
+
     private static BackupHeader Check(string path)
     {
         using var backup = new BackupReader(path);
@@ -108,7 +116,7 @@ internal static class BackupCommands
                 ["unfinished_jobs"] = head.UnfinishedJobs,
                 ["bytes"] = bytes,
                 ["version"] = head.Version,
-                ["restorable_up_to"] = LastVersionFor(head),
+                ["restorable_up_to"] = LastVersionFor(head.Version),
             });
         }
         else
@@ -116,14 +124,8 @@ internal static class BackupCommands
             context.Printer.Facts(
                 ("file", path), ("cluster", $"{head.Cluster} ({head.ClusterId})"), ("time", clock),
                 ("unfinished jobs", NumberText.Count(head.UnfinishedJobs)), ("size", ClusterOutput.Bytes(bytes)),
-                ("version", head.Version), ("restored by", $"versions up to {LastVersionFor(head)}"),
+                ("version", head.Version), ("restored by", $"versions up to {LastVersionFor(head.Version)}"),
                 ("excludes", "job output"));
         }
     }
-
-    // The last version that can restore this backup: two minor versions after the version that wrote it.
-    private static string LastVersionFor(BackupHeader head) =>
-        Version.TryParse(head.Version.Split('+')[0], out var made)
-        ? $"{made.Major}.{made.Minor + 2}"
-        : "";
 }

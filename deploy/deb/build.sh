@@ -39,7 +39,11 @@ gzip -9n "$man"/man?/* "$doc/changelog"
 
 install "$here"/{postinst,prerm,postrm} "$root/DEBIAN"
 size=$(du -sk --apparent-size "$root" | cut -f1)
-sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/" "$here/control" >"$root/DEBIAN/control"
+
+# dpkg sorts 1.2.3~rc.1 before 1.2.3, but 1.2.3-rc.1 after it. The file name keeps the hyphen: GitHub renames a release
+# file that has a tilde, and the checksums would no longer name it.
+sed "s/@VERSION@/${version/-/\~}/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/" "$here/control" \
+    >"$root/DEBIAN/control"
 (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"
 find "$root" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} +
 

@@ -7,7 +7,7 @@ internal static class BuildInfo
 {
     private const int CommitHashLength = 10;
 
-    /// <summary>The server version followed by the start of the commit hash, such as <c>0.1.0+27b8be95af</c>.</summary>
+    /// <summary>The server version followed by the start of the commit hash, such as <c>1.2.3+27b8be95af</c>.</summary>
     public static string Version { get; } = ShortenCommitHash(
         typeof(BuildInfo).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion);
 

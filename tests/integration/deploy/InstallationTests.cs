@@ -69,12 +69,13 @@ public sealed class InstallationTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Three_machines_are_installed_and_upgraded_without_downtime()
     {
         Assert.SkipWhen(_rejection is not null, _rejection ?? "");
-        if (ForSystemd.Scripts("Set up three nodes") is not [var install, var begin, var join, var status])
+        if (ForSystemd.Scripts("Set up three nodes") is not
+            [var install, var begin, var join, var status, var checkSettings, ..])
         {
             throw new InvalidDataException("The page has other steps now.");
         }
 
-        await _machines[0].RunAsync(install + begin);
+        await _machines[0].RunAsync(install + begin + checkSettings);
         var secret = await _machines[0].RunAsync("cat /etc/sched/secret");
         foreach (var machine in _machines.Skip(1))
         {

@@ -61,7 +61,7 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
     }
 
     [Fact]
-    public async Task The_nightly_backup_runs_as_the_worker_user()
+    public async Task The_nightly_backup_is_not_readable_by_other_jobs()
     {
         if (Scripts("Take a backup") is not [var manually, var verify]
             || Scripts("Schedule nightly backups") is not [var prepare, var tryIt])
@@ -75,9 +75,11 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
         // root's backup file.
         await machines[1].RunAsync(manually);
         var made = await machines[1].RunAsync(
-            $"{tryIt}find /var/backups/sched -user sched-worker -newer /etc/sched/jobs/backups");
+            $"{tryIt}find /var/backups/sched -user sched-backup -newer /etc/sched/jobs/backups");
 
         Assert.Matches(@"\n/var/backups/sched/sched-20\d\d", made);
+        await machines[1].RunAsync(
+            "runuser -u sched-worker -- test ! -r /var/backups/sched -a ! -r /etc/sched/backups.token");
     }
 
     [Fact]

@@ -115,6 +115,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Two_restores_of_one_backup_never_issue_the_same_fencing_token()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -166,6 +167,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task After_force_quorum_the_last_node_continues_and_the_old_majority_cannot_rejoin()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -29,6 +29,7 @@ public sealed class CronCutoverTests(OneNode node) : IClassFixture<OneNode>
     private string Lines => Path.Combine(node.Dir, "lines");
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_minute_runs_once_during_a_migration_and_its_rollback()
     {
         var (before, added) = ($"MAILTO=ops\n{LineOf("a")}@reboot x\n", LineOf("b"));

@@ -18,6 +18,7 @@ public sealed class DevNodeTests : IDisposable
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Applications_share_a_node_that_exits_with_them_and_keeps_its_jobs()
     {
         using var first = Start("Development");

@@ -134,8 +134,5 @@ public sealed class ExternalProjectDir : IAsyncLifetime, ICollectionFixture<Exte
         ("NUGET_PACKAGES", Path.Combine(_directory, "installed")),
         ("NUGET_FALLBACK_PACKAGES", Programs.InstalledPackages),
         ("XDG_DATA_HOME", Path.Combine(_directory, "data")),
-
-        // On a busy machine, starting the development node can take longer than the default submit timeout of 5 s.
-        ("Sched__Timeout", "00:01:00"),
     ];
 }

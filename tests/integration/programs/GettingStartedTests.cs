@@ -55,7 +55,7 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
 
         using var hosts = new NetworkHosts(1);
         using var reader = hosts.Start(1, "bash", "-ec", shell.ToString());
-        var end = await reader.EndAsync(TimeSpan.FromMinutes(5));
+        var end = await reader.EndAsync();
 
         Assert.True(end.ExitCode == 0, end.Text);
         Assert.Contains("hello from first, token ", end.Text, StringComparison.Ordinal);

@@ -58,7 +58,7 @@ public sealed class NativeShopTests(ExternalProjectDir outside, OneNode node) : 
             ("Program.cs", program + Json),
             ("Shipping.cs", shipping),
             ("NativeShop.csproj", ExternalProjectDir.Project(
-                Native, """<PackageReference Include="Sched.Hosting" Version="*" />""")
+                Native, """<PackageReference Include="Sched.Hosting" Version="*-*" />""")
                 .Replace("Microsoft.NET.Sdk", "Microsoft.NET.Sdk.Web", StringComparison.Ordinal)));
         await outside.RunAsync(directory, "publish", "--output", "native");
 

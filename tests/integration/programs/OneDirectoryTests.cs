@@ -11,6 +11,7 @@ public sealed class OneDirectoryTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_single_node_needs_only_a_directory_and_does_not_bootstrap_again_if_it_is_lost()
     {
         Assert.SkipUnless(NetworkHosts.ArePossible, "It takes root to make hosts.");

@@ -61,8 +61,9 @@ public sealed class PlatformPackageTests(ExternalProjectDir outside)
     public async Task The_installed_tools_run_a_job()
     {
         var tools = outside.NewDirectory("tools");
-        await outside.RunAsync(tools, "tool", "install", "--tool-path", ".", "--source", outside.Feed, "schedd");
-        await outside.RunAsync(tools, "tool", "install", "--tool-path", ".", "--source", outside.Feed, "schedctl");
+        string[] install = ["tool", "install", "--tool-path", ".", "--prerelease", "--source", outside.Feed];
+        await outside.RunAsync(tools, [.. install, "schedd"]);
+        await outside.RunAsync(tools, [.. install, "schedctl"]);
         var api = $"127.0.0.1:{Ports.Hold()}";
 
         using var node = new RunningProgram($"{tools}/schedd", ["--dev", "--api", api]);
@@ -118,5 +119,5 @@ public sealed class PlatformPackageTests(ExternalProjectDir outside)
         Assert.Contains(job.Trim(), end.Out.Split("Jobs: ")[1], StringComparison.Ordinal);
     }
 
-    private static string Reference(string package) => $"""<PackageReference Include="{package}" Version="*" />""";
+    private static string Reference(string package) => $"""<PackageReference Include="{package}" Version="*-*" />""";
 }

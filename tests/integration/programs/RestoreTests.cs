@@ -22,6 +22,7 @@ public sealed class RestoreTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Scheduled")]
     public async Task A_restored_node_waits_for_old_members_that_its_settings_do_not_list(bool isMoved)
     {
         var (first, second) = (await StartFirstAsync(), await JoinAsync(1));
@@ -148,6 +149,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task The_first_node_is_replaced_at_a_new_address_with_the_command_that_it_logs()
     {
         ScheddNode[] nodes = [await StartFirstAsync(), await JoinAsync(1), await JoinAsync(2)];
@@ -166,6 +168,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Work_of_the_pause_counts_from_the_real_time()
     {
         const string Aged = "'retry':{'max_age':'1h','delays':['30m']}";

@@ -13,7 +13,7 @@ public sealed class TwoProgramsTests(ExternalProjectDir outside)
     private const string OldCompiler =
         """<PackageReference Include="Microsoft.Net.Compilers.Toolset" Version="4.14.0" />""";
 
-    private const string Package = """<PackageReference Include="Sched.Hosting" Version="*" />""";
+    private const string Package = """<PackageReference Include="Sched.Hosting" Version="*-*" />""";
 
     private const string Messages = """
         namespace Shop;

@@ -9,6 +9,7 @@ public sealed class AuditTests
     private static readonly string[] Often = ["--checkpoint-entries", "40", "--checkpoint-min-interval-ms", "0"];
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Every_leader_has_the_same_audit_log_even_after_a_restart()
     {
         using var cluster = await ScheddCluster.StartAsync(3, Often);

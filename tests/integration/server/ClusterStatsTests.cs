@@ -14,6 +14,7 @@ public sealed class ClusterStatsTests
     private static readonly string[] Small = ["--checkpoint-entries", "30", "--checkpoint-min-interval-ms", "0"];
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Stats_are_equal_on_all_nodes_and_after_a_restart()
     {
         using var cluster = await ScheddCluster.StartAsync(3, Small);

@@ -25,6 +25,7 @@ public sealed class OutputTests(OneNode shared)
         KillWhilePrintingAsync(jobs: 20, bytes: 300_000, submits: 0);
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public Task Large_output_under_load_is_intact_after_the_leader_is_killed() =>
         KillWhilePrintingAsync(jobs: 300, bytes: 1_000_000, submits: 20_000);
 

@@ -35,6 +35,7 @@ public sealed class SetupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Three_hosts_form_one_cluster_and_none_bootstraps_again_after_disk_loss()
     {
         Assert.Contains($"schedd setup --join {_net}.1\n", await SetUpAsync("n1"), StringComparison.Ordinal);

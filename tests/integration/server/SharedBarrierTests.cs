@@ -13,25 +13,24 @@ public sealed class SharedBarrierTests
     private const int Readers = 16;
     private const long Barriers = 500_000;
 
-    // The barriers take about 10 s on two idle cores. If the spinning thread shares a core with the readers, each
-    // barrier costs a time slice instead.
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(20);
+    // The barriers take about 10 s on two idle cores.
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     [Fact]
     public async Task Each_reader_gets_a_barrier_that_started_after_its_call()
     {
         using var log = new CountingLog();
         var (barrier, scheduler) = (new SharedBarrier(log), new SerialScheduler(usesThreadPool: true));
-        using var deadline = new CancellationTokenSource(MaxDuration);
 
-        var outdated = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => ReadAsync()));
+        var outdated = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => ReadAsync()))
+            .WaitAsync(Timeout, TestContext.Current.CancellationToken);
 
         Assert.Equal(0, outdated.Sum());
 
         async Task<int> ReadAsync()
         {
             var count = 0;
-            while (count == 0 && log.Begun < Barriers && !deadline.IsCancellationRequested)
+            while (count == 0 && log.Begun < Barriers)
             {
                 await scheduler.RunAsync(async () =>
                 {
@@ -103,6 +102,11 @@ public sealed class SharedBarrierTests
                     }
 
                     asked.SetResult();
+                }
+                else
+                {
+                    // If this thread shares a core with the readers, each barrier would otherwise cost a time slice.
+                    Thread.Yield();
                 }
             }
         }

@@ -122,6 +122,6 @@ public sealed class StartupErrorTests
         var (code, text) = await ScheddProcess.RunAsync("--version");
 
         Assert.Equal(0, code);
-        Assert.Matches(@"^\d+\.\d+\.\d+(\+[0-9a-f]{10})?\n$", text);
+        Assert.Matches(@"^\d+\.\d+\.\d+(-rc\.\d+)?(\+[0-9a-f]{10})?\n$", text);
     }
 }

@@ -17,6 +17,7 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
         Environment.GetEnvironmentVariable("SCHED_KILL_ROUNDS") ?? "15", CultureInfo.InvariantCulture);
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Leaders_killed_while_they_send_large_entries_lose_nothing()
     {
         var seed = int.Parse(

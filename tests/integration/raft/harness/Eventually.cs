@@ -1,3 +1,4 @@
+using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Raft;
@@ -9,6 +10,8 @@ internal static class Eventually
     // machine.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(20);
+
+    private static int _timeoutCount;
 
     /// <summary>
     /// Asserts that a condition stays false for the given time. Choose a time much longer than the unwanted event would
@@ -39,7 +42,11 @@ internal static class Eventually
         {
             if (TimeProvider.System.GetElapsedTime(start) > (timeout ?? Limit))
             {
-                throw new TimeoutException($"It never came true: {what}.");
+                // A dump pauses the nodes of the other running tests too, so only the first timeout takes one.
+                var stacks = Interlocked.Increment(ref _timeoutCount) == 1
+                    ? await RunningProgram.DumpStacksAsync(Environment.ProcessId)
+                    : "";
+                throw new TimeoutException($"It never came true: {what}.\n{stacks}");
             }
 
             await pulse.WaitForNextTickAsync(TestContext.Current.CancellationToken);

@@ -52,6 +52,7 @@ public sealed class NotificationTests(OneNode node) : IClassFixture<OneNode>, IA
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_channel_is_notified_once_when_an_alert_fires_and_once_when_it_resolves()
     {
         var server = new V1.SmtpServer { Address = _mail.Address, From = "sched@shop.example" };

@@ -21,6 +21,7 @@ public sealed class KilledBatchTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task No_job_is_added_twice_and_the_follow_up_runs_once()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -30,6 +30,7 @@ public sealed class AddressTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Addresses_can_change_one_node_at_a_time()
     {
         using var cluster = await ScheddCluster.StartAsync(3);
@@ -103,6 +104,7 @@ public sealed class AddressTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task An_original_that_returns_while_its_copy_runs_exits_and_waits()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -17,6 +17,7 @@ public sealed class ClockSkewTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task An_operator_confirms_the_majoritys_time_not_the_leaders()
     {
         await StartAsync("--bootstrap");
@@ -47,6 +48,7 @@ public sealed class ClockSkewTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_time_confirmed_by_mistake_can_be_rewound()
     {
         await StartAsync("--bootstrap");
@@ -114,6 +116,7 @@ public sealed class ClockSkewTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Clocks_corrected_soon_after_startup_cause_no_early_runs()
     {
         await StartAsync("--bootstrap");

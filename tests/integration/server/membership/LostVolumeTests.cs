@@ -17,6 +17,7 @@ public sealed class LostVolumeTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Only_the_first_member_creates_a_cluster_and_only_when_all_members_are_empty()
     {
         var (first, second, third) = (_cluster[0], _cluster[1], _cluster[2]);

@@ -106,6 +106,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_member_that_lost_its_disk_is_replaced_at_its_new_address()
     {
         using var cluster = await ScheddCluster.StartAsync(3, Often);
@@ -135,6 +136,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_member_is_replaced_by_another_machine_and_its_directory_is_not_opened_again()
     {
         using var cluster = await ScheddCluster.StartAsync(2, Often);
@@ -205,6 +207,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_new_node_with_the_ID_of_a_current_or_removed_member_is_rejected()
     {
         using var cluster = new ScheddCluster(4);

@@ -46,6 +46,7 @@ public sealed class WaitingNodeTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task The_next_leader_finishes_an_automatic_replacement_and_the_node_is_ready_only_afterwards()
     {
         string[] settings = ["--auto-replace", .. Often];

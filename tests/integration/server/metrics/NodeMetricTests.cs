@@ -20,6 +20,7 @@ public sealed partial class NodeMetricTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Metrics_follow_requests_backups_and_leader_changes()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -80,6 +80,7 @@ public sealed partial class PrometheusTests
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Queries_stay_in_range_across_leader_changes_and_each_failure_fires_its_rule()
     {
         using var cluster = new ScheddCluster(3);

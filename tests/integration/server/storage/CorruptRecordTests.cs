@@ -22,6 +22,7 @@ public sealed class CorruptRecordTests
     };
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_corrupt_leader_raises_the_alert_and_transfers_the_leadership_each_time()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -4,8 +4,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>
-/// This version must open the data directories and restore the backups of released versions. SCHED_RECORD=0.2 records
-/// the fixtures for a new release.
+/// This version must open the data directories and restore the backups of released versions.
+/// <c>make record-release</c> records the fixtures for a new release.
 /// </summary>
 public sealed class ReleasedDirectoryTests
 {
@@ -20,7 +20,6 @@ public sealed class ReleasedDirectoryTests
         schedctl job get ended --wait
         kill $!
         wait
-        schedctl backup backup
         """;
 
     private const string Look = """
@@ -29,12 +28,14 @@ public sealed class ReleasedDirectoryTests
         schedctl schedule get nightly | grep '0 2 \* \* \*'
         """;
 
+    private const string Unfinished = "waits";
+
     private static readonly string Dir = Path.Combine(Checkout.Root, "tests/integration/server/releases");
 
     public static TheoryData<string> Releases =>
     [
-        .. Directory.GetFiles(Dir).Select(static path => Path.GetFileName(path)),
-        .. Environment.GetEnvironmentVariable("SCHED_RECORD") is { } release ? [$"{release}.tar.gz"] : (string[])[],
+        .. Directory.GetFiles(Dir).Select(static path => Path.GetFileName(path)).Union(
+            Environment.GetEnvironmentVariable("SCHED_RECORD") is { } release ? [$"{release}.tar.gz"] : (string[])[]),
     ];
 
     [Theory, MemberData(nameof(Releases))]
@@ -47,10 +48,15 @@ public sealed class ReleasedDirectoryTests
             await RecordAsync(data);
         }
 
+        var levelTwo = release == "0.1.tar.gz" ? null : new LevelTwoData(node.Invoker);
         await RunAsync(cluster, $"tar -xf {data}");
         node.Start(cluster.Members);
         await cluster.LeaderAsync();
         await RunAsync(cluster, Look);
+        if (levelTwo is not null)
+        {
+            await levelTwo.CheckAsync(Unfinished);
+        }
 
         node.Process.Kill();
         Directory.Delete(node.Directory, recursive: true);
@@ -58,12 +64,19 @@ public sealed class ReleasedDirectoryTests
         node.Start(cluster.Members);
         await cluster.LeaderAsync();
         await RunAsync(cluster, Look);
+        if (levelTwo is not null)
+        {
+            await levelTwo.CheckAsync(Unfinished);
+            await levelTwo.CheckTimedAsync();
+        }
     }
 
     private static async Task RecordAsync(string path)
     {
         using var cluster = await ScheddCluster.StartAsync(1);
         await RunAsync(cluster, Fill);
+        await new LevelTwoData(cluster[0].Invoker).CreateAsync(Unfinished);
+        await RunAsync(cluster, "schedctl backup backup");
         cluster[0].Process.Signal(UnixSignal.Terminate);
         await cluster[0].Process.EndAsync();
         await RunAsync(cluster, $"tar -czf {path} --owner=0 --group=0 {cluster[0].Name} backup");

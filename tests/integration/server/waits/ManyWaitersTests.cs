@@ -18,6 +18,7 @@ public sealed class ManyWaitersTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public Task Each_of_300_waiters_gets_its_result_once_although_the_leader_is_killed() => KillLeaderAsync(300, 10);
 
     [Fact]

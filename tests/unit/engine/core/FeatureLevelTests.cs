@@ -11,7 +11,7 @@ namespace Sched.Tests.Engine;
 
 /// <summary>
 /// At a given feature level, this build must behave like the released versions, or nodes would diverge during an
-/// upgrade. Set SCHED_RECORD=0.2 to record the log of a new release.
+/// upgrade. <c>make record-release</c> records the log of a new release.
 /// </summary>
 public sealed class FeatureLevelTests
 {

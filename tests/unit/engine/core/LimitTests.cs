@@ -395,7 +395,7 @@ public sealed partial class LimitTests
     public static IEnumerable<TheoryDataRow<string>> Names =>
         typeof(Limits).GetFields().Where(static limit => limit.IsLiteral).Select(static limit =>
             limit.Name is nameof(Limits.MaxApiTokens) or nameof(Limits.MaxRetainedBatchesPerNamespace)
-                ? new TheoryDataRow<string>(limit.Name).WithTrait("Category", "Slow")
+                ? new TheoryDataRow<string>(limit.Name).WithTrait("Category", "Scheduled")
                 : new TheoryDataRow<string>(limit.Name));
 
     [Theory, MemberData(nameof(Names))]

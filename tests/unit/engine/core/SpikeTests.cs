@@ -105,7 +105,7 @@ public sealed class SpikeTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Scheduled")]
     public void Forty_thousand_queues_due_in_one_minute_keep_each_entry_within_the_limit()
     {
         const int queues = 40_000;

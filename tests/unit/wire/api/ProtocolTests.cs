@@ -1,14 +1,17 @@
 using Google.Api;
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sched.Tests.Architecture;
 using Sched.V1;
+using Sched.Wire.Api.Json;
 using Xunit;
+using ProtoField = Google.Protobuf.Reflection.FieldDescriptorProto.Types;
 
 namespace Sched.Tests.Unit.Api;
 
 /// <summary>
 /// Clients may lag the cluster by months, and node versions differ during an upgrade, so nothing may be removed from a
-/// released .proto file. SCHED_RECORD=0.2 records the protocol of a new release.
+/// released .proto file. <c>make record-release</c> records the protocol of a new release.
 /// </summary>
 public sealed class ProtocolTests
 {
@@ -37,6 +40,59 @@ public sealed class ProtocolTests
             StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("add a field", false)]
+    [InlineData("remove the field", true)]
+    [InlineData("rename the field", true)]
+    [InlineData("renumber the field", true)]
+    [InlineData("change the field's type", true)]
+    [InlineData("repeat the field", true)]
+    [InlineData("renumber the enum value", true)]
+    [InlineData("remove the RPC", true)]
+    [InlineData("stream the response", true)]
+    public void Only_an_addition_keeps_every_recorded_line(string change, bool isBreaking) =>
+        Assert.Equal(isBreaking, Of(Example("")).Except(Of(Example(change))).Any());
+
+    private static FileDescriptor Example(string change)
+    {
+        var field = new FieldDescriptorProto
+        {
+            Name = change == "rename the field" ? "name" : "id",
+            Number = change == "renumber the field" ? 2 : 1,
+            Type = change == "change the field's type" ? ProtoField.Type.Int64 : ProtoField.Type.String,
+            Label = change == "repeat the field" ? ProtoField.Label.Repeated : ProtoField.Label.Optional,
+        };
+        FieldDescriptorProto[] fields = change switch
+        {
+            "add a field" => [field, new FieldDescriptorProto(field) { Name = "note", Number = 2 }],
+            "remove the field" => [],
+            _ => [field],
+        };
+        var method = new MethodDescriptorProto
+        {
+            Name = "Get",
+            InputType = ".example.Item",
+            OutputType = ".example.Item",
+            ServerStreaming = change == "stream the response",
+        };
+        MethodDescriptorProto[] methods = change == "remove the RPC" ? [] : [method];
+        EnumValueDescriptorProto[] values =
+        [
+            new() { Name = "UNSPECIFIED", Number = 0 },
+            new() { Name = "DONE", Number = change == "renumber the enum value" ? 2 : 1 },
+        ];
+        var file = new FileDescriptorProto
+        {
+            Name = "example.proto",
+            Package = "example",
+            Syntax = "proto3",
+            MessageType = { new DescriptorProto { Name = "Item", Field = { fields } } },
+            EnumType = { new EnumDescriptorProto { Name = "State", Value = { values } } },
+            Service = { new ServiceDescriptorProto { Name = "Items", Method = { methods } } },
+        };
+        return FileDescriptor.BuildFromByteStrings([file.ToByteString()])[0];
+    }
+
     // One line per RPC, field and enum value.
     private static IEnumerable<string> Protocol() =>
         from type in typeof(Cluster).Assembly.GetTypes()
@@ -44,15 +100,25 @@ public sealed class ProtocolTests
         let file = type.GetProperty("Descriptor")?.GetValue(null) as FileDescriptor
         where file?.Package == "sched.v1"
         orderby file.Name
-        from line in file.Services.SelectMany(static service => service.Methods).Select(Of)
-            .Concat(file.MessageTypes.SelectMany(Of))
-            .Concat(file.EnumTypes.SelectMany(Of))
+        from line in Of(file)
         select line;
+
+    private static IEnumerable<string> Of(FileDescriptor file) =>
+        file.Services.SelectMany(static service => service.Methods).Select(Of)
+            .Concat(file.MessageTypes.SelectMany(Of))
+            .Concat(file.EnumTypes.SelectMany(Of));
 
     private static IEnumerable<string> Of(MessageDescriptor message) =>
         message.Fields.InFieldNumberOrder().Select(Of)
+            .Concat(JsonShapeOf(message))
             .Concat(message.NestedTypes.SelectMany(Of))
             .Concat(message.EnumTypes.SelectMany(Of));
+
+    // Inlining a message, or no longer inlining it, moves its fields in JSON.
+    private static IEnumerable<string> JsonShapeOf(MessageDescriptor message) =>
+        from field in message.Fields.InFieldNumberOrder()
+        where field.FieldType == FieldType.Message
+        select $"{field.FullName} is {(JsonShape.IsInline(field) ? "inline" : "nested")} in JSON";
 
     private static IEnumerable<string> Of(EnumDescriptor words) =>
         words.Values.Select(word => $"{words.FullName}.{word.Name} = {word.Number}");

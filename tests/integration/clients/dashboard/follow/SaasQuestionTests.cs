@@ -31,6 +31,7 @@ public sealed class SaasQuestionTests(Browser browser) : IClassFixture<Browser>,
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Four_questions_take_at_most_three_clicks_on_accessible_views()
     {
         await using var window = await browser.OpenAsync(_node.Address);

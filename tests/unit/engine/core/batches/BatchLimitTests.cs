@@ -50,7 +50,7 @@ public sealed class BatchLimitTests
             engine.Engine.History.ListPendingFollowUps(2).Select(owed => owed.Kind));
     }
 
-    [Fact, Trait("Category", "Slow")]
+    [Fact, Trait("Category", "Scheduled")]
     public void Opening_a_batch_does_not_scan_finished_batches_and_evicts_the_oldest()
     {
         using var cluster = new NearLimitEngine();

@@ -111,7 +111,7 @@ public sealed class KeyWeightTests : IDisposable
     public void Each_weight_gets_its_share_among_many_keys() => CheckShares(keyCount: 2_000, startCount: 20_000);
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Scheduled")]
     public void Each_weight_gets_its_share_of_a_million_starts() =>
         CheckShares(keyCount: 100_000, startCount: 1_000_000);
 

@@ -52,7 +52,7 @@ public sealed class RestrictionTests : IDisposable
         Assert.Equal(ResultCode.TokenRevoked, _engine.Apply(put).Code);
     }
 
-    [Fact, Trait("Category", "Slow")]
+    [Fact, Trait("Category", "Scheduled")]
     public void An_API_token_evicts_the_oldest_login_from_a_full_table()
     {
         for (var i = 0; i < Limits.MaxApiTokens; i++)
