@@ -32,18 +32,28 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
 
     public int Rejected { get; private set; }
 
-    /// <summary>Recovers the jobs in order. Returns the lines that were sent, with the cluster's responses.</summary>
+    /// <summary>
+    /// Recovers the jobs in order. None of them may be the parent of another. Returns the lines that were sent, with
+    /// the cluster's responses.
+    /// </summary>
     public async Task<(JobLine Line, SubmitResult Result)[]> SubmitAsync(
         IReadOnlyList<JobLine> lines, CancellationToken stop)
     {
         _singleAttemptQueues ??= await PrepareAsync(stop);
-        var sent = new List<(JobLine, SubmitResult)>();
-        foreach (var part in SplitAfterParents(lines))
+        var originals = await Task.WhenAll(lines.Select(line => FindAsync(context.Client, line.Job.Id, stop)));
+        var parents = await Task.WhenAll(lines.Select(new ParentFinder(context.Client, stop).FindAsync));
+        var skips = lines.Select((line, i) => WhySkip(line, originals[i]) ?? WhyReject(parents[i])).ToArray();
+        var sent = lines.Index().Where(each => skips[each.Index] is null).ToArray();
+        var results = await context.Client.SubmitManyAsync(
+            [.. sent.Select(each => CopyOf(each.Item.Job, parents[each.Index]))], stop);
+        var next = 0;
+        for (var i = 0; i < lines.Count; i++)
         {
-            sent.AddRange(await SubmitPartAsync(part, stop));
+            var result = skips[i] is null ? results[next++] : null;
+            Report(lines[i], result, skips[i] ?? await OutcomeOfAsync(result!, originals[i], stop));
         }
 
-        return [.. sent];
+        return [.. sent.Select(static each => each.Item).Zip(results)];
     }
 
     /// <summary>Returns the ID of a job's copy. It depends only on the old ID, so a recovery is idempotent.</summary>
@@ -71,44 +81,6 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
         }
     }
 
-    // A dependent can be recovered only when it is known whether its parents have copies.
-    private static IEnumerable<List<JobLine>> SplitAfterParents(IReadOnlyList<JobLine> lines)
-    {
-        var (part, ids) = (new List<JobLine>(), new HashSet<string?>());
-        foreach (var line in lines)
-        {
-            if (ids.Overlaps(line.Job.After?.Jobs ?? []))
-            {
-                yield return part;
-                (part, ids) = ([], []);
-            }
-
-            part.Add(line);
-            ids.Add(line.Job.Id);
-        }
-
-        yield return part;
-    }
-
-    private async Task<IEnumerable<(JobLine, SubmitResult)>> SubmitPartAsync(
-        List<JobLine> lines, CancellationToken stop)
-    {
-        var originals = await Task.WhenAll(lines.Select(line => FindAsync(context.Client, line.Job.Id, stop)));
-        var parents = await Task.WhenAll(lines.Select(line => RecoveredParents.FindAsync(context.Client, line, stop)));
-        var skips = lines.Select((line, i) => WhySkip(line, originals[i]) ?? WhyReject(parents[i])).ToArray();
-        var sent = lines.Index().Where(each => skips[each.Index] is null).ToArray();
-        var results = await context.Client.SubmitManyAsync(
-            [.. sent.Select(each => CopyOf(each.Item.Job, parents[each.Index]))], stop);
-        var next = 0;
-        for (var i = 0; i < lines.Count; i++)
-        {
-            var result = skips[i] is null ? results[next++] : null;
-            Report(lines[i], result, skips[i] ?? await OutcomeOfAsync(result!, originals[i], stop));
-        }
-
-        return sent.Select(static each => each.Item).Zip(results);
-    }
-
     private async Task<HashSet<string>> PrepareAsync(CancellationToken stop)
     {
         // This requires the read role, without which the jobs of other API tokens would seem to be gone.
@@ -134,7 +106,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             : null,
     };
 
-    private static Outcome? WhyReject(RecoveredParents parents) => parents.Gone is null ? null : new(
+    private static Outcome? WhyReject(ParentFinder.Parents parents) => parents.Gone is null ? null : new(
         IsRejected, "PARENT_GONE",
         $"It waits for {parents.Gone}, which was cancelled or deleted and has no copy. Recover the parent first, or "
         + "remove it from \"after\" in the file.");
@@ -147,7 +119,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
 
     // The cluster already has the listed version of a unique key, and would ignore it. And a job that holds the key now
     // may be newer than the listed job, so it must not be replaced.
-    private static JobRequest CopyOf(JobRequest job, RecoveredParents parents) => job with
+    private static JobRequest CopyOf(JobRequest job, ParentFinder.Parents parents) => job with
     {
         After = parents.Targets,
         Id = job.Id is { } id ? NewIdOf(id) : null,

@@ -18,9 +18,11 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(50);
 
     private readonly List<JobLine> _round = [];
+    private readonly HashSet<string> _roundIds = [];
 
     // A dependent of a rejected job must not be sent in a later round: it would wait for an older job with that ID.
-    private readonly HashSet<string> _rejectedIds = [];
+    // The value is the error if a limit has rejected the job.
+    private readonly Dictionary<string, SchedException?> _limitErrorsByRejectedId = [];
     private readonly string _name = InputFile.NameOf(from);
     private Task _sendBy = Task.CompletedTask;
     private int _taken;
@@ -87,21 +89,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         {
             while (await ReadNextAsync(lines, report, stop))
             {
-                if (lines.Current.Job.After?.Jobs.FirstOrDefault(_rejectedIds.Contains) is { } parent)
-                {
-                    await SendRoundAsync(report, stop);
-                    RejectDependent(lines.Current, parent);
-                    report(1);
-                    continue;
-                }
-
-                _rejectedIds.Remove(lines.Current.FullId);
-                _sendBy = _round.Count == 0 ? Task.Delay(MaxWait, commandContext.Environment.Time, stop) : _sendBy;
-                _round.Add(lines.Current);
-                if (_round.Count == LinesPerRound)
-                {
-                    await SendRoundAsync(report, stop);
-                }
+                await AddAsync(lines.Current, report, stop);
             }
         }
         catch (UsageException)
@@ -112,6 +100,39 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
 
         await SendRoundAsync(report, stop);
+    }
+
+    private async Task AddAsync(JobLine line, Action<int> report, CancellationToken stop)
+    {
+        var parents = line.Job.After?.Jobs ?? [];
+        var rejectedParent = parents.FirstOrDefault(_limitErrorsByRejectedId.ContainsKey);
+
+        // Lines are reported in order, and a recovery must know whether a dependent's parents have copies.
+        if (rejectedParent is not null || (recovery is not null && _roundIds.Overlaps(parents)))
+        {
+            await SendRoundAsync(report, stop);
+        }
+
+        if (_resumeLine is not null)
+        {
+            return;
+        }
+
+        if (rejectedParent is not null)
+        {
+            RejectDependent(line, rejectedParent);
+            report(1);
+            return;
+        }
+
+        _sendBy = _round.Count == 0 ? Task.Delay(MaxWait, commandContext.Environment.Time, stop) : _sendBy;
+        _round.Add(line);
+        _roundIds.Add(line.FullId);
+        _limitErrorsByRejectedId.Remove(line.FullId);
+        if (_round.Count == LinesPerRound)
+        {
+            await SendRoundAsync(report, stop);
+        }
     }
 
     /// <summary>
@@ -160,6 +181,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
         report(count);
         _round.Clear();
+        _roundIds.Clear();
     }
 
     private async Task<(JobLine Line, SubmitResult Result)[]> SubmitRoundAsync(CancellationToken stop) =>
@@ -173,6 +195,12 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             return;
         }
 
+        _limitErrorsByRejectedId.Remove(line.FullId);
+        if (job.Superseded && recovery is null && line.FullId.Length > 0)
+        {
+            _limitErrorsByRejectedId[line.FullId] = null;
+        }
+
         var isSkipped = job.IsExisting || job.Superseded;
         _skipped += isSkipped ? 1 : 0;
         _taken += isSkipped ? 0 : 1;
@@ -183,10 +211,13 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
     }
 
-    private void RejectDependent(JobLine line, string parent) => TallyError(line, line.FullId, new SchedException(
-        ErrorCode.NotFound,
-        ErrorReasons.JobNotFound,
-        $"Cannot wait for job '{parent}', because an earlier line with that ID was rejected. Fix that line first."));
+    private void RejectDependent(JobLine line, string parent) => TallyError(
+        line,
+        line.FullId,
+        _limitErrorsByRejectedId[parent] ?? new SchedException(
+            ErrorCode.NotFound,
+            ErrorReasons.JobNotFound,
+            $"Cannot wait for job '{parent}', because its line created no job. Fix that line first."));
 
     private void TallyError(JobLine line, string id, SchedException error)
     {
@@ -204,7 +235,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             return;
         }
 
-        _rejectedIds.Add(line.FullId);
+        _limitErrorsByRejectedId[line.FullId] = error.Code == ErrorCode.ResourceExhausted ? error : null;
         if (commandContext.Printer.IsJson)
         {
             commandContext.Environment.Out.WriteLine(Printer.Line(new JsonObject

@@ -22,7 +22,7 @@ internal static class ResumeErrors
             $"Cannot wait for batch '{what}', because it is open. Close it first.", ("batch", what)),
         ResultCode.WaitCycle => Cycle(
             "The job could wait for itself. A job with 'after' cannot join a batch that it or another job waits for, "
-                + "or replace an awaited job by unique key. No job can replace its parent, or wait behind it. Use "
+                + "or take the unique key of an awaited job. No job can replace its parent, or wait behind it. Use "
                 + "another batch or key."),
         ResultCode.SingleAttempt => new(
             StatusCode.FailedPrecondition, ErrorReason.InvalidState,

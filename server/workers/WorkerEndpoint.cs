@@ -18,8 +18,12 @@ internal sealed partial class WorkerEndpoint(
     // The maximum total size of worker requests that are still being processed or whose responses have not been read.
     private const long MaxPendingBytes = 512L << 20;
 
+    // A client's quarter of this holds all acks of a session, with the largest results.
+    private const long MinPendingBytes = 128L << 20;
+
     private readonly PerClientQuota _streamQuota = new(Limits.MaxSessions);
-    private readonly PerClientQuota _pendingBytesQuota = new(node.MemoryBudget.ScaleToMemoryLimit(MaxPendingBytes));
+    private readonly PerClientQuota _pendingBytesQuota =
+        new(Math.Max(MinPendingBytes, node.MemoryBudget.ScaleToMemoryLimit(MaxPendingBytes)));
 
     // The open worker streams and the tasks that serve them. Used only on the scheduler.
     private readonly Dictionary<WorkerConnection, Task> _serveTaskByConnection = [];

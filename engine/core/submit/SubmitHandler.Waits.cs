@@ -21,7 +21,8 @@ internal sealed partial class SubmitHandler
             return code;
         }
 
-        return IsParentOrAwaited(parents, new WaitTarget(batch.Number, IsBatch: true))
+        var ownBatch = new WaitTarget(batch.Number, IsBatch: true);
+        return HasTarget(parents, ownBatch) || queues.Waits.IsAwaited(ownBatch)
             ? ResultCode.WaitCycle
             : ResultCode.Done;
     }
@@ -31,20 +32,31 @@ internal sealed partial class SubmitHandler
         + (request.ChildOf is null ? 0 : Limits.MaxResultBytes);
 
     private ResultCode CheckParentRules(uint ns, in NewJob request, in UniqueKeyClaim claim, TargetView[] parents) =>
-        MayBeAncestor(in request, claim.ReplacedJobSeq) || MayBeAncestor(in request, claim.LeasedHolderSeq)
-            ? ResultCode.WaitCycle
+        MayTakeKeyFromAncestor(in request, in claim) ? ResultCode.WaitCycle
         : !queues.Waits.HasCapacityFor(ns, parents, addsChild: request.ChildOf is not null)
             ? ResultCode.TooManyWaitReferences
         : request.ChildOf is { } lease ? queues.SavedStates.CheckChild(lease.Seq, ns)
         : ResultCode.Done;
 
-    // A search for a dependent's ancestors would be unbounded, so any awaited job or batch counts as one.
-    private bool MayBeAncestor(in NewJob request, long seq) => seq > 0
-        && (request.ChildOf?.Seq == seq
-            || IsParentOrAwaited(request.Parents, new WaitTarget(seq, IsBatch: false))
-            || (history.Batches.FindByJob(seq) is { } batch
-                && IsParentOrAwaited(request.Parents, new WaitTarget(batch.Number, IsBatch: true))));
+    // A search for a dependent's ancestors would be unbounded, so any awaited job counts as one, unless it has released
+    // its key.
+    private bool MayTakeKeyFromAncestor(in NewJob request, in UniqueKeyClaim claim) =>
+        IsParent(in request, claim.ReplacedJobSeq) || IsParent(in request, claim.LeasedHolderSeq)
+        || (request.Parents is not null
+            && (IsAwaited(claim.ReplacedJobSeq) || (claim.MustWaitForHolder && IsAwaited(claim.LeasedHolderSeq))));
 
-    private bool IsParentOrAwaited(Parents? parents, WaitTarget target) =>
-        parents is not null && (Array.IndexOf(parents.Targets, target) >= 0 || queues.Waits.IsAwaited(target));
+    // Whether a job is the new job's parent, or belongs to one of its parent batches.
+    private bool IsParent(in NewJob request, long seq) => seq > 0
+        && (request.ChildOf?.Seq == seq
+            || HasTarget(request.Parents, new WaitTarget(seq, IsBatch: false))
+            || (history.Batches.FindByJob(seq) is { } batch
+                && HasTarget(request.Parents, new WaitTarget(batch.Number, IsBatch: true))));
+
+    private bool IsAwaited(long seq) => seq > 0
+        && (queues.Waits.IsAwaited(new WaitTarget(seq, IsBatch: false))
+            || (history.Batches.FindByJob(seq) is { } batch
+                && queues.Waits.IsAwaited(new WaitTarget(batch.Number, IsBatch: true))));
+
+    private static bool HasTarget(Parents? parents, WaitTarget target) =>
+        parents is not null && Array.IndexOf(parents.Targets, target) >= 0;
 }

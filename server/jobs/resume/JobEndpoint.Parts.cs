@@ -21,8 +21,8 @@ internal sealed partial class JobEndpoint
             throw new FeatureNotEnabledException(FeatureLevels.Version1, level);
         }
 
-        // The whole request is admitted or rejected, so that a later part does not overtake a rejected one.
-        using var reservation = node.ResumeLimiter.Reserve(submit.Namespace, jobs.Sum(CountReferences));
+        using var reservation =
+            node.ResumeLimiter.Reserve(submit.Namespace, jobs.Sum(CountReferences), CountNewSavedStates(jobs));
         var resolver = new TargetResolver(node, submit.Namespace, caller);
         var parts = new SubmitParts(submit, jobs, requested, node.CreateNamespaceErrors(submit.Namespace));
         var expensiveCall = TargetResolver.IsExpensive(jobs) ? context : null;
@@ -52,6 +52,11 @@ internal sealed partial class JobEndpoint
     private static long CountReferences(V1.JobSpec job) =>
         (TargetNames.FromJob(job)?.ReferenceCount ?? 0) + (job.ParentLease.Length > 0 ? 1 : 0);
 
+    // A job's first child gives it a saved state.
+    private int CountNewSavedStates(V1.JobSpec[] jobs) => jobs
+        .Select(static job => LeaseHandle.TryParse(job.ParentLease, out var lease) ? lease.JobSeq : 0).Distinct()
+        .Count(seq => seq > 0 && node.Host.Read(engine => engine.SavedStates.Find(seq)) is null);
+
     // Resolves the part's jobs in place. Returns the positions of the jobs to propose, and rejects the others.
     private async Task<int[]> ResolvePartAsync(
         SubmitJobs submit, V1.JobSpec[] jobs, int[] part, SubmitParts parts, TargetResolver resolver,
@@ -66,12 +71,22 @@ internal sealed partial class JobEndpoint
 
         var rejections = await _jobLookup.GetSubmitRejectionsAsync(
             submit.Namespace, Array.ConvertAll(open, i => submit.Jobs[i]), token, limitError);
+        var accepted = new List<int>();
         foreach (var (i, rejection) in open.Zip(rejections))
         {
-            parts.SetResult(i, ResultCode.None, null, rejection);
+            // The limit rejects a job without references only if it must not overtake a rejected job.
+            var isLimited = rejection is not null && ReferenceEquals(rejection, limitError);
+            if (rejection is not null && (!isLimited || CountReferences(jobs[i]) > 0))
+            {
+                parts.SetResult(i, isLimited ? ResultCode.TooManyWaitReferences : ResultCode.None, null, rejection);
+            }
+            else if (!isLimited || !parts.TryRejectAfterLimit(i))
+            {
+                accepted.Add(i);
+            }
         }
 
-        return [.. open.Where((_, index) => rejections[index] is null)];
+        return [.. accepted];
     }
 
     private async Task ProposePartAsync(

@@ -163,9 +163,12 @@ public sealed class MemoryExhaustionTests
         var first = new JobSpec { Id = "first", Type = "t", After = new() { Jobs = { parents } } };
         await node.Api.SubmitAsync(first);
         var dependents = Enumerable.Repeat(new JobSpec(first) { Id = "" }, 1_000).ToArray();
+        var (behind, plain) = (new JobSpec { Type = "t", Queue = "ordered", Key = "k" }, new JobSpec { Type = "t" });
+        await node.Api.PutAsync(new PutQueueRequest { Name = "ordered", Ordering = Ordering.Block });
 
         var responses = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => node.Api.SubmitManyAsync(dependents)));
-        var repeated = await node.Api.SubmitManyAsync([first, .. dependents[1..]]);
+        var repeated = await node.Api.SubmitManyAsync(
+            [first, new(dependents[0]) { Queue = "ordered", Key = "k" }, .. dependents[4..], behind, plain]);
 
         Assert.Equal(
             ["", "LIMIT_REACHED"],
@@ -173,6 +176,8 @@ public sealed class MemoryExhaustionTests
                 .Distinct().Order(StringComparer.Ordinal));
         Assert.True(repeated.Results[0].Submitted.Duplicate);
         Assert.Equal("LIMIT_REACHED", repeated.Results[1].Error.Reason);
+        Assert.Equal("LIMIT_REACHED", repeated.Results[^2].Error.Reason);
+        Assert.NotNull(repeated.Results[^1].Submitted);
         await SubmitFromElsewhereAsync(node);
     }
 

@@ -32,6 +32,7 @@ internal sealed partial class SubmitRules
     }
 
     private bool MayBeAncestorOf(NewJob spec, ModelRun run) => spec.Parents is not null
+        && (run.IsWaiting || run.Spec.Spec.Unique!.Scope != UniqueScope.WhilePending)
         && (state.Waits.IsAwaited(run.AsTarget) || (run.Batch is { } batch && state.Waits.IsAwaited(batch.AsTarget)));
 
     private static bool IsParentOf(NewJob spec, ModelRun run) => spec.ChildOf?.Seq == run.Seq

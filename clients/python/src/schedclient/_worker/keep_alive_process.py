@@ -4,7 +4,6 @@ Its input is JSON lines: first the configuration, then the slots of all sessions
 """
 
 import contextlib
-import functools
 import http.client
 import json
 import os
@@ -18,12 +17,18 @@ from urllib.parse import urlsplit
 
 TIMEOUT_SECONDS = 3
 
-system_trust = functools.cache(ssl.create_default_context)
+contexts: dict[str, ssl.SSLContext] = {}
 
 
 def trust(ca_file: str) -> ssl.SSLContext:
-    """Reads the CA file every time, so that the CA can be rotated."""
-    return ssl.create_default_context(cafile=ca_file) if ca_file else system_trust()
+    """Reads the CA file every time, so that the CA can be rotated. A half-written file is ignored."""
+    try:
+        if ca_file or ca_file not in contexts:
+            contexts[ca_file] = ssl.create_default_context(cafile=ca_file or None)
+    except OSError:
+        if ca_file not in contexts:
+            raise
+    return contexts[ca_file]
 
 
 def send_keep_alive(url: str, session: str, slots: int, token: str, ca_file: str) -> bool:

@@ -230,6 +230,19 @@ public sealed class DependentRunTests : IDisposable
     }
 
     [Fact]
+    public void A_dependent_takes_a_key_that_an_awaited_job_has_released()
+    {
+        var rule = new UniqueRule(new byte[1], UniqueScope.WhilePending, UniqueConflict.ReturnExisting);
+        _cluster.Submit(Job("") with { Spec = Job("").Spec with { Unique = rule } }, After(1));
+        Assert.Equal([1], _cluster.LeaseSeqs());
+        _cluster.Submit(Job(""));
+
+        var result = _cluster.SubmitOne(After(3) with { Spec = After(3).Spec with { Unique = rule } });
+
+        Assert.Equal(ResultCode.Done, result.Code);
+    }
+
+    [Fact]
     public void A_released_dependent_does_not_overtake_an_overdue_job_of_its_ordered_key()
     {
         _cluster.SetQueue(ordering: KeyOrdering.Block);
