@@ -14,8 +14,8 @@ internal sealed partial class MutantWorkspace : IDisposable
 {
     private const string Program = "Sched.Tests.Simulator";
 
-    // The CPU time after which a seed counts as hung. A seed normally takes a third of a second.
-    private static readonly TimeSpan MaxSeedCpu = TimeSpan.FromSeconds(60);
+    // The CPU time after which a seed counts as hung. The largest seeds take over a minute without a mutant.
+    private static readonly TimeSpan MaxSeedCpu = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(4);
 
