@@ -44,9 +44,21 @@ internal sealed class TokenLookup(Replica node)
             ? AuthErrors.TokenExpired(principal)
             : AuthErrors.UnknownToken();
 
-    /// <summary>Whether a principal is still valid. Streams check this once a second.</summary>
-    public bool IsPrincipalValid(Principal principal) =>
-        principal.Token.Id == 0 || FindPrincipal(principal.Token.Id) is not null;
+    /// <summary>
+    /// Whether a principal is still valid. Streams check this once a second. A token that is newer than this node's
+    /// state was authenticated by the leader, so its absence is not a revocation.
+    /// </summary>
+    public bool IsPrincipalValid(Principal principal)
+    {
+        var id = principal.Token.Id;
+        if (id == 0 || FindPrincipal(id) is not null)
+        {
+            return true;
+        }
+
+        var cache = RefreshCache();
+        return !IsExpired(principal) && (id > cache.LastTokenId || cache.Index.FindPrincipal(id) is not null);
+    }
 
     /// <summary>
     /// Checks a principal again before the leader serves its request. The node may have authenticated the request while
@@ -60,7 +72,8 @@ internal sealed class TokenLookup(Replica node)
             await node.Scheduler.RunAsync(() => node.Runtime.ReadBarrierAsync(token));
         }
 
-        ApiErrors.ThrowIf(IsPrincipalValid(principal) ? null : AuthErrors.UnknownToken());
+        ApiErrors.ThrowIf(
+            principal.Token.Id != 0 && FindPrincipal(principal.Token.Id) is null ? AuthErrors.UnknownToken() : null);
     }
 
     /// <summary>Finds a token by ID. Returns null if it was revoked or has expired.</summary>
@@ -130,10 +143,12 @@ internal sealed class TokenLookup(Replica node)
         var term = node.Host.AppliedTerm;
         bool isBootstrapped, isAuthRequired;
         IReadOnlyList<Token> tokens;
+        long lastTokenId;
         try
         {
-            (isBootstrapped, isAuthRequired, tokens) = node.Host.Read(
-                static engine => (engine.IsBootstrapped, engine.RequiresApiTokens, engine.Cluster.ApiTokens));
+            (isBootstrapped, isAuthRequired, tokens, lastTokenId) = node.Host.Read(static engine => (
+                engine.IsBootstrapped, engine.RequiresApiTokens, engine.Cluster.ApiTokens,
+                engine.Cluster.LastApiTokenNumber));
         }
         catch (CorruptStateException)
         {
@@ -151,7 +166,8 @@ internal sealed class TokenLookup(Replica node)
         // Report on every read, so that a slow reader of an older table cannot have the last word.
         ReportUnreadableTokens(index, isAuthRequired);
         return _cache = new Page(
-            index, isBootstrapped ? isAuthRequired : node.Settings.RequiresApiTokens, node.Time.GetTimestamp(), term);
+            index, isBootstrapped ? isAuthRequired : node.Settings.RequiresApiTokens, node.Time.GetTimestamp(), term,
+            lastTokenId);
     }
 
     private void ReportUnreadableTokens(TokenIndex index, bool isAuthRequired)
@@ -164,5 +180,6 @@ internal sealed class TokenLookup(Replica node)
             : null);
     }
 
-    private sealed record Page(TokenIndex Index, bool IsAuthRequired, long LoadedTimestamp, long Term);
+    private sealed record Page(
+        TokenIndex Index, bool IsAuthRequired, long LoadedTimestamp, long Term, long LastTokenId = 0);
 }

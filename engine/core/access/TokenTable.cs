@@ -5,7 +5,7 @@ internal sealed class TokenTable : ISnapshotPart
 {
     private const long NotLoginMarker = -1;
 
-    private long _lastTokenNumber;
+    public long LastNumber { get; private set; }
 
     /// <summary>All tokens, oldest first. Copy-on-write, so readers may keep an old list.</summary>
     public IReadOnlyList<Token> Tokens { get; private set; } = [];
@@ -48,12 +48,12 @@ internal sealed class TokenTable : ISnapshotPart
             return Result.FromCode(ResultCode.TooManyTokens);
         }
 
-        var created = new Token(++_lastTokenNumber, create.Name, create.Hash.ToArray(), create.Grants.ToArray())
+        var created = new Token(++LastNumber, create.Name, create.Hash.ToArray(), create.Grants.ToArray())
         {
             LoginParentTokenId = create.OpenedBy,
         };
         Tokens = [.. Tokens.Where(token => token != evictedToken), created];
-        return Result.FromCode(ResultCode.Done, _lastTokenNumber);
+        return Result.FromCode(ResultCode.Done, LastNumber);
     }
 
     /// <summary>Revokes tokens and returns the number revoked in the result.</summary>
@@ -79,7 +79,7 @@ internal sealed class TokenTable : ISnapshotPart
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastTokenNumber = fields.Serialize(_lastTokenNumber);
+        LastNumber = fields.Serialize(LastNumber);
         Tokens = fields.SerializeList(
             [.. Tokens], new Token(0, "", default, default), static (ref fields, token) => new(
                 fields.Serialize(token.Number),

@@ -16,6 +16,9 @@ public sealed class ClusterQueries
 
     public IReadOnlyList<Token> ApiTokens => _tokens.Tokens;
 
+    /// <summary>The number of the newest token, even if it was revoked; 0 if there has been none.</summary>
+    public long LastApiTokenNumber => _tokens.LastNumber;
+
     /// <summary>The firing alerts of all namespaces.</summary>
     public IReadOnlyList<Alert> FiringAlerts => _alerts.FiringAlerts;
 

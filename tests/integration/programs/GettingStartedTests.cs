@@ -55,7 +55,9 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
 
         using var hosts = new NetworkHosts(1);
         using var reader = hosts.Start(1, "bash", "-ec", shell.ToString());
-        var end = await reader.EndAsync();
+
+        // This timeout only detects a hang. The pages start dozens of programs, one after another.
+        var end = await reader.EndAsync(TimeSpan.FromMinutes(5));
 
         Assert.True(end.ExitCode == 0, end.Text);
         Assert.Contains("hello from first, token ", end.Text, StringComparison.Ordinal);

@@ -360,7 +360,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
         var running = worker.RunAsync(stop.Token);
         using var client = cluster.Connect(secret);
         await client.SubmitAsync(new JobRequest { Type = "t" }, Stop);
-        await connected.Task.WaitAsync(TimeSpan.FromSeconds(30), Stop);
+        await await Task.WhenAny(connected.Task, running).WaitAsync(TimeSpan.FromSeconds(30), Stop);
 
         Assert.Equal(1, await cluster.Admin.RevokeTokensAsync("leaving"));
         var revokedAt = TimeProvider.System.GetTimestamp();
