@@ -29,12 +29,12 @@ public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
         return retained;
     });
 
-    public bool[] AreJobsDeleted(ReadOnlyMemory<OutcomeRecord> ends) => QueryEngine(engine =>
+    public bool[] MayJobsBeDeleted(ReadOnlyMemory<OutcomeRecord> ends) => QueryEngine(engine =>
     {
         var deleted = new bool[ends.Length];
         for (var i = 0; i < deleted.Length; i++)
         {
-            deleted[i] = engine.History.WasJobDeleted(in ends.Span[i]);
+            deleted[i] = engine.History.MayDeletionHaveExtended(in ends.Span[i]);
         }
 
         return deleted;

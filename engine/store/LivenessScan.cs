@@ -33,8 +33,8 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     // the newer record wins.
     private readonly Dictionary<RecordKey, (long FirstSeq, int Count, int Bytes)> _blocksByKey = [];
 
-    // Final outcomes found by the scan, keyed by run. They can never be superseded, so they need not be reread from the
-    // store.
+    // Final outcomes found by the scan, keyed by run. Only a deletion can supersede them, so few need to be reread from
+    // the store.
     private readonly Dictionary<long, OutcomeRecord> _finalOutcomesByRun = [];
 
     public ObsoleteRecords ObsoleteRecords { get; } = new([], []);
@@ -114,11 +114,11 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     private bool[] AreOutcomesRetained(long[] runs)
     {
         var outcomes = GetOutcomes(runs);
-        var (areRetained, areDeleted) = (liveness.AreOutcomesRetained(outcomes), liveness.AreJobsDeleted(outcomes));
+        var (areRetained, mayBeDeleted) = (liveness.AreOutcomesRetained(outcomes), liveness.MayJobsBeDeleted(outcomes));
 
         // Deleting a job writes a newer outcome, which may lie outside the scanned range and be retained for longer.
         // Read that outcome and check it instead.
-        int[] deleted = [.. Enumerable.Range(0, runs.Length).Where(i => !areRetained[i] && areDeleted[i])];
+        int[] deleted = [.. Enumerable.Range(0, runs.Length).Where(i => !areRetained[i] && mayBeDeleted[i])];
         var newest = new OutcomeRecord[deleted.Length];
         reader.ReadOutcomes(deleted.Select(i => runs[i]).ToArray(), newest);
         foreach (var (i, isRetained) in deleted.Zip(liveness.AreOutcomesRetained(newest)))

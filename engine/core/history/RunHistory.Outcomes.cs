@@ -47,9 +47,14 @@ internal sealed partial class RunHistory
     /// <summary>The <c>NumberInCluster</c> of the next outcome whose job was deleted; 0 if there is none.</summary>
     public long FindNextDeletedOutcome(long after) => _deletedOutcomes.Next(after);
 
-    /// <summary>Whether the job was deleted after this outcome was written.</summary>
-    public bool WasJobDeleted(in OutcomeRecord outcome) =>
-        outcome is { IsDeleted: false, ClusterOutcomeSeq: > 0 } && _deletedOutcomes[outcome.ClusterOutcomeSeq];
+    /// <summary>Whether a deletion may have replaced this outcome with one that is retained for longer.</summary>
+    /// <remarks>
+    /// Eviction erases the mark of a deletion. It also takes all but one hour off the retention, which cancels the
+    /// deletion's extension unless the retention is only one hour.
+    /// </remarks>
+    public bool MayDeletionHaveExtended(in OutcomeRecord outcome) => outcome.ClusterOutcomeSeq > LastEvictedOutcome
+        ? _deletedOutcomes[outcome.ClusterOutcomeSeq]
+        : outcome.RetentionHours * RetentionPolicy.HourMs == Limits.MinRetentionMs;
 
     /// <summary>
     /// Deletes a finished job that is not dead. The outcome is retained for at least an hour, so that the job's ID

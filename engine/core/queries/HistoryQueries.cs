@@ -30,8 +30,8 @@ public sealed class HistoryQueries
     public bool MustKeepFinishedJob(in OutcomeRecord outcome) =>
         IsRetained(in outcome) || _history.IsIdReserved(outcome.Seq);
 
-    /// <summary>Whether a job was deleted after this outcome was written.</summary>
-    public bool WasJobDeleted(in OutcomeRecord outcome) => _history.WasJobDeleted(in outcome);
+    /// <inheritdoc cref="RunHistory.MayDeletionHaveExtended"/>
+    public bool MayDeletionHaveExtended(in OutcomeRecord outcome) => _history.MayDeletionHaveExtended(in outcome);
 
     /// <summary>
     /// Returns the first outcome sequence number after the given number whose job was deleted, or 0 if there is none.

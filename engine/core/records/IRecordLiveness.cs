@@ -15,9 +15,9 @@ public interface IRecordLiveness
     bool[] AreOutcomesRetained(ReadOnlyMemory<OutcomeRecord> ends);
 
     /// <summary>
-    /// For each outcome, whether its job was later deleted. Deletion writes a newer outcome that supersedes it.
+    /// For each outcome, whether a later deletion of its job may have written one that is retained for longer.
     /// </summary>
-    bool[] AreJobsDeleted(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
+    bool[] MayJobsBeDeleted(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
 
     /// <summary>Whether a retained run may refer to this session.</summary>
     bool IsRetained(in SessionRecord session);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Reflection;
 using System.Runtime.InteropServices;
 using Sched.Engine;
 using Sched.Engine.Applier;
@@ -57,6 +58,45 @@ public sealed class KnownIdTests : IDisposable
         await _shortens.CheckpointAsync();
         Assert.Equal(ResultCode.Done, Do(new DeleteJobs("default", [new JobRef(job.Id)])).Items[0].Code);
         Pass(900_000);
+        await ShortenAsync();
+
+        Assert.Equal(ResultCode.Duplicate, Do(new SubmitJobs("default", ["q"], [job])).Items[0].Code);
+    }
+
+    [Fact]
+    public async Task The_ID_of_a_job_deleted_twice_stays_reserved_for_an_hour()
+    {
+        var job = new NewJob { Id = "order-17"u8.ToArray(), ContentHash = 1 };
+        var delete = new DeleteJobs("default", [new JobRef(job.Id)]);
+        Do(new SubmitJobs("default", ["q"], [job]));
+        Do(delete);
+        PutOthers();
+        Pass(3_000_000);
+        await _shortens.CheckpointAsync();
+        Assert.Equal(ResultCode.Done, Do(delete).Items[0].Code);
+        Pass(900_000);
+        await ShortenAsync();
+
+        Assert.Equal(ResultCode.Duplicate, Do(new SubmitJobs("default", ["q"], [job])).Items[0].Code);
+    }
+
+    [Fact]
+    public async Task The_ID_of_a_deleted_job_stays_reserved_for_an_hour_although_its_outcome_is_evicted()
+    {
+        var job = new NewJob { Id = "order-17"u8.ToArray(), ContentHash = 1 };
+        var other = new NewJob { Id = "other"u8.ToArray(), ContentHash = 1 };
+        Do(new PutQueue("default", "q", RunPolicy.Default) { History = new RetentionPolicy(1, 1) });
+        Do(new SubmitJobs("default", ["q"], [job]));
+        Succeed(1);
+        PutOthers();
+        Pass(1_200_000);
+        await _shortens.CheckpointAsync();
+        Assert.Equal(ResultCode.Done, Do(new DeleteJobs("default", [new JobRef(job.Id)])).Items[0].Code);
+        _shortens.SetOutcomeCount(Limits.MaxOutcomesPerCluster);
+        _keeps.SetOutcomeCount(Limits.MaxOutcomesPerCluster);
+        Do(new SubmitJobs("default", ["other"], [other]));
+        Do(new CancelJobs("default", [new JobRef(other.Id)], false));
+        Pass(2_700_000);
         await ShortenAsync();
 
         Assert.Equal(ResultCode.Duplicate, Do(new SubmitJobs("default", ["q"], [job])).Items[0].Code);
@@ -165,6 +205,14 @@ public sealed class KnownIdTests : IDisposable
             Assert.True(_writer.TryAdd(1, "test", command));
             _host.Apply(++_index, 1, new ReadOnlySequence<byte>(_writer.Finish()), null);
             return _last!.Results[0];
+        }
+
+        /// <summary>Skips the outcomes up to a number, which would take minutes to produce.</summary>
+        public void SetOutcomeCount(long count)
+        {
+            var field = typeof(JobEngine).GetField("_history", BindingFlags.Instance | BindingFlags.NonPublic)!;
+            var history = _host.Read(field.GetValue)!;
+            history.GetType().GetProperty("LastOutcomeNumber")!.SetValue(history, count);
         }
 
         /// <summary>
