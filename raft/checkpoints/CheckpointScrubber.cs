@@ -51,18 +51,25 @@ internal sealed partial class CheckpointScrubber(
     public void VerifyLatestCheckpoint()
     {
         var checkpoint = checkpoints.Current.Latest;
+        VerifyFiles(checkpoint.Index, checkpoints.GetFiles(checkpoint));
+    }
+
+    /// <summary>
+    /// Verifies the files of a checkpoint. On a busy node, newer checkpoints replace it long before the last file is
+    /// read, but they share most of its files.
+    /// </summary>
+    public void VerifyFiles(long checkpointIndex, IEnumerable<HashedFile> files)
+    {
         var throttle = new IoThrottle(MaxReadBytesPerSecond);
-        foreach (var file in checkpoints.GetFiles(checkpoint))
+        foreach (var file in files)
         {
             try
             {
                 file.Verify(dataDirectory, Throttle);
             }
-            catch (IOException e) when (!checkpoints.Current.Contains(checkpoint))
+            catch (IOException e) when (!IsInUse(file))
             {
-                // The checkpoint was replaced while it was read, and its files were deleted.
-                Log.Replaced(logger, checkpoint.Index, e.Message);
-                return;
+                Log.Replaced(logger, checkpointIndex, e.Message);
             }
             catch (IOException e)
             {
@@ -72,7 +79,7 @@ internal sealed partial class CheckpointScrubber(
         }
 
         reportCorruption(null);
-        Log.Scrubbed(logger, checkpoint.Index, throttle.TotalBytes);
+        Log.Scrubbed(logger, checkpointIndex, throttle.TotalBytes);
 
         void Throttle(int read)
         {
@@ -80,6 +87,12 @@ internal sealed partial class CheckpointScrubber(
             _stopCancellation.Token.WaitHandle.WaitOne(throttle.RequiredDelay);
             _stopCancellation.Token.ThrowIfCancellationRequested();
         }
+    }
+
+    private bool IsInUse(HashedFile file)
+    {
+        var (latest, previous) = checkpoints.Current;
+        return checkpoints.GetFiles(latest).Contains(file) || checkpoints.GetFiles(previous).Contains(file);
     }
 
     private static partial class Log

@@ -16,8 +16,6 @@ internal sealed record CurrentCheckpoints(CheckpointId Latest, CheckpointId Prev
 
     public static readonly CurrentCheckpoints None = new(CheckpointId.None, CheckpointId.None);
 
-    public bool Contains(CheckpointId checkpoint) => checkpoint == Latest || checkpoint == Previous;
-
     public static CurrentCheckpoints Read(string path)
     {
         if (!File.Exists(path))

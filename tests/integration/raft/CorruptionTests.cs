@@ -149,12 +149,17 @@ public sealed class CorruptionTests
         await using var scrub = new CheckpointScrubber(
             node.Directory, node.Node.CheckpointStore, found.Add, NullLogger.Instance);
         scrub.VerifyLatestCheckpoint();
-        var file = node.Node.CheckpointStore.GetFiles(node.Node.CheckpointStore.Current.Latest)[0].Path;
+        var files = node.Node.CheckpointStore.GetFiles(node.Node.CheckpointStore.Current.Latest);
+        var file = files[0].Path;
         Flip(cluster, file, 0);
         scrub.VerifyLatestCheckpoint();
 
+        // An earlier checkpoint, of which one file is deleted and the others are still in use.
+        scrub.VerifyFiles(1, [files[0] with { Path = "deleted" }, .. files]);
+
         Assert.Null(found[0]);
         MessageAssert.Has(found[1], file);
+        MessageAssert.Has(found[2], file);
         Assert.Empty(node.Exits);
     }
 
