@@ -200,8 +200,12 @@ internal sealed partial class JobEndpoint
         string ns, string[] queues, NewJob[] specs, string caller, Restrictions restrictions) => ProposeSubmitAsync(
         node.Runtime.FailedRequestHashes().Count == 0 && JobBlockBuilder.TryBuild(specs) is { } block
             ? new SubmitBlock(ns, queues[specs[0].QueueIndex], block) { Restrictions = restrictions }
-            : new SubmitJobs(ns, queues, specs) { Restrictions = restrictions },
+            : TrimQueues(new SubmitJobs(ns, queues, specs) { Restrictions = restrictions }),
         ns, specs.Length, caller);
+
+    // The request's other jobs may be rejected, or be in other parts. Their queue names could outweigh these jobs.
+    private static Command TrimQueues(SubmitJobs submit) =>
+        submit.Queues.Length > submit.Jobs.Length ? submit.Slice(..) : submit;
 
     private async Task<AppliedCommand> ProposeSubmitAsync(Command submit, string ns, int jobs, string caller)
     {

@@ -81,7 +81,14 @@ internal sealed partial class OutputStore(
             day.GetFilePath(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
         var before = RandomAccess.GetLength(file);
         var length = OutputFile.Append(file, piece);
-        day.RecordFileResize(before, RandomAccess.GetLength(file));
+        var after = RandomAccess.GetLength(file);
+        day.RecordFileResize(before, after);
+        if (after == 0)
+        {
+            // An empty file uses an inode, but none of the output budget.
+            File.Delete(day.GetFilePath(name));
+        }
+
         return length;
     }
 

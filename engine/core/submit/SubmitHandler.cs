@@ -169,8 +169,11 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(parentCode);
         }
 
-        if (claim.ReplacedJobSeq > 0
-            && IsBatchProtected(history.Batches.FindByJob(claim.ReplacedJobSeq), request.SourceFollowUp))
+        // A leased job that loses its key is replaced too, as soon as it returns to its queue.
+        var replaced = claim.ReplacedJobSeq == 0 && entry.FeatureLevel >= FeatureLevels.Version1
+            ? claim.LeasedHolderSeq
+            : claim.ReplacedJobSeq;
+        if (replaced > 0 && IsBatchProtected(history.Batches.FindByJob(replaced), request.SourceFollowUp))
         {
             return new ItemResult(ResultCode.CommandRoleRequired);
         }

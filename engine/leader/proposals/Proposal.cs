@@ -149,7 +149,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
 
     private static int EstimateBytes(SubmitJobs submit)
     {
-        var bytes = 0;
+        var bytes = submit.Queues.Sum(static name => name.Length);
         foreach (ref readonly var job in submit.Jobs.AsSpan())
         {
             bytes += OverheadBytesPerJob + job.Id.Length + job.Spec.VariableFieldBytes

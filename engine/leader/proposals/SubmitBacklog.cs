@@ -38,7 +38,7 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
 
     /// <summary>
     /// Fills a log entry with submits, round-robin across namespaces. Each namespace's turn is limited to a quarter of
-    /// the entry.
+    /// the entry, and ends with a submit that does not fit.
     /// </summary>
     /// <returns>A submit that was dequeued but does not fit into this entry; otherwise null.</returns>
     public Proposal? FillEntry(PendingEntry entry)
@@ -55,7 +55,8 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
 
             (entrySize, turnSize) = (newEntrySize, turnSize.Plus(next));
             DequeueProposal(out var isLast);
-            if (isLast || turnSize.JobCount * NamespaceTurnsPerFullEntry >= options.JobsPerEntry
+            var fits = entry.TryAddClientProposal(next);
+            if (isLast || !fits || turnSize.JobCount * NamespaceTurnsPerFullEntry >= options.JobsPerEntry
                 || turnSize.Bytes * NamespaceTurnsPerFullEntry >= EntryWriter.MaxBytes)
             {
                 turnSize = default;
@@ -65,7 +66,7 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
                 }
             }
 
-            if (!entry.TryAddClientProposal(next))
+            if (!fits)
             {
                 return next;
             }

@@ -61,6 +61,28 @@ public sealed class SubmitBacklogTests
     }
 
     [Fact]
+    public void A_turn_ends_with_a_request_that_does_not_fit()
+    {
+        // Each request of "busy" is small, but has more than half of an entry's wait targets.
+        WaitTarget[] targets = [.. Enumerable.Range(1, 100).Select(static seq => new WaitTarget(seq, IsBatch: false))];
+        var job = new NewJob { Id = new byte[] { 1 } };
+        var dependent = job with
+        {
+            Spec = new JobSpec { After = new byte[] { 1 } },
+            Parents = new Parents(targets, WaitKind.WaitOnFailure),
+        };
+        var busy = new SubmitJobs("busy", ["default"], [.. Enumerable.Repeat(dependent, 21)]);
+        var lane = new SubmitBacklog(new LeaderOptions());
+        foreach (var submit in Enumerable.Repeat(busy, 5).Append(new SubmitJobs("late", ["default"], [job])))
+        {
+            lane.Add(new Proposal(++_ids, "test", submit));
+        }
+
+        Assert.Equal(["busy"], Fill(lane));
+        Assert.Equal(["late", "busy"], Fill(lane));
+    }
+
+    [Fact]
     public void Cleared_requests_use_no_capacity()
     {
         AddUntilFull("busy");
@@ -89,11 +111,13 @@ public sealed class SubmitBacklogTests
         Assert.InRange(new Proposal(2, "test", block).EstimatedBytes, Jobs * 4 * common.Length, singly);
     }
 
-    private List<string> Fill()
+    private List<string> Fill() => Fill(_lane);
+
+    private static List<string> Fill(SubmitBacklog lane)
     {
         var entry = new PendingEntry(1, 0, new EntryWriter());
         entry.Writer.Begin(1, 0, 0);
-        _lane.FillEntry(entry);
+        lane.FillEntry(entry);
         return [.. entry.SubmitJobsCommands.Select(static submit => submit.Namespace)];
     }
 

@@ -131,6 +131,16 @@ public sealed class OutputStoreTests : IDisposable
         Assert.Empty(Directory.GetFiles(last.Path));
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(100, 10)]
+    public async Task A_piece_that_stores_nothing_leaves_no_file(long offset, int count)
+    {
+        Assert.Equal(0, await AppendAsync(NewStore("n1"), Token, offset, count));
+
+        Assert.Empty(Directory.GetFiles(_directory, "*", SearchOption.AllDirectories));
+    }
+
     private OutputStore NewStore(string name) => new(
         Path.Combine(_directory, name), () => _isDiskLow, _time, NullLogger<OutputStore>.Instance);
 

@@ -86,6 +86,18 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
         Assert.Equal(expected, (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
     }
 
+    [Theory]
+    [InlineData("command", "PERMISSION_DENIED")]
+    [InlineData("report", "")]
+    public async Task Taking_the_unique_key_of_a_leased_job_counts_as_replacing_it(string followUp, string expected)
+    {
+        var (owner, operate) = await OpenAsync(followUp);
+        await owner.MustAsync("POST /v1/jobs:reschedule", "{'ids': ['b/1']}");
+        Assert.Single((await owner.MustAsync("POST /v1/queues/default:poll"))["jobs"]!.AsArray());
+
+        Assert.Equal(expected, await operate.ReasonAsync("PUT /v1/unique-keys/k", "{'type': 't'}"));
+    }
+
     [Fact]
     public async Task The_batch_can_be_cancelled_without_the_role_and_starts_nothing()
     {
