@@ -77,7 +77,7 @@ internal sealed class StoredEngine : IDisposable
     // neither of them needs.
     public async Task MakeCheckpointAsync()
     {
-        _store.BeginCheckpoint(Host.AppliedIndex, _store.IsIndexSaveDue);
+        _store.BeginCheckpoint(Host.AppliedIndex, _store.ShouldSaveIndex(long.MaxValue));
         using (var file = File.Create(EngineFile))
         {
             Host.WriteSnapshot(file);

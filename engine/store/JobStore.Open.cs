@@ -39,7 +39,7 @@ public sealed partial class JobStore
             new MonitoredDeviceFactory(latch, options.OpenFile, pacer),
             new DefaultCheckpointNamingScheme(StoreDirectory.GetCheckpointsDir(directory)),
             removeOutdated: false);
-        checkpoint = checkpoint is not null && NeedsLargerIndex(options, checkpoint)
+        checkpoint = checkpoint is not null && (NeedsLargerIndex(options, checkpoint) || IsIndexStale(checkpoint))
             ? WithIndexRebuild(options, checkpoint)
             : checkpoint;
         var faster =
@@ -88,8 +88,14 @@ public sealed partial class JobStore
     private static bool NeedsLargerIndex(JobStoreOptions options, StoreCheckpoint checkpoint) =>
         ComputeIndexBuckets(options, checkpoint) > checkpoint.IndexBucketCount * 2;
 
-    private static long ComputeIndexBuckets(JobStoreOptions options, StoreCheckpoint checkpoint) =>
-        Math.Max(options.MinIndexBuckets, JobStoreOptions.ComputeIndexBuckets(checkpoint.IndexEntryCount));
+    // FASTER reuses the overflow buckets of compacted records, but only a rebuild frees their memory.
+    private static bool IsIndexStale(StoreCheckpoint checkpoint) =>
+        checkpoint.IndexEntryCount > checkpoint.IndexBucketCount * JobStoreOptions.EntriesPerBucket
+        && checkpoint.IndexEntryCount > 2 * checkpoint.MaxLiveIndexEntries;
+
+    private static long ComputeIndexBuckets(JobStoreOptions options, StoreCheckpoint checkpoint) => Math.Max(
+        Math.Max(options.MinIndexBuckets, checkpoint.IndexBucketCount),
+        JobStoreOptions.ComputeIndexBuckets(checkpoint.MaxLiveIndexEntries));
 
     // Without an index token, FASTER rebuilds the index from the log, at five million records per second.
     private static StoreCheckpoint WithIndexRebuild(JobStoreOptions options, StoreCheckpoint checkpoint) =>

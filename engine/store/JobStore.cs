@@ -49,8 +49,8 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// <summary>The total number of bytes ever written.</summary>
     public long BytesWritten => _faster.Log.TailAddress;
 
-    /// <inheritdoc cref="StoreCheckpointer.IsIndexSaveDue"/>
-    public bool IsIndexSaveDue => _checkpointer.IsIndexSaveDue;
+    /// <inheritdoc cref="StoreCheckpointer.ShouldSaveIndex"/>
+    public bool ShouldSaveIndex(long availableBytes) => _checkpointer.ShouldSaveIndex(availableBytes);
 
     public void Put(in JobRecord record)
     {

@@ -13,6 +13,12 @@ public static class StoreFormat
 
     public const long SegmentBytes = 1L << SegmentSizeBits;
 
+    /// <summary>
+    /// The most bytes that a store can write in its lifetime, 140 TB. Log addresses only grow, and FASTER uses their
+    /// next bit as a flag.
+    /// </summary>
+    public const long MaxBytesWritten = 1L << 47;
+
     /// <summary>The minimum size of the in-memory log as a power of two, equal to sixteen pages.</summary>
     public const int MinMemorySizeBits = PageSizeBits + 4;
 

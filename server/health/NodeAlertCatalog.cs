@@ -26,6 +26,7 @@ internal static class NodeAlertCatalog
         (RecordCorrupt, Critical, "Other jobs, and the copies on other nodes, are not affected.", ClusterStatusCommand),
         (DiskLow, Warning, NoJobsLostNote, ClusterStatusCommand),
         (DataDiskFillingUp, Warning, NoJobsLostNote, ClusterStatusCommand),
+        (StoreWriteLimit, Warning, NoJobsLostNote, ClusterStatusCommand),
         (MemoryLow, Warning, NoJobsLostNote, ClusterStatusCommand),
         (NodeRestarting, Warning, NoJobsLostNote, ClusterStatusCommand),
         (RedundancyLow, Warning, "The cluster works while all its members do.", ClusterStatusCommand),

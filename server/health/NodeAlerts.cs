@@ -36,6 +36,17 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string IndexUndersized = "INDEX_UNDERSIZED";
 
     /// <summary>
+    /// The store has written 100 TB since the cluster was created. From 130 TB on the leader, submissions are rejected
+    /// and schedules start no runs. Workers continue.
+    /// </summary>
+    /// <remarks>
+    /// Set up a new cluster, point the applications to it, and let the old cluster drain.
+    /// <see href="docs/operate/backup.md#recover-deleted-jobs">Export and import</see> the schedules and the jobs that
+    /// are due much later. Replacing a node or restoring a backup does not reset the count.
+    /// </remarks>
+    public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
+
+    /// <summary>
     /// One of this node's data files is corrupt on disk. The message names the file. The node's next start may fail.
     /// </summary>
     /// <remarks>The disk is failing. <see href="docs/operate/high-availability.md">Replace the node</see>.</remarks>
@@ -92,7 +103,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// Compare the disk with the <see href="docs/operate/capacity-planning.md">space that your load needs</see>. If it
-    /// is too small, enlarge it, or run waiting jobs and shorten the retention.
+    /// is too small, enlarge it, or submit less. Finished jobs free their space only when their retention ends.
     /// </remarks>
     public const string DataDiskFillingUp = "DATA_DISK_FILLING_UP"; // A DISK_ prefix would mark the node as unfit.
 

@@ -93,7 +93,7 @@ internal sealed partial class DiskMonitor(
         alerts.RaiseOrResolve(NodeAlerts.NoSpaceForCheckpoint, raft.FetchBlockedReason);
         alerts.RaiseOrResolve(NodeAlerts.DataDiskFillingUp, _forecast.Update(free) is not { } left ? null
             : $"At its recent growth, the disk of '{node.Settings.DataDirectory}' will reach its reserve in about "
-                + $"{left.TotalMinutes:F0} minutes. Enlarge it, or run waiting jobs and shorten the retention.");
+                + $"{left.TotalMinutes:F0} minutes. Enlarge it, or submit less.");
         disk.IsLowOnSpace = _lowSpaceDetector.IsLow(free);
         if (disk.IsLowOnSpace)
         {

@@ -299,6 +299,11 @@ internal static class ApiErrors
         $"Disk space is low on {members}. Free some space. Existing jobs continue.",
         ("member", members));
 
+    public static ApiError StoreWriteLimitReached(long limitTb) => new(
+        StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+        $"The cluster's store has written {limitTb} TB, its lifetime limit. Existing jobs continue. Submit new jobs to "
+        + "a new cluster.");
+
     public static ApiError MemoryFull(string members, int percent) => new(
         StatusCode.ResourceExhausted, ErrorReason.MemoryFull,
         $"Memory use has reached {percent}% of the limit on {members}, so new jobs are rejected. Existing jobs "

@@ -23,6 +23,7 @@ internal sealed class StoreCheckpointPart(
     private readonly string _directory = Path.Combine(dataDirectory, DirectoryName);
     private JobStore? _store;
     private bool _isClosed;
+    private long _bytesWritten;
 
     /// <summary>Raised before the store is closed, so that readers stop using it.</summary>
     public event Action? StoreClosing;
@@ -31,6 +32,9 @@ internal sealed class StoreCheckpointPart(
     public event Action? StoreReopened;
 
     public string Name => "store";
+
+    /// <summary>Returns the free disk space above the reserve.</summary>
+    public Func<long> GetSpareBytes { get; init; } = static () => long.MaxValue;
 
     /// <summary>
     /// True when the index is too small, which slows down reads. The next startup builds a larger one.
@@ -46,14 +50,15 @@ internal sealed class StoreCheckpointPart(
         alerts.RaiseOrResolve(NodeAlerts.IndexUndersized, !IsIndexUndersized ? null
             : "This node's store index is too small, which slows down reads and submissions. Restart the node to "
                 + "build a larger index.");
+        StoreWriteLimit.UpdateAlert(alerts, _bytesWritten);
     }
 
-    public void CaptureState(long index) => Store.BeginCheckpoint(index, Store.IsIndexSaveDue);
+    public void CaptureState(long index) => Store.BeginCheckpoint(index, Store.ShouldSaveIndex(GetSpareBytes()));
 
     public async Task<PartManifest> WriteStateAsync(string checkpointDirectory, CancellationToken token)
     {
         var checkpoint = await Store.CompleteCheckpointAsync(token);
-        IsIndexUndersized = checkpoint.IsIndexOverloaded;
+        (IsIndexUndersized, _bytesWritten) = (checkpoint.IsIndexOverloaded, checkpoint.LogEndAddress);
 
         // List no files: the store syncs and hashes its own files, and they stay in the store directory.
         return new PartManifest(Name, checkpoint.ToBytes(), []);

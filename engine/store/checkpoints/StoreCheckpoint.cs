@@ -25,6 +25,9 @@ public sealed record StoreCheckpoint
 
     private const int IndexOverloadFactor = 4;
 
+    // The header, the key and the shortest value.
+    private const int MinRecordBytes = 32;
+
     /// <summary>
     /// The log's begin address when the checkpoint started. Earlier data may be deleted once no older checkpoint is
     /// retained.
@@ -39,8 +42,11 @@ public sealed record StoreCheckpoint
     /// <summary>The number of buckets in the index. FASTER requires the same number when loading it.</summary>
     public required long IndexBucketCount { get; init; }
 
-    /// <summary>The number of records in the index when it was written.</summary>
+    /// <summary>The number of entries in the index when it was written, including those of compacted records.</summary>
     public required long IndexEntryCount { get; init; }
+
+    /// <summary>An upper bound on how many of those entries still refer to a record.</summary>
+    internal long MaxLiveIndexEntries => Math.Min(IndexEntryCount, (LogEndAddress - LogBeginAddress) / MinRecordBytes);
 
     /// <summary>
     /// True if the hash index is overloaded, so that reads have to probe several buckets. The index is enlarged the

@@ -34,12 +34,15 @@ internal sealed class StoreCheckpointer(
 
     /// <summary>
     /// Whether the log has grown by twice the size of the hash index since that was written. The cost of writing it is
-    /// then independent of the number of jobs.
+    /// then independent of the number of jobs. An index that does not fit is not written: it only speeds up opening.
     /// </summary>
-    public bool IsIndexSaveDue =>
-        faster.Log.TailAddress - _indexSaveAddress >= Math.Max(MinLogBytesPerIndexSave, 2 * IndexBytes);
-
-    private long IndexBytes => (faster.IndexSize + faster.OverflowBucketCount) * JobStoreOptions.BucketBytes;
+    /// <param name="availableBytes">The disk space that the index may use.</param>
+    public bool ShouldSaveIndex(long availableBytes)
+    {
+        var indexBytes = (faster.IndexSize + faster.OverflowBucketCount) * JobStoreOptions.BucketBytes;
+        return indexBytes <= availableBytes
+            && faster.Log.TailAddress - _indexSaveAddress >= Math.Max(MinLogBytesPerIndexSave, 2 * indexBytes);
+    }
 
     /// <summary>
     /// Begins a checkpoint that contains everything stored so far and nothing later. Returns as soon as the

@@ -193,6 +193,40 @@ public sealed class CheckpointTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task An_index_of_mostly_compacted_records_is_rebuilt_at_the_same_size()
+    {
+        StoreCheckpoint second;
+        using (var store = Stores.Open(_directory.Path))
+        {
+            store.Apply(0, 100);
+            await store.CheckpointAsync(100, withIndex: true);
+            store.Apply(100, 200);
+            second = await store.CheckpointAsync(200);
+        }
+
+        using var opened = Stores.Open(_directory.Path, second with { IndexEntryCount = 100_000_000 });
+
+        opened.MustMatchModel(200);
+        var third = await opened.CheckpointAsync(200);
+        Assert.NotEqual(Guid.Empty, second.IndexToken);
+        Assert.Equal((Guid.Empty, second.IndexBucketCount), (third.IndexToken, third.IndexBucketCount));
+    }
+
+    [Fact]
+    public void An_index_is_saved_only_if_it_fits_on_the_disk()
+    {
+        using var store = Stores.Open(_directory.Path);
+        var spec = new JobSpec { Body = new byte[60_000] };
+        for (var seq = 1; !store.ShouldSaveIndex(long.MaxValue); seq++)
+        {
+            store.Put(new JobRecord { Seq = seq, Spec = spec });
+        }
+
+        Assert.True(store.ShouldSaveIndex(availableBytes: 5 << 20));
+        Assert.False(store.ShouldSaveIndex(availableBytes: 3 << 20));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -202,7 +236,7 @@ public sealed class CheckpointTests : IDisposable
         using (var store = Stores.Open(_directory.Path, options: new JobStoreOptions()))
         {
             store.Apply(0, 100);
-            Assert.False(store.IsIndexSaveDue);
+            Assert.False(store.ShouldSaveIndex(long.MaxValue));
             await store.CheckpointAsync(100, withIndex);
             store.Apply(100, 200);
             second = await store.CheckpointAsync(200);
