@@ -6,7 +6,9 @@ namespace Sched.Cli.Import;
 /// <summary>Checks for the workers that run migrated crontab lines, one per user.</summary>
 internal static class CronWorkers
 {
-    private const string Unit = "/etc/systemd/system/sched-cron@.service";
+    private const string Unit = "systemd/system/sched-cron@.service";
+
+    private static bool IsUnitInstalled => File.Exists($"/usr/lib/{Unit}") || File.Exists($"/etc/{Unit}");
 
     /// <summary>Lists the queues that have no worker, each with a command to start a worker.</summary>
     public static async Task<IReadOnlyList<string>> MissingAsync(
@@ -18,7 +20,7 @@ internal static class CronWorkers
             if (!await HasWorkerAsync(context, schedule.Queue, stop))
             {
                 missing.Add(
-                    $"{schedule.Queue}: as {(File.Exists(Unit) ? "root" : schedule.User)} run "
+                    $"{schedule.Queue}: as {(IsUnitInstalled ? "root" : schedule.User)} run "
                     + CommandOf(context, schedule));
             }
         }
@@ -26,7 +28,7 @@ internal static class CronWorkers
         return missing;
     }
 
-    private static string CommandOf(CommandContext context, ImportedSchedule schedule) => File.Exists(Unit)
+    private static string CommandOf(CommandContext context, ImportedSchedule schedule) => IsUnitInstalled
         ? $"systemctl enable --now sched-cron@{schedule.User}"
         : context.CommandLine(context.Namespace, ["worker", "run", .. CrontabReader.WorkerOptions(schedule)]);
 
