@@ -4,24 +4,17 @@ using Sched.Tests.BlackBox;
 namespace Sched.JepsenStyle.Guarantees;
 
 /// <summary>Adds a worker to a history, and then the lines that its driver prints about its handlers.</summary>
-internal sealed class HandlerRecorder
+internal sealed class HandlerRecorder(Tests.BlackBox.History history, WorkerProcess worker)
 {
     private readonly Dictionary<long, HandlerRun> _runs = [];
-    private readonly Tests.BlackBox.History _history;
-    private readonly WorkerProcess _worker;
-
-    public HandlerRecorder(Tests.BlackBox.History history, WorkerProcess worker)
-    {
-        (_history, _worker) = (history, worker);
-        history.Workers.Add(worker);
-    }
+    private readonly WorkerProcess _worker = history.AddWorker(worker);
 
     public void Record(string line)
     {
         switch (line.Split(' '))
         {
             case ["start", var token, var at, var attempt, var queue, var id]:
-                _runs[NumberOf(token)] = _history.AddRun(
+                _runs[NumberOf(token)] = history.AddRun(
                     new HandlerRun(_worker, id, queue, NumberOf(token), (int)NumberOf(attempt), TimeOf(at)));
                 break;
             case ["state", var token, var received]:
@@ -31,7 +24,7 @@ internal sealed class HandlerRecorder
                 _runs[NumberOf(token)].AcceptedSaveSent = TimeOf(sent);
                 break;
             case ["child", var token, var child, var id, var kind]:
-                _history.AddChild(new ChildSubmission(_runs[NumberOf(token)], child, id, kind == "duplicate"));
+                history.AddChild(new ChildSubmission(_runs[NumberOf(token)], child, id, kind == "duplicate"));
                 break;
             case ["end", var token, var at, var outcome]:
                 var run = _runs[NumberOf(token)];

@@ -21,7 +21,8 @@ internal sealed class ScriptedWorker : IJobObserver, IAsyncDisposable
 
     public ScriptedWorker(History history, JobWorkerOptions options)
     {
-        (_history, _process) = (history, history.AddWorker($"worker-{history.Workers.Count + 1}", Slots));
+        _history = history;
+        _process = history.AddWorker(new WorkerProcess($"worker-{history.Workers.Count + 1}", Slots));
         options = options with
         {
             Name = _process.Name,

@@ -24,7 +24,6 @@ using Sched.Server.Jobs;
 using Sched.Server.Membership;
 using Sched.Server.Output;
 using Sched.Server.Peers;
-using Sched.Server.Platform;
 using Sched.Server.Queues;
 using Sched.Server.Schedules;
 using Sched.Server.Settings;
@@ -96,8 +95,7 @@ internal sealed class TestNode : IAsyncDisposable
             self, _status, _log, static web => web.UseTestServer(),
             [
                 _node, _node.Scheduler, _peers, _route, reports, transfer, _changes, outputs, _workers,
-                new MemoryBudget(limitBytes: 0), new ReadinessCheck(self, _node, _status, _route, _log),
-                new RecentStats(_node),
+                _node.MemoryBudget, new ReadinessCheck(self, _node, _status, _route, _log), new RecentStats(_node),
             ]);
         _node.Runtime.Start();
         _log.Lead();

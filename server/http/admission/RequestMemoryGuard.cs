@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Http.Features;
 using Sched.Dashboard;
 using Sched.Server.Auth;
 using Sched.Server.Membership;
-using Sched.Server.Platform;
 using Sched.Server.Workers;
 
 namespace Sched.Server.Http;
@@ -14,7 +13,7 @@ namespace Sched.Server.Http;
 /// <summary>
 /// Protects the node's memory from clients that send partial requests or do not read responses. Peers are trusted.
 /// </summary>
-internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticator, MemoryBudget budget)
+internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticator)
 {
     // The total memory for buffered requests and responses: a hundred maximum-size messages. This is ample, because a
     // request is normally buffered for only milliseconds.
@@ -30,10 +29,11 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan OverQuotaSendTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly PerClientQuota _authenticatedQuota = new(budget.ScaleToMemoryLimit(MaxBufferedBytes));
+    private readonly PerClientQuota _authenticatedQuota = new(node.MemoryBudget.ScaleToMemoryLimit(MaxBufferedBytes));
 
     // Unauthenticated clients have a separate quota, so they cannot starve authenticated callers.
-    private readonly PerClientQuota _unauthenticatedQuota = new(budget.ScaleToMemoryLimit(MaxBufferedBytes) / 2);
+    private readonly PerClientQuota _unauthenticatedQuota =
+        new(node.MemoryBudget.ScaleToMemoryLimit(MaxBufferedBytes) / 2);
 
     /// <summary>
     /// The time that a client has to read a response. Over its quota it has less, so that a fast reader still succeeds.

@@ -54,7 +54,7 @@ internal sealed class History(Func<DateTimeOffset> clock)
     public Transaction Begin(string client, OutboxStep[] steps, bool commits) =>
         Add(Transactions, new Transaction(client, steps, commits, Now()));
 
-    public WorkerProcess AddWorker(string name, int slots) => Add(Workers, new WorkerProcess(name, slots));
+    public WorkerProcess AddWorker(WorkerProcess worker) => Add(Workers, worker);
 
     public HandlerRun AddRun(HandlerRun run) => Add(Runs, run);
 

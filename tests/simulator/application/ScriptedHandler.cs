@@ -14,7 +14,7 @@ internal sealed class ScriptedHandler
     public ScriptedHandler(History history, Process process, int slots)
     {
         (_history, _process) = (history, process);
-        _worker = history.AddWorker(process.FullName, slots);
+        _worker = history.AddWorker(new WorkerProcess(process.FullName, slots));
         process.AtDeath(() => _worker.HasExited = true);
     }
 
