@@ -94,12 +94,12 @@ internal static class DurabilityCommand
     // that none runs alone at the end. The cases of the poisoned-entry suite are also covered by FailedEntryTests.
     private static (string Kind, int Few, int Many, Run Run)[] Kinds(string schedd) =>
     [
-        (CrashPointSuite.Kind, 8, 10_000,
+        (CrashPointSuite.Kind, 4, 10_000,
             (seed, rounds, directory) => new CrashPointSuite(schedd).RunAsync(seed, rounds, directory)),
         (DiskFullSuite.Kind, 1, 3, new DiskFullSuite(schedd, 600, 160, submitters: 4).RunAsync),
-        (DiskErrorSuite.Kind, 2, 20, new DiskErrorSuite(schedd).RunAsync),
+        (DiskErrorSuite.Kind, 1, 20, new DiskErrorSuite(schedd).RunAsync),
         (CrashSuite.Kind, 1, 30, new CrashSuite(schedd).RunAsync),
-        (BadNetworkSuite.Kind, 2, 15, new BadNetworkSuite(schedd).RunAsync),
+        (BadNetworkSuite.Kind, 1, 15, new BadNetworkSuite(schedd).RunAsync),
         (SyncTraceSuite.Kind, 1, 5, new SyncTraceSuite(schedd).RunAsync),
         (BitFlipSuite.Kind, 5, 300, new BitFlipSuite(schedd).RunAsync),
         (DiskLossSuite.Kind, 1, 5, new DiskLossSuite(schedd).RunAsync),

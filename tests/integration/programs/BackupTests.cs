@@ -38,6 +38,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Backup_rotation_keeps_the_newest_backups_and_unrelated_files()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -72,6 +73,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_restored_cluster_is_paused_until_resumed_and_can_then_add_members()
     {
         using var cluster = await ScheddCluster.StartAsync(3);
@@ -138,6 +140,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_failed_restore_leaves_the_directory_unchanged()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

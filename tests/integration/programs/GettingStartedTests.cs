@@ -31,6 +31,7 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
     private static readonly string[] OwnTerminals = ["schedd ", "schedctl worker run ", Sample];
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task The_tutorial_goes_from_one_node_to_three_and_survives_a_killed_leader()
     {
         Assert.SkipUnless(NetworkHosts.ArePossible, "It takes root to give the page ports of its own.");

@@ -43,6 +43,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Scheduled")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_restored_cluster_does_not_resume_while_an_old_node_is_back(bool isInBackup)

@@ -54,6 +54,7 @@ public sealed class TwoProgramsTests(ExternalProjectDir outside)
         """;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_submitter_and_a_worker_need_to_share_only_the_messages()
     {
         await ExternalProjectDir.RequireAsync("", OldCompiler);

@@ -44,6 +44,7 @@ public sealed class MemoryExhaustionTests
         connections: 2, static client => SendHalvesAsync(client, "WorkerService/Work", Hello));
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public Task Requests_with_only_headers_do_not_exhaust_memory() =>
         OutlastsAsync(connections: 60, static async client =>
     {

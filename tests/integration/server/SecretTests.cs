@@ -70,6 +70,7 @@ public sealed class SecretTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_node_removed_while_it_was_down_does_not_start()
     {
         using var cluster = new ScheddCluster(3);
@@ -89,6 +90,7 @@ public sealed class SecretTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Idle_connections_to_the_peer_port_do_not_block_other_nodes()
     {
         using var cluster = new ScheddCluster(3);
@@ -111,6 +113,7 @@ public sealed class SecretTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Custom_certificates_can_replace_the_secret()
     {
         using var cluster = new ScheddCluster(3);

@@ -13,6 +13,7 @@ IClassFixture<Browser>
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Ten_common_tasks_take_at_most_four_clicks()
     {
         await node.Client.Schedules.PutAsync(

@@ -45,6 +45,7 @@ public sealed class OpenDashboardTests(AuthCluster cluster, Browser browser)
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Without_a_leader_the_dashboard_shows_a_notice_and_hides_actions()
     {
         using var own = new AuthClusterFixture();

@@ -53,6 +53,7 @@ public sealed class AddressTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Two_nodes_may_swap_their_addresses()
     {
         using var cluster = await ScheddCluster.StartAsync(3);
@@ -129,6 +130,7 @@ public sealed class AddressTests
     // A single-node cluster has no peers to detect a duplicate node ID, so the copy itself must notice that the
     // original is running.
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_copy_of_a_single_node_waits_too()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -161,6 +163,7 @@ public sealed class AddressTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_copy_starts_while_the_original_is_unresponsive_and_exits_when_it_responds()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

@@ -43,6 +43,7 @@ public sealed class FailedEntryTests
 
     // The leader itself proposes bulk operation steps, so it must stop retrying a step that fails to apply.
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_bulk_operation_that_fails_on_all_nodes_is_stopped_and_the_cluster_continues()
     {
         await using var cluster = await PoisonedCluster.StartAsync(3, static _ => true);
@@ -74,6 +75,7 @@ public sealed class FailedEntryTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task An_entry_that_failed_once_is_retried_and_not_skipped()
     {
         await using var cluster = await PoisonedCluster.StartAsync(3, static _ => true, isOnce: true);

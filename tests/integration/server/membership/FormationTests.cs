@@ -41,6 +41,7 @@ public sealed class FormationTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task An_interrupted_bootstrap_is_completed_by_the_same_command()
     {
         using var cluster = new ScheddCluster(3);
@@ -67,6 +68,7 @@ public sealed class FormationTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_node_that_lost_its_disk_does_not_rejoin_automatically()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -18,6 +18,7 @@ public sealed class MembershipTests
     ];
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_cluster_grows_from_one_to_three_and_shrinks_again()
     {
         using var cluster = new ScheddCluster(3);
@@ -60,6 +61,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task The_leader_may_die_as_soon_as_it_has_removed_a_member()
     {
         using var cluster = await ScheddCluster.StartAsync(4, Often);
@@ -78,6 +80,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Only_a_node_that_was_really_removed_leaves_the_cluster()
     {
         using var cluster = new ScheddCluster(3);
