@@ -21,7 +21,7 @@ public sealed class LogCompactor : IDisposable
     private const long PageBytes = 1L << StoreFormat.PageSizeBits;
 
     // The number of pages sampled to estimate how much data is live. Kept low, because each sample reads a whole page.
-    private const int SamplePagesPerRange = 2;
+    private const int SamplePagesPerRange = 4;
     private const int SamplePagesPerLog = 8;
     private const int RunsPerSampleBatch = 1_024;
 
@@ -51,9 +51,9 @@ public sealed class LogCompactor : IDisposable
     private static long AlignDownToPage(long address) => address & ~(PageBytes - 1);
 
     /// <summary>
-    /// Compacts the oldest part of the log if worthwhile; otherwise returns null. It is worthwhile if at most a quarter
-    /// of that part is live, or if half of the whole log is obsolete. These thresholds ensure that, in the long run,
-    /// compaction copies no more bytes than were originally written.
+    /// Compacts the oldest part of the log if worthwhile; otherwise returns null. It is worthwhile if half of that part
+    /// or of the whole log is obsolete. So in the long run, compaction copies no more bytes than were originally
+    /// written.
     /// </summary>
     /// <param name="isSpaceShort">
     /// True if the disk is almost full. Compaction then starts once an eighth of the log is obsolete, rather than half.
@@ -89,7 +89,7 @@ public sealed class LogCompactor : IDisposable
 
     private bool ShouldCompact(long begin, long until, bool isSpaceShort)
     {
-        if (EstimateLiveBytes(begin, until, SamplePagesPerRange) <= (until - begin) / 4)
+        if (EstimateLiveBytes(begin, until, SamplePagesPerRange) <= (until - begin) / 2)
         {
             return true;
         }
@@ -101,7 +101,7 @@ public sealed class LogCompactor : IDisposable
             && end - begin - EstimateLiveBytes(begin, end, SamplePagesPerLog) > minObsoleteBytes;
     }
 
-    /// <summary>Estimates the live bytes between two addresses by sampling across the range.</summary>
+    /// <summary>Estimates the live bytes between two addresses by sampling the middles of equal parts.</summary>
     private long EstimateLiveBytes(long begin, long end, int maxSamples)
     {
         var pages = (AlignDownToPage(end) - AlignDownToPage(begin)) / PageBytes;
@@ -109,7 +109,7 @@ public sealed class LogCompactor : IDisposable
         var scan = new LivenessScan(_faster, _reader, _recordLiveness, _faultLatch);
         for (var i = 0; i < samples; i++)
         {
-            var page = AlignDownToPage(begin) + (pages * i / samples * PageBytes);
+            var page = AlignDownToPage(begin) + (pages * ((2 * i) + 1) / (2 * samples) * PageBytes);
             scan.AddRecords(Math.Max(begin, page), page + PageBytes, RunsPerSampleBatch);
         }
 

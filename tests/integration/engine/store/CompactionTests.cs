@@ -112,6 +112,29 @@ public sealed class CompactionTests : IDisposable
     }
 
     [Fact]
+    public async Task Expired_jobs_are_compacted_although_the_first_jobs_and_a_third_of_the_rest_are_retained()
+    {
+        const int First = 2_000;
+        const int FirstRecent = 65_000;
+        using var store = Stores.Open(_directory.Path);
+        var spec = new JobSpec { Body = StoreModel.BodyOf(1, 1_000) };
+        for (var seq = 1; seq < FirstRecent + 10_000; seq++)
+        {
+            store.Put(new JobRecord { Seq = seq, Spec = spec });
+            if (seq is < First or >= FirstRecent || seq % 3 == 0)
+            {
+                store.Put(new OutcomeRecord { Seq = seq, State = RunState.Succeeded });
+            }
+        }
+
+        await store.CheckpointAsync(1);
+        using var compactor = store.OpenCompactor(new OnlySeen());
+
+        var range = Assert.NotNull(compactor.TryCompact(isSpaceShort: false));
+        Assert.InRange(range.LiveBytes, range.TotalBytes / 3, range.TotalBytes / 2);
+    }
+
+    [Fact]
     public async Task A_log_without_unneeded_entries_is_not_compacted()
     {
         using var store = Stores.Open(_directory.Path);
