@@ -168,9 +168,9 @@ internal static class SettingKeys
     public const string ElectionTimeout = "election-timeout-ms";
 
     /// <summary>
-    /// Count finished jobs that are still retained. The index takes about 11 bytes of memory per job. More jobs are
-    /// possible, but slower. The default is lower below 4 GB of memory. The index never shrinks, even in backups.
-    /// Range: 1,000 to 1,000,000,000.
+    /// Count finished jobs that are still retained. The index takes 11 to 21 bytes of memory per job, and a value above
+    /// the default adds 192 MB of cache. More jobs are possible, but slower. The default is lower below 4 GB of memory.
+    /// An existing index grows only if it would quadruple, and never shrinks. Range: 1,000 to 1,000,000,000.
     /// </summary>
     public const string ExpectedJobs = "expected-jobs";
 
