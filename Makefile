@@ -146,10 +146,8 @@ ROUNDS ?= 3
 test-upgrade: build ## Test a rolling upgrade and a rollback: ROUNDS=3 FROM=baseline
 ifeq ($(FROM),baseline)
 	@rm -rf artifacts/baseline && git worktree prune && git worktree add --detach artifacts/baseline $$(cat tests/upgrade-baseline)
-	@cd artifacts/baseline && for program in server/Server.csproj cli/Cli.csproj; do \
-	  $(DOTNET) build $$program $(FAST) --property:RestoreLockedMode=true || exit 1; \
-	done
-	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --rounds $(ROUNDS) --baseline artifacts/baseline/$(OUTPUT)
+	@$(MAKE) --no-print-directory --directory artifacts/baseline publish DIR=artifacts/sched
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --rounds $(ROUNDS) --baseline artifacts/baseline/artifacts/sched
 	@git worktree remove --force artifacts/baseline
 else ifdef FROM
 	$(error FROM must be 'baseline' or unset, not '$(FROM)')

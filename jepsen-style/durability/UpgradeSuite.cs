@@ -40,12 +40,12 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
         oldSchedctl: null);
 
     /// <summary>Upgrades a build of the commit in <c>tests/upgrade-baseline</c> to this build.</summary>
-    /// <param name="baseline">The directory <c>artifacts/bin</c> of that build.</param>
+    /// <param name="baseline">The directory with its ReadyToRun programs, as users would run them.</param>
     public static UpgradeSuite FromBaseline(string baseline, string schedd) => new(
-        Path.GetFullPath(Path.Combine(baseline, "Server/release/schedd")),
+        Path.GetFullPath(Path.Combine(baseline, "schedd")),
         schedd,
         forgotten: null,
-        Path.GetFullPath(Path.Combine(baseline, "Cli/release/schedctl")));
+        Path.GetFullPath(Path.Combine(baseline, "schedctl")));
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string place)
     {
