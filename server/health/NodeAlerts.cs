@@ -122,8 +122,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// The alert resolves below 77%.
     /// </summary>
     /// <remarks>
-    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes, or run waiting jobs and shorten
-    /// the retention.
+    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes. Otherwise shorten the retention,
+    /// let the jobs finish and expire, and restart each node.
     /// </remarks>
     public const string MemoryLow = "MEMORY_LOW";
 
@@ -132,8 +132,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// rejected, and schedules start no runs, until usage is below 82%. Workers continue.
     /// </summary>
     /// <remarks>
-    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to the nodes that the message names, or run
-    /// waiting jobs and shorten the retention.
+    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to the nodes that the message names. Otherwise
+    /// shorten the retention, let the jobs finish and expire, and restart each node.
     /// </remarks>
     public const string MemoryFull = "MEMORY_FULL";
 

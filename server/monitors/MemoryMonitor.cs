@@ -39,8 +39,8 @@ internal sealed class MemoryMonitor(
         status.Alerts.RaiseOrResolve(NodeAlerts.MemoryLow, pressure.Level == MemoryLevel.Normal ? null
             : $"{usage.UsedBytes / BytesPerMb} MB of memory is in use, {usage.UsedPercent}% of the limit of "
                 + $"{usage.LimitBytes / BytesPerMb} MB. Submissions are rejected from "
-                + $"{MemoryPressure.FullMemoryThresholdPercent}%. Add memory, or run waiting jobs and shorten the "
-                + "queues' retention.");
+                + $"{MemoryPressure.FullMemoryThresholdPercent}%. Add memory. Otherwise shorten the queues' "
+                + "retention, let the jobs finish and expire, and restart the node.");
 
         string[] full =
         [

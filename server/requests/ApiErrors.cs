@@ -307,7 +307,7 @@ internal static class ApiErrors
     public static ApiError MemoryFull(string members, int percent) => new(
         StatusCode.ResourceExhausted, ErrorReason.MemoryFull,
         $"Memory use has reached {percent}% of the limit on {members}, so new jobs are rejected. Existing jobs "
-        + "continue. Retry later, add memory, or shorten the queues' retention.",
+        + "continue. Retry later. Add memory, or shorten the queues' retention and restart the nodes once jobs expire.",
         ("member", members));
 
     /// <summary>There is no leader because too many members are out of disk space.</summary>
