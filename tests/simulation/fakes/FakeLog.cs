@@ -23,7 +23,10 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
 
     public long LeaderTerm { get; private set; } = -1;
 
-    public long LastQuorumTimestamp => LeaderTerm < 0 ? _quorumLostAt : time.GetTimestamp();
+    public long LastQuorumTimestamp => IsolatedAt ?? (LeaderTerm < 0 ? _quorumLostAt : time.GetTimestamp());
+
+    /// <summary>If set, the timestamp since which no other member has responded to this node.</summary>
+    public long? IsolatedAt { get; set; }
 
     /// <summary>Set to false to stop injecting faults.</summary>
     public bool HasFaults { get; set; } = true;
@@ -88,6 +91,29 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
         }
     }
 
+    /// <summary>Applies the first entry of another leader, which ends with the given command, if any.</summary>
+    public void LetAnotherLead(Command? command = null)
+    {
+        var (isBootstrapped, epochMs, level) = host.Read(
+            static engine => (engine.IsBootstrapped, engine.EpochUnixMs, engine.FeatureLevel));
+        if (!isBootstrapped)
+        {
+            return;
+        }
+
+        var nowMs = time.UnixMs - epochMs;
+        var writer = new EntryWriter();
+        writer.Begin(++_lastTerm, nowMs, level);
+        writer.TryAdd(1, "another", new NewTerm());
+        writer.TryAdd(2, "another", new AdvanceTime(nowMs));
+        if (command is not null)
+        {
+            writer.TryAdd(3, "another", command);
+        }
+
+        Apply(writer.Finish().ToArray(), _lastTerm, null);
+    }
+
     private void Settle(InFlight proposal)
     {
         _inFlight.Remove(proposal);
@@ -105,23 +131,6 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
         }
 
         time.After(Delay(), () => proposal.Fate.TrySetResult(outcome));
-    }
-
-    private void LetAnotherLead()
-    {
-        var (isBootstrapped, epochMs, level) = host.Read(
-            static engine => (engine.IsBootstrapped, engine.EpochUnixMs, engine.FeatureLevel));
-        if (!isBootstrapped)
-        {
-            return;
-        }
-
-        var nowMs = time.UnixMs - epochMs;
-        var writer = new EntryWriter();
-        writer.Begin(++_lastTerm, nowMs, level);
-        writer.TryAdd(1, "another", new NewTerm());
-        writer.TryAdd(2, "another", new AdvanceTime(nowMs));
-        Apply(writer.Finish().ToArray(), _lastTerm, null);
     }
 
     private void Commit(InFlight proposal)

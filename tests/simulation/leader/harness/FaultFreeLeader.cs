@@ -103,10 +103,16 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     public T Read<T>(Func<JobEngine, T> read) => _host.Read(read);
 
     /// <summary>Ends this node's leadership and elects it again.</summary>
-    public void ChangeTerm()
+    /// <param name="betweenTerms">A command that another leader commits between the two terms.</param>
+    public void ChangeTerm(Command? betweenTerms = null)
     {
         Log.Depose();
         RunUntil(() => !Runtime.IsLeading);
+        if (betweenTerms is not null)
+        {
+            Log.LetAnotherLead(betweenTerms);
+        }
+
         Log.Elect();
         RunUntil(() => Runtime.IsLeading);
     }

@@ -45,6 +45,17 @@ public sealed class ZoneWalkTests : IDisposable
         Assert.All(NextOccurrences(), static ms => Assert.Equal(ShiftMs, ms % HourMs));
     }
 
+    [Fact]
+    public void A_new_leader_applies_the_data_that_another_leader_installed()
+    {
+        PutSchedules();
+
+        _leader.ChangeTerm(betweenTerms: new InstallTimeZoneData("2026a", "2026a"u8.ToArray()));
+        _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(20)));
+
+        Assert.All(NextOccurrences(), static ms => Assert.Equal(ShiftMs, ms % HourMs));
+    }
+
     private void PutSchedules() => _leader.Run(async () =>
     {
         await _leader.PutSchedulesAsync("q", Schedules);
