@@ -170,7 +170,7 @@ internal sealed partial class SubmitHandler(
         }
 
         // A leased job that loses its key is replaced too, as soon as it returns to its queue.
-        var replaced = claim.ReplacedJobSeq == 0 && entry.FeatureLevel >= FeatureLevels.Version1
+        var replaced = claim.IsKeyTakenByForce && entry.FeatureLevel >= FeatureLevels.Version1
             ? claim.LeasedHolderSeq
             : claim.ReplacedJobSeq;
         if (replaced > 0 && IsBatchProtected(history.Batches.FindByJob(replaced), request.SourceFollowUp))

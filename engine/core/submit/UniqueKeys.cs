@@ -33,7 +33,9 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
         var inheritedOwner = isReplacing && rule.Owner == 0 ? terms.Owner : 0;
         if (isFree || (isLeased && rule.OnConflict == UniqueConflict.Latest))
         {
-            claim = new UniqueKeyClaim(LeasedHolderSeq: holder, terms, MustWaitForHolder: !isReleased, inheritedOwner);
+            claim = new UniqueKeyClaim(
+                LeasedHolderSeq: holder, terms, MustWaitForHolder: !isReleased, inheritedOwner,
+                IsKeyTakenByForce: !isFree);
             return null;
         }
 
@@ -97,6 +99,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
 /// <param name="MustWaitForHolder">Whether the new job must wait for the leased job to finish.</param>
 /// <param name="InheritedOwner">The owner that keeps the key when an operator replaces its job; 0 for none.</param>
 /// <param name="ReplacedJobSeq">The job that the new job replaces; 0 for none.</param>
+/// <param name="IsKeyTakenByForce">Whether the leased job has neither released its key nor is being cancelled.</param>
 internal readonly record struct UniqueKeyClaim(
     long LeasedHolderSeq, UniqueKeyTerms HolderTerms, bool MustWaitForHolder, long InheritedOwner,
-    long ReplacedJobSeq = 0);
+    long ReplacedJobSeq = 0, bool IsKeyTakenByForce = false);

@@ -98,6 +98,28 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
         Assert.Equal(expected, await operate.ReasonAsync("PUT /v1/unique-keys/k", "{'type': 't'}"));
     }
 
+    [Theory]
+    [InlineData("WHILE_PENDING", false)]
+    [InlineData("WHILE_ACTIVE", true)]
+    public async Task A_follow_up_can_take_a_key_that_the_leased_job_no_longer_holds(string scope, bool isCancelling)
+    {
+        var (owner, operate) = await OpenAsync("command", scope);
+        await owner.MustAsync("POST /v1/jobs:reschedule", "{'ids': ['b/1']}");
+        Assert.Single((await owner.MustAsync("POST /v1/queues/default:poll"))["jobs"]!.AsArray());
+        if (isCancelling)
+        {
+            await owner.MustAsync("POST /v1/jobs:cancel", "{'ids': ['b/1']}");
+        }
+
+        await operate.MustAsync(
+            "POST /v1/jobs", "{'type': 't', 'queue': 'own', 'on_success': {'type': 'next', 'unique': {'key': 'k'}}}");
+        var lease = (string?)(await operate.MustAsync("POST /v1/queues/own:poll"))["jobs"]![0]!["lease"];
+        await operate.MustAsync($"POST /v1/leases/{lease}", "{'success': null}");
+
+        await _node.Node.WhenAsync(static engine => engine.History.ListPendingFollowUps(1).Count == 0);
+        Assert.Equal("next", (string?)(await owner.MustAsync("GET /v1/unique-keys/k"))["type"]);
+    }
+
     [Fact]
     public async Task The_batch_can_be_cancelled_without_the_role_and_starts_nothing()
     {
@@ -111,12 +133,13 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 
-    private async Task<(JsonApi Owner, JsonApi Operator)> OpenAsync(string followUp)
+    private async Task<(JsonApi Owner, JsonApi Operator)> OpenAsync(string followUp, string scope = "WHILE_ACTIVE")
     {
         var owner = await _node.TokenAsync("owner", Role.Operate, Role.Command);
         await owner.MustAsync("POST /v1/batches", $"{{'name': 'b', 'on_finish': {{'type': '{followUp}'}}}}");
         await owner.MustAsync(
-            "POST /v1/jobs", "{'id': '1', 'batch': 'b', 'type': 't', 'delay': '1h', 'unique': {'key': 'k'}}");
+            "POST /v1/jobs",
+            $"{{'id': '1', 'batch': 'b', 'type': 't', 'delay': '1h', 'unique': {{'key': 'k', 'scope': '{scope}'}}}}");
         await owner.MustAsync("POST /v1/batches/b:close");
         return (owner, await _node.TokenAsync("operator", Role.Operate));
     }
