@@ -356,7 +356,9 @@ internal sealed partial class ProposalLanes : IDisposable
             AddControlCommands(entry);
         }
 
-        if (canAddSubmits && _submitBacklog.FillEntry(entry) is { } overflow)
+        // The carry-over queue has no limit and no turns, so a submit enters it only if no other submit waits there.
+        var canCarryOver = !_carryOverQueue.Any(static waiting => waiting.Command is SubmitJobs or SubmitBlock);
+        if (canAddSubmits && _submitBacklog.FillEntry(entry, canCarryOver) is { } overflow)
         {
             _carryOverQueue.Enqueue(overflow);
         }

@@ -40,8 +40,9 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     /// Fills a log entry with submits, round-robin across namespaces. Each namespace's turn is limited to a quarter of
     /// the entry, and ends with a submit that does not fit.
     /// </summary>
+    /// <param name="canCarryOver">If false, a submit that does not fit stays here, and keeps its turn.</param>
     /// <returns>A submit that was dequeued but does not fit into this entry; otherwise null.</returns>
-    public Proposal? FillEntry(PendingEntry entry)
+    public Proposal? FillEntry(PendingEntry entry, bool canCarryOver)
     {
         var (entrySize, turnSize) = (default(BacklogSize), default(BacklogSize));
         while (_queuedProposals.Count > 0)
@@ -53,9 +54,14 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
                 return null;
             }
 
+            var fits = entry.TryAddClientProposal(next);
+            if (!fits && !canCarryOver)
+            {
+                return null;
+            }
+
             (entrySize, turnSize) = (newEntrySize, turnSize.Plus(next));
             DequeueProposal(out var isLast);
-            var fits = entry.TryAddClientProposal(next);
             if (isLast || !fits || turnSize.JobCount * NamespaceTurnsPerFullEntry >= options.JobsPerEntry
                 || turnSize.Bytes * NamespaceTurnsPerFullEntry >= EntryWriter.MaxBytes)
             {

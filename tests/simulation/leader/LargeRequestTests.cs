@@ -254,6 +254,23 @@ public sealed class LargeRequestTests : IDisposable
     }
 
     [Fact]
+    public void Large_requests_count_toward_the_backlog_limit_until_they_are_written()
+    {
+        const long Capacity = LeaderOptions.DefaultMaxQueuedSubmitBytes / Limits.MaxSubmitBytes;
+        List<Task> requests = [];
+
+        // The requests arrive more slowly than entries are written, but faster than their parts are.
+        Assert.Throws<OverloadedException>(() => _leader.Run(async () =>
+        {
+            while (requests.Count(static request => !request.IsCompleted) < Capacity + 10)
+            {
+                requests.Add(_leader.Runtime.ProposeAsync("test", Largest[nameof(SubmitJobs)]));
+                await _leader.PauseAsync(TimeSpan.FromMilliseconds(2));
+            }
+        }));
+    }
+
+    [Fact]
     public void Zone_data_of_several_megabytes_is_installed_with_its_last_part()
     {
         var data = new byte[5_000_000];

@@ -117,7 +117,7 @@ public sealed class SubmitBacklogTests
     {
         var entry = new PendingEntry(1, 0, new EntryWriter());
         entry.Writer.Begin(1, 0, 0);
-        lane.FillEntry(entry);
+        lane.FillEntry(entry, canCarryOver: true);
         return [.. entry.SubmitJobsCommands.Select(static submit => submit.Namespace)];
     }
 
