@@ -13,6 +13,9 @@ using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunct
 /// </summary>
 public sealed partial class JobStore : IJobStore, IDisposable
 {
+    // Far more than is written between two checkpoints.
+    private const long WriteLimitMarginBytes = 1L << 40;
+
     private readonly FaultLatch _faultLatch;
     private readonly HangDetector _hangDetector;
     private readonly MonitoredDevice _logDevice;
@@ -183,8 +186,16 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// </summary>
     /// <param name="index">The index of the last applied entry.</param>
     /// <param name="withIndex">Also writes the hash index. A small index is written if none is on disk.</param>
+    /// <exception cref="StoreFailedException">The store is about to reach its lifetime write limit.</exception>
     public void BeginCheckpoint(long index, bool withIndex)
     {
+        // Nodes compact independently, so a follower can reach the limit while the leader still accepts jobs.
+        if (BytesWritten > StoreFormat.MaxBytesWritten - WriteLimitMarginBytes)
+        {
+            _faultLatch.Trip("It has reached its lifetime write limit. Move to a new cluster; see STORE_WRITE_LIMIT.");
+            _faultLatch.ThrowIfTripped();
+        }
+
         lock (_checkpointStartLock)
         {
             using var call = _hangDetector.MonitorCall();

@@ -16,6 +16,9 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     // The number of runs checked per acquisition of the engine lock.
     private const int RunsPerBatch = 1024;
 
+    // The approximate size of an individual job record without its variable fields.
+    private const int JobRecordOverheadBytes = 64;
+
     // Maps each run in the scanned range to the total size of its records. Entries are in log order, so that runs
     // stored next to each other are later read together.
     private readonly Dictionary<long, int> _recordBytesByRun = [];
@@ -29,9 +32,8 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     // The success index of each group of runs, and its record size.
     private readonly Dictionary<RecordKey, (SuccessIndex Index, int Bytes)> _successIndexes = [];
 
-    // The block and series records in the scanned range, with their first job, job count and size. For duplicate keys,
-    // the newer record wins.
-    private readonly Dictionary<RecordKey, (long FirstSeq, int Count, int Bytes)> _blocksByKey = [];
+    // The block and series records in the scanned range. For duplicate keys, the newer record wins.
+    private readonly Dictionary<RecordKey, SharedRecord> _blocksByKey = [];
 
     // Final outcomes found by the scan, keyed by run. Only a deletion can supersede them, so few need to be reread from
     // the store.
@@ -88,26 +90,27 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         }
 
         MarkObsoleteSuccesses();
-        foreach (var (key, (firstSeq, count, bytes)) in _blocksByKey)
+        foreach (var (key, record) in _blocksByKey)
         {
-            MarkObsolete(key, firstSeq, count, bytes);
+            MarkObsolete(key, record);
         }
     }
 
     // Marks a block or series record obsolete if none of its jobs is live. A block with fewer than half of its jobs
-    // live is also marked obsolete, and those jobs are rewritten as individual records.
-    private void MarkObsolete(RecordKey key, long firstSeq, int count, int bytes)
+    // live is also marked obsolete, and those jobs are rewritten as individual records, if these are smaller.
+    private void MarkObsolete(RecordKey key, SharedRecord record)
     {
         long[] live =
         [
-            .. Enumerable.Range(0, count).Select(i => firstSeq + i)
+            .. Enumerable.Range(0, record.JobCount).Select(i => record.FirstSeq + i)
                 .Where(run => !ObsoleteRecords.RunSeqs.Contains(run)),
         ];
-        if (live.Length == 0 || (key.IsBlock && live.Length * 2 < count))
+        var freedBytes = record.Bytes - (live.Length * record.BytesPerExtractedJob);
+        if (live.Length == 0 || (key.IsBlock && live.Length * 2 < record.JobCount && freedBytes > 0))
         {
             ObsoleteRecords.NonRunKeys.Add(key);
             JobsToExtractFromBlocks.AddRange(live);
-            LiveBytes -= (long)bytes * (count - live.Length) / count;
+            LiveBytes -= freedBytes;
         }
     }
 
@@ -194,12 +197,13 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
         if (key.IsBlock && BlockRecordLayout.TryRead(key, value, out var block))
         {
-            AddRecords(key, block.FirstSeq, block.JobCount, bytes);
+            var bytesPerJob = JobRecordOverheadBytes + (block.Jobs.TotalBytes / block.JobCount);
+            AddRecords(key, new SharedRecord(block.FirstSeq, block.JobCount, bytes, bytesPerJob));
         }
 
         if (key.IsSeries && SeriesRecordLayout.TryRead(key, value, out var series))
         {
-            AddRecords(key, series.FirstSeq, series.Count, bytes);
+            AddRecords(key, new SharedRecord(series.FirstSeq, series.Count, bytes));
         }
 
         if (ObsoleteRecords.GetRunSeq(key, value) is var run and > 0)
@@ -221,13 +225,13 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         LiveBytes += bytes;
     }
 
-    private void AddRecords(RecordKey key, long firstSeq, int count, int bytes)
+    private void AddRecords(RecordKey key, SharedRecord record)
     {
         LiveBytes -= _blocksByKey.GetValueOrDefault(key).Bytes;
-        _blocksByKey[key] = (firstSeq, count, bytes);
-        for (var i = 0; i < count; i++)
+        _blocksByKey[key] = record;
+        for (var i = 0; i < record.JobCount; i++)
         {
-            _recordBytesByRun.TryAdd(firstSeq + i, 0);
+            _recordBytesByRun.TryAdd(record.FirstSeq + i, 0);
         }
     }
 
@@ -272,4 +276,7 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
         return outcomes;
     }
+
+    /// <summary>A block or series record. Each extracted job repeats the fields that its block stores once.</summary>
+    private readonly record struct SharedRecord(long FirstSeq, int JobCount, int Bytes, long BytesPerExtractedJob = 0);
 }

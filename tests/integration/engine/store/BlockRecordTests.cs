@@ -62,6 +62,26 @@ public sealed class BlockRecordTests : IDisposable
         Compare(store, needs.IsNeeded);
     }
 
+    [Fact]
+    public async Task Compaction_keeps_a_block_whose_retained_jobs_would_be_larger_on_their_own()
+    {
+        using var store = Stores.Open(_directory.Path);
+        while (_lastSeq < 100_000)
+        {
+            PutBlock(store, 1_000, commonBytes: 800);
+        }
+
+        await store.CheckpointAsync(1);
+        var needs = new EachOf(3);
+        using var compactor = store.OpenCompactor(needs, 1L << StoreFormat.PageSizeBits);
+        var before = compactor.LogBytes;
+
+        compactor.TryCompact(isSpaceShort: true);
+
+        Assert.InRange(compactor.LogBytes, 0, before);
+        Compare(store, needs.IsNeeded);
+    }
+
     private void PutSome(JobStore store)
     {
         if (_random.Next(2) == 0)
@@ -78,7 +98,7 @@ public sealed class BlockRecordTests : IDisposable
         }
     }
 
-    private void PutBlock(JobStore store, int count)
+    private void PutBlock(JobStore store, int count, int commonBytes = 6)
     {
         var lengths = Enumerable.Range(0, count).Select(_ => (ushort)_random.Next(200)).ToArray();
         var (bodies, hashes) =
@@ -99,7 +119,7 @@ public sealed class BlockRecordTests : IDisposable
                 UuidHighBits = 0x0197f1b23c4d75b1,
                 FirstUuidLowBits = id,
                 DueMs = 5_000,
-                SharedSpec = new JobSpec { Priority = 3, Body = "common"u8.ToArray() },
+                SharedSpec = new JobSpec { Priority = 3, Body = Enumerable.Repeat((byte)7, commonBytes).ToArray() },
                 ContentHashes = hashes,
                 Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
                 BodySuffixes = bodies,

@@ -17,9 +17,7 @@ public sealed class WriteLimitTests
     {
         using var directory = new TestDirectory();
         using var store = Stores.Open(directory.Path);
-        var faster = typeof(JobStore).GetField("_faster", AnyMember)!.GetValue(store)!;
-        var log = faster.GetType().GetField("hlog", AnyMember)!.GetValue(faster)!;
-        log.GetType().GetMethod("RecoveryReset", AnyMember)!.Invoke(log, [address, address, address, address]);
+        MoveLog(store, address);
 
         store.Put(new JobRecord { Seq = 1 });
 
@@ -27,5 +25,25 @@ public sealed class WriteLimitTests
         store.ReadJobs([1], found);
         Assert.InRange(store.BytesWritten, address, address + 1_024);
         Assert.Equal(isReadable, found[0].Seq == 1);
+    }
+
+    [Fact]
+    public void The_store_fails_at_the_first_checkpoint_near_the_limit()
+    {
+        using var directory = new TestDirectory();
+        var failures = 0;
+        using var store = JobStore.Open(JobStoreOptions.SmallPreset, directory.Path, null, _ => failures++);
+        MoveLog(store, StoreFormat.MaxBytesWritten - (1L << 39));
+
+        Assert.Throws<StoreFailedException>(() => store.BeginCheckpoint(1, withIndex: false));
+
+        Assert.Equal(1, failures);
+    }
+
+    private static void MoveLog(JobStore store, long address)
+    {
+        var faster = typeof(JobStore).GetField("_faster", AnyMember)!.GetValue(store)!;
+        var log = faster.GetType().GetField("hlog", AnyMember)!.GetValue(faster)!;
+        log.GetType().GetMethod("RecoveryReset", AnyMember)!.Invoke(log, [address, address, address, address]);
     }
 }
