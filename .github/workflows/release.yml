@@ -33,7 +33,8 @@ jobs:
   packages:
     needs: draft
     strategy:
-      matrix: {runs-on: [ubuntu-24.04, ubuntu-24.04-arm]}
+      # schedctl is linked against the runner's C library, and must start on Debian 12 and Ubuntu 22.04.
+      matrix: {runs-on: [ubuntu-22.04, ubuntu-22.04-arm]}
     runs-on: ${{ matrix.runs-on }}
     permissions: {contents: write, id-token: write, attestations: write}
     steps:
@@ -42,6 +43,8 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
+      - name: Remove Docker's container runtime, which conflicts with the distribution's
+        run: sudo apt-get remove --yes containerd.io
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/packages
       # 'gh attestation verify FILE' then shows which commit and workflow built a file.
       - uses: actions/attest-build-provenance@v2
