@@ -37,12 +37,14 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
 
     /// <summary>
     /// The store has written 100 TB since the cluster was created. From 130 TB on the leader, submissions are rejected
-    /// and schedules start no runs. Workers continue.
+    /// and schedules start no runs. Workers continue, but cannot submit children. A node stops at 139 TB.
     /// </summary>
     /// <remarks>
-    /// Set up a new cluster, point the applications to it, and let the old cluster drain.
-    /// <see href="docs/operate/backup.md#recover-deleted-jobs">Export and import</see> the schedules and the jobs that
-    /// are due much later. Replacing a node or restoring a backup does not reset the count.
+    /// Before 130 TB, set up a new cluster with the same queues and tokens, and point the applications to it. Keep
+    /// workers on both. <see href="docs/operate/backup.md#recover-deleted-jobs">Export</see> the schedules, pause them,
+    /// and apply the export to the new cluster. Copy the jobs that are due much later with
+    /// <c>--allow-duplicate-run</c>, and then cancel the originals. Otherwise both clusters run them. Replacing a node
+    /// or restoring a backup does not reset the count.
     /// </remarks>
     public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
 
@@ -92,8 +94,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// enough space. Below a quarter of the reserve it stops participating and forwards requests to the leader.
     /// </summary>
     /// <remarks>
-    /// Free some space, or <see href="docs/operate/capacity-planning.md">move to a larger disk</see>. The node recovers
-    /// automatically.
+    /// <see href="docs/operate/capacity-planning.md">Move to a larger disk</see>, or free space outside the data
+    /// directory. Never delete its files. The node recovers once the whole reserve is free.
     /// </remarks>
     public const string DiskLow = "DISK_LOW";
 
@@ -111,8 +113,9 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// Too few members have free disk space to form a quorum. Submissions are rejected, and schedules start no runs.
     /// </summary>
     /// <remarks>
-    /// Free some space on the nodes that the message names. Each schedule then handles its missed occurrences according
-    /// to its misfire policy.
+    /// On the nodes that the message names, <see href="docs/operate/capacity-planning.md">move to a larger disk</see>,
+    /// or free space outside the data directory. Never delete its files. Each schedule then handles its missed
+    /// occurrences according to its misfire policy.
     /// </remarks>
     public const string DiskFull = "DISK_FULL";
 
@@ -123,7 +126,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes. Otherwise shorten the retention,
-    /// let the jobs finish and expire, and restart each node.
+    /// which affects only unfinished jobs. Once jobs have expired, restart one node at a time.
     /// </remarks>
     public const string MemoryLow = "MEMORY_LOW";
 
@@ -133,7 +136,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/capacity-planning.md">Add memory</see> to the nodes that the message names. Otherwise
-    /// shorten the retention, let the jobs finish and expire, and restart each node.
+    /// shorten the retention, which affects only unfinished jobs. Once jobs have expired, restart one node at a time.
     /// </remarks>
     public const string MemoryFull = "MEMORY_FULL";
 
