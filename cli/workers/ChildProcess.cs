@@ -9,7 +9,8 @@ internal sealed class ChildProcess : IDisposable
 {
     private const int ChunkBytes = 4_096;
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LastErrorLine = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ChildOutputTimeout = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan OutputTimeout = TimeSpan.FromSeconds(3);
 
     private readonly IProcessTree _tree;
     private readonly Stream _input;
@@ -95,9 +96,11 @@ internal sealed class ChildProcess : IDisposable
     }
 
     /// <summary>
-    /// Waits briefly for remaining output. The wait is bounded because an orphaned child could keep writing.
+    /// Waits for the remaining output, which may be the job's result. The wait is short if a child is still running,
+    /// and always bounded, because a child that has left the process tree can keep the pipes open.
     /// </summary>
-    public Task DrainOutputAsync() => Task.WhenAny(_reading, Task.Delay(LastErrorLine));
+    public Task DrainOutputAsync() =>
+        Task.WhenAny(_reading, Task.Delay(_tree.IsRunning ? ChildOutputTimeout : OutputTimeout));
 
     public void Dispose()
     {
