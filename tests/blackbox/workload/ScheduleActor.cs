@@ -17,7 +17,11 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
     // The calendar lists the first days of 1970, which the simulator repeats with this period.
     private const int CalendarDays = 16;
 
+    // A schedule retains its last 100 changes, the checker needs all of them, and a step makes up to three.
+    private const int StepsPerListing = 25;
+
     private readonly List<string> _revisions = [];
+    private int _stepCount;
     private long _version;
 
     public string Name => name;
@@ -41,6 +45,10 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
                 4 when HasCalendar => PutCalendarAsync(),
                 _ => PutAsync(await NewTimesAsync()),
             });
+            if (++_stepCount % StepsPerListing == 0)
+            {
+                await app.RetryAsync(new ListScheduleChangesRequest { Name = name, PageSize = 1_000 });
+            }
         }
 
         // Let the moved occurrences pass. Then fire rarely, so that the totals hold still and a month is cheap.
