@@ -10,7 +10,7 @@ namespace Sched.JepsenStyle.Soak;
 internal static class SoakCommand
 {
     private const int MaxProbeSeconds = 60;
-    private const long DefaultExpectedJobs = 1_000_000;
+    private const long DefaultExpectedJobs = 5_000_000;
 
     // Sends a driver's error output to a file, because every failed attempt can print a stack trace.
     private const string RedirectErrors = "exec \"$@\" 2>>\"$0\"";
