@@ -201,7 +201,7 @@ internal static class SettingKeys
 
     /// <summary>
     /// A node below the reserve transfers leadership. Submissions fail with <c>DISK_FULL</c> only when no majority has
-    /// the reserve. For large clusters, use twice the size of a checkpoint. Range: 0 to 1,048,576.
+    /// the reserve. Use at least twice a checkpoint's size, and 250 B per waiting job. Range: 0 to 1,048,576.
     /// </summary>
     public const string DiskReserve = "disk-reserve-mb";
 
