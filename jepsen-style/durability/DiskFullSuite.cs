@@ -38,16 +38,18 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
             yield break;
         }
 
-        using var disks = new DiskImages(directory, imageMb);
-        using var cluster = new ProductionCluster(schedd, directory)
-        {
-            Seed = seed,
-            IsSupervised = true,
-            Settings = ["--disk-reserve-mb", $"{reserveMb}"],
-        };
-        await cluster.StartAsync(CancellationToken.None);
+        // Each round uses a new cluster, because an alert that still fires from an earlier round notifies nobody.
         for (var i = 0; i < rounds; i++)
         {
+            var own = Directory.CreateDirectory(Path.Combine(directory, $"{seed + i}")).FullName;
+            using var disks = new DiskImages(own, imageMb);
+            using var cluster = new ProductionCluster(schedd, own)
+            {
+                Seed = seed + i,
+                IsSupervised = true,
+                Settings = ["--disk-reserve-mb", $"{reserveMb}"],
+            };
+            await cluster.StartAsync(CancellationToken.None);
             yield return await RunOneAsync(cluster, seed + i);
         }
     }
