@@ -238,7 +238,13 @@ internal sealed class CrashPointSuite(string schedd)
                 _acknowledged.Take(state.Acknowledged),
                 new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReaders, CancellationToken = cancellation },
                 async (id, stop) => await client.GetAsync(id, stop));
-            return node == cluster.Nodes[0] ? (await cluster.CheckAsync(cancellation)).FirstOrDefault() : null;
+            if (node != cluster.Nodes[0])
+            {
+                return null;
+            }
+
+            await cluster.CatchUpTimeAsync(cancellation);
+            return (await cluster.CheckAsync(cancellation)).FirstOrDefault();
         }
         catch (InvalidOperationException) when (state.Act == Restore && node.HasExited && node.ExitCode == RetiredCode)
         {

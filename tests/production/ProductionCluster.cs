@@ -81,6 +81,13 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
         return [.. findings, .. await TestChannelAsync(cancellation)];
     }
 
+    /// <summary>
+    /// Brings cluster time up to date after a start from an old copy of the data, as an operator would. Otherwise it
+    /// stands still after a restore, and lags for a minute after an outage of more than ten minutes.
+    /// </summary>
+    public Task CatchUpTimeAsync(CancellationToken cancellation) =>
+        WaitForAsync(() => TryCatchUpTimeAsync(cancellation), "a clock quorum", cancellation);
+
     /// <summary>Takes a backup with the token of the backup worker, and returns its path.</summary>
     public async Task<string> BackUpAsync(CancellationToken cancellation)
     {
@@ -118,6 +125,29 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
         _workload?.Dispose();
         base.Dispose();
         _receiver.Dispose();
+    }
+
+    private async Task<bool> TryCatchUpTimeAsync(CancellationToken cancellation)
+    {
+        var calls = Client.Cluster();
+        try
+        {
+            var shown = await calls.ResumeClusterAsync(new(), cancellationToken: cancellation);
+            if (shown.IsPaused)
+            {
+                await calls.ResumeClusterAsync(new() { Clock = shown.NodesClock }, cancellationToken: cancellation);
+            }
+            else if ((shown.NodesClock - shown.Clock).ToTimeSpan() > TimeSpan.FromMinutes(1))
+            {
+                await calls.AcceptTimeAsync(new() { Clock = shown.NodesClock }, cancellationToken: cancellation);
+            }
+
+            return true;
+        }
+        catch (SchedException e) when (e.Reason == ErrorReasons.NoClockQuorum)
+        {
+            return false;
+        }
     }
 
     private async Task FillAsync(SchedClient root)
