@@ -25,13 +25,14 @@ internal static class CheckpointFiles
     }
 
     /// <summary>
-    /// Refreshes a checkpoint's file hashes, rereading only the log segments from the given address onward.
+    /// Refreshes a checkpoint's file hashes, rereading only the log segments from the given address onward. Syncs
+    /// those segments first, so that no hash describes content that a power loss could undo.
     /// </summary>
     public static HashedFile[] RehashSegmentsFrom(string directory, StoreCheckpoint checkpoint, long from) =>
     [
         .. checkpoint.Files.Select(file =>
             StoreDirectory.ParseSegmentNumber(file.Path) >= from >> StoreFormat.SegmentSizeBits
-                ? HashedFile.FromFile(directory, Path.Combine(directory, file.Path), file.Length)
+                ? SyncAndRehash(directory, file)
                 : file),
     ];
 
@@ -91,6 +92,13 @@ internal static class CheckpointFiles
             where !names.Contains(segment.Name)
             select $"The checkpoint does not list the required segment '{segment.Name}'.");
         return faults;
+    }
+
+    private static HashedFile SyncAndRehash(string directory, HashedFile file)
+    {
+        var path = Path.Combine(directory, file.Path);
+        CheckedFile.FsyncPath(path);
+        return HashedFile.FromFile(directory, path, file.Length);
     }
 
     private static string? VerifyFile(string directory, HashedFile file, bool verifyHash)
