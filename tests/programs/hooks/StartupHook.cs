@@ -65,7 +65,8 @@ internal static class StartupHook
         var poisonedEnds = new HashSet<long>();
         TestHooks.BeforePutJob = job =>
         {
-            var type = JobBody.Read(job.Spec.Body).Type;
+            // The record of a schedule's pause, resume or deletion has no body.
+            var type = job.Spec.Body.IsEmpty ? "" : JobBody.Read(job.Spec.Body).Type;
             if (type == "poisoned-end")
             {
                 poisonedEnds.Add(job.Seq);
