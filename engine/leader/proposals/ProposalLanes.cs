@@ -356,9 +356,7 @@ internal sealed partial class ProposalLanes : IDisposable
             AddControlCommands(entry);
         }
 
-        // The carry-over queue has no limit and no turns, so a submit enters it only if no other submit waits there.
-        var canCarryOver = !_carryOverQueue.Any(static waiting => waiting.Command is SubmitJobs or SubmitBlock);
-        if (canAddSubmits && _submitBacklog.FillEntry(entry, canCarryOver) is { } overflow)
+        if (canAddSubmits && _submitBacklog.FillEntry(entry, _carryOverQueue) is { } overflow)
         {
             _carryOverQueue.Enqueue(overflow);
         }

@@ -40,9 +40,12 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     /// Fills a log entry with submits, round-robin across namespaces. Each namespace's turn is limited to a quarter of
     /// the entry, and ends with a submit that does not fit.
     /// </summary>
-    /// <param name="canCarryOver">If false, a submit that does not fit stays here, and keeps its turn.</param>
+    /// <param name="carriedOver">
+    /// The proposals that already wait for the next entry. They count toward no limit, so a submit that does not fit
+    /// stays here if its namespace has one among them.
+    /// </param>
     /// <returns>A submit that was dequeued but does not fit into this entry; otherwise null.</returns>
-    public Proposal? FillEntry(PendingEntry entry, bool canCarryOver)
+    public Proposal? FillEntry(PendingEntry entry, IEnumerable<Proposal> carriedOver)
     {
         var (entrySize, turnSize) = (default(BacklogSize), default(BacklogSize));
         while (_queuedProposals.Count > 0)
@@ -55,8 +58,9 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
             }
 
             var fits = entry.TryAddClientProposal(next);
-            if (!fits && !canCarryOver)
+            if (!fits && HasSubmitOf(GetNamespace(next), carriedOver))
             {
+                _queuedProposals.MoveToNextOwner();
                 return null;
             }
 
@@ -94,6 +98,9 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
 
     private static string GetNamespace(Proposal proposal) =>
         proposal.Command is SubmitBlock block ? block.Namespace : ((SubmitJobs)proposal.Command).Namespace;
+
+    private static bool HasSubmitOf(string namespaceName, IEnumerable<Proposal> proposals) =>
+        proposals.Any(each => each.Command is SubmitJobs or SubmitBlock && GetNamespace(each) == namespaceName);
 
     private void DequeueProposal(out bool isLast)
     {

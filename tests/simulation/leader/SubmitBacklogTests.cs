@@ -60,8 +60,11 @@ public sealed class SubmitBacklogTests
         Assert.Equal(["a", "a", "a", "a", "a"], Fill());
     }
 
-    [Fact]
-    public void A_turn_ends_with_a_request_that_does_not_fit()
+    [Theory]
+    [InlineData(null, 4)]
+    [InlineData("late", 4)]
+    [InlineData("busy", 5)]
+    public void A_turn_ends_with_a_request_that_does_not_fit(string? carriedOverNamespace, int stillQueued)
     {
         // Each request of "busy" is small, but has more than half of an entry's wait targets.
         WaitTarget[] targets = [.. Enumerable.Range(1, 100).Select(static seq => new WaitTarget(seq, IsBatch: false))];
@@ -78,8 +81,12 @@ public sealed class SubmitBacklogTests
             lane.Add(new Proposal(++_ids, "test", submit));
         }
 
-        Assert.Equal(["busy"], Fill(lane));
-        Assert.Equal(["late", "busy"], Fill(lane));
+        Proposal[] carriedOver = carriedOverNamespace is null
+            ? []
+            : [new Proposal(++_ids, "test", new SubmitJobs(carriedOverNamespace, ["default"], [job]))];
+        Assert.Equal(["busy"], Fill(lane, carriedOver));
+        Assert.Equal(stillQueued, lane.Count());
+        Assert.Equal(["late", "busy"], Fill(lane, carriedOver));
     }
 
     [Fact]
@@ -113,11 +120,11 @@ public sealed class SubmitBacklogTests
 
     private List<string> Fill() => Fill(_lane);
 
-    private static List<string> Fill(SubmitBacklog lane)
+    private static List<string> Fill(SubmitBacklog lane, params Proposal[] carriedOver)
     {
         var entry = new PendingEntry(1, 0, new EntryWriter());
         entry.Writer.Begin(1, 0, 0);
-        lane.FillEntry(entry, canCarryOver: true);
+        lane.FillEntry(entry, carriedOver);
         return [.. entry.SubmitJobsCommands.Select(static submit => submit.Namespace)];
     }
 
