@@ -99,8 +99,13 @@ internal sealed class ChildProcess : IDisposable
     /// Waits for the remaining output, which may be the job's result. The wait is short if a child is still running,
     /// and always bounded, because a child that has left the process tree can keep the pipes open.
     /// </summary>
-    public Task DrainOutputAsync() =>
-        Task.WhenAny(_reading, Task.Delay(_tree.IsRunning ? ChildOutputTimeout : OutputTimeout));
+    public async Task DrainOutputAsync()
+    {
+        if (await Task.WhenAny(_reading, Task.Delay(ChildOutputTimeout)) != _reading && !_tree.IsRunning)
+        {
+            await Task.WhenAny(_reading, Task.Delay(OutputTimeout - ChildOutputTimeout));
+        }
+    }
 
     public void Dispose()
     {
