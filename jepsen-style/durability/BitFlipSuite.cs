@@ -66,7 +66,7 @@ internal sealed class BitFlipSuite(string schedd)
                     RoundResult.Failed, $"{what}: the node neither started nor reported an error: {node.LastLines(5)}");
         }
 
-        await cluster.CatchUpTimeAsync(CancellationToken.None);
+        await cluster.CatchUpTimeAsync(isRestored: false, CancellationToken.None);
         using var client = cluster.NewClient();
         var lost = await traffic.FindWrongAsync(client, CancellationToken.None);
         string[] wrong = [.. lost.Take(1), .. await cluster.CheckAsync(CancellationToken.None)];

@@ -243,7 +243,7 @@ internal sealed class CrashPointSuite(string schedd)
                 return null;
             }
 
-            await cluster.CatchUpTimeAsync(cancellation);
+            await cluster.CatchUpTimeAsync(isRestored: state.Act == Restore, cancellation);
             return (await cluster.CheckAsync(cancellation)).FirstOrDefault();
         }
         catch (InvalidOperationException) when (state.Act == Restore && node.HasExited && node.ExitCode == RetiredCode)

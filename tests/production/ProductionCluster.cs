@@ -85,8 +85,9 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
     /// Brings cluster time up to date after a start from an old copy of the data, as an operator would. Otherwise it
     /// stands still after a restore, and lags for a minute after an outage of more than ten minutes.
     /// </summary>
-    public Task CatchUpTimeAsync(CancellationToken cancellation) =>
-        WaitForAsync(() => TryCatchUpTimeAsync(cancellation), "a clock quorum", cancellation);
+    /// <exception cref="InvalidOperationException">The cluster is paused without a restore, or the reverse.</exception>
+    public Task CatchUpTimeAsync(bool isRestored, CancellationToken cancellation) =>
+        WaitForAsync(() => TryCatchUpTimeAsync(isRestored, cancellation), "a clock quorum", cancellation);
 
     /// <summary>Takes a backup with the token of the backup worker, and returns its path.</summary>
     public async Task<string> BackUpAsync(CancellationToken cancellation)
@@ -127,13 +128,18 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
         _receiver.Dispose();
     }
 
-    private async Task<bool> TryCatchUpTimeAsync(CancellationToken cancellation)
+    private async Task<bool> TryCatchUpTimeAsync(bool isRestored, CancellationToken cancellation)
     {
         var calls = Client.Cluster();
         try
         {
             var shown = await calls.ResumeClusterAsync(new(), cancellationToken: cancellation);
-            if (shown.IsPaused)
+            if (shown.IsPaused != isRestored)
+            {
+                throw new InvalidOperationException($"The cluster is {(isRestored ? "not " : "")}paused.");
+            }
+
+            if (isRestored)
             {
                 await calls.ResumeClusterAsync(new() { Clock = shown.NodesClock }, cancellationToken: cancellation);
             }
