@@ -44,7 +44,7 @@ jobs:
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
       - name: Remove Docker's container runtime, which conflicts with the distribution's
-        run: sudo apt-get remove --yes containerd.io
+        run: if dpkg --status containerd.io; then sudo apt-get remove --yes containerd.io; fi
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/packages
       # 'gh attestation verify FILE' then shows which commit and workflow built a file.
       - uses: actions/attest-build-provenance@v2
