@@ -40,11 +40,10 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// and schedules start no runs. Workers continue, but cannot submit children. A node stops at 139 TB.
     /// </summary>
     /// <remarks>
-    /// Before 130 TB, set up a new cluster with the same queues and tokens, and point the applications to it. Keep
-    /// workers on both. <see href="docs/operate/backup.md#recover-deleted-jobs">Export</see> the schedules, pause them,
-    /// and apply the export to the new cluster. Copy the jobs that are due much later with
-    /// <c>--allow-duplicate-run</c>, and then cancel the originals. Otherwise both clusters run them. Replacing a node
-    /// or restoring a backup does not reset the count.
+    /// Before 130 TB, set up a new cluster with the same queues and token names. For each namespace, export the
+    /// schedules, pause them on the old cluster, and apply the export to the new one. Occurrences in between are
+    /// skipped. Only then point the applications to the new cluster, because they may declare schedules. Keep workers
+    /// on both until the old cluster has no jobs left. Replacing a node or restoring a backup does not reset the count.
     /// </remarks>
     public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
 
@@ -126,7 +125,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes. Otherwise shorten the retention,
-    /// which affects only unfinished jobs. Once jobs have expired, restart one node at a time.
+    /// which leaves finished jobs as they are. Once jobs have expired, restart one node at a time.
     /// </remarks>
     public const string MemoryLow = "MEMORY_LOW";
 
@@ -136,7 +135,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/capacity-planning.md">Add memory</see> to the nodes that the message names. Otherwise
-    /// shorten the retention, which affects only unfinished jobs. Once jobs have expired, restart one node at a time.
+    /// shorten the retention, which leaves finished jobs as they are. Once jobs have expired, restart one node at a
+    /// time.
     /// </remarks>
     public const string MemoryFull = "MEMORY_FULL";
 
