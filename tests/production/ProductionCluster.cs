@@ -83,7 +83,7 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
 
     /// <summary>
     /// Brings cluster time up to date after a start from an old copy of the data, as an operator would. Otherwise it
-    /// stands still after a restore, and lags for a minute after an outage of more than ten minutes.
+    /// is frozen after a restore, and lags for a minute after an outage of more than ten minutes.
     /// </summary>
     /// <exception cref="InvalidOperationException">The cluster is paused without a restore, or the reverse.</exception>
     public Task CatchUpTimeAsync(bool isRestored, CancellationToken cancellation) =>
