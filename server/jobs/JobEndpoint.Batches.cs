@@ -156,21 +156,22 @@ internal sealed partial class JobEndpoint
     }
 
     /// <summary>
-    /// Checks that the caller may add jobs to these batches, and returns the restrictions for the submission. Opens a
-    /// schedule run's batch on first use.
+    /// Checks that the caller may add these jobs to their batches, and returns the restrictions for the submission.
+    /// Opens a schedule run's batch on first use.
     /// </summary>
     private async ValueTask<Restrictions> AuthorizeBatchesAsync(
-        string ns, IEnumerable<string> batches, Caller caller, CancellationToken token)
+        string ns, IEnumerable<V1.JobSpec> jobs, Caller caller, CancellationToken token)
     {
-        string[] names = [.. batches.Where(static name => name.Length > 0).Distinct()];
-        if (names.Any(name => FindBatchOrNull(ns, name) is null))
+        var batches = jobs.Where(static job => job.Batch.Length > 0).ToLookup(static job => job.Batch);
+        if (batches.Any(added => FindBatchOrNull(ns, added.Key) is null))
         {
             await node.Runtime.ReadBarrierAsync(token);
         }
 
-        var restrictions = caller.GetRestrictions(ns, names.Length == 0 ? null : node.LastJobSeq);
-        foreach (var name in names)
+        var restrictions = caller.GetRestrictions(ns, batches.Count == 0 ? null : node.LastJobSeq);
+        foreach (var added in batches)
         {
+            var name = added.Key;
             if ((FindBatchOrNull(ns, name) ?? await OpenScheduleRunBatchAsync(ns, name, caller, token))
                 is not { } batch)
             {
@@ -181,12 +182,19 @@ internal sealed partial class JobEndpoint
             ThrowIf(mayAdd ? null : BatchNotFound(name));
 
             // The first job sets the default queue for the batch's follow-up jobs, so its submitter must be authorized
-            // to run those follow-ups.
-            ThrowIf(caller.CheckCommandRole(batch is { FirstJobSeq: 0, HasCommandFollowUp: true }, ns));
+            // to run those follow-ups. A job's own follow-up may replace any job of the batch, and so end it early.
+            ThrowIf(caller.CheckCommandRole(
+                batch.HasCommandFollowUp && (batch.FirstJobSeq == 0 || added.Any(HasReplacingFollowUp)), ns));
         }
 
         return restrictions;
     }
+
+    private static bool HasReplacingFollowUp(V1.JobSpec job) => Array.Exists(
+        [job.OnSuccess, job.OnDead],
+        static next => next is not null
+            && (next.Unique?.OnConflict is V1.UniqueConflict.Replace or V1.UniqueConflict.Latest
+                || HasReplacingFollowUp(next)));
 
     /// <summary>
     /// Opens a schedule run's batch, which is named after the run's job ID. If there is no such run, only looks up the

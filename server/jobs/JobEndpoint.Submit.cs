@@ -30,7 +30,7 @@ internal sealed partial class JobEndpoint
         {
             var submit = new SubmitJobs(ns, requests.QueueNames, [spec])
             {
-                Restrictions = await AuthorizeBatchesAsync(ns, [request.Job.Batch], caller, token),
+                Restrictions = await AuthorizeBatchesAsync(ns, [request.Job], caller, token),
             };
             V1.JobSpec[] jobs = [request.Job];
             var (response, rejection) = (await SubmitInPartsAsync(submit, jobs, jobs, caller, null, token))[0];
@@ -39,7 +39,7 @@ internal sealed partial class JobEndpoint
         }
 
         ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(ns, [spec], token))[0]);
-        var restrictions = await AuthorizeBatchesAsync(ns, [request.Job.Batch], caller, token);
+        var restrictions = await AuthorizeBatchesAsync(ns, [request.Job], caller, token);
         var applied = await ProposeSubmitAsync(ns, requests.QueueNames, [spec], caller.DisplayName, restrictions);
         var existing = await ReadExistingJobsAsync(applied);
         var result = ToJobResult(
@@ -73,8 +73,7 @@ internal sealed partial class JobEndpoint
             await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield
                 ? _expensiveCallLimiter.RunLimitedAsync(context, () => ValidateJobsAsync(request, requests, results))
                 : ValidateJobsAsync(request, requests, results));
-        var restrictions = await AuthorizeBatchesAsync(
-            ns, request.Jobs.Select(static job => job.Batch), caller, context.CancellationToken);
+        var restrictions = await AuthorizeBatchesAsync(ns, request.Jobs, caller, context.CancellationToken);
         if (positions.Exists(i => ResumeRequests.RefersToOtherJobs(request.Jobs[i])))
         {
             var submit = new SubmitJobs(ns, requests.QueueNames, specs) { Restrictions = restrictions };
@@ -169,7 +168,7 @@ internal sealed partial class JobEndpoint
 
         var submit = new SubmitBlock(ns, requests.QueueNames[common.QueueIndex], jobs)
         {
-            Restrictions = await AuthorizeBatchesAsync(ns, [block.Common.Batch], caller, context.CancellationToken),
+            Restrictions = await AuthorizeBatchesAsync(ns, [block.Common], caller, context.CancellationToken),
         };
         var applied = await ProposeSubmitAsync(submit, ns, jobs.Count, caller.DisplayName);
         var (itemResults, errors) = (applied.Result.Items, node.CreateNamespaceErrors(ns));

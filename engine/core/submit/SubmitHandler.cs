@@ -219,7 +219,8 @@ internal sealed partial class SubmitHandler(
         return result;
     }
 
-    // A follow-up has no caller, and so no role. It may replace only the jobs of its parent's batch.
+    // A follow-up has no caller, and so no role. It may replace only the jobs of its parent's batch, for which the
+    // parent's submitter was authorized.
     private bool IsBatchProtected(BatchState? batch, FollowUp? follows) => follows is null
         ? entry.CommandRestrictions.ForbidsChangingBatch(batch)
         : batch is { CanStartCommandJob: true } && batch != history.Batches.FindByJob(follows.ParentSeq);

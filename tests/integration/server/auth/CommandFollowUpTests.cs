@@ -87,6 +87,25 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("command", "REPLACE", "PERMISSION_DENIED")]
+    [InlineData("command", "LATEST", "PERMISSION_DENIED")]
+    [InlineData("command", "RETURN_EXISTING", "")]
+    [InlineData("report", "REPLACE", "")]
+    public async Task Adding_a_job_with_a_replacing_follow_up_counts_as_replacing(
+        string followUp, string onConflict, string expected)
+    {
+        var (owner, operate) = await OpenAsync(followUp);
+        var next = $"{{'type': 't', 'unique': {{'key': 'k', 'on_conflict': '{onConflict}'}}}}";
+        var direct = $"{{'id': '2', 'batch': 'b', 'type': 't', 'on_success': {next}}}";
+        var nested = $"{{'id': '3', 'batch': 'b', 'type': 't', 'on_success': {{'type': 't', 'on_dead': {next}}}}}";
+
+        Assert.Equal(expected, await operate.ReasonAsync("POST /v1/jobs", direct));
+        Assert.Equal(expected, await operate.ReasonAsync("POST /v1/jobs:submit", $"{{'jobs': [{nested}]}}"));
+
+        Assert.Equal("", await owner.ReasonAsync("POST /v1/jobs", direct.Replace('2', '4')));
+    }
+
+    [Theory]
     [InlineData("command", "PERMISSION_DENIED")]
     [InlineData("report", "")]
     public async Task Taking_the_unique_key_of_a_leased_job_counts_as_replacing_it(string followUp, string expected)
