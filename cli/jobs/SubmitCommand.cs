@@ -95,6 +95,8 @@ internal sealed class SubmitCommand
         command.AddOptions(options.All());
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
+            Require(parsed, options._allowDuplicateRun, options._again);
+            Require(parsed, options._again, options._from);
             return parsed.GetValue(options._from) is { } from
                 ? await options.SubmitManyAsync(context, from, stop)
                 : await SubmitOneAsync(
@@ -133,6 +135,15 @@ internal sealed class SubmitCommand
     ];
 
     private Option[] OfMany => [_from, _again, _allowDuplicateRun];
+
+    private static void Require(ParseResult parsed, Option<bool> option, Option required)
+    {
+        if (parsed.GetValue(option) && parsed.GetResult(required) is not { Implicit: false })
+        {
+            throw new UsageException(
+                $"{option.Name} requires {required.Name}. Add {required.Name}, or remove {option.Name}.");
+        }
+    }
 
     private static async Task<int> SubmitOneAsync(
         CommandContext context, JobRequest request, bool waits, CancellationToken stop)

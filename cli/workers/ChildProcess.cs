@@ -43,6 +43,9 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>The last part of the command's output.</summary>
     public OutputTail Tail { get; } = new();
 
+    /// <summary>Whether the output has been read to its end.</summary>
+    public bool IsOutputComplete => _reading.IsCompleted;
+
     /// <summary>Starts a command. Returns null, and the reason, if it cannot be started.</summary>
     public static ChildProcess? TryStart(
         IReadOnlyList<string> command,

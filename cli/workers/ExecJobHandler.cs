@@ -61,7 +61,7 @@ internal sealed class ExecJobHandler(
 
         if (exitCode == 0)
         {
-            return JobResult.Success(output ?? (rules.KeepsOutput ? process.Tail.ToResult() : []));
+            return JobResult.Success(output ?? (rules.KeepsOutput ? GetOutputAsResult(process, job) : []));
         }
 
         var reason = forceStop.IsCancellationRequested ? StopReason.WorkerStopping : job.StopReason;
@@ -159,6 +159,18 @@ internal sealed class ExecJobHandler(
         await feeding;
         await process.DrainOutputAsync();
         return await process.Ended;
+    }
+
+    private byte[] GetOutputAsResult(ChildProcess process, JobContext job)
+    {
+        if (!process.IsOutputComplete)
+        {
+            rules.Report(
+                $"Job '{job.Id}': the result may be incomplete, because the output was still open after the command "
+                + "ended. Wait for background processes, or write the result to SCHED_RESULT_FILE.");
+        }
+
+        return process.Tail.ToResult();
     }
 
     private JobResult Reject(string why)

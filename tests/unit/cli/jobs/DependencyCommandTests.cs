@@ -24,9 +24,13 @@ public sealed class DependencyCommandTests
             Assert.Single(_last!.Request<SubmitJobsRequest>().Jobs).After);
     }
 
-    [Fact]
-    public async Task A_failure_rule_without_a_parent_is_a_usage_error() =>
-        Assert.Equal(ExitCodes.Usage, await _terminal.RunAsync("job submit -t t --on-parent-failure run"));
+    [Theory]
+    [InlineData("-t t --on-parent-failure run")]
+    [InlineData("-t t --new-ids")]
+    [InlineData("-t t --allow-duplicate-run")]
+    [InlineData("--from - --allow-duplicate-run")]
+    public async Task An_option_without_the_one_that_it_modifies_is_a_usage_error(string options) =>
+        Assert.Equal(ExitCodes.Usage, await _terminal.RunAsync($"job submit {options}"));
 
     [Fact]
     public async Task Requeue_can_start_over()

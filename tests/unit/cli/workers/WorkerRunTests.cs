@@ -145,6 +145,22 @@ public sealed class WorkerRunTests : IDisposable
     }
 
     [Fact]
+    public async Task Output_that_is_kept_while_a_child_process_can_still_write_is_reported()
+    {
+        List<string> said = [];
+        _rules = new CommandOptions { KeepsOutput = true, Report = said.Add };
+        await RunAsync("echo done");
+        Assert.Empty(said);
+
+        var result = await RunAsync("sleep 600 & echo $!");
+
+        using var child = System.Diagnostics.Process.GetProcessById(int.Parse(
+            result.Output.ToStringUtf8(), System.Globalization.CultureInfo.InvariantCulture));
+        child.Kill();
+        MessageAssert.Mentions(Assert.Single(said), "'job'|SCHED_RESULT_FILE");
+    }
+
+    [Fact]
     public async Task A_command_gets_the_job_headers_as_single_line_variables()
     {
         _headers["sched-parent"] = "bill-17";
