@@ -81,13 +81,11 @@ internal sealed class Window : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits until a path is loaded. On a busy machine <c>WaitForURLAsync</c> can miss the navigation.
+    /// Waits until a path is loaded. This polls in the page, because on a busy machine <c>WaitForURLAsync</c> and
+    /// <c>WaitForLoadStateAsync</c> can miss their events.
     /// </summary>
-    public async Task ArrivesAtAsync(string path)
-    {
-        await Raft.Eventually.Holds(() => new Uri(Page.Url).AbsolutePath == path, $"the window shows {path}");
-        await Page.WaitForLoadStateAsync();
-    }
+    public Task ArrivesAtAsync(string path) =>
+        Page.WaitForFunctionAsync("path => location.pathname === path && document.readyState === 'complete'", path);
 
     public async ValueTask DisposeAsync() => await Page.Context.CloseAsync();
 
