@@ -156,10 +156,10 @@ internal sealed partial class JobEndpoint
     }
 
     /// <summary>
-    /// Checks that the caller may add these jobs to their batches, and returns the restrictions for the submission.
-    /// Opens a schedule run's batch on first use.
+    /// Checks that the caller may add these jobs to their batches. Returns the restrictions for the submission, and the
+    /// errors of the jobs that it may not add. Opens a schedule run's batch on first use.
     /// </summary>
-    private async ValueTask<Restrictions> AuthorizeBatchesAsync(
+    private async ValueTask<(Restrictions, Dictionary<V1.JobSpec, ApiError> Rejections)> AuthorizeBatchesAsync(
         string ns, IEnumerable<V1.JobSpec> jobs, Caller caller, CancellationToken token)
     {
         var batches = jobs.Where(static job => job.Batch.Length > 0).ToLookup(static job => job.Batch);
@@ -169,26 +169,35 @@ internal sealed partial class JobEndpoint
         }
 
         var restrictions = caller.GetRestrictions(ns, batches.Count == 0 ? null : node.LastJobSeq);
+        var rejections = new Dictionary<V1.JobSpec, ApiError>(ReferenceEqualityComparer.Instance);
         foreach (var added in batches)
         {
             var name = added.Key;
-            if ((FindBatchOrNull(ns, name) ?? await OpenScheduleRunBatchAsync(ns, name, caller, token))
-                is not { } batch)
+            var error = FindBatchOrNull(ns, name) is null
+                ? await OpenScheduleRunBatchAsync(ns, name, caller, token)
+                : null;
+            var batch = FindBatchOrNull(ns, name);
+            if (batch is not null && !IsWorkerForBatch(batch, ns, caller) && !await CanUseBatchAsync(batch, ns, caller))
             {
-                continue;
+                error = BatchNotFound(name);
             }
 
-            var mayAdd = IsWorkerForBatch(batch, ns, caller) || await CanUseBatchAsync(batch, ns, caller);
-            ThrowIf(mayAdd ? null : BatchNotFound(name));
-
-            // The first job sets the default queue for the batch's follow-up jobs, so its submitter must be authorized
-            // to run those follow-ups. A job's own follow-up may replace any job of the batch, and so end it early.
-            ThrowIf(caller.CheckCommandRole(
-                batch.HasCommandFollowUp && (batch.FirstJobSeq == 0 || added.Any(HasReplacingFollowUp)), ns));
+            foreach (var job in added)
+            {
+                if ((error ?? caller.CheckCommandRole(RequiresCommandRole(batch, job), ns)) is { } rejection)
+                {
+                    rejections[job] = rejection;
+                }
+            }
         }
 
-        return restrictions;
+        return (restrictions, rejections);
     }
+
+    // The first job sets the default queue for the batch's follow-ups. A job's own follow-up may replace any job of the
+    // batch, and so end it early.
+    private static bool RequiresCommandRole(BatchView? batch, V1.JobSpec job) =>
+        batch is { HasCommandFollowUp: true } && (batch.FirstJobSeq == 0 || HasReplacingFollowUp(job));
 
     private static bool HasReplacingFollowUp(V1.JobSpec job) => Array.Exists(
         [job.OnSuccess, job.OnDead],
@@ -197,32 +206,38 @@ internal sealed partial class JobEndpoint
                 || HasReplacingFollowUp(next)));
 
     /// <summary>
-    /// Opens a schedule run's batch, which is named after the run's job ID. If there is no such run, only looks up the
-    /// batch and returns null if it does not exist.
+    /// Opens a schedule run's batch, which is named after the run's job ID. Does nothing if there is no such run.
+    /// Returns the error for the batch's jobs if the caller cannot open it, and throws if the cluster is at a limit.
     /// </summary>
-    private async Task<BatchView?> OpenScheduleRunBatchAsync(
+    private async Task<ApiError?> OpenScheduleRunBatchAsync(
         string ns, string name, Caller caller, CancellationToken token)
     {
         var run = await _jobLookup.FindRecordAsync(ns, name);
-        if (run.Occurrence is not null)
+        if (run.Occurrence is null)
         {
-            // The batch will have the run's sequence number, so the engine could not tell that it is new.
-            var mayOpen = IsOwnerOrOperator(in run, ns, caller)
-                || caller.Principal.CanLeaseFromQueue(
-                    ns, node.Host.Read(engine => engine.Queues.GetView(run.QueueId).Name));
-            ThrowIf(mayOpen ? await _jobLookup.GetOpenBatchRejectionAsync(ns, name, token) : BatchNotFound(name));
-            var open = new OpenBatch(ns, new NewJob { Id = Encoding.UTF8.GetBytes(name) })
-            {
-                Run = run.Seq,
-                HasCommand = ShellJobDetector.HasCommandFollowUp(run.Spec),
-            };
-            var code = (await node.Runtime.ProposeAsync(caller.DisplayName, open)).Result.Code;
-            ThrowIf(code is ResultCode.BatchDone or ResultCode.TooManyBatches
-                ? ApiErrors.FromResultCode(code, name)
-                : null);
+            return null;
         }
 
-        return FindBatchOrNull(ns, name);
+        // The batch will have the run's sequence number, so the engine could not tell that it is new.
+        if (!IsOwnerOrOperator(in run, ns, caller) && !caller.Principal.CanLeaseFromQueue(
+            ns, node.Host.Read(engine => engine.Queues.GetView(run.QueueId).Name)))
+        {
+            return BatchNotFound(name);
+        }
+
+        ThrowIf(await _jobLookup.GetOpenBatchRejectionAsync(ns, name, token));
+        var open = new OpenBatch(ns, new NewJob { Id = Encoding.UTF8.GetBytes(name) })
+        {
+            Run = run.Seq,
+            HasCommand = ShellJobDetector.HasCommandFollowUp(run.Spec),
+        };
+        var code = (await node.Runtime.ProposeAsync(caller.DisplayName, open)).Result.Code;
+        ThrowIf(code is ResultCode.TooManyBatches ? ApiErrors.FromResultCode(code, name) : null);
+
+        // If the run is requeued, its batch could open before the jobs are applied, without a check of their roles.
+        return code is ResultCode.BatchDone || (code is ResultCode.BatchNotFound && open.HasCommand)
+            ? ApiErrors.FromResultCode(code, name)
+            : null;
     }
 
     private BatchView? FindBatchOrNull(string ns, string name) => node.Host.Read(engine =>

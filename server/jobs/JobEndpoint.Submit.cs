@@ -26,12 +26,11 @@ internal sealed partial class JobEndpoint
         var epoch = await node.GetEpochUnixMsAsync(token);
         var requests = new JobRequestConverter(epoch, caller, ns);
         ThrowIf(requests.ValidateAndConvert(request.Job, "job", out var spec));
+        var (restrictions, denied) = await AuthorizeBatchesAsync(ns, [request.Job], caller, token);
+        ThrowIf(denied.GetValueOrDefault(request.Job));
         if (ResumeRequests.RefersToOtherJobs(request.Job))
         {
-            var submit = new SubmitJobs(ns, requests.QueueNames, [spec])
-            {
-                Restrictions = await AuthorizeBatchesAsync(ns, [request.Job], caller, token),
-            };
+            var submit = new SubmitJobs(ns, requests.QueueNames, [spec]) { Restrictions = restrictions };
             V1.JobSpec[] jobs = [request.Job];
             var (response, rejection) = (await SubmitInPartsAsync(submit, jobs, jobs, caller, null, token))[0];
             ThrowIf(rejection);
@@ -39,7 +38,6 @@ internal sealed partial class JobEndpoint
         }
 
         ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(ns, [spec], token))[0]);
-        var restrictions = await AuthorizeBatchesAsync(ns, [request.Job], caller, token);
         var applied = await ProposeSubmitAsync(ns, requests.QueueNames, [spec], caller.DisplayName, restrictions);
         var existing = await ReadExistingJobsAsync(applied);
         var result = ToJobResult(
@@ -69,11 +67,12 @@ internal sealed partial class JobEndpoint
         var caller = Caller.FromContext(context);
         var requests = new JobRequestConverter(epoch, caller, ns);
         var results = new SubmitResult[request.Jobs.Count];
+        var (restrictions, denied) = await AuthorizeBatchesAsync(ns, request.Jobs, caller, context.CancellationToken);
+        var validate = () => ValidateJobsAsync(request, requests, denied, results);
         var (specs, positions) =
             await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield
-                ? _expensiveCallLimiter.RunLimitedAsync(context, () => ValidateJobsAsync(request, requests, results))
-                : ValidateJobsAsync(request, requests, results));
-        var restrictions = await AuthorizeBatchesAsync(ns, request.Jobs, caller, context.CancellationToken);
+                ? _expensiveCallLimiter.RunLimitedAsync(context, validate)
+                : validate());
         if (positions.Exists(i => ResumeRequests.RefersToOtherJobs(request.Jobs[i])))
         {
             var submit = new SubmitJobs(ns, requests.QueueNames, specs) { Restrictions = restrictions };
@@ -118,9 +117,10 @@ internal sealed partial class JobEndpoint
         return new SubmitJobsResponse { Results = { results } };
     }
 
-    // Returns the valid jobs and their positions in the request, and sets the results of the others.
+    // Returns the valid, authorized jobs and their positions in the request, and sets the results of the others.
     private static async Task<(NewJob[] Specs, List<int> Positions)> ValidateJobsAsync(
-        SubmitJobsRequest request, JobRequestConverter requests, SubmitResult[] results)
+        SubmitJobsRequest request, JobRequestConverter requests, Dictionary<V1.JobSpec, ApiError> denied,
+        SubmitResult[] results)
     {
         var (specs, positions, followUps) = (new NewJob[results.Length], new List<int>(results.Length), 0);
         for (var i = 0; i < results.Length; i++)
@@ -131,7 +131,9 @@ internal sealed partial class JobEndpoint
                 await Task.Yield();
             }
 
-            if (requests.ValidateAndConvert(request.Jobs[i], $"jobs[{i}]", out var spec) is { } error)
+            var job = request.Jobs[i];
+            if ((requests.ValidateAndConvert(job, $"jobs[{i}]", out var spec) ?? denied.GetValueOrDefault(job))
+                is { } error)
             {
                 results[i] = new SubmitResult { Error = error.ToItemError() };
                 continue;
@@ -166,10 +168,13 @@ internal sealed partial class JobEndpoint
             return null;
         }
 
-        var submit = new SubmitBlock(ns, requests.QueueNames[common.QueueIndex], jobs)
+        var (restrictions, denied) = await AuthorizeBatchesAsync(ns, [block.Common], caller, context.CancellationToken);
+        if (denied.Count > 0)
         {
-            Restrictions = await AuthorizeBatchesAsync(ns, [block.Common], caller, context.CancellationToken),
-        };
+            return null;
+        }
+
+        var submit = new SubmitBlock(ns, requests.QueueNames[common.QueueIndex], jobs) { Restrictions = restrictions };
         var applied = await ProposeSubmitAsync(submit, ns, jobs.Count, caller.DisplayName);
         var (itemResults, errors) = (applied.Result.Items, node.CreateNamespaceErrors(ns));
 

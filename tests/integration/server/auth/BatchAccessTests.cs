@@ -51,6 +51,28 @@ public sealed class BatchAccessTests(AuthCluster cluster) : IClassFixture<AuthCl
         Assert.Equal(2, (await owner.Batches.CloseAsync("shell", Stop)).Jobs);
     }
 
+    [Fact]
+    public async Task A_job_for_another_callers_batch_is_rejected_with_its_dependent_but_no_other_job()
+    {
+        using var owner = cluster.Connect(await cluster.TokenAsync("mixed-owner", V1.Role.Submit));
+        using var outsider = cluster.Connect(await cluster.TokenAsync("mixed-outsider", V1.Role.Submit));
+        await owner.Batches.OpenAsync("mixed", cancellationToken: Stop);
+        var job = new JobRequest { Type = "t" };
+
+        var results = await outsider.SubmitManyAsync(
+            [
+                job with { Id = "a", Batch = "mixed" },
+                job with { Id = "a", Batch = "missing" },
+                job with { Id = "mixed-dependent", After = new() { Jobs = ["mixed/a"] } },
+                job with { Id = "mixed-other" },
+            ],
+            Stop);
+
+        Assert.Equal([true, true, true, false], results.Select(static result => result.Error is not null));
+        Assert.All(results.Take(2), static result => Assert.Equal(ErrorReasons.BatchNotFound, result.Error!.Reason));
+        Assert.Equal(0, (await owner.Batches.GetAsync("mixed", Stop)).Jobs);
+    }
+
     private async Task<SchedClient> ConnectWorkerAsync(string name, string queue) =>
         cluster.Connect((await cluster.Admin.CreateTokenAsync(new V1.CreateTokenRequest
         {

@@ -100,7 +100,10 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
         var nested = $"{{'id': '3', 'batch': 'b', 'type': 't', 'on_success': {{'type': 't', 'on_dead': {next}}}}}";
 
         Assert.Equal(expected, await operate.ReasonAsync("POST /v1/jobs", direct));
-        Assert.Equal(expected, await operate.ReasonAsync("POST /v1/jobs:submit", $"{{'jobs': [{nested}]}}"));
+        var many = await operate.MustAsync(
+            "POST /v1/jobs:submit", $"{{'jobs': [{nested}, {{'id': '5', 'batch': 'b', 'type': 't'}}]}}");
+        Assert.Equal(
+            [expected, ""], many["results"]!.AsArray().Select(static each => (string?)each!["error"]?["reason"] ?? ""));
 
         Assert.Equal("", await owner.ReasonAsync("POST /v1/jobs", direct.Replace('2', '4')));
     }
