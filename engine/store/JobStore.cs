@@ -192,7 +192,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
         // Nodes compact independently, so a follower can reach the limit while the leader still accepts jobs.
         if (BytesWritten > StoreFormat.MaxBytesWritten - WriteLimitMarginBytes)
         {
-            _faultLatch.Trip("It has reached its lifetime write limit. Move to a new cluster; see STORE_WRITE_LIMIT.");
+            _faultLatch.Trip("It has reached its lifetime write limit. See STORE_WRITE_LIMIT.");
             _faultLatch.ThrowIfTripped();
         }
 

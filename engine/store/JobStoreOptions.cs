@@ -63,6 +63,10 @@ public sealed record JobStoreOptions
     /// <summary>Settings for a laptop and for tests.</summary>
     public static JobStoreOptions SmallPreset => new() { ExpectedJobs = 10_000 };
 
+    /// <summary>Settings that give a new store an index of this size.</summary>
+    internal static JobStoreOptions ForIndexBuckets(long buckets) =>
+        new() { ExpectedJobs = buckets * EntriesPerBucket / IndexEntriesPerJob };
+
     /// <summary>The number of hash buckets needed for the given number of index entries.</summary>
     internal static long ComputeIndexBuckets(long entries) => Math.Max(
         MinIndexBytes / BucketBytes, (long)BitOperations.RoundUpToPowerOf2((ulong)(entries / EntriesPerBucket)));

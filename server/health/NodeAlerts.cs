@@ -40,10 +40,11 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// and schedules start no runs. Workers continue, but cannot submit children. A node stops at 139 TB.
     /// </summary>
     /// <remarks>
-    /// Before 130 TB, set up a new cluster with the same queues and token names. For each namespace, export the
-    /// schedules, pause them on the old cluster, and apply the export to the new one. Occurrences in between are
-    /// skipped. Only then point the applications to the new cluster, because they may declare schedules. Keep workers
-    /// on both until the old cluster has no jobs left. Replacing a node or restoring a backup does not reset the count.
+    /// Before 130 TB, plan downtime. Stop everything that submits or changes jobs, then stop all workers, and wait
+    /// until no job is running. Only then take a backup, and restore the cluster from it. Whatever happens after the
+    /// backup is lost or runs again, so start workers and applications only after you have resumed the cluster. A
+    /// restore resets any count above 50 TB, and then needs twice the backup's size on disk. Replacing a node does not
+    /// reset it.
     /// </remarks>
     public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
 

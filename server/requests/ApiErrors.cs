@@ -301,8 +301,8 @@ internal static class ApiErrors
 
     public static ApiError StoreWriteLimitReached(long limitTb) => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"The cluster's store has written {limitTb} TB, its lifetime limit. Existing jobs continue. Submit new jobs to "
-        + "a new cluster.");
+        $"The cluster's store has written {limitTb} TB, its limit. Existing jobs continue. An operator must reset the "
+        + "count; see the alert STORE_WRITE_LIMIT.");
 
     public static ApiError MemoryFull(string members, int percent) => new(
         StatusCode.ResourceExhausted, ErrorReason.MemoryFull,

@@ -38,7 +38,7 @@ internal static class BackupFile
             directory.RecordPreviousCluster(Guid.Parse(backup.Head.ClusterId));
             ClusterSeeder.SeedFromCheckpoint(
                 directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.ModifyOffline(
-                    directory.Path, part, engine =>
+                    directory.Path, StoreCheckpointPart.ResetWriteCount(directory.Path, part), engine =>
                     {
                         engine.RestoreAsNewCluster(
                             directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, disableAuth);

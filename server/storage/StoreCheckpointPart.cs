@@ -18,6 +18,7 @@ internal sealed class StoreCheckpointPart(
     // CheckpointScrubber verifies the rest later.
     private const long LogBytesVerifiedOnOpen = 1L << 30;
 
+    private const string PartName = "store";
     private const string DirectoryName = "store";
 
     private readonly string _directory = Path.Combine(dataDirectory, DirectoryName);
@@ -31,7 +32,7 @@ internal sealed class StoreCheckpointPart(
     /// <summary>Raised after the store is replaced.</summary>
     public event Action? StoreReopened;
 
-    public string Name => "store";
+    public string Name => PartName;
 
     /// <summary>Returns the free disk space above the reserve.</summary>
     public Func<long> GetSpareBytes { get; init; } = static () => long.MaxValue;
@@ -42,6 +43,19 @@ internal sealed class StoreCheckpointPart(
     public bool IsIndexUndersized { get; private set; }
 
     public JobStore Store => _store ?? throw new InvalidOperationException("The store is not open yet.");
+
+    /// <summary>
+    /// Resets the write count of a restored store if <see cref="StoreWriteLimit.ShouldReset"/>, and returns its new
+    /// manifest. Returns any other part unchanged.
+    /// </summary>
+    public static PartManifest ResetWriteCount(string dataDirectory, PartManifest saved) =>
+        saved.Name == PartName && StoreCheckpoint.FromBytes(saved.Metadata.Span) is var checkpoint
+        && StoreWriteLimit.ShouldReset(checkpoint.LogEndAddress)
+            ? saved with
+            {
+                Metadata = JobStore.Rewrite(Path.Combine(dataDirectory, DirectoryName), checkpoint).ToBytes(),
+            }
+            : saved;
 
     /// <summary>Raises or resolves the alerts that depend on the outcome of a checkpoint.</summary>
     public void UpdateAlerts(NodeAlerts alerts, Exception? error)

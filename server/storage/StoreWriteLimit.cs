@@ -16,14 +16,20 @@ internal static class StoreWriteLimit
     // The remaining 10 TB let the accepted jobs finish.
     private const long RejectionTb = (StoreFormat.MaxBytesWritten / BytesPerTb) - 10;
 
+    /// <summary>
+    /// Whether a restore should rewrite the store, which doubles its time and disk space. The threshold is well below
+    /// the alert's, because a backup may come from a node that has written less than the one that raised it.
+    /// </summary>
+    public static bool ShouldReset(long bytesWritten) => bytesWritten / BytesPerTb >= AlertTb / 2;
+
     public static void UpdateAlert(NodeAlerts alerts, long bytesWritten)
     {
         var writtenTb = bytesWritten / BytesPerTb;
         alerts.RaiseOrResolve(
             NodeAlerts.StoreWriteLimit,
             writtenTb < AlertTb ? null
-                : $"This node's store has written {writtenTb} TB in its lifetime. Submissions are rejected from "
-                    + $"{RejectionTb} TB. Move to a new cluster.",
+                : $"This node's store has written {writtenTb} TB. Submissions are rejected from {RejectionTb} TB. "
+                    + "Plan a backup and restore, which resets the count.",
             writtenTb < RejectionTb ? null : ApiErrors.StoreWriteLimitReached(RejectionTb));
     }
 }

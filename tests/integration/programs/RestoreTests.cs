@@ -1,7 +1,11 @@
 using Grpc.Core;
+using Sched.Raft;
+using Sched.Store;
+using Sched.Tests.Fakes;
 using Sched.Tests.Integration.Metrics;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Integration.Server;
+using Sched.Tests.Integration.Store;
 using Sched.Tests.Nodes;
 using Sched.V1;
 using Xunit;
@@ -88,6 +92,42 @@ public sealed class RestoreTests : IDisposable
         old.Process.Kill();
         await Eventually.HoldsAsync(
             async () => (await RunAsync(added, "cluster", "resume", "--yes")).ExitCode == 0, "the cluster resumes");
+    }
+
+    [Fact]
+    [Trait("Category", "Scheduled")]
+    public async Task A_restore_resets_the_count_of_written_bytes_and_keeps_the_jobs()
+    {
+        var node = await StartFirstAsync();
+        await MustRunAsync(node, "backup", Backup);
+        node.Process.Kill();
+        await RestoreAsync(node, PretendToHaveWritten101Tb);
+        await ServesAsync(node);
+        await MustRunAsync(node, "cluster", "resume", "--yes");
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, secret: null);
+        await api.MustAsync("POST /v1/jobs", "{'id':'done','type':'t','queue':'done'}");
+        await AckAsync(api, "done", "{'success':null}");
+        await api.MustAsync("POST /v1/jobs", "{'id':'later','type':'t','delay':'1h','unique':{'key':'k'}}");
+        File.Delete(Backup);
+        await MustRunAsync(node, "backup", Backup);
+        await Eventually.HoldsAsync(IsFiringAsync, "the alert fires");
+        node.Process.Kill();
+
+        await RestoreAsync(node);
+        await ServesAsync(node);
+        await MustRunAsync(node, "cluster", "resume", "--yes");
+
+        Assert.False(await IsFiringAsync());
+        Assert.Equal("SUCCEEDED", (string?)(await api.MustAsync("GET /v1/jobs/done"))["state"]);
+        Assert.Equal("later", (string?)(await api.MustAsync("GET /v1/unique-keys/k"))["id"]);
+        Assert.Equal("JOB_ID_REUSED", (await node.SubmitAsync("later"))?.Reason);
+        Assert.Equal(
+            ["hlog.0"],
+            Directory.GetFiles(node.Directory, "hlog.*", SearchOption.AllDirectories).Select(Path.GetFileName));
+
+        async Task<bool> IsFiringAsync() =>
+            (await node.Api.ListAlertsAsync()).Alerts.Any(static it => it.Kind == "STORE_WRITE_LIMIT");
     }
 
     [Fact]
@@ -279,7 +319,25 @@ public sealed class RestoreTests : IDisposable
         return node;
     }
 
-    private async Task RestoreAsync(ScheddNode node)
+    // Replaces the store of a restored cluster that has no jobs.
+    private static void PretendToHaveWritten101Tb(string directory) => ClusterSeeder.SeedFromCheckpoint(
+        directory,
+        File.ReadAllBytes(Directory.GetFiles(directory, "manifest", SearchOption.AllDirectories).Single()),
+        part =>
+        {
+            if (part.Name != "store")
+            {
+                return part;
+            }
+
+            using var store = Stores.Open(Path.Combine(directory, "store"));
+            store.MoveLog(92L << 40);
+            store.Put(StoreModel.NameOf(1));
+            var index = StoreCheckpoint.FromBytes(part.Metadata.Span).AppliedIndex;
+            return part with { Metadata = store.CheckpointAsync(index).GetAwaiter().GetResult().ToBytes() };
+        });
+
+    private async Task RestoreAsync(ScheddNode node, Action<string>? changeDirectory = null)
     {
         if (Directory.Exists(node.Directory))
         {
@@ -288,6 +346,7 @@ public sealed class RestoreTests : IDisposable
 
         var (code, text) = await ScheddProcess.RunAsync("restore", Backup, "--data-dir", node.Directory);
         Assert.True(code == 0, text);
+        changeDirectory?.Invoke(node.Directory);
         node.Start(SettingsOf(node));
     }
 }

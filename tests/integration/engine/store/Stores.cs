@@ -1,3 +1,4 @@
+using System.Reflection;
 using Sched.Store;
 using Sched.Tests.Fakes;
 using Xunit;
@@ -30,6 +31,15 @@ internal static class Stores
     public static Task<T> OnOwnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(
             work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <summary>Makes an empty store look as if it had written this many bytes.</summary>
+    public static void MoveLog(this JobStore store, long address)
+    {
+        const BindingFlags AnyMember = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+        var faster = typeof(JobStore).GetField("_faster", AnyMember)!.GetValue(store)!;
+        var log = faster.GetType().GetField("hlog", AnyMember)!.GetValue(faster)!;
+        log.GetType().GetMethod("RecoveryReset", AnyMember)!.Invoke(log, [address, address, address, address]);
+    }
 
     public static void MustMatchModel(this JobStore store, long index) =>
         Assert.Empty(StoreModel.Faults(store, index).Take(5));

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Sched.Engine;
 using Sched.Store;
 using Xunit;
@@ -8,8 +7,6 @@ namespace Sched.Tests.Integration.Store;
 /// <summary>Checks <see cref="StoreFormat.MaxBytesWritten"/> against FASTER, whose log is moved close to it.</summary>
 public sealed class WriteLimitTests
 {
-    private const BindingFlags AnyMember = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
-
     [Theory]
     [InlineData(StoreFormat.MaxBytesWritten - (2L << StoreFormat.PageSizeBits), true)]
     [InlineData(StoreFormat.MaxBytesWritten + (2L << StoreFormat.PageSizeBits), false)]
@@ -17,7 +14,7 @@ public sealed class WriteLimitTests
     {
         using var directory = new TestDirectory();
         using var store = Stores.Open(directory.Path);
-        MoveLog(store, address);
+        store.MoveLog(address);
 
         store.Put(new JobRecord { Seq = 1 });
 
@@ -33,17 +30,61 @@ public sealed class WriteLimitTests
         using var directory = new TestDirectory();
         var failures = 0;
         using var store = JobStore.Open(JobStoreOptions.SmallPreset, directory.Path, null, _ => failures++);
-        MoveLog(store, StoreFormat.MaxBytesWritten - (1L << 39));
+        store.MoveLog(StoreFormat.MaxBytesWritten - (1L << 39));
 
         Assert.Throws<StoreFailedException>(() => store.BeginCheckpoint(1, withIndex: false));
 
         Assert.Equal(1, failures);
     }
 
-    private static void MoveLog(JobStore store, long address)
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rewrite_keeps_the_checkpoints_records_and_resets_the_count(bool withIndex)
     {
-        var faster = typeof(JobStore).GetField("_faster", AnyMember)!.GetValue(store)!;
-        var log = faster.GetType().GetField("hlog", AnyMember)!.GetValue(faster)!;
-        log.GetType().GetMethod("RecoveryReset", AnyMember)!.Invoke(log, [address, address, address, address]);
+        const long Entries = 20_000;
+        using var directory = new TestDirectory();
+        var path = Path.Combine(directory.Path, "store");
+        StoreCheckpoint checkpoint;
+        using (var store = Stores.Open(path))
+        {
+            store.MoveLog(StoreFormat.MaxBytesWritten - (1L << 42));
+            store.Apply(0, Entries / 2);
+            await store.CheckpointAsync(Entries / 2, withIndex);
+            store.Apply(Entries / 2, Entries);
+            checkpoint = await store.CheckpointAsync(Entries);
+            store.Apply(Entries, Entries + 100);
+        }
+
+        var rewritten = await Stores.OnOwnThread(() => JobStore.Rewrite(path, checkpoint));
+
+        Assert.Empty(JobStore.VerifyCheckpoint(path, rewritten));
+        Assert.Equal([path], Directory.GetFileSystemEntries(directory.Path));
+        Assert.Equal(checkpoint.IndexBucketCount, rewritten.IndexBucketCount);
+        Assert.InRange(rewritten.LogEndAddress, 1, 2 * (checkpoint.LogEndAddress - checkpoint.LogBeginAddress));
+        using var reopened = Stores.Open(path, rewritten);
+        reopened.MustMatchModel(Entries);
+    }
+
+    [Fact]
+    public async Task A_rewrite_fails_on_a_corrupt_record()
+    {
+        using var directory = new TestDirectory();
+        var path = Path.Combine(directory.Path, "store");
+        StoreCheckpoint checkpoint;
+        using (var store = Stores.Open(path))
+        {
+            store.Apply(0, 100);
+            checkpoint = await store.CheckpointAsync(100);
+        }
+
+        // The first record's key follows its 8-byte header.
+        var segment = Path.Combine(path, StoreDirectory.GetSegmentFileName(0));
+        var bytes = await File.ReadAllBytesAsync(segment, TestContext.Current.CancellationToken);
+        bytes[checkpoint.LogBeginAddress + 8] ^= 1;
+        await File.WriteAllBytesAsync(segment, bytes, TestContext.Current.CancellationToken);
+
+        await Assert.ThrowsAsync<StoreFailedException>(
+            () => Stores.OnOwnThread(() => JobStore.Rewrite(path, checkpoint)));
     }
 }
