@@ -123,10 +123,12 @@ internal sealed class StoreCheckpointer(
     }
 
     // Waits until FASTER has determined the checkpoint's end address. A record written before then would land below
-    // that address, and recovery would have to modify the log.
+    // that address, and recovery would have to modify the log. While another thread leaves a phase, FASTER marks it as
+    // intermediate.
     private void WaitForEndAddress(long version, Session session)
     {
-        while (faster.CurrentVersion == version || faster.SystemState.Phase is Phase.PREPARE or Phase.IN_PROGRESS)
+        while (faster.CurrentVersion == version
+            || (faster.SystemState.Phase & ~Phase.INTERMEDIATE) is Phase.PREPARE or Phase.IN_PROGRESS)
         {
             session.Refresh();
             faultLatch.ThrowIfTripped();
