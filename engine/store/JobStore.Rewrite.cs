@@ -8,8 +8,20 @@ namespace Sched.Store;
 public sealed partial class JobStore
 {
     /// <summary>
+    /// Returns one message per reason why a store must not be rewritten: a lack of space for the copy, or a corrupt
+    /// file. FASTER's scan skips a record with a corrupt header, and the copy's new hashes would hide that loss.
+    /// </summary>
+    public static IReadOnlyList<string> FindRewriteObstacles(string directory, StoreCheckpoint checkpoint)
+    {
+        var neededBytes = checkpoint.LogEndAddress - checkpoint.LogBeginAddress + StoreFormat.SegmentBytes;
+        return new DriveInfo(directory).AvailableFreeSpace < neededBytes
+            ? [$"The copy needs {neededBytes >> 20} MB of free disk space."]
+            : VerifyCheckpoint(directory, checkpoint);
+    }
+
+    /// <summary>
     /// Replaces a store with a new one that has the records of a checkpoint, and returns the new store's checkpoint.
-    /// Needs disk space for both. After a failure or a crash, the directory is unusable.
+    /// Call <see cref="FindRewriteObstacles"/> first. After a failure or a crash, the directory is unusable.
     /// </summary>
     /// <exception cref="IOException">The disk has failed, or a record is corrupt.</exception>
     public static StoreCheckpoint Rewrite(string directory, StoreCheckpoint checkpoint)
@@ -17,19 +29,26 @@ public sealed partial class JobStore
         var oldDirectory = $"{directory}.old";
         Directory.Move(directory, oldDirectory);
 
-        var options = JobStoreOptions.ForIndexBuckets(checkpoint.IndexBucketCount);
-        StoreCheckpoint rewritten;
-        using (var old = Open(options, oldDirectory, checkpoint, static _ => { }))
-        using (var store = Open(options, directory, checkpoint: null, static _ => { }))
-        {
-            old.CopyRecordsTo(store, checkpoint);
-            store.BeginCheckpoint(checkpoint.AppliedIndex, withIndex: false);
-            rewritten = store.CompleteCheckpointAsync(CancellationToken.None).GetAwaiter().GetResult();
-        }
+        // Copy on another thread, because FASTER may hang after a failed write.
+        var fault = new TaskCompletionSource<StoreCheckpoint>();
+        var copy = Task.Run(() => CopyAsync(
+            oldDirectory, checkpoint, directory, reason => fault.TrySetException(new StoreFailedException(reason))));
+        var rewritten = Task.WhenAny(copy, fault.Task).Unwrap().GetAwaiter().GetResult();
 
         Directory.Delete(oldDirectory, recursive: true);
         CheckedFile.FsyncPath(Path.GetDirectoryName(Path.GetFullPath(directory))!);
         return rewritten;
+    }
+
+    private static async Task<StoreCheckpoint> CopyAsync(
+        string from, StoreCheckpoint checkpoint, string to, Action<string> onFault)
+    {
+        var options = JobStoreOptions.ForIndexBuckets(checkpoint.IndexBucketCount);
+        using var source = Open(options, from, checkpoint, onFault);
+        using var target = Open(options, to, checkpoint: null, onFault);
+        source.CopyRecordsTo(target, checkpoint);
+        target.BeginCheckpoint(checkpoint.AppliedIndex, withIndex: false);
+        return await target.CompleteCheckpointAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     // Copies in log order, so a key's newest record is also the newest in the target.

@@ -40,11 +40,12 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// and schedules start no runs. Workers continue, but cannot submit children. A node stops at 139 TB.
     /// </summary>
     /// <remarks>
-    /// Before 130 TB, plan downtime. Stop everything that submits or changes jobs, then stop all workers, and wait
-    /// until no job is running. Only then take a backup, and restore the cluster from it. Whatever happens after the
-    /// backup is lost or runs again, so start workers and applications only after you have resumed the cluster. A
-    /// restore resets any count above 50 TB, and then needs twice the backup's size on disk. Replacing a node does not
-    /// reset it.
+    /// Before 130 TB, plan downtime for a backup and restore, which resets any count above 50 TB. Replacing a node does
+    /// not. Misfire policies and start deadlines apply, as in any outage. Whatever happens after the backup is lost or
+    /// runs again. So pause all queues, wait until no job is running, and stop all applications and workers. Take a
+    /// backup, and restore it into a spare directory with twice its size free. Continue only if that reports the reset.
+    /// Then restore the cluster, with as much free space, and add its other nodes. Finally, start the applications and
+    /// workers, and resume the queues.
     /// </remarks>
     public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
 

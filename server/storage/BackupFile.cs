@@ -32,13 +32,16 @@ internal static class BackupFile
         ThrowIfNotRestorable(file, backup, now);
         using var directory = DataDirectory.OpenNew(path);
         IReadOnlyList<Token> tokens = [];
+        var resetNote = "";
         try
         {
             CopyFiles(backup, directory);
             directory.RecordPreviousCluster(Guid.Parse(backup.Head.ClusterId));
             ClusterSeeder.SeedFromCheckpoint(
                 directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.ModifyOffline(
-                    directory.Path, StoreCheckpointPart.ResetWriteCount(directory.Path, part), engine =>
+                    directory.Path,
+                    StoreCheckpointPart.ResetWriteCount(directory.Path, part, text => resetNote = $" {text}"),
+                    engine =>
                     {
                         engine.RestoreAsNewCluster(
                             directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, disableAuth);
@@ -62,7 +65,7 @@ internal static class BackupFile
             CultureInfo.InvariantCulture,
             $"Restored the backup of cluster '{head.Cluster}' from "
             + $"{head.Clock.ToDateTimeOffset():yyyy-MM-dd HH:mm:ss}Z with "
-            + $"{head.UnfinishedJobs:N0} unfinished jobs into '{directory.Path}'.");
+            + $"{head.UnfinishedJobs:N0} unfinished jobs into '{directory.Path}'.{resetNote}");
         return (summary, tokens);
     }
 

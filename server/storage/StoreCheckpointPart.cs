@@ -46,16 +46,31 @@ internal sealed class StoreCheckpointPart(
 
     /// <summary>
     /// Resets the write count of a restored store if <see cref="StoreWriteLimit.ShouldReset"/>, and returns its new
-    /// manifest. Returns any other part unchanged.
+    /// manifest. Returns any other part unchanged, and also a store that is corrupt or lacks the disk space, because a
+    /// restore after a disaster must not fail for these reasons.
     /// </summary>
-    public static PartManifest ResetWriteCount(string dataDirectory, PartManifest saved) =>
-        saved.Name == PartName && StoreCheckpoint.FromBytes(saved.Metadata.Span) is var checkpoint
-        && StoreWriteLimit.ShouldReset(checkpoint.LogEndAddress)
-            ? saved with
-            {
-                Metadata = JobStore.Rewrite(Path.Combine(dataDirectory, DirectoryName), checkpoint).ToBytes(),
-            }
-            : saved;
+    /// <param name="dataDirectory">The restored directory.</param>
+    /// <param name="saved">A part of the backup's manifest.</param>
+    /// <param name="report">Receives a sentence on the result, if a reset was due.</param>
+    public static PartManifest ResetWriteCount(string dataDirectory, PartManifest saved, Action<string> report)
+    {
+        var checkpoint = saved.Name == PartName ? StoreCheckpoint.FromBytes(saved.Metadata.Span) : null;
+        if (checkpoint is null || !StoreWriteLimit.ShouldReset(checkpoint.LogEndAddress))
+        {
+            return saved;
+        }
+
+        var directory = Path.Combine(dataDirectory, DirectoryName);
+        if (JobStore.FindRewriteObstacles(directory, checkpoint) is { Count: > 0 } obstacles)
+        {
+            report($"The store's write count was NOT reset. {string.Join(' ', obstacles)}");
+            return saved;
+        }
+
+        var rewritten = JobStore.Rewrite(directory, checkpoint);
+        report("The store's write count was reset.");
+        return saved with { Metadata = rewritten.ToBytes() };
+    }
 
     /// <summary>Raises or resolves the alerts that depend on the outcome of a checkpoint.</summary>
     public void UpdateAlerts(NodeAlerts alerts, Exception? error)

@@ -7,6 +7,8 @@ namespace Sched.Tests.Integration.Store;
 /// <summary>Checks <see cref="StoreFormat.MaxBytesWritten"/> against FASTER, whose log is moved close to it.</summary>
 public sealed class WriteLimitTests
 {
+    private const int HeaderBytes = 8;
+
     [Theory]
     [InlineData(StoreFormat.MaxBytesWritten - (2L << StoreFormat.PageSizeBits), true)]
     [InlineData(StoreFormat.MaxBytesWritten + (2L << StoreFormat.PageSizeBits), false)]
@@ -56,6 +58,7 @@ public sealed class WriteLimitTests
             store.Apply(Entries, Entries + 100);
         }
 
+        Assert.Empty(JobStore.FindRewriteObstacles(path, checkpoint));
         var rewritten = await Stores.OnOwnThread(() => JobStore.Rewrite(path, checkpoint));
 
         Assert.Empty(JobStore.VerifyCheckpoint(path, rewritten));
@@ -67,24 +70,43 @@ public sealed class WriteLimitTests
     }
 
     [Fact]
-    public async Task A_rewrite_fails_on_a_corrupt_record()
+    public async Task A_corrupt_record_header_prevents_a_rewrite()
     {
         using var directory = new TestDirectory();
         var path = Path.Combine(directory.Path, "store");
+        var checkpoint = await WriteWithFlippedBitAsync(path, HeaderBytes - 1);
+
+        var obstacle = Assert.Single(JobStore.FindRewriteObstacles(path, checkpoint));
+
+        Assert.Contains(checkpoint.Files[0].Path, obstacle, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rewrite_fails_on_a_corrupt_key()
+    {
+        using var directory = new TestDirectory();
+        var path = Path.Combine(directory.Path, "store");
+        var checkpoint = await WriteWithFlippedBitAsync(path, HeaderBytes);
+
+        await Assert.ThrowsAsync<StoreFailedException>(
+            () => Stores.OnOwnThread(() => JobStore.Rewrite(path, checkpoint)));
+    }
+
+    // Writes a store, and damages the byte at this offset of its first record.
+    private static async Task<StoreCheckpoint> WriteWithFlippedBitAsync(string path, int offset)
+    {
         StoreCheckpoint checkpoint;
         using (var store = Stores.Open(path))
         {
+            store.MoveLog(1L << 46);
             store.Apply(0, 100);
             checkpoint = await store.CheckpointAsync(100);
         }
 
-        // The first record's key follows its 8-byte header.
-        var segment = Path.Combine(path, StoreDirectory.GetSegmentFileName(0));
+        var segment = Path.Combine(path, checkpoint.Files[0].Path);
         var bytes = await File.ReadAllBytesAsync(segment, TestContext.Current.CancellationToken);
-        bytes[checkpoint.LogBeginAddress + 8] ^= 1;
+        bytes[offset] ^= 1;
         await File.WriteAllBytesAsync(segment, bytes, TestContext.Current.CancellationToken);
-
-        await Assert.ThrowsAsync<StoreFailedException>(
-            () => Stores.OnOwnThread(() => JobStore.Rewrite(path, checkpoint)));
+        return checkpoint;
     }
 }
