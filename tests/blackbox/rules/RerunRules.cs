@@ -33,10 +33,15 @@ internal static class RerunRules
             where job is { Final.State: JobState.Dead, Spec.RunTimeout: null, Runs: [.., { Outcome: null } run] }
                 && run.Token == job.Final.FencingToken && job.Final.History.Count == 0
             select new Finding($"The job {job.Id} is dead, although its worker was lost.", job);
+
+        // Two sessions of a worker can expire together. A start between two lost leases shows that they were not
+        // waiting in the same session, which starts its jobs in the order of their tokens.
         var prefetched =
             from job in jobs
             where job is { Final.State: JobState.Unknown, Runs.Count: 0 }
-            group job by (job.Final!.Worker, job.Final.FinishedAt) into lost
+            let earlierStarts = seen.History.Runs.Count(
+                run => run.Worker.Name == job.Final!.Worker && run.Token < job.LastToken)
+            group job by (job.Final!.Worker, job.Final.FinishedAt, earlierStarts) into lost
             where lost.Count() > seen.History.Workers.Find(worker => worker.Name == lost.Key.Worker)?.Slots
             select new Finding(
                 $"{lost.Key.Worker} left {lost.Count()} unstarted jobs unknown, more than it has slots.", [.. lost]);
