@@ -75,6 +75,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>True once expiry has been proposed. The session can no longer be renewed.</summary>
     public bool IsExpiring { get; set; }
 
+    /// <summary>Completes when the expiry is applied or the term ends; null until it has been proposed.</summary>
+    public Task? Expiry { get; set; }
+
     /// <summary>True if an operator drained the worker, so it receives no new jobs.</summary>
     public bool IsDrained { get; set; }
 

@@ -88,8 +88,10 @@ internal sealed partial class SessionTracker
         ScheduleExpiryCheck();
     }
 
+    private Task ExpireSessionAsync(LiveSession session) => session.Expiry = ProposeExpiryAsync(session);
+
     // The session can no longer be renewed, so keep proposing its expiry until it is applied or the term ends.
-    private async Task ExpireSessionAsync(LiveSession session)
+    private async Task ProposeExpiryAsync(LiveSession session)
     {
         session.IsExpiring = true;
         _dispatcher.RemoveSession(session);

@@ -33,6 +33,9 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     // The sessions that are being opened, by ID. A worker that chooses its own session ID may send the request twice,
     // and the second request must wait for the first.
     private readonly Dictionary<SessionId, TaskCompletionSource> _pendingOpensById = [];
+
+    // Worker-chosen IDs whose last open had an unknown outcome, and so may still be applied.
+    private readonly HashSet<SessionId> _uncertainOpenIds = [];
     private TimeSpan? _expiryTimerDelay;
     private long _expiryTimerSetAt;
 
@@ -116,6 +119,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
         _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _sessions.Clear();
+        _uncertainOpenIds.Clear();
         _inheritedSessionsByWorker = null;
         foreach (var pending in _pendingKeepAlives)
         {
@@ -165,7 +169,10 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
                 ack, () => _engineHost.Read(engine => session.QueueIds.Any(engine.Queues.HasReadyRuns)))
             : ProposeAcksAsync(ack);
 
-    /// <summary>Resumes the requested session, or opens one with a new ID.</summary>
+    /// <summary>
+    /// Resumes the requested session, or opens one with a new ID. Two open sessions must not share an ID, because acks
+    /// and heartbeats would reach only the newer one.
+    /// </summary>
     public async Task<SessionConnection> OpenOrResumeAsync(
         string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
     {
@@ -175,9 +182,10 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             return ResumeSession(known, caller, hello, sink);
         }
 
-        if (_pendingOpensById.TryGetValue(newId, out var other))
+        if ((_pendingOpensById.GetValueOrDefault(newId)?.Task
+            ?? _sessions.GetValueOrDefault(FindSessionNumber(newId))?.Expiry) is { IsCompleted: false } change)
         {
-            await other.Task;
+            await change;
             return await OpenOrResumeAsync(caller, hello, newId, sink);
         }
 
@@ -185,13 +193,27 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         _pendingOpensById.Add(newId, opened);
         try
         {
-            return await OpenNewSessionAsync(caller, hello, newId, sink);
+            if (!_uncertainOpenIds.Contains(newId))
+            {
+                return await OpenNewSessionAsync(caller, hello, newId, sink);
+            }
+
+            // Once a later entry is applied, the earlier open has been applied or never will be.
+            await ProposeAsync(new AdvanceTime(NowMs));
+            _uncertainOpenIds.Remove(newId);
+        }
+        catch (CommitUnknownException) when (hello.NewSessionId is not null)
+        {
+            _uncertainOpenIds.Add(newId);
+            throw;
         }
         finally
         {
             _pendingOpensById.Remove(newId);
             opened.SetResult();
         }
+
+        return await OpenOrResumeAsync(caller, hello, newId, sink);
     }
 
     private async Task<SessionConnection> OpenNewSessionAsync(

@@ -34,6 +34,9 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
     /// <summary>If true, all entries are rejected.</summary>
     public bool IsRejecting { get; set; }
 
+    /// <summary>If true, each entry's outcome is reported as unknown, and the entry commits 20 ms later.</summary>
+    public bool IsUncertain { get; set; }
+
     /// <summary>Size of the largest entry in bytes.</summary>
     public int LongestEntry { get; private set; }
 
@@ -47,14 +50,14 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
 
         var proposal = new InFlight(entry.ToArray(), term, context);
         _inFlight.Add(proposal);
-        time.After(Delay(), () => Commit(proposal));
+        time.After(IsUncertain ? TimeSpan.FromMilliseconds(20) : Delay(), () => Commit(proposal));
         if (Happens(1, 200))
         {
             // Report an unknown outcome, even though the entry will still commit unless the leader changes.
             time.After(Delay() / 2, () => proposal.Fate.TrySetResult(ProposalOutcome.Unknown));
         }
 
-        return proposal.Fate.Task;
+        return IsUncertain ? Task.FromResult(ProposalOutcome.Unknown) : proposal.Fate.Task;
     }
 
     public async Task<long> ReadBarrierAsync(long term, CancellationToken token)

@@ -112,6 +112,35 @@ public sealed class LongPollTests : IDisposable
         await first;
     });
 
+    [Fact]
+    public void A_poll_after_an_open_with_an_unknown_outcome_resumes_that_session() => _leader.Run(async () =>
+    {
+        _leader.Log.IsUncertain = true;
+        await Assert.ThrowsAsync<CommitUnknownException>(() => PollAsync(Hello, Second));
+        _leader.Log.IsUncertain = false;
+
+        await PollAsync(Hello, Second);
+
+        Assert.Single(_leader.Read(static engine => engine.Sessions.OpenSessionNumbers));
+    });
+
+    [Fact]
+    public void A_poll_reuses_the_id_of_an_expiring_session_only_after_it_has_closed()
+    {
+        StartJob(Hello);
+        _leader.Log.IsRejecting = true;
+        _leader.Rest(12 * Second);
+        _leader.Log.IsRejecting = false;
+        List<Type> applied = [];
+        _leader.Applied += entry => applied.AddRange(
+            entry.Entry.Commands.Where(static each => each is OpenSession or ExpireSession)
+                .Select(static each => each.GetType()));
+
+        _leader.Run(() => PollAsync(Hello, Second));
+
+        Assert.Equal([typeof(ExpireSession), typeof(OpenSession)], applied);
+    }
+
     private Task<V1.PollJobsResponse> PollAsync(WorkerHello hello, TimeSpan wait, bool isAbandoned = false) =>
         new LongPoll(_replica, maxJobs: 1).PollAsync("test", hello, wait, new CancellationToken(isAbandoned));
 
