@@ -41,11 +41,12 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// Before 130 TB, plan downtime for a backup and restore, which resets any count above 50 TB. Replacing a node does
-    /// not. Misfire policies and start deadlines apply, as in any outage. Whatever happens after the backup is lost or
-    /// runs again. So pause all queues, wait until no job is running, and stop all applications and workers. Take a
-    /// backup, and restore it into a spare directory with twice its size free. Continue only if that reports the reset.
-    /// Then restore the cluster, with as much free space, and add its other nodes. Finally, start the applications and
-    /// workers, and resume the queues.
+    /// not. Start deadlines still apply, and whatever happens after the backup is lost or runs again. So pause all
+    /// schedules and queues, wait until no job is running, and stop all applications and workers. Take a backup. Try to
+    /// restore it into a spare directory, and delete that directory. A restore needs 256 MB more than twice the
+    /// backup's size; continue only if it reports the reset. Then restore the cluster, check for the same report, run
+    /// 'schedctl cluster resume', and add the other nodes. Finally, start the applications and workers, and resume what
+    /// you paused, the schedules with --catch-up.
     /// </remarks>
     public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
 
