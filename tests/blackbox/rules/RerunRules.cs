@@ -34,14 +34,14 @@ internal static class RerunRules
                 && run.Token == job.Final.FencingToken && job.Final.History.Count == 0
             select new Finding($"The job {job.Id} is dead, although its worker was lost.", job);
 
-        // Two sessions of a worker can expire together. A start between two lost leases shows that they were not
-        // waiting in the same session, which starts its jobs in the order of their tokens.
+        // Two sessions of a worker can expire together. A finished run between two lost leases shows that they were
+        // not waiting in the same session, which starts its jobs in the order of their tokens.
         var prefetched =
             from job in jobs
             where job is { Final.State: JobState.Unknown, Runs.Count: 0 }
-            let earlierStarts = seen.History.Runs.Count(
-                run => run.Worker.Name == job.Final!.Worker && run.Token < job.LastToken)
-            group job by (job.Final!.Worker, job.Final.FinishedAt, earlierStarts) into lost
+            let earlierRuns = seen.History.Runs.Count(
+                run => run.Outcome is not null && run.Worker.Name == job.Final!.Worker && run.Token < job.LastToken)
+            group job by (job.Final!.Worker, job.Final.FinishedAt, earlierRuns) into lost
             where lost.Count() > seen.History.Workers.Find(worker => worker.Name == lost.Key.Worker)?.Slots
             select new Finding(
                 $"{lost.Key.Worker} left {lost.Count()} unstarted jobs unknown, more than it has slots.", [.. lost]);
