@@ -197,16 +197,22 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <summary>Opens a worker session on a new connection, or resumes the requested session.</summary>
     public async Task<SessionConnection> OpenWorkerSessionAsync(string caller, WorkerHello hello, IWorkerSink sink)
     {
-        await WhenServingAsync();
-        if (hello.ResumeSessionId.Length > 0)
+        SessionConnection? connection = null;
+        while (connection is null)
         {
-            // Confirm leadership before resuming the session, because a newer leader may have accepted acks that this
-            // node has not seen. Resending an already acked lease would run the job twice with the same fencing token.
-            await _readBarrier.WaitAsync(Term, CancellationToken.None);
+            await WhenServingAsync();
+            if (hello.ResumeSessionId.Length > 0)
+            {
+                // Confirm leadership before resuming the session, because a newer leader may have accepted acks that
+                // this node has not seen. Resending an acked lease would run the job twice with the same fencing token.
+                await _readBarrier.WaitAsync(Term, CancellationToken.None);
+            }
+
+            connection = await _sessionTracker.TryOpenOrResumeAsync(
+                caller, hello, hello.NewSessionId ?? new SessionId(_random(), _random()), sink);
         }
 
-        return await _sessionTracker.OpenOrResumeAsync(
-            caller, hello, hello.NewSessionId ?? new SessionId(_random(), _random()), sink);
+        return connection;
     }
 
     /// <summary>Looks up the numeric ID of a session that is open or was closed within the last day.</summary>

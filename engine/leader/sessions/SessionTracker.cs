@@ -173,7 +173,8 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     /// Resumes the requested session, or opens one with a new ID. Two open sessions must not share an ID, because acks
     /// and heartbeats would reach only the newer one.
     /// </summary>
-    public async Task<SessionConnection> OpenOrResumeAsync(
+    /// <returns>Null after a wait for another change to that ID. Check the leadership again, then retry.</returns>
+    public async Task<SessionConnection?> TryOpenOrResumeAsync(
         string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
     {
         if (SessionIds.TryParse(hello.ResumeSessionId, out var id)
@@ -186,7 +187,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             ?? _sessions.GetValueOrDefault(FindSessionNumber(newId))?.Expiry) is { IsCompleted: false } change)
         {
             await change;
-            return await OpenOrResumeAsync(caller, hello, newId, sink);
+            return null;
         }
 
         var opened = new TaskCompletionSource();
@@ -201,6 +202,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             // Once a later entry is applied, the earlier open has been applied or never will be.
             await ProposeAsync(new AdvanceTime(NowMs));
             _uncertainOpenIds.Remove(newId);
+            return null;
         }
         catch (CommitUnknownException) when (hello.NewSessionId is not null)
         {
@@ -212,8 +214,6 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             _pendingOpensById.Remove(newId);
             opened.SetResult();
         }
-
-        return await OpenOrResumeAsync(caller, hello, newId, sink);
     }
 
     private async Task<SessionConnection> OpenNewSessionAsync(

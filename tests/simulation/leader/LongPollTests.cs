@@ -129,7 +129,7 @@ public sealed class LongPollTests : IDisposable
     {
         StartJob(Hello);
         _leader.Log.IsRejecting = true;
-        _leader.Rest(12 * Second);
+        _leader.Run(() => _leader.PauseAsync(12.02 * Second));
         _leader.Log.IsRejecting = false;
         List<Type> applied = [];
         _leader.Applied += entry => applied.AddRange(
