@@ -153,7 +153,7 @@ public sealed class DeclaredSchedulesTests
         var goodbye = Assert.Single(_requests, static request => request.Stopping);
         Assert.Equal((_requests[0].Build, _requests[0].Process), (goodbye.Build, goodbye.Process));
         shop.Pass(TimeSpan.FromSeconds(30));
-        await stop.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        await shop.FinishAsync(stop);
     }
 
     [Fact]

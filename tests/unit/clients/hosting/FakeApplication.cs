@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Sched.Hosting;
 using Sched.Tests.Fakes;
+using Xunit;
 
 namespace Sched.Tests.Hosting;
 
@@ -69,6 +70,19 @@ internal sealed class FakeApplication : IDisposable
     public void Start() => Run(() => _host.StartAsync());
 
     public Task StopAsync() => BeginAsync(() => _host.StopAsync());
+
+    /// <summary>Runs tasks until the host has stopped, which also takes steps on other threads.</summary>
+    public Task FinishAsync(Task stop)
+    {
+        Assert.True(SpinWait.SpinUntil(RunAndCheck, TimeSpan.FromMinutes(2)), "The host does not stop.");
+        return stop;
+
+        bool RunAndCheck()
+        {
+            Pump.RunAll();
+            return stop.IsCompleted;
+        }
+    }
 
     /// <summary>Starts a task on the test thread and runs it until it has to wait.</summary>
     public Task BeginAsync(Func<Task> body) =>

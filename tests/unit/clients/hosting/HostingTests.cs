@@ -336,10 +336,7 @@ public sealed class HostingTests
         stream.Answer(stream.Next(Kind.Ack).Ack);
         stream.Next(Kind.Goodbye);
         stream.End();
-        application.Pump.RunAll();
-
-        // Wait in real time, because the host finishes its shutdown on other threads.
-        await stop.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        await application.FinishAsync(stop);
     }
 
     [Theory]
