@@ -53,6 +53,8 @@ internal static class PauseRequests
         ThrowIf(endMs - startMs <= Limits.MaxPauseMs
             ? null
             : InvalidField("until", $"it is {until}, more than 366 days from now. Omit it for an indefinite pause."));
-        return endMs > startMs ? endMs : 0;
+
+        // The start may follow a single node's fast clock, so only cluster time shows that the end has passed.
+        return endMs > node.Runtime.NowMs ? endMs : 0;
     }
 }
