@@ -137,7 +137,7 @@ public sealed class SessionConnection
 
     private async Task ProposeReleaseAsync(ReleaseRuns release)
     {
-        await _tracker.ProposeAsync(release);
+        await _tracker.ProposeUntilKnownAsync(_session, release);
         foreach (var run in release.Runs)
         {
             _session.RemoveLease(run.Token);

@@ -153,6 +153,31 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
     public Task<AppliedCommand> ProposeAsync(Command command) => _proposalLanes.ProposeAsync(command);
 
+    /// <summary>
+    /// Proposes a release, and repeats it after an unknown outcome until it is applied, the session closes or the term
+    /// ends. Until then its leases must not be redelivered, because the first proposal could release a running job.
+    /// </summary>
+    public async Task ProposeUntilKnownAsync(LiveSession session, ReleaseRuns release)
+    {
+        for (var isRepeat = false; ; isRepeat = true)
+        {
+            try
+            {
+                await ProposeAsync(release);
+                return;
+            }
+            catch (Exception error) when (
+                error is CommitUnknownException || (isRepeat && error is NotLeaderException or OverloadedException))
+            {
+                await Task.Delay(_options.RetryDelay, _timeProvider);
+                if (_sessions.GetValueOrDefault(session.Number) != session)
+                {
+                    throw new CommitUnknownException();
+                }
+            }
+        }
+    }
+
     /// <summary>Proposes a worker's acks, after adding the keys that they pause.</summary>
     public Task<AppliedCommand> ProposeAcksAsync(AckRuns ack) =>
         Array.Exists(ack.Items, static item => item.AckType == AckType.KeyRateLimited)

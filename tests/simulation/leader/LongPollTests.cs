@@ -125,6 +125,26 @@ public sealed class LongPollTests : IDisposable
     });
 
     [Fact]
+    public void A_lease_whose_release_has_an_unknown_outcome_is_not_redelivered() => _leader.Run(async () =>
+    {
+        var seq = Assert.Single(await _leader.SubmitAsync("default", "q", jobs: 1, type: "t"));
+        var connection = await _leader.Runtime.OpenWorkerSessionAsync("test", Hello, new LongPoll(_replica, 1));
+        connection.SetCredit(1, 0, long.MaxValue);
+        await _leader.PauseAsync(Second);
+        connection.SetCredit(0, 0, 0);
+        var token = _leader.Read(engine => engine.Runs.FindStartedRun(seq))!.Value.LeaseToken;
+        _leader.Log.IsUncertain = true;
+        var release = connection.ReleaseLeasesAsync([new RunRef(seq, token)], [], isPrefetched: true);
+        await _leader.PauseAsync(TimeSpan.FromMilliseconds(5));
+        _leader.Log.IsUncertain = false;
+
+        var polled = Assert.Single((await PollAsync(Hello, Second)).Jobs);
+
+        Assert.True(polled.FencingToken > token.Value);
+        await release;
+    });
+
+    [Fact]
     public void A_poll_reuses_the_id_of_an_expiring_session_only_after_it_has_closed()
     {
         StartJob(Hello);
