@@ -12,7 +12,9 @@ out=$(realpath --canonicalize-missing "$1")
 rm -rf "$out"
 mkdir -p "$out"
 work=$(mktemp --directory)
-trap 'rm -rf "$work"' EXIT
+
+# 'make publish' would reuse the libraries that are precompiled for a self-contained program, and then abort at startup.
+trap 'rm -rf "$work" artifacts/obj/*/release_*/R2R' EXIT
 
 # publish PROJECT RUNTIME DIR OPTION...
 publish() {
