@@ -126,7 +126,7 @@ internal static class CheckedOption
         var limit = parsed.GetValue(rate);
         return parsed.GetValue(burst) is not { } together ? limit
             : limit is not null ? limit with { Burst = together }
-            : throw new UsageException($"{burst.Name} requires {rate.Name}. Add {rate.Name}, or remove {burst.Name}.");
+            : throw UsageException.Requires(burst.Name, rate.Name);
     }
 
     /// <summary>An option that accepts one of a fixed set of values.</summary>

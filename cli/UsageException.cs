@@ -21,4 +21,8 @@ internal sealed class UsageException : Exception
             $"{placeOf(each)}{char.ToLowerInvariant(each.Message[0])}{each.Message[1..]}")), error)
     {
     }
+
+    /// <summary>An option was given without the option that it depends on.</summary>
+    public static UsageException Requires(string option, string required) =>
+        new($"{option} requires {required}. Add {required}, or remove {option}.");
 }

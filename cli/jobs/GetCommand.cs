@@ -40,8 +40,7 @@ internal static class GetCommand
                 parsed.GetValue(attempts));
             if (!parsed.GetValue(wait) && (limit is not null || maxAttempts is not null))
             {
-                var option = limit is null ? $"--attempts {maxAttempts}" : "--timeout";
-                throw new UsageException($"{option} requires --wait. Add --wait, or remove {option}.");
+                throw UsageException.Requires(limit is null ? $"--attempts {maxAttempts}" : "--timeout", "--wait");
             }
 
             return parsed.GetValue(wait)

@@ -140,8 +140,7 @@ internal sealed class SubmitCommand
     {
         if (parsed.GetValue(option) && parsed.GetResult(required) is not { Implicit: false })
         {
-            throw new UsageException(
-                $"{option.Name} requires {required.Name}. Add {required.Name}, or remove {option.Name}.");
+            throw UsageException.Requires(option.Name, required.Name);
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class PingOption
     {
         if (parsed.GetValue(NewAddress) && !IsSet(parsed))
         {
-            throw new UsageException("--rotate-url requires --ping.");
+            throw UsageException.Requires("--rotate-url", "--ping");
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class HttpJobOptions
         var wasCall = HttpJob.Is(job);
         if (url is null && !wasCall)
         {
-            return method is not null ? throw new UsageException("--method requires --url.")
+            return method is not null ? throw UsageException.Requires("--method", "--url")
                 : payload is null ? job
                 : job with { Payload = Encoding.UTF8.GetBytes(payload) };
         }
