@@ -74,7 +74,8 @@ internal sealed class FakeApplication : IDisposable
     /// <summary>Runs tasks until the host has stopped, which also takes steps on other threads.</summary>
     public Task FinishAsync(Task stop)
     {
-        Assert.True(SpinWait.SpinUntil(RunAndCheck, TimeSpan.FromMinutes(2)), "The host does not stop.");
+        // After 30 seconds, the host's own shutdown timeout would end a stop that hangs.
+        Assert.True(SpinWait.SpinUntil(RunAndCheck, TimeSpan.FromSeconds(25)), "The host does not stop.");
         return stop;
 
         bool RunAndCheck()
