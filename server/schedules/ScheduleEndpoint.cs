@@ -59,16 +59,6 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             return schedule;
         });
 
-    public override Task<ScheduleHealthReport> GetScheduleHealth(
-        GetScheduleHealthRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(async () =>
-        {
-            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            return await new ScheduleHealthQuery(node, _scheduleLookup, _changeHistory).BuildReportAsync(ns, epoch);
-        });
-
     public override Task<ListSchedulesResponse> ListSchedules(
         ListSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>

@@ -1,27 +1,41 @@
 using Grpc.Core;
+using Sched.Server.Jobs;
 using Sched.V1;
 using static Sched.Server.Requests.ApiErrors;
 
 namespace Sched.Server.Schedules;
 
-/// <content>The RPCs for schedule groups and the timeline.</content>
+/// <content>The overviews of a namespace's schedules: their health, groups and timeline.</content>
 internal sealed partial class ScheduleEndpoint
 {
     private const long HourMs = 3_600_000;
 
+    // These requests scan a whole namespace, and hold up to a thousand schedule records in memory.
+    private readonly FairLimiter _overviewLimiter = new(maxCalls: 2);
+
+    public override Task<ScheduleHealthReport> GetScheduleHealth(
+        GetScheduleHealthRequest request, ServerCallContext context) =>
+        node.Scheduler.RunAsync(() => _overviewLimiter.RunLimitedAsync(context, async () =>
+        {
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            return await new ScheduleHealthQuery(node, _scheduleLookup, _changeHistory).BuildReportAsync(ns, epoch);
+        }));
+
     public override Task<ListScheduleGroupsResponse> ListScheduleGroups(
         ListScheduleGroupsRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(async () =>
+        node.Scheduler.RunAsync(() => _overviewLimiter.RunLimitedAsync(context, async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             return (await _scheduleLookup.Grouper.ReadGroupsAsync(ns, epoch)).Summary;
-        });
+        }));
 
     public override Task<ScheduleTimeline> GetScheduleTimeline(
         GetScheduleTimelineRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(async () =>
+        node.Scheduler.RunAsync(() => _overviewLimiter.RunLimitedAsync(context, async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateTime("from", request.From) | FieldValidator.ValidateTime("to", request.To));
@@ -37,5 +51,5 @@ internal sealed partial class ScheduleEndpoint
                 .BuildTimelineAsync(query => RunCalendarQueryAsync(context, query), epoch);
             timeline.Partial = groups.Summary.Partial;
             return timeline;
-        });
+        }));
 }
