@@ -122,8 +122,8 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     // A session is bound to its queue. Without this check, a worker would get jobs from a queue that it did not
     // request.
     private void ThrowIfSessionQueueDiffers(WorkerHello hello) => ApiErrors.ThrowIf(
-        hello.NewSessionId is { } id && node.GetSessionQueues(id) is [var (ns, queue), ..]
-        && (ns, queue) != (hello.Namespace, hello.Queues[0])
+        hello.NewSessionId is { } id
+        && node.GetSessionQueues(id).Except([(hello.Namespace, hello.Queues[0])]).ToArray() is [var (_, queue), ..]
             ? ApiErrors.InvalidField("session", $"it polls queue '{queue}'. Use a different UUID for each queue.")
             : null);
 

@@ -113,6 +113,17 @@ public sealed class LongPollTests : IDisposable
     });
 
     [Fact]
+    public void A_poll_cannot_resume_a_session_that_has_other_queues_too() => _leader.Run(async () =>
+    {
+        await _leader.Runtime.OpenWorkerSessionAsync(
+            "test", Hello with { Queues = ["q", "other"], IsPolling = false }, new LongPoll(_replica, 1));
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => PollAsync(Hello, Second));
+
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+    });
+
+    [Fact]
     public void A_poll_after_an_open_with_an_unknown_outcome_resumes_that_session() => _leader.Run(async () =>
     {
         _leader.Log.IsUncertain = true;
