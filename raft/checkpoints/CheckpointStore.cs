@@ -193,17 +193,17 @@ internal sealed partial class CheckpointStore
     {
         var latest = _currentCheckpoints.Latest;
         var manifest = _manifestsById[latest];
-        var files = new List<(SafeFileHandle File, long Length)>();
+        var files = new List<(SafeFileHandle Handle, HashedFile File)>();
         try
         {
             foreach (var file in GetFiles(manifest))
             {
-                files.Add((CheckedFile.OpenRead(Path.Combine(_dataDirectory, file.Path)), file.Length));
+                files.Add((CheckedFile.OpenRead(Path.Combine(_dataDirectory, file.Path)), file));
             }
         }
         catch
         {
-            files.ForEach(static file => file.File.Dispose());
+            files.ForEach(static file => file.Handle.Dispose());
             throw;
         }
 

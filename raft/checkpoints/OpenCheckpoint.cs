@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Sched.Store.Disk;
 
 namespace Sched.Raft;
 
@@ -6,21 +7,19 @@ namespace Sched.Raft;
 /// A checkpoint with open files. They can be read until this is disposed, even after the node has deleted them.
 /// </summary>
 /// <param name="manifest">The content of the checkpoint's manifest.</param>
-/// <param name="files">
-/// The files in manifest order, each with the number of bytes that belong to the checkpoint.
-/// </param>
-public sealed class OpenCheckpoint(byte[] manifest, IReadOnlyList<(SafeFileHandle File, long Length)> files)
+/// <param name="files">The files in manifest order.</param>
+public sealed class OpenCheckpoint(byte[] manifest, IReadOnlyList<(SafeFileHandle Handle, HashedFile File)> files)
     : IDisposable
 {
     public ReadOnlyMemory<byte> Manifest => manifest;
 
-    public IReadOnlyList<(SafeFileHandle File, long Length)> Files => files;
+    public IReadOnlyList<(SafeFileHandle Handle, HashedFile File)> Files => files;
 
     public void Dispose()
     {
-        foreach (var (file, _) in files)
+        foreach (var (handle, _) in files)
         {
-            file.Dispose();
+            handle.Dispose();
         }
     }
 }

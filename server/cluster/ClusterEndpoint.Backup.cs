@@ -1,8 +1,10 @@
+using System.IO.Hashing;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Sched.Engine;
 using Sched.Raft;
+using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
 using Sched.Server.Platform;
@@ -25,21 +27,32 @@ internal sealed partial class ClusterEndpoint
         BackupRequest request, IServerStreamWriter<BackupChunk> responseStream, ServerCallContext context)
     {
         ThrowIf(status.IsWaitingToJoin ? WaitingToJoin(node.Settings.Name) : null);
+
+        // Fail before the first chunk, so that the client tries another node.
+        ThrowIf(status.Alerts.IsFiring(NodeAlerts.FileCorrupt)
+            ? NoCheckpoint(node.Settings.Name, "One of its files is corrupt. See its FILE_CORRUPT alert.")
+            : null);
         var log = raft ?? throw new NotSupportedException("A log in memory cannot be backed up.");
         var index = await AppendBarrierAsync(context.CancellationToken, Caller.FromContext(context).DisplayName);
         await log.WaitForAppliedAsync(index, context.CancellationToken);
         var header = CreateBackupHeader();
         using var checkpoint = await OpenBackupCheckpointAsync(log, index, context.CancellationToken);
         header.Manifest = UnsafeByteOperations.UnsafeWrap(checkpoint.Manifest);
-        header.FileBytes = checkpoint.Files.Sum(static file => file.Length);
+        header.FileBytes = checkpoint.Files.Sum(static each => each.File.Length);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var fileHash = new XxHash3();
         await SendAsync(BackupReader.Begin(header));
         var streamer = new FileStreamer(node.Settings.CheckpointCopyBytesPerSecond);
-        foreach (var (file, length) in checkpoint.Files)
+        foreach (var (handle, file) in checkpoint.Files)
         {
-            if (!await streamer.SendAsync(file, 0, length, SendAsync, context.CancellationToken))
+            // The backup's own checksum would make a corrupt file look intact.
+            fileHash.Reset();
+            if (!await streamer.SendAsync(handle, 0, file.Length, SendAsync, context.CancellationToken)
+                || fileHash.GetCurrentHashAsUInt64() != file.Hash)
             {
-                throw NoCheckpoint(node.Settings.Name, "One of its files is shorter than it should be.").ToException();
+                var problem = $"'{Path.Combine(node.Settings.DataDirectory, file.Path)}' is corrupt.";
+                status.Alerts.RaiseOrResolve(NodeAlerts.FileCorrupt, problem);
+                throw NoCheckpoint(node.Settings.Name, $"{problem} Retry to use another node.").ToException();
             }
         }
 
@@ -49,6 +62,7 @@ internal sealed partial class ClusterEndpoint
         async Task SendAsync(ReadOnlyMemory<byte> bytes)
         {
             hash.AppendData(bytes.Span);
+            fileHash.Append(bytes.Span);
 
             // Abort a client that stops reading, because the backup prevents the checkpoint's files from being deleted.
             using var timeout = new CancellationTokenSource(BackupClientReadTimeout, node.Time);

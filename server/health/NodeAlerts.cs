@@ -40,20 +40,27 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// and schedules start no runs. Workers continue, but cannot submit children. A node stops at 139 TB.
     /// </summary>
     /// <remarks>
-    /// Before 130 TB, plan downtime for a backup and restore, which resets any count above 50 TB. Replacing a node does
-    /// not. Start deadlines still apply, and whatever happens after the backup is lost or runs again. So pause all
-    /// schedules and queues, wait until no job is running, and stop all applications and workers. Take a backup. Try to
-    /// restore it into a spare directory, and delete that directory. A restore needs 256 MB more than twice the
-    /// backup's size; continue only if it reports the reset. Then restore the cluster, check for the same report, run
-    /// 'schedctl cluster resume', and add the other nodes. Finally, start the applications and workers, and resume what
-    /// you paused, the schedules with --catch-up.
+    /// Before 130 TB, plan downtime for a <see href="docs/operate/backup.md">backup and restore</see>, which resets a
+    /// count of 50 TB or more. Replacing a node does not. First, restore any recent backup into a spare directory on
+    /// the first node's data disk, and delete that directory. A restore needs 256 MB more than twice the backup's size;
+    /// continue only if it reports the reset. Whatever happens after the final backup is lost or runs again, job output
+    /// is lost, and start deadlines still apply. So in every namespace, pause the queues and, below 130 TB, the
+    /// schedules. Wait until no job is running, stop all applications and workers, and take a backup. Restore the
+    /// cluster, check for the same report, run 'schedctl cluster resume', and add the other nodes. Finally, start the
+    /// applications and workers, and resume what you paused, the schedules with --catch-up. That applies their misfire
+    /// policies; use 'schedctl schedule backfill' for the runs that these skip.
     /// </remarks>
     public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
 
     /// <summary>
-    /// One of this node's data files is corrupt on disk. The message names the file. The node's next start may fail.
+    /// One of this node's data files is corrupt on disk. The message names the file. The node takes no backups, and its
+    /// next start may fail.
     /// </summary>
-    /// <remarks>The disk is failing. <see href="docs/operate/high-availability.md">Replace the node</see>.</remarks>
+    /// <remarks>
+    /// The disk is failing. <see href="docs/operate/high-availability.md">Replace the node</see>. If it is the only
+    /// one, run 'schedctl alert clear NODE FILE_CORRUPT' and take a backup, because a newer checkpoint may not need the
+    /// file. If that fails, <see href="docs/operate/disaster-recovery.md">repair the store</see>.
+    /// </remarks>
     public const string FileCorrupt = "FILE_CORRUPT";
 
     /// <summary>
