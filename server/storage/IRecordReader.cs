@@ -6,26 +6,6 @@ namespace Sched.Server.Storage;
 /// <summary>Reads the store concurrently with the apply thread. Tasks can complete in any order.</summary>
 internal interface IRecordReader : IPayloadReader
 {
-    /// <summary>
-    /// Returns a value for each job, by sequence number. Reads each job once and only a few at a time, because their
-    /// records can be thousands of times larger than the request for them.
-    /// </summary>
-    /// <param name="seqs">The jobs.</param>
-    /// <param name="select">Extracts the value. It receives a default record for a missing or corrupt job.</param>
-    async Task<Dictionary<long, T>> SelectJobsAsync<T>(IEnumerable<long> seqs, Func<JobRecord, T> select)
-    {
-        var values = new Dictionary<long, T>();
-        foreach (var chunk in seqs.Distinct().Chunk(16))
-        {
-            foreach (var (seq, job) in chunk.Zip(await ReadJobsAsync(chunk)))
-            {
-                values[seq] = select(job);
-            }
-        }
-
-        return values;
-    }
-
     /// <summary>Reads a name record; a default record if it does not exist.</summary>
     Task<NameRecord> ReadNameAsync(NameKey key);
 

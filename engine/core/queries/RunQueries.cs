@@ -27,7 +27,7 @@ public sealed class RunQueries
     public RunView GetView(in JobRecord job) => _runLookup.GetView(in job);
 
     /// <summary>
-    /// Finds a live run by sequence number. Reads the store, so use it only for tests and diagnostics.
+    /// Finds a live run by sequence number. Reads the store, so limit how often a client can cause a call.
     /// </summary>
     public RunView? Find(long seq)
     {

@@ -67,22 +67,22 @@ internal sealed partial class PayloadSource(
     {
         var seqs = host.Read(engine => items
             .Where(item => item.AckType == AckType.KeyRateLimited
-                && engine.Runs.Find(item.Seq)?.LeaseToken == item.Token)
-            .Select(static item => item.Seq).Distinct().ToArray());
-        var keys = (await ReadJobsOrNoneAsync(seqs)).Where(static job => job.Seq != 0)
-            .ToDictionary(static job => job.Seq, static job => job.Spec.Key);
+                && !item.Token.IsNone && engine.Runs.FindStartedRun(item.Seq)?.LeaseToken == item.Token)
+            .Select(static item => item.Seq).ToArray());
+        var keys = await ReadKeysOrNoneAsync(seqs);
         return Array.ConvertAll(items, item => item.AckType == AckType.KeyRateLimited
             ? item with { Key = keys.GetValueOrDefault(item.Seq) }
             : item);
     }
 
-    private async Task<JobRecord[]> ReadJobsOrNoneAsync(long[] seqs)
+    private async Task<Dictionary<long, byte[]>> ReadKeysOrNoneAsync(long[] seqs)
     {
         for (var attempt = 0; attempt < MaxKeyReadAttempts && seqs.Length > 0; attempt++)
         {
             try
             {
-                return await reader.ReadJobsAsync(seqs);
+                // Copy the key, because a slice would keep the whole record in memory.
+                return await reader.SelectJobsAsync(seqs, static job => job.Seq == 0 ? [] : job.Spec.Key.ToArray());
             }
             catch (Exception error)
             {

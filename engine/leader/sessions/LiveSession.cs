@@ -85,7 +85,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public string CloseReason { get; set; } = DisconnectReason.SessionExpired;
 
     /// <summary>
-    /// The fencing tokens of leases that the worker is releasing. These leases are not resent if the worker reconnects.
+    /// The fencing tokens of leases that are being returned. These leases are not resent if the worker reconnects.
     /// </summary>
     public HashSet<long> ReleasingLeaseTokens { get; } = [];
 

@@ -119,26 +119,13 @@ public sealed class SessionConnection
         // commit.
         _tracker.MarkLeasesStarted(_session, started);
         long[] tokens = [.. runs.Select(static run => run.Token.Value)];
-        _session.ReleasingLeaseTokens.UnionWith(tokens);
-        try
+        var allStarted = started.Union(tokens.Where(_session.StartedLeaseTokens.Contains)).Order();
+        await _tracker.ReturnLeasesAsync(_session, tokens, new ReleaseRuns(_session.Number, runs)
         {
-            var allStarted = started.Union(tokens.Where(_session.StartedLeaseTokens.Contains)).Order();
-            await ProposeReleaseAsync(new ReleaseRuns(_session.Number, runs)
-            {
-                Started = [.. allStarted.Select(static token => new FencingToken(token))],
-                IsPrefetched = isPrefetched,
-            });
-        }
-        finally
-        {
-            _session.ReleasingLeaseTokens.ExceptWith(tokens);
-        }
-    }
-
-    private async Task ProposeReleaseAsync(ReleaseRuns release)
-    {
-        await _tracker.ProposeUntilKnownAsync(_session, release);
-        foreach (var run in release.Runs)
+            Started = [.. allStarted.Select(static token => new FencingToken(token))],
+            IsPrefetched = isPrefetched,
+        });
+        foreach (var run in runs)
         {
             _session.RemoveLease(run.Token);
         }

@@ -31,7 +31,8 @@ internal sealed partial class SessionTracker
         };
         RedeliverMissedLeases(session.Connection, leases, hello.HeldTokens);
 
-        // The worker may have missed a recall while it was disconnected.
+        // The worker may have missed a cancellation or a recall while it was disconnected.
+        RepeatCancellations(session.Connection, leases);
         RecallPausedLeases(session, leases);
         if (session.IsDrained)
         {
@@ -52,7 +53,8 @@ internal sealed partial class SessionTracker
         ReadOnlyMemory<byte> error = "RECORD_CORRUPT: the leader could not read this job from its store."u8.ToArray();
         AckItem[] items = [.. leases.Where(lease => !session.StartedLeaseTokens.Contains(lease.Token.Value))
             .Select(lease => new AckItem(lease.Run.Seq, lease.Token, AckType.UnsupportedType, error))];
-        await ProposeAsync(new AckRuns(session.Number, FencingToken.None, 0, default, items));
+        long[] tokens = [.. items.Select(static item => item.Token.Value)];
+        await ReturnLeasesAsync(session, tokens, new AckRuns(session.Number, FencingToken.None, 0, default, items));
     }
 
     private (long Index, List<LeaseView> Leases) ReadLeases(LiveSession session) => _engineHost.Read(engine =>
@@ -61,6 +63,16 @@ internal sealed partial class SessionTracker
         engine.Sessions.ListLeases(session.Number, leases);
         return (_engineHost.AppliedIndex, leases);
     });
+
+    private static void RepeatCancellations(SessionConnection connection, List<LeaseView> leases)
+    {
+        LeaseNotice[] notices = [.. leases.Where(static lease => lease.Run.IsCancelling).Select(lease =>
+            new LeaseNotice(connection.SessionNumber, lease.Run.Seq, lease.Token, LeaseNoticeKind.Cancelling))];
+        if (notices.Length > 0)
+        {
+            connection.SendQueue.Enqueue(notices);
+        }
+    }
 
     // Resends the session's leases that the reconnecting worker did not report as held, which means that it never
     // received them.

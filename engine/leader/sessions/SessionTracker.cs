@@ -32,7 +32,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
     // The sessions that are being opened, by ID. A worker that chooses its own session ID may send the request twice,
     // and the second request must wait for the first.
-    private readonly Dictionary<SessionId, TaskCompletionSource> _pendingOpensById = [];
+    private readonly Dictionary<SessionId, (string Caller, Task Done)> _pendingOpensById = [];
 
     // Worker-chosen IDs whose last open had an unknown outcome, and so may still be applied.
     private readonly HashSet<SessionId> _uncertainOpenIds = [];
@@ -154,27 +154,20 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     public Task<AppliedCommand> ProposeAsync(Command command) => _proposalLanes.ProposeAsync(command);
 
     /// <summary>
-    /// Proposes a release, and repeats it after an unknown outcome until it is applied, the session closes or the term
-    /// ends. Until then its leases must not be redelivered, because the first proposal could release a running job.
+    /// Proposes a command that returns leases to their queues, and repeats it after an unknown outcome until it is
+    /// applied, the session closes or the term ends. Until then the leases are not redelivered, because the command
+    /// could return a running job.
     /// </summary>
-    public async Task ProposeUntilKnownAsync(LiveSession session, ReleaseRuns release)
+    public async Task ReturnLeasesAsync(LiveSession session, long[] tokens, Command command)
     {
-        for (var isRepeat = false; ; isRepeat = true)
+        session.ReleasingLeaseTokens.UnionWith(tokens);
+        try
         {
-            try
-            {
-                await ProposeAsync(release);
-                return;
-            }
-            catch (Exception error) when (
-                error is CommitUnknownException || (isRepeat && error is NotLeaderException or OverloadedException))
-            {
-                await Task.Delay(_options.RetryDelay, _timeProvider);
-                if (_sessions.GetValueOrDefault(session.Number) != session)
-                {
-                    throw new CommitUnknownException();
-                }
-            }
+            await ProposeUntilKnownAsync(session, command);
+        }
+        finally
+        {
+            session.ReleasingLeaseTokens.ExceptWith(tokens);
         }
     }
 
@@ -208,7 +201,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             return ResumeSession(known, caller, hello, sink);
         }
 
-        if ((_pendingOpensById.GetValueOrDefault(newId)?.Task
+        if ((_pendingOpensById.GetValueOrDefault(newId).Done
             ?? _sessions.GetValueOrDefault(FindSessionNumber(newId))?.Expiry) is { IsCompleted: false } change)
         {
             await change;
@@ -216,7 +209,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         }
 
         var opened = new TaskCompletionSource();
-        _pendingOpensById.Add(newId, opened);
+        _pendingOpensById.Add(newId, (caller, opened.Task));
         try
         {
             if (!_uncertainOpenIds.Contains(newId))
@@ -244,8 +237,8 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     private async Task<SessionConnection> OpenNewSessionAsync(
         string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
     {
-        if (_sessions.Count >= MaxSessionsPerClient
-            && _sessions.Values.Count(session => session.ClientName == caller) >= MaxSessionsPerClient)
+        if (_sessions.Count + _pendingOpensById.Count > MaxSessionsPerClient
+            && CountOpenAndOpeningSessions(caller) > MaxSessionsPerClient)
         {
             throw new SessionRejectedException(
                 $"Client {caller} has reached the limit of {MaxSessionsPerClient} sessions. After a disconnect, "
@@ -279,6 +272,10 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         };
         return session.Connection;
     }
+
+    private int CountOpenAndOpeningSessions(string caller) =>
+        _pendingOpensById.Values.Count(open => open.Caller == caller)
+        + _sessions.Values.Count(session => session.ClientName == caller && !_pendingOpensById.ContainsKey(session.Id));
 
     public void SetCredit(LiveSession session, int slots, int prefetch, long bytes)
     {
@@ -373,6 +370,27 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         }
 
         return views;
+    }
+
+    private async Task ProposeUntilKnownAsync(LiveSession session, Command command)
+    {
+        for (var isRepeat = false; ; isRepeat = true)
+        {
+            try
+            {
+                await ProposeAsync(command);
+                return;
+            }
+            catch (Exception error) when (
+                error is CommitUnknownException || (isRepeat && error is NotLeaderException or OverloadedException))
+            {
+                await Task.Delay(_options.RetryDelay, _timeProvider);
+                if (_sessions.GetValueOrDefault(session.Number) != session)
+                {
+                    throw new CommitUnknownException();
+                }
+            }
+        }
     }
 
     private async Task<AppliedCommand> ProposeWithKeysAsync(AckRuns ack) =>

@@ -83,6 +83,25 @@ public sealed class MissingRecordTests : IDisposable
     }
 
     [Fact]
+    public void Rate_limited_acks_read_only_the_records_of_leases_and_few_at_a_time()
+    {
+        var seqs = Submit(jobs: 200);
+        var worker = new HoldingWorker(_leader, "mail");
+        _leader.Run(() => worker.ConnectAsync(slots: 100));
+        var tokens = worker.Leases.ToDictionary(static lease => lease.Run.Seq, static lease => lease.Token);
+        var acks = Array.ConvertAll(seqs, seq =>
+            new AckItem(seq, tokens.GetValueOrDefault(seq), AckType.KeyRateLimited, default) { DelayMs = 60_000 });
+        worker.Session.SetCredit(0, 0, 0);
+        var reads = new List<long[]>();
+        _store.ReadingJobs = reads.Add;
+
+        _leader.Run(() => worker.Session.AckAsync(FencingToken.None, 0, default, acks));
+
+        Assert.Equal(seqs[..100], reads.SelectMany(static read => read));
+        Assert.All(reads, static read => Assert.InRange(read.Length, 1, 16));
+    }
+
+    [Fact]
     public void Applying_a_rate_limited_ack_needs_no_job_record()
     {
         var store = new InMemoryJobStore();
@@ -155,6 +174,33 @@ public sealed class MissingRecordTests : IDisposable
         _store.LostJobs.Clear();
         _leader.Rest(TimeSpan.FromSeconds(35));
         Assert.Equal(seqs, worker.Started.Keys.Order());
+    }
+
+    [Fact]
+    public void A_lost_job_is_not_redelivered_while_its_return_has_an_unknown_outcome()
+    {
+        var seq = Submit(jobs: 1)[0];
+        _store.LostJobs.Add(seq);
+        _leader.ChangeTerm();
+        _store.ReadingJobs = _ => _leader.Log.IsUncertain = _store.LostJobs.Count > 0;
+        var worker = new HoldingWorker(_leader, "mail");
+
+        _leader.Run(async () =>
+        {
+            var first = worker.ConnectAsync(slots: 1);
+            while (_reported.Count == 0)
+            {
+                await _leader.PauseAsync(TimeSpan.FromMilliseconds(1));
+            }
+
+            _leader.Log.IsUncertain = false;
+            _store.LostJobs.Clear();
+            worker.Session.OnDisconnected();
+            await Task.WhenAll(first, worker.ConnectAsync(slots: 0));
+        });
+
+        Assert.Equal(RunState.Ready, _leader.Read(engine => engine.Runs.Find(seq)!.Value.State));
+        Assert.Empty(worker.Leases);
     }
 
     // The leader submits follow-up jobs 64 at a time. If it kept retrying those with lost records, they could fill

@@ -4,12 +4,14 @@ using Xunit;
 
 namespace Sched.Tests.Simulation.Leader;
 
-/// <summary>A worker that keeps its leases without starting them, and records the recalls.</summary>
+/// <summary>A worker that keeps its leases without starting them, and records the notices and recalls.</summary>
 internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWorkerSink
 {
     public SessionConnection Session { get; private set; } = null!;
 
     public List<LeaseView> Leases { get; } = [];
+
+    public List<LeaseNotice> Notices { get; } = [];
 
     public List<string> RecalledQueues { get; } = [];
 
@@ -34,7 +36,7 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
         RecalledTokens.AddRange(tokens);
     }
 
-    public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => Assert.Fail("No job was cancelled.");
+    public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => Notices.AddRange(notices);
 
     public void SendDrain() => Assert.Fail("No worker is drained.");
 
