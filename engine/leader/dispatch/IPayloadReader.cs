@@ -20,15 +20,15 @@ public interface IPayloadReader
     /// records can be thousands of times larger than the request for them.
     /// </summary>
     /// <param name="seqs">The jobs.</param>
-    /// <param name="select">Extracts the value. It receives a default record for a missing or corrupt job.</param>
-    async Task<Dictionary<long, T>> SelectJobsAsync<T>(IEnumerable<long> seqs, Func<JobRecord, T> select)
+    /// <param name="selector">Extracts the value. It receives a default record for a missing or corrupt job.</param>
+    async Task<Dictionary<long, T>> SelectJobsAsync<T>(IEnumerable<long> seqs, Func<JobRecord, T> selector)
     {
         var values = new Dictionary<long, T>();
         foreach (var chunk in seqs.Distinct().Chunk(16))
         {
             foreach (var (seq, job) in chunk.Zip(await ReadJobsAsync(chunk)))
             {
-                values[seq] = select(job);
+                values[seq] = selector(job);
             }
         }
 
