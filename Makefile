@@ -7,6 +7,9 @@ export DOTNET_SKIP_FIRST_TIME_EXPERIENCE := 1
 SOLUTION := Sched.slnx
 OUTPUT := artifacts/bin
 
+# The directory with the schedd that the tests start. SCHED_PROGRAMS selects the output of 'make publish'.
+PROGRAMS := $(or $(SCHED_PROGRAMS),$(OUTPUT)/Server/release)
+
 # The programs look for the runtime where installers put it, not on the PATH; this points them to the one that built them.
 export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
@@ -79,7 +82,7 @@ test-long: build
 test-all: test test-node test-long test-python ## Run all tests. .ci/install installs what they need.
 
 # Lint, type-check and test the Python client. .ci/install installs the tools.
-test-python: export SCHEDD ?= $(abspath $(or $(SCHED_PROGRAMS),$(OUTPUT)/Server/release))/schedd
+test-python: export SCHEDD ?= $(abspath $(PROGRAMS))/schedd
 test-python: build
 	@cd clients/python && python3 -m ruff check --config pyproject.toml . ../../docs/samples/fastapi && \
 	  python3 -m ruff format --check --config pyproject.toml src tests ../../docs/samples/fastapi && \
@@ -88,7 +91,7 @@ test-python: build
 # Check and test the Node.js client. The long tier needs the client that this builds.
 test-node: build node-client
 	@cd clients/node && npm run --silent lint && \
-	  SCHEDD=$(abspath $(or $(SCHED_PROGRAMS),$(OUTPUT)/Server/release))/schedd npm test --silent
+	  SCHEDD=$(abspath $(PROGRAMS))/schedd npm test --silent
 
 node-client: clients/node/node_modules/.package-lock.json
 	@rm -rf clients/node/dist clients/node/build
@@ -152,7 +155,7 @@ ifeq ($(FROM),baseline)
 else ifdef FROM
 	$(error FROM must be 'baseline' or unset, not '$(FROM)')
 else
-	@$(OUTPUT)/Mutants/release/Sched.Tests.Mutants next artifacts/next
+	@rm -rf artifacts/next && $(OUTPUT)/Mutants/release/Sched.Tests.Mutants next $(PROGRAMS) artifacts/next
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --next artifacts/next --rounds $(ROUNDS)
 endif
 

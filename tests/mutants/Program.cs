@@ -13,14 +13,14 @@ internal static class Program
 
     private const string Usage = """
         mutants [--tries N] [--seeds N] [NAME ...]     test the mutants; NAME may be a prefix: M04 S
-        mutants next DIR                               build a next-version schedd, with and without a new feature level
+        mutants next SOURCE DIR                        copy SOURCE's schedd as a next version, with and without a level
         """;
 
     public static int Main(string[] arguments)
     {
-        if (arguments is ["next", var directory])
+        if (arguments is ["next", var source, var directory])
         {
-            WriteNext(directory);
+            WriteNext(source, directory);
             return 0;
         }
 
@@ -97,12 +97,11 @@ internal static class Program
         }
     }
 
-    private static void WriteNext(string directory)
+    private static void WriteNext(string source, string directory)
     {
         foreach (var (name, hasLevel) in new[] { ("next", true), ("forgotten", false) })
         {
-            new MutantWorkspace(
-                Path.Combine(NextVersion.Root, "artifacts/bin/Server/release"), Path.Combine(directory, name)).Put(
+            new MutantWorkspace(source, Path.Combine(directory, name)).Put(
                 NextVersion.AssemblyFile, NextVersion.Compile(hasLevel));
         }
     }
