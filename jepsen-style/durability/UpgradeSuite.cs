@@ -102,17 +102,23 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
         foreach (var node in cluster.Nodes)
         {
             await node.StopAsync();
-            await StartAsync(node, program);
-            await traffic.ReachAsync(500, 50, CancellationToken.None);
+            await RestartAsync(node);
         }
 
         var leader = await cluster.FindLeaderAsync(CancellationToken.None);
         await leader.KillAsync();
-        await StartAsync(leader, program);
-        await traffic.ReachAsync(500, 50, CancellationToken.None);
+        await RestartAsync(leader);
         var gap = traffic.WorstGapMs;
         var round = await CheckAsync(cluster, old, traffic, seed, $"{where}, {gap} ms without a submit");
         return gap <= MaxGapMs ? round : round with { End = RoundResult.Failed };
+
+        // The other two nodes must serve first. They share this machine, so a starting node would slow their election.
+        async Task RestartAsync(ProductionNode node)
+        {
+            await traffic.ReachAsync(100, 0, CancellationToken.None);
+            await StartAsync(node, program);
+            await traffic.ReachAsync(500, 50, CancellationToken.None);
+        }
     }
 
     // A node whose behavior changed without a feature level bump must stop and leave its directory intact.
