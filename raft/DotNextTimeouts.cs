@@ -5,6 +5,12 @@ namespace Sched.Raft;
 /// <summary>Changes the Raft library's timeouts at runtime; the library normally sets them only once.</summary>
 internal sealed class DotNextTimeouts(RaftCluster cluster, RaftOptions options)
 {
+    /// <summary>
+    /// An election timeout with which a member campaigns or votes at once. DotNext denies votes for one election
+    /// timeout after each message from a leader.
+    /// </summary>
+    public const int ImmediateMs = 5;
+
     private TimeSpan _requestTimeout = options.RequestTimeout;
 
     /// <summary>

@@ -32,12 +32,19 @@ public interface IClusterLog : IClusterView
     Task UpdateMemberAddressAsync(ClusterMember member);
 
     /// <summary>
-    /// Steps down and does not campaign until <see cref="ResumeCandidacyAsync"/> is called. The node still votes.
+    /// Steps down and does not campaign until <see cref="ResumeCandidacyAsync"/> is called. Meanwhile the node votes
+    /// even if it has recently heard from a leader.
     /// </summary>
     Task SuspendCandidacyAsync(CancellationToken token);
 
     /// <summary>Reverts <see cref="SuspendCandidacyAsync"/>.</summary>
     Task ResumeCandidacyAsync(CancellationToken token);
+
+    /// <summary>
+    /// Campaigns without waiting for the election timeout, unless this node is the leader. It can win at once only if
+    /// the other members have suspended their candidacy. This is TimeoutNow in section 3.10 of Ongaro's thesis.
+    /// </summary>
+    Task CampaignAsync(CancellationToken token);
 
     /// <summary>
     /// Pauses proposals until the result is disposed. While paused, new proposals are rejected, so that the other

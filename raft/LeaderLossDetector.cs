@@ -17,7 +17,6 @@ internal sealed partial class LeaderLossDetector
     private static readonly TimeSpan PortProbeInterval = TimeSpan.FromMilliseconds(3);
     private static readonly TimeSpan PortProbeTimeout = TimeSpan.FromMilliseconds(50);
 
-    private const int VoteGrantDelayMs = 5;
     private const int FirstCampaignDelayMs = 25;
     private const int CampaignsPerMember = 2;
 
@@ -78,7 +77,7 @@ internal sealed partial class LeaderLossDetector
         // vote, and the campaign timeout.
         _timeouts.OverrideElectionTimeout(FirstCampaignDelayMs + (rank * CampaignsPerMember * _fastTimeoutMs));
         await AdaptiveElectionTimeout.RestartFollowerAsync(_cluster).ConfigureAwait(false);
-        SetFastTimeout(rank == 0 ? _fastTimeoutMs : VoteGrantDelayMs);
+        SetFastTimeout(rank == 0 ? _fastTimeoutMs : DotNextTimeouts.ImmediateMs);
         await Task.Delay(FirstCampaignDelayMs + _fastTimeoutMs, CancellationToken.None).ConfigureAwait(false);
         SetFastTimeout(_fastTimeoutMs);
         await Task.Delay(FastElectionPeriod, _options.TimeProvider).ConfigureAwait(false);

@@ -94,14 +94,31 @@ public sealed partial class RaftNode
     }
 
     /// <inheritdoc/>
-    public async Task SuspendCandidacyAsync(CancellationToken token) =>
+    public async Task SuspendCandidacyAsync(CancellationToken token)
+    {
         await Cluster.EnableStandbyModeAsync(token).ConfigureAwait(false);
+        _timeouts?.OverrideElectionTimeout(DotNextTimeouts.ImmediateMs);
+    }
 
     /// <inheritdoc/>
     public async Task ResumeCandidacyAsync(CancellationToken token)
     {
-        _adaptiveTimeout?.ResetTimeouts();
+        RestoreTimeouts();
         await Cluster.RevertToNormalModeAsync(token).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public async Task CampaignAsync(CancellationToken token)
+    {
+        if (Cluster.Leader is { IsRemote: false })
+        {
+            return;
+        }
+
+        // The election timer starts with the suspension's short timeout. The campaign itself needs the normal one.
+        await SuspendCandidacyAsync(token).ConfigureAwait(false);
+        await Cluster.RevertToNormalModeAsync(CancellationToken.None).ConfigureAwait(false);
+        RestoreTimeouts();
     }
 
     /// <inheritdoc/>
@@ -109,6 +126,12 @@ public sealed partial class RaftNode
     {
         Interlocked.Increment(ref _proposalPauseCount);
         return new ProposalPause(this);
+    }
+
+    private void RestoreTimeouts()
+    {
+        _adaptiveTimeout?.ResetTimeouts();
+        _timeouts?.ScaleTimeouts(1);
     }
 
     private ValueTask OnMembersChanged(IClusterConfiguration<EndPoint> members, CancellationToken token)

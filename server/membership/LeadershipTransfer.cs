@@ -9,8 +9,8 @@ namespace Sched.Server.Membership;
 
 /// <summary>
 /// Transfers leadership to another member. It pauses proposals, waits until the transferee has the whole log, and asks
-/// the other members not to campaign. Simply resigning is not enough, because the old leader usually wins the next
-/// election.
+/// it to campaign while the other members do not. Simply resigning is not enough, because the old leader usually wins
+/// the next election.
 /// </summary>
 internal sealed partial class LeadershipTransfer(
     LocalNode node, NodeAlerts alerts, PeerTable peers, IClusterLog raft, NodeReportBuilder reports)
@@ -34,8 +34,7 @@ internal sealed partial class LeadershipTransfer(
     private long? _steppedDownAt;
     private bool _hasLoggedNoTransferee;
 
-    // How long a transfer may take: two election timeouts, because the transferee campaigns only after its own timeout
-    // and may need a second election.
+    // How long a transfer may take: two election timeouts, because the transferee may need a second election.
     private TimeSpan MaxElectionDuration => TimeSpan.FromMilliseconds(2 * node.Settings.ElectionTimeoutUpperMs);
 
     /// <summary>
@@ -88,13 +87,13 @@ internal sealed partial class LeadershipTransfer(
         _hasLoggedNoTransferee = false;
         Log.Transferring(_logger, transferee.Member.Name);
 
-        // Suspend the candidacy of all other members. The transferee gets a zero-length suspension, which resets its
-        // election timer in case it has backed off.
-        await Task.WhenAll(peers.PeerLinks.Select(
-            link => SuspendPeerCandidacyAsync(link, link == transferee ? TimeSpan.Zero : MaxElectionDuration, token)));
+        await Task.WhenAll(peers.PeerLinks.Where(link => link != transferee)
+            .Select(link => SuspendPeerCandidacyAsync(link, MaxElectionDuration, token)));
         await raft.SuspendCandidacyAsync(token);
         try
         {
+            // A zero-length suspension makes the transferee campaign at once.
+            await SuspendPeerCandidacyAsync(transferee, TimeSpan.Zero, token);
             return await WaitUntilAsync(() => transferee.Member.Name == raft.LeaderName, MaxElectionDuration, token)
                 ? transferee.Member.Name
                 : null;

@@ -160,11 +160,19 @@ internal sealed class LocalMember(
 
     public async Task SuspendCandidacyAsync(long forMs, CancellationToken token)
     {
-        if (!status.Disk.IsOutOfSpace)
+        if (status.Disk.IsOutOfSpace)
         {
-            await raft.SuspendCandidacyAsync(token);
-            _ = ResumeCandidacyAsync(TimeSpan.FromMilliseconds(Math.Clamp(forMs, 0, MaxCandidacySuspensionMs)));
+            return;
         }
+
+        if (forMs <= 0)
+        {
+            await raft.CampaignAsync(token);
+            return;
+        }
+
+        await raft.SuspendCandidacyAsync(token);
+        _ = ResumeCandidacyAsync(TimeSpan.FromMilliseconds(Math.Min(forMs, MaxCandidacySuspensionMs)));
     }
 
     // While there is no leader, adopts the newest member list that a peer reports. Nodes vote only for members that

@@ -90,5 +90,6 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
     public Task UpdateMemberAddressAsync(ClusterMember member) => throw new NotSupportedException();
     public Task SuspendCandidacyAsync(CancellationToken token) => throw new NotSupportedException();
     public Task ResumeCandidacyAsync(CancellationToken token) => throw new NotSupportedException();
+    public Task CampaignAsync(CancellationToken token) => throw new NotSupportedException();
     public IDisposable PauseProposals() => throw new NotSupportedException();
 }

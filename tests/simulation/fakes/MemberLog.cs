@@ -43,6 +43,7 @@ internal sealed class MemberLog : IClusterLog
         return Task.CompletedTask;
     }
 
+    public Task CampaignAsync(CancellationToken token) => throw new NotSupportedException();
     public Task<long> TakeCheckpointAsync(CancellationToken token) => throw new NotSupportedException();
     public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
     public Task UpdateMemberAddressAsync(ClusterMember member) => throw new NotSupportedException();

@@ -57,6 +57,9 @@ internal sealed partial class SchedNode
         return Task.CompletedTask;
     }
 
+    // The model has no immediate elections, so this only ends a suspension.
+    public Task CampaignAsync(CancellationToken token) => ResumeCandidacyAsync(token);
+
     public IDisposable PauseProposals() => new Hold(Log);
 
     public bool IsNodeRemoved(string nodeId) => false;
