@@ -97,6 +97,9 @@ public sealed partial class RaftNode
     public async Task SuspendCandidacyAsync(CancellationToken token)
     {
         await Cluster.EnableStandbyModeAsync(token).ConfigureAwait(false);
+
+        // End any backoff now. After a campaign has begun, that would restart the election timer.
+        _adaptiveTimeout?.ResetTimeouts();
         _timeouts?.OverrideElectionTimeout(DotNextTimeouts.ImmediateMs);
     }
 

@@ -87,7 +87,8 @@ internal sealed partial class LeadershipTransfer(
         _hasLoggedNoTransferee = false;
         Log.Transferring(_logger, transferee.Member.Name);
 
-        await Task.WhenAll(peers.PeerLinks.Where(link => link != transferee)
+        // Waiting for an unreachable member would use up the suspensions of the others.
+        await Task.WhenAll(peers.PeerLinks.Where(link => link != transferee && link.IsReachable)
             .Select(link => SuspendPeerCandidacyAsync(link, MaxElectionDuration, token)));
         await raft.SuspendCandidacyAsync(token);
         try

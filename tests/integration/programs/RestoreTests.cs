@@ -157,7 +157,7 @@ public sealed class RestoreTests : IDisposable
         for (var round = 1; round <= 200; round++)
         {
             var term = (await node.Api.GetClusterAsync()).Term;
-            await peer.SuspendCandidacyAsync(new SuspendCandidacyRequest(), cancellationToken: Cancellation);
+            await peer.SuspendCandidacyAsync(new() { ForMs = 1 }, cancellationToken: Cancellation);
 
             await Eventually.HoldsAsync(
                 async () => await node.Api.GetClusterAsync() is { Leader: "n1" } now && now.Term > term, "it leads");
