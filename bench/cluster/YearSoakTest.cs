@@ -63,7 +63,7 @@ internal sealed class YearSoakTest(HarnessRun harness, LocalCluster cluster, int
         await _client.Schedules.PutAsync(schedule, cancellationToken: cancellation);
         foreach (var node in cluster.Nodes)
         {
-            node.Environment = Checkout.HookedWith($"SCHED_TEST_CLOCK={ClockOf(node)}");
+            node.InjectFault("SCHED_TEST_CLOCK", ClockOf(node));
         }
 
         for (var day = 1; day <= days; day++)

@@ -3,7 +3,7 @@ using Sched.Tests.Nodes;
 namespace Sched.JepsenStyle.Cluster;
 
 /// <summary>A node of a demo or benchmark. It has neither tokens nor TLS.</summary>
-internal sealed class LocalNode(string name, string directory) : NodeProcess(name, directory)
+internal sealed class LocalNode(string name, string directory) : NodeProcess(name, Path.Combine(directory, name))
 {
     public void Start(string schedd, IEnumerable<LocalNode> members, bool bootstrap) => Launch(
         schedd,

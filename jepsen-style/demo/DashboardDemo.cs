@@ -36,7 +36,7 @@ internal sealed class DashboardDemo(HarnessRun harness, LocalCluster cluster, Sh
         var cluster = await harness.StartFirstAsync(
             node =>
             {
-                node.Environment = Checkout.HookedWith($"SCHED_TEST_CLOCK={clock.File}");
+                node.InjectFault("SCHED_TEST_CLOCK", clock.File);
                 string[] http = node.Name == "n1" ? ["--http", page] : [];
                 node.Settings = [.. node.Settings, "--cluster-name", "nordwind", .. http];
             },

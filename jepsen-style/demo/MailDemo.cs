@@ -52,7 +52,7 @@ internal sealed class MailDemo(HarnessRun harness, LocalCluster cluster)
         LogOf(name),
         "/usr/bin/env",
         [
-            .. Checkout.HookedWith("SCHED_TEST_SLOW_MAIL=1"), Checkout.Shop,
+            $"{Checkout.HooksVariable}={Checkout.Hooks}", "SCHED_TEST_SLOW_MAIL=1", Checkout.Shop,
             "--urls", $"{_address}", "--Sched:Endpoints", string.Join(',', cluster.Endpoints),
         ]);
 

@@ -38,7 +38,7 @@ internal sealed class WatchedJobs(HarnessRun harness, LocalCluster cluster, Work
             await cluster.WaitForSessionsAsync(i + 1, cancellation);
         }
 
-        harness.Say($"Started a cluster of {cluster.Nodes.Count} nodes, and {plan.Workers} workers.");
+        harness.Say($"Started a cluster of {cluster.Nodes.Length} nodes, and {plan.Workers} workers.");
     }
 
     /// <summary>Submits one job for each of the given due times, which are in Unix microseconds.</summary>

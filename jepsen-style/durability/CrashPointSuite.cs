@@ -172,10 +172,10 @@ internal sealed class CrashPointSuite(string schedd)
                 Keep(act, Powerless, step, copies, synced.WriteTo);
             }
         });
-        ShimLibrary.Preload(library, node, $"SHIM_STOPS={socket}");
+        ShimLibrary.Preload(library, node, "SHIM_STOPS", socket);
         await play();
         await stops.EndAsync();
-        node.Environment = [];
+        node.Environment.Clear();
     }
 
     private void Keep(string act, string end, string[] step, string copies, Action<string> copy)

@@ -28,9 +28,9 @@ internal sealed class PoisonEntrySuite(string schedd)
                 Settings = Settings.OftenCheckpoints,
             };
             var isEverywhere = (seed + i) % 2 == 0;
-            foreach (var node in cluster.Nodes.Take(isEverywhere ? cluster.Nodes.Count : 1))
+            foreach (var node in cluster.Nodes.Take(isEverywhere ? cluster.Nodes.Length : 1))
             {
-                node.Environment = Checkout.HookedWith("SCHED_TEST_POISON=always");
+                node.InjectFault("SCHED_TEST_POISON", "always");
             }
 
             await cluster.StartAsync(CancellationToken.None);

@@ -46,7 +46,7 @@ internal sealed class SyncTraceSuite(string schedd)
         };
         foreach (var node in cluster.Nodes)
         {
-            ShimLibrary.Preload(library, node, $"SHIM_TRACE={TraceOf(node)}");
+            ShimLibrary.Preload(library, node, "SHIM_TRACE", TraceOf(node));
         }
 
         await cluster.StartAsync(CancellationToken.None);

@@ -184,7 +184,7 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
         File.Delete(path);
         using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         manager.Bind(new UnixDomainSocketEndPoint(path));
-        node.Environment = [$"NOTIFY_SOCKET={path}"];
+        node.Environment["NOTIFY_SOCKET"] = path;
         node.Start(program);
         await manager.ReceiveAsync(new byte[64]).WaitAsync(Timeout);
     }

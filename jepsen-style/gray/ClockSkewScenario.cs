@@ -35,7 +35,7 @@ internal sealed class ClockSkewScenario(string schedd, string name, TimeSpan err
         var clock = Path.Combine(directory, "clock");
         await File.WriteAllTextAsync(clock, error.TotalSeconds.ToString(CultureInfo.InvariantCulture), cancellation);
         await cluster.Nodes[0].StopAsync();
-        cluster.Nodes[0].Environment = Checkout.HookedWith($"SCHED_TEST_CLOCK={clock}");
+        cluster.Nodes[0].InjectFault("SCHED_TEST_CLOCK", clock);
         cluster.Nodes[0].Start();
         await cluster.ConvergeAsync(cancellation);
         await cluster.StartWorkloadAsync();

@@ -41,7 +41,7 @@ internal sealed class FaultInjector(
     private async Task<Fault> ChooseNodeFaultAsync(Random random, CancellationToken cancellation)
     {
         // An election may take long on a busy machine, which violates no guarantee.
-        var any = cluster.Nodes[random.Next(cluster.Nodes.Count)];
+        var any = cluster.Nodes[random.Next(cluster.Nodes.Length)];
         var node = random.Next(3) == 0 ? any : await cluster.PeekLeaderAsync(cancellation) ?? any;
         return random.Next(6) switch
         {

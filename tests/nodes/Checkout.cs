@@ -3,6 +3,8 @@ namespace Sched.Tests.Nodes;
 /// <summary>Locates this checkout's files and built binaries.</summary>
 internal static class Checkout
 {
+    public const string HooksVariable = "DOTNET_STARTUP_HOOKS";
+
     private const string Landmark = "Sched.slnx";
 
     private static readonly string Output = AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar);
@@ -30,10 +32,10 @@ internal static class Checkout
         return File.Exists(path) ? path : throw new InvalidOperationException($"{path} not found. Run 'make build'.");
     }
 
-    /// <summary>Environment variables that inject a fault from <c>tests/programs/hooks</c> into a process.</summary>
-    /// <param name="fault">The fault, in the form SCHED_TEST_NAME=value.</param>
-    public static string[] HookedWith(string fault) => [$"DOTNET_STARTUP_HOOKS={Hooks}", fault];
-
+    /// <summary>
+    /// The assembly of <c>tests/programs/hooks</c>, which injects faults into a process that has it in
+    /// <see cref="HooksVariable"/>.
+    /// </summary>
     public static string Hooks => Built("Hooks", "Sched.Tests.Hooks.dll");
 
     // Returns a program's path in the directory named by SCHED_PROGRAMS, which is the output of 'make publish'; null if

@@ -1,30 +1,90 @@
+using System.Net;
+
 namespace Sched.Tests.Nodes;
 
-/// <summary>A node and its process. Output goes to a log file next to the data directory.</summary>
-internal abstract class NodeProcess(string name, string directory)
-    : NodeLocation(name, Path.Combine(directory, name)), IDisposable
+/// <summary>A local node: its data directory and ports, which persist across restarts, and its process.</summary>
+internal abstract class NodeProcess(string name, string directory) : IDisposable
 {
+    private const string Host = "127.0.0.1";
+    private const string JoinCgroup = "echo $$ > \"$0/cgroup.procs\" && exec \"$@\"";
+
     private RunningProgram? _process;
     private bool _isKilled;
+
+    public string Name => name;
+
+    public string Directory => directory;
+
+    /// <summary>The address that clients connect to.</summary>
+    public string Address { get; } = $"{Host}:{Ports.Hold()}";
+
+    /// <summary>The port for health checks, metrics and the dashboard, if the node is configured to serve them.</summary>
+    public int HttpPort { get; } = Ports.Hold();
+
+    public string HttpAddress => $"{Host}:{HttpPort}";
+
+    public IPEndPoint Raft { get; private set; } = new(IPAddress.Loopback, Ports.Hold());
+
+    public IPEndPoint Peer { get; private set; } = new(IPAddress.Loopback, Ports.Hold());
+
+    /// <summary>The host that the other members connect to, which may be a relay.</summary>
+    public string MemberHost { get; set; } = Host;
+
+    /// <summary>The value of <c>--member</c> for this node.</summary>
+    public string Membership => $"{name}={MemberHost}:{Raft.Port}:{Peer.Port}";
+
+    /// <summary>The arguments needed every time this node starts.</summary>
+    public string[] Identity =>
+        ["--name", name, "--data-dir", directory, "--api", Address, "--raft", $"{Raft}", "--peer", $"{Peer}"];
 
     /// <summary>Additional schedd flags.</summary>
     public IReadOnlyList<string> Settings { get; set; } = ["--disk-reserve-mb", "64"];
 
-    /// <summary>Additional environment variables, as NAME=value.</summary>
-    public IReadOnlyList<string> Environment { get; set; } = [];
+    /// <summary>Additional environment variables, applied at the next start.</summary>
+    public Dictionary<string, string> Environment { get; } = [];
+
+    /// <summary>The directory of the cgroup for the next start, or null to inherit it.</summary>
+    public string? Cgroup { get; set; }
+
+    /// <summary>The process that was started last.</summary>
+    public RunningProgram Process => _process ?? throw new InvalidOperationException($"{Name} was never started.");
 
     public bool HasExited => _process is { HasExited: true };
 
-    public int ExitCode => _process!.ExitCode;
+    public int ExitCode => Process.ExitCode;
 
     public string LogFile => $"{Directory}.log";
 
-    public int ProcessId => _process?.Id ?? throw new InvalidOperationException($"{Name} was never started.");
+    public int ProcessId => Process.Id;
 
     public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>Whether the node exited without being stopped by the harness.</summary>
-    public bool HasEndedByItself => _process is { HasExited: true } && !_isKilled;
+    public bool HasEndedByItself => HasExited && !_isKilled;
+
+    /// <summary>
+    /// Whether the output is appended to <see cref="LogFile"/>, which suits long runs. Otherwise <see cref="Process"/>
+    /// keeps it, and a test can wait for a line.
+    /// </summary>
+    protected virtual bool LogsToFile => true;
+
+    /// <summary>The command that runs a program with <see cref="Environment"/>.</summary>
+    protected string[] WithEnvironment =>
+        ["/usr/bin/env", .. Environment.Select(static variable => $"{variable.Key}={variable.Value}")];
+
+    private string Output => !LogsToFile ? _process?.Text ?? "" : File.Exists(LogFile) ? File.ReadAllText(LogFile) : "";
+
+    /// <summary>Assigns new Raft and peer ports for the next start.</summary>
+    public void Move() => Move(Ports.Hold(), Ports.Hold());
+
+    public void Move(int raft, int peer) =>
+        (Raft, Peer) = (new IPEndPoint(IPAddress.Loopback, raft), new IPEndPoint(IPAddress.Loopback, peer));
+
+    /// <summary>Injects a fault from <c>tests/programs/hooks</c> at the next start.</summary>
+    /// <param name="variable">The fault's environment variable, such as SCHED_TEST_CLOCK.</param>
+    /// <param name="value">Its value.</param>
+    public void InjectFault(string variable, string value) =>
+        (Environment[Checkout.HooksVariable], Environment[variable]) = (Checkout.Hooks, value);
 
     public async Task KillAsync()
     {
@@ -45,19 +105,19 @@ internal abstract class NodeProcess(string name, string directory)
     public async Task StopAsync()
     {
         _isKilled = true;
-        _process!.Signal(UnixSignal.Terminate);
-        await _process.ExitAsync(CancellationToken.None);
+        Process.Signal(UnixSignal.Terminate);
+        await Process.ExitAsync(CancellationToken.None);
     }
 
-    public void Signal(UnixSignal signal) => _process!.Signal(signal);
+    public void Signal(UnixSignal signal) => Process.Signal(signal);
 
-    public bool HasLogged(LogEvent logEvent) => logEvent.IsIn(File.ReadAllText(LogFile));
+    public bool HasLogged(LogEvent logEvent) => logEvent.IsIn(Output);
 
     /// <summary>The last lines of the log, for error messages.</summary>
     public string LastLines(int count) =>
-        File.Exists(LogFile) ? string.Join('\n', File.ReadLines(LogFile).TakeLast(count)) : "(no log)";
+        Output.TrimEnd('\n') is { Length: > 0 } log ? string.Join('\n', log.Split('\n').TakeLast(count)) : "(no log)";
 
-    public void Dispose() => _process?.Dispose();
+    public virtual void Dispose() => _process?.Dispose();
 
     /// <summary>Starts the process with these arguments, followed by <see cref="Settings"/>.</summary>
     protected void Launch(string schedd, IEnumerable<string> arguments)
@@ -70,7 +130,14 @@ internal abstract class NodeProcess(string name, string directory)
         _process?.Dispose();
         _isKilled = false;
 
-        // Use env so that the intermediate shell does not inherit these variables.
-        _process = RunningProgram.WithLog(LogFile, "/usr/bin/env", [.. Environment, schedd, .. arguments, .. Settings]);
+        // The variables come last, so that the intermediate shells do not inherit them.
+        string[] command =
+        [
+            .. Cgroup is null ? [] : (string[])["/bin/sh", "-c", JoinCgroup, Cgroup],
+            .. WithEnvironment, schedd, .. arguments, .. Settings,
+        ];
+        _process = LogsToFile
+            ? RunningProgram.WithLog(LogFile, command[0], command[1..])
+            : new RunningProgram(command[0], command[1..]);
     }
 }

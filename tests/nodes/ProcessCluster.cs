@@ -5,7 +5,7 @@ namespace Sched.Tests.Nodes;
 /// <summary>
 /// Nodes on free loopback ports, with their data in one directory. Disposing the cluster kills all of them.
 /// </summary>
-internal abstract class ProcessCluster<TNode>(IReadOnlyList<TNode> nodes) : IDisposable
+internal abstract class ProcessCluster<TNode>(TNode[] nodes) : IDisposable
     where TNode : NodeProcess
 {
     private const int LogLinesShown = 20;
@@ -14,7 +14,7 @@ internal abstract class ProcessCluster<TNode>(IReadOnlyList<TNode> nodes) : IDis
     private readonly TimeSpan _pause = TimeSpan.FromMilliseconds(50);
     private SchedClient? _client;
 
-    public IReadOnlyList<TNode> Nodes => nodes;
+    public TNode[] Nodes => nodes;
 
     /// <summary>The startup timeout. Nodes with many jobs need longer.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
@@ -70,7 +70,7 @@ internal abstract class ProcessCluster<TNode>(IReadOnlyList<TNode> nodes) : IDis
     }
 
     /// <summary>Like <see cref="FindLeaderAsync"/>, but asks only once, and returns null without a leader.</summary>
-    public async Task<TNode?> PeekLeaderAsync(CancellationToken cancellation)
+    public virtual async Task<TNode?> PeekLeaderAsync(CancellationToken cancellation)
     {
         ThrowIfOneEnded();
         var cluster = await AskAsync(Client, cancellation);
@@ -101,8 +101,9 @@ internal abstract class ProcessCluster<TNode>(IReadOnlyList<TNode> nodes) : IDis
             await Task.Delay(_pause, _time, cancellation);
         }
 
+        var logs = Nodes.Select(static node => $"\n{node.Name}:\n{node.LastLines(LogLinesShown)}");
         throw new InvalidOperationException(
-            $"Timed out after {Timeout.TotalSeconds:F0} s waiting for {what}; see the node logs.");
+            $"Timed out after {Timeout.TotalSeconds:F0} s waiting for {what}. Last log lines:{string.Concat(logs)}");
     }
 
     public virtual void Dispose()

@@ -10,12 +10,10 @@ namespace Sched.Tests.Production;
 /// A machine that <c>schedd setup</c> configures. Its settings and its cluster secret are outside the data directory,
 /// so they survive the loss of that disk.
 /// </summary>
-internal sealed class ProductionNode(string schedd, string name, string directory) : NodeProcess(name, directory)
+internal sealed class ProductionNode(string schedd, string name, string directory)
+    : NodeProcess(name, Path.Combine(directory, name))
 {
     private const string ReadInput = "exec \"$@\" <\"$0\"";
-
-    /// <summary>The port for health checks, metrics and the dashboard.</summary>
-    public int HttpPort { get; } = Ports.Hold();
 
     public string SecretFile => Path.Combine($"{Directory}.etc", "secret");
 
@@ -75,7 +73,7 @@ internal sealed class ProductionNode(string schedd, string name, string director
     /// <summary>Runs a <c>schedd</c> command, such as <c>restore</c>, on the data directory.</summary>
     /// <exception cref="InvalidOperationException">The command failed.</exception>
     public Task<ProcessResult> ScheddAsync(params string[] words) =>
-        RunAsync("/usr/bin/env", [.. Environment, schedd, .. words, "--data-dir", Directory]);
+        RunAsync(WithEnvironment[0], [.. WithEnvironment[1..], schedd, .. words, "--data-dir", Directory]);
 
     private Task<ProcessResult> RunSetupAsync(ProductionNode? member, params string[] options) => RunAsync(
         "/bin/sh",

@@ -29,7 +29,7 @@ internal sealed class DiskShim : IDisposable
         var path = node.Directory + ".control";
         _file = MemoryMappedFile.CreateFromFile(path, FileMode.Create, null, Bytes);
         _control = _file.CreateViewAccessor(0, Bytes);
-        ShimLibrary.Preload(library, node, $"SHIM_CONTROL={path}");
+        ShimLibrary.Preload(library, node, "SHIM_CONTROL", path);
     }
 
     public bool HasStruck => _control.ReadInt32(StruckAt) > 0;

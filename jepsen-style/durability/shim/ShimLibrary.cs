@@ -12,9 +12,15 @@ internal static class ShimLibrary
     /// <summary>Loads the library into a node at its next start.</summary>
     /// <param name="library">The path of the library.</param>
     /// <param name="node">The node whose data directory is watched.</param>
-    /// <param name="order">The environment variable that selects the library's mode.</param>
-    public static void Preload(string library, ProductionNode node, string order) =>
-        node.Environment = [$"LD_PRELOAD={library}", $"SHIM_DIR={node.Directory}", order];
+    /// <param name="mode">The environment variable that selects the library's mode.</param>
+    /// <param name="path">Its value: the socket or file that this mode uses.</param>
+    public static void Preload(string library, ProductionNode node, string mode, string path)
+    {
+        node.Environment.Clear();
+        node.Environment["LD_PRELOAD"] = library;
+        node.Environment["SHIM_DIR"] = node.Directory;
+        node.Environment[mode] = path;
+    }
 
     /// <summary>Compiles the library. Returns an error message, or null on success.</summary>
     public static async Task<string?> BuildAsync(string directory, string library)

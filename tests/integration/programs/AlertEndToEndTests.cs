@@ -52,8 +52,7 @@ public sealed class AlertEndToEndTests : IAsyncLifetime
     {
         foreach (var node in _cluster.Nodes)
         {
-            node.Environment["DOTNET_STARTUP_HOOKS"] = Checkout.Hooks;
-            node.Environment[Clock] = $"{node.Directory}.clock";
+            node.InjectFault(Clock, $"{node.Directory}.clock");
             SetClock(node, seconds: 0);
             node.Start([.. _cluster.Members, "--bootstrap"]);
         }

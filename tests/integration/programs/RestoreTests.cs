@@ -226,8 +226,7 @@ public sealed class RestoreTests : IDisposable
         await MustRunAsync(node, "backup", Backup);
         node.Process.Kill();
         await File.WriteAllTextAsync(_cluster.PathOf("clock"), "7200", Cancellation);
-        node.Environment["DOTNET_STARTUP_HOOKS"] = Checkout.Hooks;
-        node.Environment["SCHED_TEST_CLOCK"] = _cluster.PathOf("clock");
+        node.InjectFault("SCHED_TEST_CLOCK", _cluster.PathOf("clock"));
         var realTime = TimeProvider.System.GetUtcNow().AddHours(2);
         await RestoreAsync(node);
         await ServesAsync(node);

@@ -53,11 +53,8 @@ public sealed class HostileClientTests
             + "content-type: application/x-www-form-urlencoded\r\n";
         const int Requests = 20;
         const int BytesEach = 50;
-        using var cluster = new ScheddCluster(1);
-        var port = Ports.Hold(1)[0];
-        cluster[0].Environment["SCHED_HTTP"] = $"127.0.0.1:{port}";
-        cluster[0].Start([.. cluster.Members, "--bootstrap"]);
-        await cluster.LeaderAsync();
+        using var cluster = new ScheddCluster(1) { ServesHttp = true };
+        var port = (await cluster.BootstrapAsync()).HttpPort;
         var before = cluster[0].Process.Text.Length;
         for (var i = 0; i < Requests; i++)
         {

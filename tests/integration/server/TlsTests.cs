@@ -81,7 +81,7 @@ public sealed class TlsTests
     {
         using var cluster = new ScheddCluster(1);
         var node = cluster[0];
-        node.Environment["SCHED_NO_AUTH"] = "";
+        node.RequireTokens();
         var (certificate, key, print) = WriteCertificate(cluster, "api");
         node.Start("--bootstrap", "--tls-cert", certificate, "--tls-key", key, "--client-certificates");
         await node.Process.LogsAsync(LogEvent.Leading);

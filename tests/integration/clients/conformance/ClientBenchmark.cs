@@ -20,7 +20,7 @@ public sealed class ClientBenchmark
     [Fact]
     public async Task Each_client_submits_jobs_concurrently()
     {
-        using var cluster = ConformanceCluster.WithHttp();
+        using var cluster = new ScheddCluster(3) { ServesHttp = true };
         string[] members = [.. cluster.Nodes.SelectMany(static node => new[] { "--member", node.Membership })];
         RunningProgram[] nodes =
         [

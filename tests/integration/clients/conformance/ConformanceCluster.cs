@@ -1,6 +1,5 @@
 using Sched.Sdk;
 using Sched.Tests.Integration.Server;
-using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Conformance;
@@ -10,18 +9,14 @@ public sealed class ConformanceCluster : IAsyncLifetime
 {
     private readonly Dictionary<string, Driver> _drivers = [];
 
-    internal ScheddCluster Cluster { get; } = WithHttp();
+    internal ScheddCluster Cluster { get; } = new(3) { ServesHttp = true };
 
     /// <summary>Reads the cluster's state, independently of the drivers.</summary>
     internal SchedClient Observer { get; private set; } = null!;
 
     // The long election timeout prevents spurious elections on busy machines. They would fail a reschedule, which
     // clients do not retry.
-    internal string[] Settings =>
-    [
-        .. Cluster.Nodes.SelectMany(static node => new[] { "--member", node.Membership }),
-        "--election-timeout-ms", "1500-3000",
-    ];
+    internal string[] Settings => [.. Cluster.Members, "--election-timeout-ms", "1500-3000"];
 
     public async ValueTask InitializeAsync()
     {
@@ -44,18 +39,6 @@ public sealed class ConformanceCluster : IAsyncLifetime
         Observer?.Dispose();
         Cluster.Dispose();
         return ValueTask.CompletedTask;
-    }
-
-    /// <summary>Returns three nodes that will also serve HTTP, without starting them.</summary>
-    internal static ScheddCluster WithHttp()
-    {
-        var cluster = new ScheddCluster(3);
-        foreach (var node in cluster.Nodes)
-        {
-            node.Environment["SCHED_HTTP"] = $"127.0.0.1:{Ports.Hold()}";
-        }
-
-        return cluster;
     }
 
     /// <summary>Returns a client whose timeout covers the cluster's startup.</summary>

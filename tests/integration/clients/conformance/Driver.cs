@@ -67,13 +67,13 @@ internal sealed class Driver : IDisposable
     private int _requests;
 
     /// <summary>Starts a driver. Skips the test if the client is not installed.</summary>
-    /// <param name="cluster">Its nodes must have the environment variable SCHED_HTTP.</param>
+    /// <param name="cluster">Its nodes must serve HTTP.</param>
     public Driver(string client, ScheddCluster cluster, params string[] arguments)
     {
         var directory = Directory.CreateDirectory(cluster.PathOf($"{client}-{Guid.NewGuid()}")).FullName;
         string[] command = [.. Install(client, directory), .. arguments];
         var endpoints = cluster.Nodes.Select(
-            node => $"http://{(client == "dotnet" ? node.Address : node.Environment["SCHED_HTTP"])}");
+            node => $"http://{(client == "dotnet" ? node.Address : node.HttpAddress)}");
         Client = client;
         Process = RunningProgram.WithInput(command[0], command[1..], string.Join(',', endpoints), directory);
     }

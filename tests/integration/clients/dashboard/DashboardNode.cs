@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Sched.Sdk;
-using Sched.Tests.Integration.Programs;
 using Sched.Tests.Nodes;
 using Xunit;
 
@@ -25,7 +24,7 @@ public sealed partial class DashboardNode : IAsyncLifetime
 
     public Uri Address => new($"http://{_node.Http}");
 
-    internal RunningProgram Process => _node.Process!;
+    internal RunningProgram Process => _node.Node.Process;
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 

@@ -1,7 +1,6 @@
 using Sched.Sdk;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Integration.Server;
-using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Access;
@@ -12,12 +11,10 @@ public sealed class AuthCluster : IAsyncLifetime
     public const string Shop = "shop";
     public const string Bank = "bank";
 
-    private readonly int[] _pages = Ports.Hold(3);
-
-    internal ScheddCluster Nodes { get; } = new(3);
+    internal ScheddCluster Nodes { get; } = new(3) { ServesHttp = true };
 
     /// <summary>Each node's dashboard URL.</summary>
-    internal Uri[] Pages => [.. _pages.Select(static port => new Uri($"http://127.0.0.1:{port}"))];
+    internal Uri[] Pages => [.. Nodes.Nodes.Select(static node => new Uri($"http://{node.HttpAddress}"))];
 
     /// <summary>A client with the admin role.</summary>
     internal SchedClient Admin { get; private set; } = null!;
@@ -25,10 +22,9 @@ public sealed class AuthCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var secret = Nodes.MakeSecret("secret");
-        foreach (var (node, page) in Nodes.Nodes.Zip(_pages))
+        foreach (var node in Nodes.Nodes)
         {
-            node.Environment["SCHED_NO_AUTH"] = "";
-            node.Environment["SCHED_HTTP"] = $"127.0.0.1:{page}";
+            node.RequireTokens();
             node.Start([.. Nodes.Members, "--bootstrap", "--secret-file", secret]);
         }
 

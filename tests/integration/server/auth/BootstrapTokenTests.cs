@@ -18,7 +18,7 @@ public sealed class BootstrapTokenTests
         var (node, file) = (cluster[0], cluster.PathOf("token"));
         var token = (await SchedctlAsync(["token", "generate"])).Trim();
         ScheddCluster.WritePrivate(file, token);
-        node.Environment["SCHED_NO_AUTH"] = "";
+        node.RequireTokens();
         node.Start("--bootstrap", "--bootstrap-token-file", file);
         await node.Process.LogsAsync(LogEvent.Leading);
 

@@ -43,7 +43,7 @@ public sealed class ListenerFilterTests : IDisposable
     public async Task Non_loopback_plain_HTTP_serves_only_the_exposed_endpoints(
         string serves, HttpStatusCode metrics)
     {
-        _cluster[0].Environment["SCHED_NO_AUTH"] = "";
+        _cluster[0].RequireTokens();
         await StartAsync("0.0.0.0", "--http-expose", serves);
 
         Assert.Equal(HttpStatusCode.OK, (await GetAsync("/health/live")).Status);
@@ -67,7 +67,7 @@ public sealed class ListenerFilterTests : IDisposable
     public async Task Metrics_need_a_token_wherever_other_machines_can_reach_them(
         string host, string serves, HttpStatusCode withoutToken)
     {
-        _cluster[0].Environment["SCHED_NO_AUTH"] = "";
+        _cluster[0].RequireTokens();
         await StartAsync(host, "--http-expose", serves);
         var socket = Path.Combine(_cluster[0].Directory, "admin.sock");
         using var create = new RunningProgram(

@@ -14,7 +14,7 @@ public sealed class RestoredTokenTests
     {
         using var cluster = new ScheddCluster(1);
         var (node, backup, clock) = (cluster[0], cluster.PathOf("backup"), cluster.PathOf("clock"));
-        node.Environment["SCHED_NO_AUTH"] = "";
+        node.RequireTokens();
         node.Start("--bootstrap");
         await node.Process.LogsAsync(LogEvent.Leading);
         using var socket = AuthCluster.AtSocket(node);
@@ -37,7 +37,7 @@ public sealed class RestoredTokenTests
 
         var (code, text) = await ScheddProcess.RunAsync("restore", backup, "--data-dir", node.Directory);
         await File.WriteAllTextAsync(clock, "7200", TestContext.Current.CancellationToken);
-        (node.Environment["DOTNET_STARTUP_HOOKS"], node.Environment["SCHED_TEST_CLOCK"]) = (Checkout.Hooks, clock);
+        node.InjectFault("SCHED_TEST_CLOCK", clock);
         node.Token = leaked.Secret;
         node.Start();
         await cluster.LeaderAsync();

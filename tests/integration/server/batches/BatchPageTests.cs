@@ -7,7 +7,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Batches;
 
 /// <summary>Runs the non-C# examples in docs/develop/batches.md. BatchScenarioTests covers C#.</summary>
-public sealed partial class BatchPageTests(Programs.OneNode node) : IClassFixture<Programs.OneNode>, IDisposable
+public sealed partial class BatchPageTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("sched-batch-").FullName;
 

@@ -53,7 +53,7 @@ public sealed class ApiFuzzTests
     {
         using var cluster = new ScheddCluster(1);
         var node = cluster[0];
-        node.Environment["SCHED_NO_AUTH"] = "";
+        node.RequireTokens();
         node.Start("--bootstrap");
         await node.Process.LogsAsync(LogEvent.Leading);
         node.Token = await AuthCluster.FirstTokenAsync(node);

@@ -13,8 +13,6 @@ namespace Sched.Tests.Integration.Server;
 /// </summary>
 internal sealed class PoisonedCluster : IAsyncDisposable
 {
-    private const string Hook = "DOTNET_STARTUP_HOOKS";
-
     private readonly ScheddCluster _cluster;
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<string> _taken = [];
@@ -32,19 +30,13 @@ internal sealed class PoisonedCluster : IAsyncDisposable
         int size, Func<ScheddNode, bool> isPoisoned, bool isOnce = false)
     {
         var cluster = new PoisonedCluster(size);
-        foreach (var node in cluster.Nodes)
+        foreach (var node in cluster.Nodes.Where(isPoisoned))
         {
-            if (isPoisoned(node))
-            {
-                node.Environment[Hook] = Checkout.Hooks;
-                node.Environment["SCHED_TEST_POISON"] =
-                    isOnce ? cluster._cluster.PathOf($"{node.Name}-has-failed") : "always";
-            }
-
-            node.Start([.. cluster._cluster.Members, "--bootstrap"]);
+            node.InjectFault(
+                "SCHED_TEST_POISON", isOnce ? cluster._cluster.PathOf($"{node.Name}-has-failed") : "always");
         }
 
-        await cluster._cluster.LeaderAsync();
+        await cluster._cluster.BootstrapAsync();
         cluster._keepers = [.. cluster.Nodes.Select(cluster.KeepAsync)];
         return cluster;
     }
@@ -145,7 +137,7 @@ internal sealed class PoisonedCluster : IAsyncDisposable
     /// <summary>Restarts all nodes without the injected fault.</summary>
     public void Mend()
     {
-        Array.ForEach(Nodes, static node => node.KillWithout(Hook));
+        Array.ForEach(Nodes, static node => node.KillWithout(Checkout.HooksVariable));
     }
 
     /// <summary>

@@ -1,18 +1,37 @@
 using System.Security.Cryptography;
 using Grpc.Core;
+using Sched.Sdk;
 using Sched.Tests.Integration.Raft;
+using Sched.Tests.Nodes;
+using Xunit;
 
 namespace Sched.Tests.Integration.Server;
 
-/// <summary>A cluster of local processes, in one temporary directory.</summary>
-internal sealed class ScheddCluster : IDisposable
+/// <summary>The cluster of an integration test, in a temporary directory.</summary>
+internal sealed class ScheddCluster : ProcessCluster<ScheddNode>
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("sched-server-").FullName;
+    private readonly string _directory;
 
-    public ScheddCluster(int size) =>
-        Nodes = [.. Enumerable.Range(1, size).Select(i => new ScheddNode($"n{i}", PathOf($"n{i}")))];
+    public ScheddCluster(int size)
+        : this(size, Directory.CreateTempSubdirectory("sched-server-").FullName)
+    {
+    }
 
-    public ScheddNode[] Nodes { get; }
+    private ScheddCluster(int size, string directory)
+        : base([.. Enumerable.Range(1, size).Select(i => new ScheddNode($"n{i}", Path.Combine(directory, $"n{i}")))])
+    {
+        _directory = directory;
+        Timeout = TimeSpan.FromSeconds(90);
+
+        // Many tests expect a node to exit.
+        IsSupervised = true;
+    }
+
+    /// <summary>Whether all nodes serve health checks, metrics and the dashboard on their HTTP ports.</summary>
+    public bool ServesHttp
+    {
+        init => Array.ForEach(value ? Nodes : [], static node => node.ServeHttp());
+    }
 
     public ScheddNode this[int number] => Nodes[number];
 
@@ -29,14 +48,9 @@ internal sealed class ScheddCluster : IDisposable
     public static async Task<ScheddCluster> StartAsync(int size, params string[] settings)
     {
         var cluster = new ScheddCluster(size);
-        foreach (var node in cluster.Nodes)
-        {
-            node.Start([.. cluster.Members, "--bootstrap", .. settings]);
-        }
-
         try
         {
-            await cluster.LeaderAsync();
+            await cluster.BootstrapAsync(settings);
             return cluster;
         }
         catch
@@ -45,6 +59,19 @@ internal sealed class ScheddCluster : IDisposable
             throw;
         }
     }
+
+    /// <summary>Starts all nodes for the first time, and returns the leader.</summary>
+    public Task<ScheddNode> BootstrapAsync(params string[] settings)
+    {
+        Array.ForEach(Nodes, node => node.Start([.. Members, "--bootstrap", .. settings]));
+        return LeaderAsync();
+    }
+
+    public override SchedClient NewClient() => new(new SchedClientOptions
+    {
+        Endpoints = [.. Nodes.Select(static node => $"http://{node.Address}")],
+        Token = Nodes[0].Token,
+    });
 
     /// <summary>A path in the cluster's directory.</summary>
     public string PathOf(string name) => Path.Combine(_directory, name);
@@ -72,14 +99,7 @@ internal sealed class ScheddCluster : IDisposable
     }
 
     /// <summary>Waits until a running node is leader and serves requests.</summary>
-    public async Task<ScheddNode> LeaderAsync()
-    {
-        ScheddNode? leader = null;
-        await Eventually.HoldsAsync(
-            async () => (leader = await FindLeaderAsync()) is not null,
-            $"a node leads; they said:\n{string.Join('\n', Nodes.Select(node => node.Process?.Text))}");
-        return leader!;
-    }
+    public Task<ScheddNode> LeaderAsync() => FindLeaderAsync(TestContext.Current.CancellationToken);
 
     /// <summary>Makes a node the leader. On a busy machine it may take several tries.</summary>
     public Task LeadAsync(string name) => Eventually.HoldsAsync(
@@ -102,25 +122,22 @@ internal sealed class ScheddCluster : IDisposable
         },
         $"{name} leads");
 
-    public void Dispose()
+    public override void Dispose()
     {
-        foreach (var node in Nodes)
-        {
-            node.Dispose();
-        }
-
+        base.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
 
-    private async Task<ScheddNode?> FindLeaderAsync()
+    /// <summary>Asks each running node without the SDK, whose retries would wait for nodes that are down.</summary>
+    public override async Task<ScheddNode?> PeekLeaderAsync(CancellationToken cancellation)
     {
-        foreach (var node in Nodes.Where(node => node.Process is { HasExited: false }))
+        foreach (var node in Nodes.Where(static node => node.IsRunning))
         {
             try
             {
                 var cluster = await node.Api.GetClusterAsync();
                 var leader = Nodes.FirstOrDefault(each => each.Name == cluster.Leader);
-                if (leader?.Process is { HasExited: false })
+                if (leader is { IsRunning: true })
                 {
                     // This call succeeds only on a node that is serving.
                     await leader.Api.ListQueuesAsync();

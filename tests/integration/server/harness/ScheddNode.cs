@@ -10,21 +10,20 @@ using Sched.V1;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>A node of a test cluster. It keeps its directory when its process is restarted.</summary>
-internal sealed class ScheddNode : NodeLocation, IDisposable
+internal sealed class ScheddNode : NodeProcess
 {
     private readonly GrpcChannel _channel;
     private readonly Lock _starting = new();
 
     public ScheddNode(string name, string directory)
-        : base(name, directory) => _channel = Open($"http://{Address}", new SocketsHttpHandler());
+        : base(name, directory)
+    {
+        _channel = Open($"http://{Address}", new SocketsHttpHandler());
+        Environment[ScheddProcess.NoAuth] = "true";
 
-    public RunningProgram Process { get; private set; } = null!;
-
-    /// <summary>Additional environment variables, applied at the next start.</summary>
-    public Dictionary<string, string> Environment { get; } = [];
-
-    /// <summary>The directory of the cgroup for the next start, or null to inherit it.</summary>
-    public string? Cgroup { get; set; }
+        // The defaults are in Start, where a test's own flags can override them.
+        Settings = [];
+    }
 
     /// <summary>The API token that <see cref="Api"/> sends, or null for none.</summary>
     public string? Token { get; set; }
@@ -37,6 +36,8 @@ internal sealed class ScheddNode : NodeLocation, IDisposable
         headers.Add("authorization", $"Bearer {Token}");
         return headers;
     }));
+
+    protected override bool LogsToFile => false;
 
     /// <summary>A client that sends the same request ID on every call, like retries after lost responses.</summary>
     public Api Repeating(long call) => new(_channel.CreateCallInvoker().Intercept(headers =>
@@ -77,13 +78,23 @@ internal sealed class ScheddNode : NodeLocation, IDisposable
         });
     }
 
+    /// <summary>Makes the node require API tokens from its next start.</summary>
+    public void RequireTokens() => Environment[ScheddProcess.NoAuth] = "";
+
+    /// <summary>Makes the node listen on <see cref="NodeProcess.HttpAddress"/> from its next start.</summary>
+    public void ServeHttp() => Environment["SCHED_HTTP"] = HttpAddress;
+
+    /// <summary>Starts the node, after killing it if it is running.</summary>
     public void Start(params IEnumerable<string> more)
     {
         lock (_starting)
         {
-            Process?.Dispose();
-            Process = ScheddProcess.Start(
-                Environment, [.. Identity, "--expected-jobs", "10000", "--disk-reserve-mb", "64", .. more], Cgroup);
+            if (IsRunning)
+            {
+                Kill();
+            }
+
+            Launch(Checkout.Schedd, [.. Identity, "--expected-jobs", "10000", "--disk-reserve-mb", "64", .. more]);
         }
     }
 
@@ -135,9 +146,9 @@ internal sealed class ScheddNode : NodeLocation, IDisposable
     public string ReadClusterId() =>
         (string)JsonNode.Parse(File.ReadAllText(Path.Combine(Directory, "node.json")))!["ClusterId"]!;
 
-    public void Dispose()
+    public override void Dispose()
     {
-        Process?.Dispose();
+        base.Dispose();
         _channel.Dispose();
     }
 }

@@ -8,7 +8,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Jobs that call a URL.</summary>
-public sealed class CallTests(Programs.OneNode node) : IClassFixture<Programs.OneNode>, IDisposable
+public sealed class CallTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private const string Key = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz";
 

@@ -8,9 +8,7 @@ namespace Sched.Tests.Integration.Http;
 /// <summary>Three nodes that also serve HTTP, and a directory for a script that uses a client from clients/.</summary>
 public abstract class ClientCluster : IAsyncLifetime
 {
-    private readonly int[] _ports = Ports.Hold(3);
-
-    internal ScheddCluster Cluster { get; } = new(3);
+    internal ScheddCluster Cluster { get; } = new(3) { ServesHttp = true };
 
     protected string Dir => Cluster.PathOf("client");
 
@@ -19,13 +17,7 @@ public abstract class ClientCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Directory.CreateDirectory(Dir);
-        foreach (var (node, port) in Cluster.Nodes.Zip(_ports))
-        {
-            node.Environment["SCHED_HTTP"] = $"127.0.0.1:{port}";
-            node.Start([.. Cluster.Members, "--bootstrap"]);
-        }
-
-        await Cluster.LeaderAsync();
+        await Cluster.BootstrapAsync();
     }
 
     public virtual ValueTask DisposeAsync()
@@ -57,7 +49,7 @@ public abstract class ClientCluster : IAsyncLifetime
         try
         {
             var urls = Cluster.Nodes.OrderByDescending(node => node == first).Select(
-                static node => $"http://{node.Environment["SCHED_HTTP"]}");
+                static node => $"http://{node.HttpAddress}");
             return new RunningProgram(program, arguments, directory: Dir, environment:
             [
                 ("SCHED_ENDPOINTS", string.Join(',', urls)),

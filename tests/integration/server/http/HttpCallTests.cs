@@ -21,8 +21,8 @@ public sealed partial class HttpCallTests : IAsyncLifetime
         .Where(static method => !method.IsClientStreaming)
         .ToDictionary(static method => method.Name);
 
-    private readonly Programs.OneNode _byHttp = new();
-    private readonly Programs.OneNode _byGrpc = new();
+    private readonly OneNode _byHttp = new();
+    private readonly OneNode _byGrpc = new();
     private readonly HttpClient _http = new();
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -6,7 +6,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Runs each language's quick start exactly as documented.</summary>
-public sealed class HttpPageTests(Programs.OneNode node) : IClassFixture<Programs.OneNode>, IDisposable
+public sealed class HttpPageTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private const string ExampleAddress = "http://127.0.0.1:7073";
     private const string ExampleEndpoint = "http://127.0.0.1:7070";

@@ -10,7 +10,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Long chains of follow-ups, through gRPC, HTTP and the SDK.</summary>
-public sealed class NestingTests(Programs.OneNode node) : IClassFixture<Programs.OneNode>
+public sealed class NestingTests(OneNode node) : IClassFixture<OneNode>
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 

@@ -6,7 +6,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Schedules whose job runs externally and reports its result to a ping URL.</summary>
-public sealed partial class PingTests(Programs.OneNode node) : IClassFixture<Programs.OneNode>, IDisposable
+public sealed partial class PingTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly HttpClient _http = new();
 

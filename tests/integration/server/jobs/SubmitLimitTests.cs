@@ -190,6 +190,7 @@ public sealed class SubmitLimitTests(OneNode shared)
     [Fact]
     public async Task An_unknown_queue_is_rejected_if_the_namespace_disables_queue_creation()
     {
+        await shared.CreateClosedNamespaceAsync();
         var request = new SubmitJobRequest
         {
             Namespace = "closed",

@@ -167,8 +167,7 @@ public sealed class ClockSkewTests : IDisposable
     {
         foreach (var node in _cluster.Nodes)
         {
-            node.Environment["DOTNET_STARTUP_HOOKS"] = Checkout.Hooks;
-            node.Environment["SCHED_TEST_CLOCK"] = ClockOf(node);
+            node.InjectFault("SCHED_TEST_CLOCK", ClockOf(node));
             if (!File.Exists(ClockOf(node)))
             {
                 Set(node, TimeSpan.Zero);

@@ -93,7 +93,7 @@ public sealed class LostVolumeTests : IDisposable
 
     private async Task StartEmptyAsync(params ScheddNode[] nodes)
     {
-        Array.ForEach(nodes, static node => node.Process?.Kill());
+        Array.ForEach(nodes, static node => node.Kill());
         foreach (var node in nodes)
         {
             Directory.CreateDirectory(node.Directory).Delete(recursive: true);

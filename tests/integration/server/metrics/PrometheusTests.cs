@@ -83,18 +83,12 @@ public sealed partial class PrometheusTests
     [Trait("Category", "Scheduled")]
     public async Task Queries_stay_in_range_across_leader_changes_and_each_failure_fires_its_rule()
     {
-        using var cluster = new ScheddCluster(3);
+        using var cluster = new ScheddCluster(3) { ServesHttp = true };
         var (first, second, third) = (cluster[0], cluster[1], cluster[2]);
         var disk = await SlowFlushShim.InstallAsync(cluster, third);
-        var ports = Ports.Hold(cluster.Nodes.Length);
-        string[] addresses = [.. ports.Select(static port => $"127.0.0.1:{port}")];
+        string[] addresses = [.. cluster.Nodes.Select(static node => node.HttpAddress)];
         using var prometheus = await PrometheusServer.StartAsync(addresses);
-        foreach (var (node, address) in cluster.Nodes.Zip(addresses))
-        {
-            node.Environment["SCHED_HTTP"] = address;
-            node.Start([.. cluster.Members, "--bootstrap"]);
-        }
-
+        await cluster.BootstrapAsync();
         await cluster.LeadAsync(first.Name);
         using var stopWorker = CancellationTokenSource.CreateLinkedTokenSource(Cancelled);
         var working = NewWorker(cluster).RunAsync(stopWorker.Token);

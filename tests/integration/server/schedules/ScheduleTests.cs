@@ -119,6 +119,7 @@ public sealed class ScheduleTests(OneNode shared)
     public async Task Validation_rejects_the_same_requests_as_a_put(
         string space, string about, Action<ScheduleSpec> spoil)
     {
+        await shared.CreateClosedNamespaceAsync();
         var put = new PutSchedule { Schedule = Daily("rejected") };
         spoil(put.Schedule);
 

@@ -113,7 +113,7 @@ public sealed class DamagedFileTests : IDisposable
     // Listens on all addresses and requires tokens, so that the node generates its secret and its certificate.
     private void Start(params string[] more)
     {
-        Node.Environment["SCHED_NO_AUTH"] = "";
+        Node.RequireTokens();
         Node.Start(["--api", $"0.0.0.0:{Node.Address.Split(':')[1]}", .. more]);
     }
 

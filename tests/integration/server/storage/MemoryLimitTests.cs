@@ -79,8 +79,7 @@ public sealed class MemoryLimitTests : IDisposable
         {
             _cgroups.Add(new MemoryCgroup(LimitBytes));
             node.Cgroup = _cgroups[^1].Path;
-            node.Environment["DOTNET_STARTUP_HOOKS"] = Checkout.Hooks;
-            node.Environment["SCHED_TEST_SKIP_HOURS"] = "25";
+            node.InjectFault("SCHED_TEST_SKIP_HOURS", "25");
             node.Start([.. _cluster.Members, "--bootstrap"]);
         }
 

@@ -66,7 +66,7 @@ public sealed class StandardServiceTests : IDisposable
 
     private static void Start(ScheddNode node, string[] settings)
     {
-        node.Environment["SCHED_NO_AUTH"] = "";
+        node.RequireTokens();
         node.Start(settings);
     }
 

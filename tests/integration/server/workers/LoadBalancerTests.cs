@@ -59,7 +59,7 @@ public sealed class LoadBalancerTests
 
         await client.RevokeTokensAsync("worker");
         await Eventually.HoldsAsync(
-            async () => (await Metrics.Scrape.OfAsync(cluster[2].Environment["SCHED_HTTP"]))
+            async () => (await Metrics.Scrape.OfAsync(cluster[2].HttpAddress))
                 .Value("sched_worker_connections") == 0,
             "the relayed stream has ended");
         await stop.CancelAsync();
@@ -107,8 +107,9 @@ public sealed class LoadBalancerTests
         ScheddCluster.WritePrivate(cluster.PathOf("token"), token);
         foreach (var node in cluster.Nodes)
         {
-            (node.Environment["SCHED_NO_AUTH"], node.Token) = ("", token);
-            node.Environment["SCHED_HTTP"] = $"127.0.0.1:{Ports.Hold()}";
+            node.Token = token;
+            node.RequireTokens();
+            node.ServeHttp();
             node.Start([
                 .. cluster.Members, "--bootstrap", "--secret-file", secret, "--bootstrap-token-file",
                 cluster.PathOf("token"), "--advertise-address", $"{node.Name}.invalid:7070",

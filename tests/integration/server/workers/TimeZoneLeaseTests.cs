@@ -6,7 +6,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>Workers receive a run's scheduled fire time in the schedule's time zone.</summary>
-public sealed class TimeZoneLeaseTests(Programs.OneNode node) : IClassFixture<Programs.OneNode>
+public sealed class TimeZoneLeaseTests(OneNode node) : IClassFixture<OneNode>
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 

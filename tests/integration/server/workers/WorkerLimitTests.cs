@@ -110,6 +110,7 @@ public sealed class WorkerLimitTests(OneNode shared)
     [Fact]
     public async Task A_hello_with_an_unknown_queue_or_namespace_is_rejected()
     {
+        await shared.CreateClosedNamespaceAsync();
         using var closed = TestWorker.Open(_node);
         await closed.SendAsync(new WorkerMessage { Hello = new Hello { Namespace = "closed", Queues = { "none" } } });
         await AssertEndsAsync(closed, "QUEUE_NOT_FOUND", null, "'none'");
