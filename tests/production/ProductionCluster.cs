@@ -116,7 +116,7 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
         async Task<bool> HaveConvergedAsync()
         {
             members = [.. (await AskAsync(Client, cancellation))?.Members ?? []];
-            return members.Count(static member => member.IsReachable) == Nodes.Count
+            return members.Count(static member => member.IsReachable) == Nodes.Length
                 && members.DistinctBy(static member => member.Digest).Count() == 1;
         }
     }
