@@ -49,3 +49,9 @@ public sealed class OneNode : IAsyncLifetime
 /// <summary>The collection of tests that share <see cref="OneNode"/>.</summary>
 [CollectionDefinition(nameof(OneNode))]
 public sealed class OneNodeTests : ICollectionFixture<OneNode>;
+
+/// <summary>
+/// The tests of HTTP workers and pings share a second <see cref="OneNode"/>, because their sessions outlast the tests.
+/// </summary>
+[CollectionDefinition(nameof(HttpProtocolTests))]
+public sealed class HttpProtocolTests : ICollectionFixture<OneNode>;

@@ -9,7 +9,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Access;
 
 /// <summary>A .NET application with the token that docs/operate/authentication.md recommends.</summary>
-public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
+[Collection(nameof(AuthNamespace))]
+public sealed class ApplicationTokenTests(AuthCluster cluster, AuthNamespace space)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -17,7 +18,7 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
     public async Task An_application_needs_only_the_app_role()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop-web" });
-        builder.Configuration["Sched:Token"] = await cluster.TokenAsync("shop-web", V1.Role.App);
+        builder.Configuration["Sched:Token"] = await space.TokenAsync("shop-web", V1.Role.App);
         builder.Configuration["Sched:Endpoints"] = string.Join(
             ',', cluster.Nodes.Nodes.Select(static node => $"http://{node.Address}"));
         var done = new TaskCompletionSource<string>();
@@ -56,7 +57,7 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
             Stop);
         await Eventually.HoldsAsync(
             async () => (await client.Schedules.ListAsync(cancellationToken: Stop).CountAsync(Stop)) == 2
-                && (await cluster.Connect(cluster.Nodes[0].Token).Admin.ListQueuesAsync(Stop))
+                && (await space.Connect(cluster.Nodes[0].Token).Admin.ListQueuesAsync(Stop))
                     .Any(queue => queue.Name == "greetings" && queue.DeclaredLimits == limits),
             "the schedules and the rules are there");
 
@@ -68,9 +69,9 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
     [Fact]
     public async Task An_application_changes_only_its_own_jobs_and_has_its_own_versions()
     {
-        using var owner = cluster.Connect(await cluster.TokenAsync("key-owner", V1.Role.App));
-        using var other = cluster.Connect(await cluster.TokenAsync("key-other", V1.Role.Submit));
-        using var operate = cluster.Connect(await cluster.TokenAsync("key-operator", V1.Role.Operate));
+        using var owner = space.Connect(await space.TokenAsync("key-owner", V1.Role.App));
+        using var other = space.Connect(await space.TokenAsync("key-other", V1.Role.Submit));
+        using var operate = space.Connect(await space.TokenAsync("key-operator", V1.Role.Operate));
         var job = new JobRequest { Type = "remind", Queue = "reminders", Delay = TimeSpan.FromDays(1) };
         await other.CancelByUniqueKeyAsync("k", long.MaxValue, Stop);
 
@@ -90,7 +91,7 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
         // A rotated token has the same name, and therefore the same keys and versions.
         await owner.SetByUniqueKeyAsync("k", job, version: 5, Stop);
         var replacement = await operate.SetByUniqueKeyAsync("k", job, Stop);
-        using var rotated = cluster.Connect(await cluster.TokenAsync("key-owner", V1.Role.App));
+        using var rotated = space.Connect(await space.TokenAsync("key-owner", V1.Role.App));
         Assert.Empty((await rotated.CancelByUniqueKeyAsync("k", version: 4, Stop)).Jobs);
         Assert.Equal(
             replacement.Id, Assert.Single((await rotated.CancelByUniqueKeyAsync("k", version: 6, Stop)).Jobs).Id);
@@ -102,11 +103,11 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
     [Fact]
     public async Task An_application_reads_the_payload_of_its_own_schedule_so_that_an_update_keeps_it()
     {
-        var token = await cluster.TokenAsync("payload-owner", V1.Role.App);
-        using var reader = cluster.Connect(await cluster.TokenAsync("payload-reader", V1.Role.Read));
+        var token = await space.TokenAsync("payload-owner", V1.Role.App);
+        using var reader = space.Connect(await space.TokenAsync("payload-reader", V1.Role.Read));
         foreach (var node in cluster.Nodes.Nodes)
         {
-            using var owner = cluster.Connect(token, node: node);
+            using var owner = space.Connect(token, node: node);
             var job = new JobRequest { Type = "t", Payload = "kept"u8.ToArray() };
             await owner.Schedules.PutAsync(new() { Name = "own", Times = new() { Manual = true }, Job = job }, Stop);
 

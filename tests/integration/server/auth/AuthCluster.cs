@@ -68,16 +68,18 @@ public sealed class AuthCluster : IAsyncLifetime
         });
 
     /// <summary>Creates a token in <see cref="Shop"/>, and returns its secret.</summary>
-    internal async Task<string> TokenAsync(string name, params V1.Role[] roles) =>
+    internal Task<string> TokenAsync(string name, params V1.Role[] roles) => TokenInAsync(Shop, name, roles);
+
+    internal async Task<string> TokenInAsync(string space, string name, V1.Role[] roles) =>
         (await Admin.CreateTokenAsync(new V1.CreateTokenRequest
         {
             Name = name,
             Grants =
             {
-                roles.Select(static role => new V1.RoleBinding
+                roles.Select(role => new V1.RoleBinding
                 {
                     Role = role,
-                    Namespace = V1.RoleHierarchy.IsOfCluster(role) ? "" : Shop,
+                    Namespace = V1.RoleHierarchy.IsOfCluster(role) ? "" : space,
                 }),
             },
         })).Secret;

@@ -4,14 +4,15 @@ using Xunit;
 namespace Sched.Tests.Integration.Access;
 
 /// <summary>A worker can add jobs to the batches it works on, but cannot manage those batches.</summary>
-public sealed class BatchAccessTests(AuthCluster cluster) : IClassFixture<AuthCluster>
+[Collection(nameof(AuthNamespace))]
+public sealed class BatchAccessTests(AuthCluster cluster, AuthNamespace space)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_worker_adds_to_a_schedule_run_of_its_queue_but_cannot_cancel_or_accept_it()
     {
-        using var owner = cluster.Connect(await cluster.TokenAsync("run-owner", V1.Role.Operate));
+        using var owner = space.Connect(await space.TokenAsync("run-owner", V1.Role.Operate));
         using var worker = await ConnectWorkerAsync("run-worker", "reports");
         using var outsider = await ConnectWorkerAsync("run-outsider", "thumbs");
         var job = new JobRequest { Type = "t", Queue = "reports" };
@@ -35,8 +36,8 @@ public sealed class BatchAccessTests(AuthCluster cluster) : IClassFixture<AuthCl
     [Fact]
     public async Task Only_the_command_role_can_steer_or_release_a_command_follow_up()
     {
-        using var owner = cluster.Connect(await cluster.TokenAsync("shell-owner", V1.Role.Submit, V1.Role.Command));
-        using var operate = cluster.Connect(await cluster.TokenAsync("shell-operator", V1.Role.Operate));
+        using var owner = space.Connect(await space.TokenAsync("shell-owner", V1.Role.Submit, V1.Role.Command));
+        using var operate = space.Connect(await space.TokenAsync("shell-operator", V1.Role.Operate));
         using var worker = await ConnectWorkerAsync("shell-worker", "shell");
         await owner.Batches.OpenAsync("shell", new JobRequest { Type = "command" }, cancellationToken: Stop);
         var first = new JobRequest { Id = "a", Batch = "shell", Type = "t", Queue = "shell" };
@@ -54,8 +55,8 @@ public sealed class BatchAccessTests(AuthCluster cluster) : IClassFixture<AuthCl
     [Fact]
     public async Task A_job_for_another_callers_batch_is_rejected_with_its_dependent_but_no_other_job()
     {
-        using var owner = cluster.Connect(await cluster.TokenAsync("mixed-owner", V1.Role.Submit));
-        using var outsider = cluster.Connect(await cluster.TokenAsync("mixed-outsider", V1.Role.Submit));
+        using var owner = space.Connect(await space.TokenAsync("mixed-owner", V1.Role.Submit));
+        using var outsider = space.Connect(await space.TokenAsync("mixed-outsider", V1.Role.Submit));
         await owner.Batches.OpenAsync("mixed", cancellationToken: Stop);
         var job = new JobRequest { Type = "t" };
 
@@ -74,13 +75,13 @@ public sealed class BatchAccessTests(AuthCluster cluster) : IClassFixture<AuthCl
     }
 
     private async Task<SchedClient> ConnectWorkerAsync(string name, string queue) =>
-        cluster.Connect((await cluster.Admin.CreateTokenAsync(new V1.CreateTokenRequest
+        space.Connect((await cluster.Admin.CreateTokenAsync(new V1.CreateTokenRequest
         {
             Name = name,
             Grants =
             {
-                new V1.RoleBinding { Role = V1.Role.Submit, Namespace = AuthCluster.Shop },
-                new V1.RoleBinding { Role = V1.Role.Work, Namespace = AuthCluster.Shop, Queues = { queue } },
+                new V1.RoleBinding { Role = V1.Role.Submit, Namespace = space.Name },
+                new V1.RoleBinding { Role = V1.Role.Work, Namespace = space.Name, Queues = { queue } },
             },
         })).Secret);
 

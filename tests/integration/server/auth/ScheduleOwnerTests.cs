@@ -4,7 +4,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Access;
 
 /// <summary>Who owns a schedule when an application and an operator share a namespace.</summary>
-public sealed class ScheduleOwnerTests(AuthCluster cluster) : IClassFixture<AuthCluster>
+[Collection(nameof(AuthNamespace))]
+public sealed class ScheduleOwnerTests(AuthCluster cluster, AuthNamespace space)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -119,13 +120,13 @@ public sealed class ScheduleOwnerTests(AuthCluster cluster) : IClassFixture<Auth
         var token = await cluster.Admin.CreateTokenAsync(new V1.CreateTokenRequest
         {
             Name = "reading-app",
-            Grants = { roles.Select(static role => new V1.RoleBinding { Role = role, Namespace = AuthCluster.Shop }) },
+            Grants = { roles.Select(role => new V1.RoleBinding { Role = role, Namespace = space.Name }) },
         });
         using var operate = await ConnectAsync("list", V1.Role.Operate);
         await operate.Schedules.PutAsync(Schedule("foreign"), Stop);
         foreach (var node in cluster.Nodes.Nodes)
         {
-            using var app = cluster.Connect(token.Secret, node: node);
+            using var app = space.Connect(token.Secret, node: node);
             await app.Schedules.PutAsync(Schedule("mine"), Stop);
 
             Assert.Equal(["mine"], await ReadableAsync(app));
@@ -154,5 +155,5 @@ public sealed class ScheduleOwnerTests(AuthCluster cluster) : IClassFixture<Auth
         from schedule in await ListAsync(client) where !schedule.Request.Job.Payload.IsEmpty select schedule.Name;
 
     private async Task<SchedClient> ConnectAsync(string test, V1.Role role) =>
-        cluster.Connect(await cluster.TokenAsync($"{test}-{role}", role));
+        space.Connect(await space.TokenAsync($"{test}-{role}", role));
 }

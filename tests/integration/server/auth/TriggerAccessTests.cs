@@ -5,7 +5,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Access;
 
 /// <summary>Who may read a manual schedule's payload and override it, and what the audit log records.</summary>
-public sealed class TriggerAccessTests(AuthCluster cluster) : IClassFixture<AuthCluster>
+[Collection(nameof(AuthNamespace))]
+public sealed class TriggerAccessTests(AuthCluster cluster, AuthNamespace space)
 {
     private static readonly byte[] Secret = Encoding.UTF8.GetBytes("top-secret");
 
@@ -74,5 +75,5 @@ public sealed class TriggerAccessTests(AuthCluster cluster) : IClassFixture<Auth
         Assert.Equal(reason, (await Assert.ThrowsAsync<SchedException>(() => call)).Reason);
 
     private async Task<SchedClient> ConnectAsync(string name, params V1.Role[] roles) =>
-        cluster.Connect(await cluster.TokenAsync(name, roles));
+        space.Connect(await space.TokenAsync(name, roles));
 }

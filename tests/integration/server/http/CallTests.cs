@@ -8,7 +8,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Jobs that call a URL.</summary>
-public sealed class CallTests(OneNode node) : IClassFixture<OneNode>, IDisposable
+[Collection(nameof(HttpProtocolTests))]
+public sealed class CallTests(OneNode node) : IDisposable
 {
     private const string Key = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz";
 

@@ -7,7 +7,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Workers that poll over plain HTTP, and misbehaving clients.</summary>
-public sealed class HttpWorkerTests(OneNode node) : IClassFixture<OneNode>, IDisposable
+[Collection(nameof(HttpProtocolTests))]
+public sealed class HttpWorkerTests(OneNode node) : IDisposable
 {
     private readonly PlainHttp _http = new(node.Http);
     private readonly string _session = $"{Guid.NewGuid()}";

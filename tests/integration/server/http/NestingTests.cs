@@ -10,7 +10,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Long chains of follow-ups, through gRPC, HTTP and the SDK.</summary>
-public sealed class NestingTests(OneNode node) : IClassFixture<OneNode>
+[Collection(nameof(HttpProtocolTests))]
+public sealed class NestingTests(OneNode node)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 

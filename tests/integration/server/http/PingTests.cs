@@ -6,7 +6,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Schedules whose job runs externally and reports its result to a ping URL.</summary>
-public sealed partial class PingTests(OneNode node) : IClassFixture<OneNode>, IDisposable
+[Collection(nameof(HttpProtocolTests))]
+public sealed partial class PingTests(OneNode node) : IDisposable
 {
     private readonly HttpClient _http = new();
 

@@ -9,7 +9,8 @@ using Role = Sched.V1.Role;
 namespace Sched.Tests.Integration.Waits;
 
 /// <summary>Long polls and server-sent events over HTTP, with API tokens, on the leader and on a follower.</summary>
-public sealed class WaitAccessTests(AuthCluster cluster) : IClassFixture<AuthCluster>
+[Collection(nameof(AuthNamespace))]
+public sealed class WaitAccessTests(AuthCluster cluster, AuthNamespace space)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -49,7 +50,7 @@ public sealed class WaitAccessTests(AuthCluster cluster) : IClassFixture<AuthClu
     public async Task Another_owners_job_looks_like_a_missing_job(bool isLeader)
     {
         var id = $"foreign-{isLeader}";
-        using var shop = cluster.Admin.InNamespace(AuthCluster.Shop);
+        using var shop = cluster.Admin.InNamespace(space.Name);
         await shop.SubmitAsync(new JobRequest { Id = id, Type = "t" }, Stop);
         using var other = await ConnectAsync($"other-{isLeader}", Role.Submit, isLeader);
 
@@ -81,7 +82,7 @@ public sealed class WaitAccessTests(AuthCluster cluster) : IClassFixture<AuthClu
 
     private async Task<HttpClient> ConnectAsync(string name, Role role, bool isLeader)
     {
-        var secret = await cluster.TokenAsync(name, role);
+        var secret = await space.TokenAsync(name, role);
         await cluster.SettledAsync();
         var leader = await cluster.Nodes.LeaderAsync();
         var http = new HttpClient

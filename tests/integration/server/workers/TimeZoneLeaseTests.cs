@@ -6,7 +6,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>Workers receive a run's scheduled fire time in the schedule's time zone.</summary>
-public sealed class TimeZoneLeaseTests(OneNode node) : IClassFixture<OneNode>
+[Collection(nameof(HttpProtocolTests))]
+public sealed class TimeZoneLeaseTests(OneNode node)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
