@@ -59,7 +59,10 @@ internal sealed class QuarantineRules(ModelState state)
     /// </summary>
     public void PassOver(ModelSession session)
     {
-        if (!state.HasFailures && (session.ReadsSavedState || state.Waits.Holders.Count == 0))
+        // This runs for every lease, so it avoids the scan of all runs if none of them can be affected.
+        var mayPassForFailures = state.HasFailures
+            && session.Queues.Any(queue => HasAnotherSession(session, queue) || MayNotRisk(session, queue));
+        if (!mayPassForFailures && (session.ReadsSavedState || state.Waits.Holders.Count == 0))
         {
             return;
         }
@@ -78,7 +81,10 @@ internal sealed class QuarantineRules(ModelState state)
         && run.Holder == session.Number
         && state.ClockMs >= run.ReadyMs
         && state.ClockMs < run.ReadyMs + 10_000
-        && state.Sessions.Values.Any(other => other != session && other.Queues.Contains(run.Queue));
+        && HasAnotherSession(session, run.Queue);
+
+    private bool HasAnotherSession(ModelSession session, ModelQueue queue) =>
+        state.Sessions.Values.Any(other => other != session && other.Queues.Contains(queue));
 
     private bool MayNotRisk(ModelSession session, ModelQueue queue) =>
         session.FailedSinceSuccess.Count > 0

@@ -18,13 +18,15 @@ internal sealed partial class SubmitRules(ModelState state)
         var space = state.Namespaces.GetValueOrDefault(submit.Namespace);
         Expect.Code(result, ResultCode.Done);
         Expect.Number(result.Items.Length, submit.Jobs.Length, "The number of answers");
+        int[] limited =
+            [.. Enumerable.Range(0, submit.Jobs.Length).Where(i => SubmitOrder.IsLimitRejection(result.Items[i].Code))];
         for (var i = 0; i < submit.Jobs.Length; i++)
         {
             var (spec, itemResult) = (submit.Jobs[i], result.Items[i]);
             if (spec.SourceFollowUp is not { } owed)
             {
                 var named = state.FindBatch(submit.Namespace, Encoding.UTF8.GetString(spec.BatchName.Span));
-                var earlier = EarlierLimitOf(submit, result, i);
+                var earlier = EarlierLimitOf(submit, result, limited, i);
                 CheckItem(
                     space, spec, submit.Queues[spec.QueueIndex], named, itemResult, $"item {i}", records, earlier);
                 continue;
@@ -59,10 +61,9 @@ internal sealed partial class SubmitRules(ModelState state)
         }
     }
 
-    private static ResultCode? EarlierLimitOf(SubmitJobs submit, Result result, int index)
+    private static ResultCode? EarlierLimitOf(SubmitJobs submit, Result result, int[] limited, int index)
     {
-        return Enumerable.Range(0, index)
-            .Where(i => SubmitOrder.IsLimitRejection(result.Items[i].Code) && KeysOf(i).Intersect(KeysOf(index)).Any())
+        return limited.TakeWhile(i => i < index).Where(i => KeysOf(i).Intersect(KeysOf(index)).Any())
             .Select(i => (ResultCode?)result.Items[i].Code).LastOrDefault();
 
         IEnumerable<(string? Queue, string Key)> KeysOf(int i)

@@ -40,6 +40,20 @@ internal static class Corruptor
         }
     }
 
+    /// <summary>Flips each bit in place, because a copy per bit takes seconds for a large record.</summary>
+    public static bool IsAnyBitFlipAccepted(byte[] bytes, Func<byte[], bool> read)
+    {
+        var isAccepted = false;
+        for (var bit = 0; bit < bytes.Length * 8; bit++)
+        {
+            bytes[bit / 8] ^= (byte)(1 << (bit % 8));
+            isAccepted |= read(bytes);
+            bytes[bit / 8] ^= (byte)(1 << (bit % 8));
+        }
+
+        return isAccepted;
+    }
+
     public static IEnumerable<byte[]> EachPrefix(byte[] bytes)
     {
         for (var length = 0; length < bytes.Length; length++)

@@ -435,7 +435,7 @@ public sealed class RecordLayoutTests
     private static void AssertFindsBadBytes(byte[] value, Func<byte[], bool> read)
     {
         Assert.True(read(value));
-        Assert.DoesNotContain(true, Corruptor.EachBitFlipped(value).Select(read));
+        Assert.False(Corruptor.IsAnyBitFlipAccepted(value, read));
         Assert.DoesNotContain(true, Corruptor.EachPrefix(value).Select(read));
     }
 
