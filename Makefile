@@ -14,8 +14,8 @@ PROGRAMS := $(or $(SCHED_PROGRAMS),$(OUTPUT)/Server/release)
 export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
 .DEFAULT_GOAL := help
-.PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
-  test-kubernetes test-gray test-guarantees soak soak-check check sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
+.PHONY: help programs build verify bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
+  test-kubernetes test-gray test-guarantees soak soak-check check check-format sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
   bench-dashboard bench-keys bench-sustained bench-clients test-python test-node node-client packages docs docs-reference format public-api \
   record-release sdk restore
 
@@ -24,8 +24,10 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 DOTNET := DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=300 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 \
   DOTNET_GCgen0size=0x10000000 DOTNET_EnableWriteXorExecute=0 dotnet
 
-# Analyzers are 60 % of a build, so only 'make check' runs them.
-FAST := --configuration Release --property:RunAnalyzers=false --verbosity quiet
+# Analyzers are 60 % of a build, so they run only on the projects in ANALYZE: 'all', or names such as "Cli Server".
+ANALYZE ?=
+RELEASE_BUILD := --configuration Release --verbosity quiet
+FAST := $(RELEASE_BUILD) --property:RunAnalyzers=false
 
 # Targets without a '##' comment are rarely needed; the comment above each one describes it.
 help:
@@ -34,16 +36,21 @@ help:
 
 ##@ Run
 
+# link PROJECT/PROGRAM NAME: makes a built program available as bin/NAME.
+link = mkdir -p bin && ln -sf ../$(OUTPUT)/$(dir $1)release/$(notdir $1) bin/$2
+
+programs: sdk ## Build only bin/schedd and bin/schedctl.
+	@$(DOTNET) build Programs.slnf $(FAST) --property:RestoreLockedMode=true
+	@$(call link,Server/schedd,schedd) && $(call link,Cli/schedctl,schedctl)
+
 # With BUILT=1 nothing is built again: for a run of several targets, also side by side, after the first one.
 ifdef BUILT
 build:
 else
-build: restore ## Build everything; creates bin/schedd and bin/schedctl.
-	@$(DOTNET) build $(SOLUTION) $(FAST) --no-restore
-	@mkdir -p bin
-	@ln -sf ../$(OUTPUT)/Server/release/schedd bin/schedd
-	@ln -sf ../$(OUTPUT)/Cli/release/schedctl bin/schedctl
-	@ln -sf ../$(OUTPUT)/Simulator/release/Sched.Tests.Simulator bin/simulator
+build: restore ## Build everything, including the tests.
+	@$(DOTNET) build $(SOLUTION) $(RELEASE_BUILD) --property:Analyze="$(or $(ANALYZE),none)" --no-restore
+	@$(call link,Server/schedd,schedd) && $(call link,Cli/schedctl,schedctl)
+	@$(call link,Simulator/Sched.Tests.Simulator,simulator)
 endif
 
 # DEMO=dashboard fills the dashboard with sample data and runs until it is stopped.
@@ -75,6 +82,10 @@ docs-reference: build
 test: build ## Run the quick tests. Needs only the .NET SDK.
 	@tests/run quick
 
+# BASE defaults to the commit at which this branch left its upstream, or to HEAD if it has none.
+verify: sdk ## Run the checks that the changes since BASE affect.
+	@.ci/verify $(BASE)
+
 # Run all other tests. .ci/install installs the programs that some of them need.
 test-long: build
 	@tests/run long
@@ -100,14 +111,14 @@ node-client: clients/node/node_modules/.package-lock.json
 clients/node/node_modules/.package-lock.json: clients/node/package-lock.json
 	@npm ci --prefix clients/node --ignore-scripts --no-audit --no-fund --loglevel error >/dev/null
 
-# The analyzers build into their own directory and use their own compiler server, so they can run beside the tests.
-check: build ## Run the analyzers and verify the formatting.
-	@$(DOTNET) build $(SOLUTION) --configuration Release --artifacts-path artifacts/check --verbosity quiet \
-	  --property:RestoreLockedMode=true --property:SharedCompilationId=sched-check
-	@dotnet format whitespace . --folder --exclude artifacts clients/node --verify-no-changes
+check: ANALYZE := all
+check: build check-format ## Run the analyzers and verify the formatting.
 	@$(OUTPUT)/Bench/release/Bench --job Dry --inProcess --filter '*' --artifacts artifacts/bench \
 	  >artifacts/bench.log 2>&1 || { cat artifacts/bench.log; exit 1; }
 	@echo "Benchmarks that ran: $$(sed -n 's/^Global.*executed benchmarks: //p' artifacts/bench.log)."
+
+check-format: sdk
+	@dotnet format whitespace . --folder --exclude artifacts clients/node --verify-no-changes
 
 SEEDS ?= 200
 sim: build ## Run the simulator: SEEDS=200

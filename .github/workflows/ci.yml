@@ -7,15 +7,18 @@ permissions: {contents: read}
 concurrency: {group: "ci-${{ github.ref }}", cancel-in-progress: true}
 jobs:
   run:
+    strategy:
+      fail-fast: false
+      matrix: {part: [quick, simulation, integration, clients, faults]}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run
+      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run ${{ matrix.part }}
   # The development node, the .NET packages and schedctl on the systems that run no clusters.
   portable:
     strategy:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Draws gap.svg and overlap.svg from "schedctl schedule explain". Run from the root after "make build".
+# Draws gap.svg and overlap.svg from "schedctl schedule explain". Run from the root after "make programs".
 set -eu
 
 lane() {

@@ -65,7 +65,7 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
         Assert.Contains("it is done\n", end.Text, StringComparison.Ordinal);
         Assert.Contains("hello from the shell (token ", end.Text, StringComparison.Ordinal);
         Assert.Contains("still here (third)\n", end.Text, StringComparison.Ordinal);
-        output.WriteLine($"{steps.Length} steps of the pages were typed. 'make build' has run before.");
+        output.WriteLine($"{steps.Length} steps of the pages were typed. The programs were built before.");
     }
 
     [Fact]
@@ -80,11 +80,11 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
             throw new InvalidDataException("The quick start has other steps now.");
         }
 
-        Assert.StartsWith("make build\n", start, StringComparison.Ordinal);
+        Assert.StartsWith("make programs\n", start, StringComparison.Ordinal);
         using var hosts = new NetworkHosts(1);
         using var reader = hosts.Start(1, "bash", "-ec", $"""
             cd {Checkout.Root}
-            {start["make build\n".Length..].TrimEnd()} &
+            {start["make programs\n".Length..].TrimEnd()} &
             until bin/schedctl cluster status; do sleep 0.2; done
             {job.TrimEnd()} &
             schedctl job get hello --wait
