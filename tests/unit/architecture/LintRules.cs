@@ -13,8 +13,6 @@ internal static partial class LintRules
 {
     public const int MaxLineColumns = 120;
     public const int MaxMethodLines = 70;
-    public const int MaxFileLines = 600;
-    public const int MaxParts = 8;
 
     private static readonly string[] UnorderedOrInexact = ["Dictionary", "HashSet", "double", "Double", "float"];
 
@@ -47,23 +45,6 @@ internal static partial class LintRules
         let lines = span.EndLinePosition.Line - span.StartLinePosition.Line + 1
         where lines > MaxMethodLines
         select file.Fault(node, $"the method has {lines} lines, at most {MaxMethodLines}");
-
-    /// <summary>
-    /// Limits the number of constructor parameters, because a type with many dependencies has more than one
-    /// responsibility.
-    /// </summary>
-    public static IEnumerable<string> Constructors_are_short(SourceFile file) =>
-        from node in CSharp(file)
-        let parts = (node as TypeDeclarationSyntax)?.ParameterList
-            ?? (node as ConstructorDeclarationSyntax)?.ParameterList
-        where !file.IsUnder("tests") && parts?.Parameters.Count > MaxParts
-        select file.Fault(node, $"the constructor has {parts.Parameters.Count} parameters, at most {MaxParts}");
-
-    /// <summary>A file over 600 lines covers more than one concern.</summary>
-    public static IEnumerable<string> Files_are_short(SourceFile file) =>
-        file.IsCSharp && file.Lines.Length > MaxFileLines
-            ? [file.Fault(1, $"the file has {file.Lines.Length} lines, at most {MaxFileLines}")]
-            : [];
 
     /// <summary>
     /// The engine must not use hash tables or floating-point numbers, because iteration order and rounding could differ

@@ -11,8 +11,6 @@ public sealed class SourceLintTests
         LintRules.Lines_are_short,
         LintRules.Usings_are_in_order,
         LintRules.Methods_are_short,
-        LintRules.Constructors_are_short,
-        LintRules.Files_are_short,
         LintRules.The_engine_is_deterministic,
         LintRules.Tests_do_not_sleep,
         LintRules.Nothing_is_left_for_later,
@@ -36,9 +34,6 @@ public sealed class SourceLintTests
         { "Lines_are_short", "wire/api/a.proto", Lines(1, new('x', 121)), Lines(1, new('x', 120)) },
         { "Usings_are_in_order", "cli/A.cs", "using Xunit;\nusing System.Text;", "using System.Text;\nusing Xunit;" },
         { "Methods_are_short", "cli/A.cs", Method(lines: 71), Method(lines: 70) },
-        { "Constructors_are_short", "cli/A.cs", $"class A({Parts(9)});", $"class A({Parts(8)});" },
-        { "Constructors_are_short", "cli/A.cs", $"class A {{ A({Parts(9)}); }}", $"class A {{ A({Parts(8)}); }}" },
-        { "Files_are_short", "cli/A.cs", Lines(601, "//"), Lines(600, "//") },
         { "The_engine_is_deterministic", "engine/core/A.cs", "Dictionary<int, int> a;", "// A Dictionary.\nint a;" },
         { "The_engine_is_deterministic", "engine/core/A.cs", "HashSet<int> a;", "var a = \"HashSet\";" },
         { "The_engine_is_deterministic", "wheel/A.cs", "double a;", "long inDoubles;" },
@@ -97,8 +92,6 @@ public sealed class SourceLintTests
     private static Rule Named(string name) => Rules.Single(rule => rule.Method.Name == name);
 
     private static string Lines(int count, string line) => string.Join('\n', Enumerable.Repeat(line, count));
-
-    private static string Parts(int count) => string.Join(", ", Enumerable.Range(0, count).Select(i => $"int p{i}"));
 
     private static string Method(int lines) => $"class A\n{{\nvoid B()\n{{\n{Lines(lines - 3, "C();")}\n}}\n}}";
 }

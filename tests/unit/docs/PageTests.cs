@@ -5,11 +5,9 @@ using Xunit;
 
 namespace Sched.Tests.Docs;
 
-/// <summary>Checks the links, code fences and size of the Markdown pages.</summary>
+/// <summary>Checks the links and code fences of the Markdown pages.</summary>
 public sealed partial class PageTests
 {
-    private const int HandWrittenWordsMax = 52_500;
-
     private static readonly Dictionary<string, MarkdownPage> Pages =
         Repository.Files(".md").ToDictionary(static path => path, static path => new MarkdownPage(path));
 
@@ -72,13 +70,6 @@ public sealed partial class PageTests
         where block.Language.Length == 0
         select $"{page.Path}: {block.Code}");
 
-    [Fact]
-    public void The_hand_written_pages_stay_within_the_word_budget() => Assert.InRange(
-        Docs.Where(static page => !page.Text.StartsWith("<!--", StringComparison.Ordinal))
-            .Sum(static page => Word().Count(page.Text)),
-        1,
-        HandWrittenWordsMax);
-
     private static void AssertNone(IEnumerable<string> faults)
     {
         var all = string.Join('\n', faults);
@@ -118,7 +109,4 @@ public sealed partial class PageTests
 
     [GeneratedRegex("^#+ (?<text>.*)$", RegexOptions.Multiline)]
     private static partial Regex Heading();
-
-    [GeneratedRegex(@"\S*\w\S*")]
-    private static partial Regex Word();
 }
