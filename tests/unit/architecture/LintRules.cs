@@ -9,6 +9,10 @@ namespace Sched.Tests.Architecture;
 /// The machine-checkable part of docs/CONVENTIONS.md. Each rule checks one file and returns its violations, so
 /// reviewers do not have to.
 /// </summary>
+/// <remarks>
+/// Walking every syntax tree of the repository takes seconds, so each rule first rules out files by their path or text,
+/// or descends only into the nodes that can contain a violation.
+/// </remarks>
 internal static partial class LintRules
 {
     public const int MaxLineColumns = 120;
@@ -18,15 +22,15 @@ internal static partial class LintRules
 
     /// <summary>Lines must be at most 120 columns, so that they fit in a side-by-side diff.</summary>
     public static IEnumerable<string> Lines_are_short(SourceFile file) =>
-        from line in Numbered(file)
-        where file.IsCSharp || file.Path.EndsWith(".proto", StringComparison.Ordinal)
+        from line in file.IsCSharp || file.Path.EndsWith(".proto", StringComparison.Ordinal) ? Numbered(file) : []
         where line.Text.Length > MaxLineColumns
         select file.Fault(line.Number, $"the line has {line.Text.Length} columns, at most {MaxLineColumns}");
 
     /// <summary>Usings are sorted, System first. The compiler does not check this.</summary>
     public static IEnumerable<string> Usings_are_in_order(SourceFile file)
     {
-        var names = CSharp(file).OfType<UsingDirectiveSyntax>()
+        var names = Nodes(file, static node => node is CompilationUnitSyntax or BaseNamespaceDeclarationSyntax)
+            .OfType<UsingDirectiveSyntax>()
             .Where(static line => line.Alias is null && line.StaticKeyword.IsKind(SyntaxKind.None))
             .Select(static line => line.Name!.ToString())
             .ToArray();
@@ -39,10 +43,9 @@ internal static partial class LintRules
 
     /// <summary>A method should fit on one screen.</summary>
     public static IEnumerable<string> Methods_are_short(SourceFile file) =>
-        from node in CSharp(file).OfType<CSharpSyntaxNode>()
+        from node in Nodes(file, static node => CountLines(node) > MaxMethodLines)
         where node is BaseMethodDeclarationSyntax or LocalFunctionStatementSyntax or AccessorDeclarationSyntax
-        let span = node.GetLocation().GetLineSpan()
-        let lines = span.EndLinePosition.Line - span.StartLinePosition.Line + 1
+        let lines = CountLines(node)
         where lines > MaxMethodLines
         select file.Fault(node, $"the method has {lines} lines, at most {MaxMethodLines}");
 
@@ -52,8 +55,7 @@ internal static partial class LintRules
     /// inferred types. <c>engine/applier</c> is exempt because it makes no replicated decisions.
     /// </summary>
     public static IEnumerable<string> The_engine_is_deterministic(SourceFile file) =>
-        from token in Tokens(file)
-        where file.IsUnder("wheel", "engine/core")
+        from token in file.IsUnder("wheel", "engine/core") ? Tokens(file) : []
         where (IsWord(token) && UnorderedOrInexact.Contains(token.ValueText)) || token.Value is double or float
         select file.Fault(token, $"'{token.Text}' has no place where replicas must agree");
 
@@ -62,8 +64,8 @@ internal static partial class LintRules
     /// cancellation, and so is a delay on a clock that the test controls.
     /// </summary>
     public static IEnumerable<string> Tests_do_not_sleep(SourceFile file) =>
-        from access in CSharp(file).OfType<MemberAccessExpressionSyntax>()
-        where file.IsUnder("tests")
+        from access in file.IsUnder("tests") && file.Mentions("Thread.Sleep", "Task.Delay") ? Nodes(file) : []
+        where access is MemberAccessExpressionSyntax
         let call = access.ToString()
         where call.EndsWith("Thread.Sleep", StringComparison.Ordinal)
             || (call.EndsWith("Task.Delay", StringComparison.Ordinal) && !IsEndless(access.Parent)
@@ -71,23 +73,23 @@ internal static partial class LintRules
         select file.Fault(access, $"{call}: await a signal or move a fake clock");
 
     /// <summary>Unfinished work belongs in the issue tracker.</summary>
-    public static IEnumerable<string> Nothing_is_left_for_later(SourceFile file) => file.IsCSharp
-        ? UnfinishedCode(file)
+    public static IEnumerable<string> Nothing_is_left_for_later(SourceFile file) =>
+        !UnfinishedMark().IsMatch(file.Text) && !file.Mentions("NotImplementedException") ? []
+        : file.IsCSharp ? UnfinishedCode(file)
         : from line in Numbered(file)
           where UnfinishedMark().IsMatch(line.Text)
           select file.Fault(line.Number, "a mark of unfinished work");
 
     /// <summary>Every dependency needs a comment on the line above that justifies it.</summary>
     public static IEnumerable<string> Every_package_has_a_reason(SourceFile file) =>
-        from line in Numbered(file)
-        where file.Path.EndsWith(".props", StringComparison.Ordinal)
+        from line in file.Path.EndsWith(".props", StringComparison.Ordinal) ? Numbered(file) : []
         where line.Text.Contains("<PackageVersion ", StringComparison.Ordinal)
         where !IsComment(file.Lines.ElementAtOrDefault(line.Number - 2) ?? "")
         select file.Fault(line.Number, "a package without a comment above it that says what it saves");
 
     /// <summary>A suppressed warning needs a reason on the same line.</summary>
     public static IEnumerable<string> A_silenced_warning_says_why(SourceFile file) =>
-        from trivia in file.IsCSharp ? file.Syntax.DescendantTrivia() : []
+        from trivia in file.IsCSharp && file.Mentions("pragma") ? file.Syntax.DescendantTrivia() : []
         where trivia.GetStructure() is PragmaWarningDirectiveTriviaSyntax pragma
             && pragma.DisableOrRestoreKeyword.IsKind(SyntaxKind.DisableKeyword)
             && !pragma.ToFullString().Contains("//", StringComparison.Ordinal)
@@ -127,8 +129,14 @@ internal static partial class LintRules
     private static IEnumerable<(int Number, string Text)> Numbered(SourceFile file) =>
         file.Lines.Select((text, index) => (index + 1, text));
 
-    private static IEnumerable<SyntaxNode> CSharp(SourceFile file) =>
-        file.IsCSharp ? file.Syntax.DescendantNodes() : [];
+    private static int CountLines(SyntaxNode node)
+    {
+        var span = node.SyntaxTree.GetLineSpan(node.Span);
+        return span.EndLinePosition.Line - span.StartLinePosition.Line + 1;
+    }
+
+    private static IEnumerable<SyntaxNode> Nodes(SourceFile file, Func<SyntaxNode, bool>? descendsInto = null) =>
+        file.IsCSharp ? file.Syntax.DescendantNodes(descendsInto) : [];
 
     private static IEnumerable<SyntaxToken> Tokens(SourceFile file) =>
         file.IsCSharp ? file.Syntax.DescendantTokens() : [];
