@@ -1,11 +1,25 @@
 namespace Sched.Engine;
 
 /// <summary>
-/// State shared by all engine components: cluster time, the digest, and the current log entry's effects and work
-/// budget.
+/// State shared by all engine components: the cluster's identity and time, the digest, and the current log entry's
+/// position, effects and work budget.
 /// </summary>
-internal sealed class ApplyContext
+internal sealed class ApplyContext : ISnapshotPart
 {
+    /// <summary>See <see cref="JobEngine.IsBootstrapped"/>.</summary>
+    public bool IsBootstrapped { get; set; }
+
+    public long EpochUnixMs { get; set; }
+
+    public Guid ClusterId { get; set; }
+
+    /// <summary>See <see cref="JobEngine.RequiresApiTokens"/>.</summary>
+    public bool RequiresApiTokens { get; set; }
+
+    public long LastAppliedIndex { get; private set; }
+
+    public long LastAppliedTerm { get; private set; }
+
     /// <summary>The key for all hashes, generated at cluster bootstrap.</summary>
     public HashKey HashKey { get; set; }
 
@@ -88,6 +102,8 @@ internal sealed class ApplyContext
 
     public void BeginEntry(in EntryHeader header, Effects effects)
     {
+        (LastAppliedIndex, LastAppliedTerm) = (header.Index, header.Term);
+
         // A new leader's first entries may still carry the previous feature level.
         FeatureLevel = Math.Max(FeatureLevel, header.FeatureLevel);
         ClockMs = header.ClockRewindCount == (byte)ClockRewindCount && !IsClusterPaused
@@ -149,6 +165,14 @@ internal sealed class ApplyContext
 
     public void SerializeFields(ref SnapshotFields fields)
     {
+        IsBootstrapped = fields.Serialize(IsBootstrapped);
+        EpochUnixMs = fields.Serialize(EpochUnixMs);
+        ClusterId = fields.Serialize(ClusterId);
+        FeatureLevel = fields.Serialize(FeatureLevel);
+        UnsupportedFeatureLevelException.ThrowIfUnsupported(FeatureLevel);
+        RequiresApiTokens = fields.Serialize(RequiresApiTokens);
+        LastAppliedIndex = fields.Serialize(LastAppliedIndex);
+        LastAppliedTerm = fields.Serialize(LastAppliedTerm);
         HashKey = fields.Serialize(HashKey);
         IsClusterPaused = fields.Serialize(IsClusterPaused);
         ClockMs = fields.Serialize(ClockMs);

@@ -29,19 +29,19 @@ public sealed partial class JobEngine
     /// <param name="disablesAuth">Whether to disable authentication, for inspecting a backup.</param>
     public void RestoreAsNewCluster(Guid clusterId, long unixMs, bool isPaused, bool disablesAuth = false)
     {
-        RequiresApiTokens &= !disablesAuth;
+        _applyContext.RequiresApiTokens &= !disablesAuth;
         var ms = unixMs - CounterEpochUnixMs;
         Invariant.Holds(ms is > 0 and < 1L << CounterTimestampBits);
-        (ClusterId, _applyContext.IsClusterPaused) = (clusterId, isPaused);
-        _leases.LastFencingToken = Math.Max(_leases.LastFencingToken, ms << FencingTokenBitsPerMs);
-        _runs.LastSeq = Math.Max(_runs.LastSeq, ms << SeqBitsPerMs);
+        (_applyContext.ClusterId, _applyContext.IsClusterPaused) = (clusterId, isPaused);
+        State.Leases.LastFencingToken = Math.Max(State.Leases.LastFencingToken, ms << FencingTokenBitsPerMs);
+        State.Runs.LastSeq = Math.Max(State.Runs.LastSeq, ms << SeqBitsPerMs);
 
         // End all sessions, because a worker that resumed its session would be sent its old leases again, with the same
         // fencing tokens.
-        _leases.MarkAllSessionsExpiring();
+        State.Leases.MarkAllSessionsExpiring();
 
         // The old cluster may have ended these logins. Unlike an API token, a login is easy to replace.
-        TokenTable.RevokeLogins();
+        State.Tokens.RevokeLogins();
     }
 
     /// <summary>Resumes the clock from the given time. Does nothing if the cluster is not paused.</summary>

@@ -1,5 +1,3 @@
-using Sched.Wheel;
-
 namespace Sched.Engine;
 
 /// <summary>
@@ -7,11 +5,10 @@ namespace Sched.Engine;
 /// The same log entries produce the same state, results and effects on every node.
 /// </summary>
 /// <remarks>
-/// State lives in a few tables: <see cref="RunTable"/>, <see cref="QueueTable"/>, <see cref="ReadyRuns"/>,
-/// <see cref="LeaseTable"/>, <see cref="RunHistory"/> and <see cref="ScheduleTable"/>. The other components are
-/// stateless command handlers. Each <see cref="Command"/> calls its handler. Queries are grouped by topic in
-/// read-only views, such as <see cref="Queues"/> and <see cref="Schedules"/>. Call them between log entries, while
-/// holding the host's lock. Each query does a bounded amount of work.
+/// <see cref="EngineState"/> owns the tables, and the engine connects them to the command handlers, which keep no
+/// replicated state. Each <see cref="Command"/> calls its handler. Queries are grouped by topic in read-only views,
+/// such as <see cref="Queues"/> and <see cref="Schedules"/>. Call them between log entries, while holding the host's
+/// lock. Each query does a bounded amount of work.
 /// </remarks>
 public sealed partial class JobEngine : IDisposable
 {
@@ -23,92 +20,69 @@ public sealed partial class JobEngine : IDisposable
     // The end of the year 9999, the maximum supported date.
     private const long MaxEpochUnixMs = 253_402_300_799_999;
 
-    private readonly ApplyContext _applyContext = new();
-    private readonly ChunkPool _chunkPool = new();
-    private readonly RunTable _runs;
-    private readonly QueueTable _queues;
-    private readonly ReadyRuns _readyRuns;
-    private readonly LeaseTable _leases;
-    private readonly RunHistory _history;
-    private readonly ScheduleChangeLog _scheduleChangeLog;
-    private readonly ScheduleTable _schedules;
-    private readonly ScheduleRuns _scheduleRuns;
-    private readonly BulkTable _bulkOperations;
-    private readonly BatchTable _batches;
-    private readonly AuditLog _auditLog;
+    private readonly ApplyContext _applyContext;
     private readonly RunLookup _runLookup;
-    private readonly ClockRewinder _clockRewinder;
     private readonly WaitHandler _waitHandler;
 
     public JobEngine(IJobStore store)
     {
-        var (entry, pool, reads) = (_applyContext, _chunkPool, new EntryRecordCache(store));
-        var runs = _runs = new RunTable(entry, pool);
-        var queues = _queues = new QueueTable(entry, reads, pool, runs);
-        var ready = _readyRuns = new ReadyRuns(entry, pool, runs, queues);
-        var leases = _leases = new LeaseTable(entry, reads, pool, runs, queues, ready);
-        var batches = _batches = new BatchTable(entry, queues);
-        _bulkOperations = new BulkTable(entry);
-        var history = _history = new RunHistory(entry, reads, pool, runs, queues, batches, _bulkOperations);
-        var zones = ZoneTable = new TimeZoneTable(entry);
-        AppBuildTable = new AppBuildTable(entry, queues);
-        var changes = _scheduleChangeLog = new ScheduleChangeLog(entry, reads, runs, queues, history);
-        var schedules = _schedules = new ScheduleTable(entry, reads, pool, runs, queues, history, changes);
-        var scheduleRuns = _scheduleRuns = new ScheduleRuns(entry, runs, batches, schedules);
-        _auditLog = new AuditLog(entry, runs, new AuditSettings(entry, queues, zones, _bulkOperations));
-        var transitions = new RunTransitions(entry, reads, runs, queues, ready, leases, history, scheduleRuns);
-        var clockRewinder = _clockRewinder = new ClockRewinder(entry, pool, runs, queues, ready, schedules);
-        var lookup = _runLookup = new RunLookup(entry, reads, runs, queues, leases, history, clockRewinder);
-        var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
-        var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, transitions);
-        var waits = _waitHandler = new WaitHandler(entry, runs, queues, transitions);
+        var state = State = new EngineState(store);
+        var entry = _applyContext = state.Context;
+        var (reads, runs, queues) = (state.Records, state.Runs, state.Queues);
+        var (ready, leases, history, batches) = (state.ReadyRuns, state.Leases, state.History, state.Batches);
+        var (keyVersions, keySettings, bulk) = (state.KeyVersions, state.KeySettings, state.BulkOperations);
+        var (waits, pins, savedStates) = (state.Waits, state.Pins, state.SavedStates);
+        var (schedules, scheduleRuns, changeLog) = (state.Schedules, state.ScheduleRuns, state.ScheduleChanges);
 
+        var transitions = new RunTransitions(
+            entry, reads, runs, queues, ready, leases, history, scheduleRuns, batches, keySettings, waits);
+        var lookup = _runLookup = new RunLookup(
+            entry, reads, runs, queues, leases, history, state.ClockRewinder, batches, waits);
+        var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
+        var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
+        _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
         QueueCommands = new QueueCommands(
-            entry, queues, ready, _bulkOperations, AppBuildTable, batches, TokenTable, ClusterSettings);
+            entry, queues, ready, bulk, state.AppBuilds, batches, state.Tokens, state.Settings, keySettings);
         JobMutationHandler = new JobMutationHandler(
-            entry, runs, queues, history, transitions, lookup, uniqueKeys, scheduleRuns);
+            entry, runs, queues, history, batches, keyVersions, waits, pins, savedStates, transitions, lookup,
+            uniqueKeys, scheduleRuns);
         BulkOperationHandler = new BulkOperationHandler(
-            entry, runs, queues, leases, history, lookup, JobMutationHandler, _bulkOperations);
+            entry, runs, queues, leases, history, batches, lookup, JobMutationHandler, bulk);
         BatchHandler = new BatchHandler(entry, reads, runs, queues, batches, BulkOperationHandler, scheduleRuns);
         var runFactory = new RunFactory(
-            entry, reads, runs, queues, ready, transitions, uniqueKeys, JobMutationHandler);
-        SubmitHandler = new SubmitHandler(entry, runs, queues, history, scheduleRuns, lookup, uniqueKeys, runFactory);
-        ScheduleHandler = new ScheduleHandler(entry, reads, runs, queues, history, schedules, scheduleRuns, firing);
-        OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, zones);
+            entry, reads, runs, queues, ready, waits, savedStates, transitions, uniqueKeys, JobMutationHandler);
+        SubmitHandler = new SubmitHandler(
+            entry, runs, queues, history, scheduleRuns, batches, keyVersions, waits, savedStates, lookup, uniqueKeys,
+            runFactory);
+        ScheduleHandler = new ScheduleHandler(
+            entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, firing);
+        OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
         CalendarHandler = new CalendarHandler(entry, queues, schedules);
         GrantHandler = new GrantHandler(entry, queues, ready, leases);
         AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
-        LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, transitions, lookup);
-        SaveHandler = new SaveHandler(entry, runs, queues, ready, batches, transitions, lookup);
-        KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready);
-        var (dueHandler, limitScan) =
-            (new DueTicketHandler(runs, queues, ready, schedules), new ReadyRuns.QueueLimitScan(ready));
-        TimeAdvanceHandler = new TimeAdvanceHandler(
-            entry, runs, history, clockRewinder, queues.KeySettings, dueHandler,
-            [ready, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, limitScan, CalendarHandler, waits],
-            [
-                zones.DiscardExpiredUpload, changes.RemoveExpired, _bulkOperations.RemoveExpired,
-                queues.PurgeDeletedQueues, new WheelSweeper(runs, schedules).SweepIfTooManyStaleTickets,
-            ]);
+        LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, savedStates, transitions, lookup);
+        SaveHandler = new SaveHandler(entry, runs, queues, ready, batches, waits, savedStates, transitions, lookup);
+        KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready, keyVersions, keySettings);
+        TimeAdvanceHandler = CreateTimeAdvanceHandler(firing, transitions);
 
-        Clock = new ClockQueries(_applyContext, _runs);
-        DueRunQueries = new DueQueries(_runs, _queues, _schedules, TimeAdvanceHandler);
-        Namespaces = new NamespaceQueries(_applyContext, _queues);
-        Queues = new QueueQueries(_queues, _readyRuns);
-        Keys = new KeyQueries(_runs, _queues, _readyRuns);
-        Runs = new RunQueries(store, _runs, _runLookup);
-        History = new HistoryQueries(_applyContext, _history);
-        SavedStates = new SavedStateQueries(_applyContext, _queues.SavedStates);
-        Sessions = new SessionQueries(_applyContext, _queues, _readyRuns, _leases);
+        Clock = new ClockQueries(entry, runs);
+        DueRunQueries = new DueQueries(runs, queues, schedules, TimeAdvanceHandler);
+        Namespaces = new NamespaceQueries(entry, queues, keyVersions);
+        Queues = new QueueQueries(queues, ready);
+        Keys = new KeyQueries(runs, queues, ready, keySettings);
+        Runs = new RunQueries(store, runs, lookup);
+        History = new HistoryQueries(entry, history);
+        SavedStates = new SavedStateQueries(entry, savedStates);
+        Sessions = new SessionQueries(entry, queues, ready, leases);
         Schedules = new ScheduleQueries(
-            _applyContext, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
-        SchedulePlanning = new PlanningQueries(_schedules, ZoneTable);
-        Calendars = new CalendarQueries(_schedules.Calendars, CalendarHandler);
-        Batches = new BatchQueries(_batches);
-        Waits = new WaitQueries(_queues);
-        BulkOperations = new BulkOperationQueries(_bulkOperations);
-        Cluster = new ClusterQueries(TokenTable, ClusterSettings, AlertTable, NotificationTable, _auditLog);
-        Memory = new MemoryQueries(_chunkPool, _queues, _schedules);
+            entry, queues, schedules, scheduleRuns, changeLog, state.AppBuilds, ScheduleHandler);
+        SchedulePlanning = new PlanningQueries(schedules, state.TimeZones);
+        Calendars = new CalendarQueries(schedules.Calendars, CalendarHandler);
+        Batches = new BatchQueries(batches);
+        Waits = new WaitQueries(queues, waits, pins, savedStates);
+        BulkOperations = new BulkOperationQueries(bulk);
+        Cluster = new ClusterQueries(state.Tokens, state.Settings, state.Alerts, state.Notifications, state.AuditLog);
+        Memory = new MemoryQueries(state.ChunkPool, queues, schedules);
     }
 
     public ClockQueries Clock { get; }
@@ -130,20 +104,20 @@ public sealed partial class JobEngine : IDisposable
     public MemoryQueries Memory { get; }
 
     /// <summary>Whether the first entry, <see cref="Genesis"/>, was applied.</summary>
-    public bool IsBootstrapped { get; private set; }
+    public bool IsBootstrapped => _applyContext.IsBootstrapped;
 
-    public long EpochUnixMs { get; private set; }
-    public Guid ClusterId { get; private set; }
+    public long EpochUnixMs => _applyContext.EpochUnixMs;
+    public Guid ClusterId => _applyContext.ClusterId;
     public HashKey HashKey => _applyContext.HashKey;
 
     /// <summary>The feature level in effect: see <see cref="FeatureLevels"/>.</summary>
     public int FeatureLevel => _applyContext.FeatureLevel;
 
     /// <summary>Whether callers must present an API token.</summary>
-    public bool RequiresApiTokens { get; private set; }
+    public bool RequiresApiTokens => _applyContext.RequiresApiTokens;
 
-    public long LastAppliedIndex { get; private set; }
-    public long LastAppliedTerm { get; private set; }
+    public long LastAppliedIndex => _applyContext.LastAppliedIndex;
+    public long LastAppliedTerm => _applyContext.LastAppliedTerm;
 
     /// <summary>Hash of all results and of the state. Equal on nodes that have applied the same entries.</summary>
     public ulong Digest => HashMixer.Combine(_applyContext.ResultsHash, _applyContext.StateHash);
@@ -155,13 +129,7 @@ public sealed partial class JobEngine : IDisposable
     public int CurrentSubmitItemIndex => SubmitHandler.CurrentJobIndex;
 
     // The tables and handlers that commands call.
-    internal LeaseTable LeaseTable => _leases;
-    internal TimeZoneTable ZoneTable { get; }
-    internal AppBuildTable AppBuildTable { get; }
-    internal TokenTable TokenTable { get; } = new();
-    internal ClusterSettings ClusterSettings { get; } = new();
-    internal AlertTable AlertTable { get; } = new();
-    internal NotificationTable NotificationTable { get; } = new();
+    internal EngineState State { get; }
     internal QueueCommands QueueCommands { get; }
     internal KeySettingsHandler KeySettingsHandler { get; }
     internal SubmitHandler SubmitHandler { get; }
@@ -188,15 +156,13 @@ public sealed partial class JobEngine : IDisposable
         Invariant.Holds(header.Term >= LastAppliedTerm);
         Invariant.Holds(results.Length == commands.Length);
 
-        LastAppliedIndex = header.Index;
-        LastAppliedTerm = header.Term;
         _applyContext.BeginEntry(in header, effects);
-        _chunkPool.Trim();
-        _batches.RemoveExpired();
-        _queues.KeyVersions.RemoveExpired();
+        State.ChunkPool.Trim();
+        State.Batches.RemoveExpired();
+        State.KeyVersions.RemoveExpired();
         foreach (var command in commands)
         {
-            command.ExpandLeaseBlocks(_leases);
+            command.ExpandLeaseBlocks(State.Leases);
         }
 
         _runLookup.PrefetchRecords(commands);
@@ -207,15 +173,15 @@ public sealed partial class JobEngine : IDisposable
 
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
             // leased more runs.
-            commands[i].ExpandLeaseBlocks(_leases);
-            var settings = _auditLog.CaptureSettings(commands[i]);
+            commands[i].ExpandLeaseBlocks(State.Leases);
+            var settings = State.AuditLog.CaptureSettings(commands[i]);
             results[i] = Apply(commands[i]);
-            _auditLog.RecordCommand(commands[i], results[i], settings);
+            State.AuditLog.RecordCommand(commands[i], results[i], settings);
             AddToDigest(results[i]);
         }
 
         _waitHandler.Settle();
-        _runs.FlushStateHash();
+        State.Runs.FlushStateHash();
         AddToDigest(effects.GrantedLeases);
     }
 
@@ -237,18 +203,26 @@ public sealed partial class JobEngine : IDisposable
         }
     });
 
-    public void Dispose()
+    public void Dispose() => State.Dispose();
+
+    // The order of the timed parts and of the cleanups affects the results.
+    private TimeAdvanceHandler CreateTimeAdvanceHandler(ScheduleFiring firing, RunTransitions transitions)
     {
-        _runs.Dispose();
-        _queues.Dispose();
-        _readyRuns.Dispose();
-        _leases.Dispose();
-        _history.Dispose();
-        _batches.Dispose();
-        _schedules.Dispose();
-        _clockRewinder.Dispose();
-        _scheduleChangeLog.Dispose();
-        _chunkPool.Dispose();
+        var (runs, queues, ready, schedules) = (State.Runs, State.Queues, State.ReadyRuns, State.Schedules);
+        ITimedPart[] parts =
+        [
+            ready, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, new ReadyRuns.QueueLimitScan(ready),
+            CalendarHandler, _waitHandler,
+        ];
+        Action[] cleanups =
+        [
+            State.TimeZones.DiscardExpiredUpload, State.ScheduleChanges.RemoveExpired,
+            State.BulkOperations.RemoveExpired, queues.PurgeDeletedQueues,
+            new WheelSweeper(runs, schedules).SweepIfTooManyStaleTickets,
+        ];
+        return new TimeAdvanceHandler(
+            _applyContext, runs, State.History, State.ClockRewinder, State.KeySettings,
+            new DueTicketHandler(runs, queues, ready, schedules), parts, cleanups);
     }
 
     private Result Apply(Command command)
@@ -269,7 +243,7 @@ public sealed partial class JobEngine : IDisposable
             return Result.FromCode(ResultCode.ClusterPaused);
         }
 
-        if (command.Restrictions.ApiTokenId != 0 && !TokenTable.Contains(command.Restrictions.ApiTokenId))
+        if (command.Restrictions.ApiTokenId != 0 && !State.Tokens.Contains(command.Restrictions.ApiTokenId))
         {
             return Result.FromCode(ResultCode.TokenRevoked);
         }
@@ -279,29 +253,29 @@ public sealed partial class JobEngine : IDisposable
 
     internal Result Bootstrap(Genesis genesis)
     {
-        Invariant.Holds(_queues.NamespaceCount == 0);
+        Invariant.Holds(State.Queues.NamespaceCount == 0);
         if (genesis.EpochUnixMs % MsPerDay != 0 || genesis.EpochUnixMs is < 0 or > MaxEpochUnixMs
             || genesis.Level < FeatureLevels.Initial || genesis.Level > FeatureLevels.MaxSupported)
         {
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        IsBootstrapped = true;
-        EpochUnixMs = genesis.EpochUnixMs;
+        _applyContext.IsBootstrapped = true;
+        _applyContext.EpochUnixMs = genesis.EpochUnixMs;
         _applyContext.HashKey = genesis.HashKey;
-        ClusterId = genesis.ClusterId;
+        _applyContext.ClusterId = genesis.ClusterId;
         _applyContext.FeatureLevel = genesis.Level;
-        RequiresApiTokens = genesis.NeedsTokens;
-        _queues.AddNamespace(DefaultNamespace);
+        _applyContext.RequiresApiTokens = genesis.NeedsTokens;
+        State.Queues.AddNamespace(DefaultNamespace);
         return Result.FromCode(ResultCode.Done);
     }
 
     internal Result ApplyChangeAlerts(ChangeAlerts change)
     {
-        var result = AlertTable.ApplyChanges(change);
+        var result = State.Alerts.ApplyChanges(change);
         if (result.Code == ResultCode.Done)
         {
-            NotificationTable.Add(change.Notifications, _applyContext.ClockMs);
+            State.Notifications.Add(change.Notifications, _applyContext.ClockMs);
         }
 
         return result;

@@ -14,7 +14,7 @@ public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Comma
     /// <summary>Identifies a setting's value. An absent setting has an empty value.</summary>
     public static ulong HashOf(ReadOnlyMemory<byte> value) => ContentHash.HashBytes(value.Span);
 
-    internal override Result Apply(JobEngine engine) => engine.ClusterSettings.Put(this);
+    internal override Result Apply(JobEngine engine) => engine.State.Settings.Put(this);
 
     internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.ChangeSetting, "", [Name]);

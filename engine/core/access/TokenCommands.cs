@@ -25,7 +25,7 @@ public sealed record CreateToken(string Name, ReadOnlyMemory<byte> Hash, ReadOnl
     /// <summary>See <see cref="Token.LoginParentTokenId"/>.</summary>
     public long? OpenedBy { get; init; }
 
-    internal override Result Apply(JobEngine engine) => engine.TokenTable.Create(this);
+    internal override Result Apply(JobEngine engine) => engine.State.Tokens.Create(this);
 
     internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(OpenedBy is null ? AuditAction.CreateToken : AuditAction.LogIn, "", [Name]);
@@ -37,7 +37,7 @@ public sealed record CreateToken(string Name, ReadOnlyMemory<byte> Hash, ReadOnl
 /// </summary>
 public sealed record RevokeTokens(string Name, long Number) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.TokenTable.Revoke(this);
+    internal override Result Apply(JobEngine engine) => engine.State.Tokens.Revoke(this);
 
     internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.RevokeTokens, "", [Number == 0 ? Name : $"{Name} ({Number})"]);

@@ -48,7 +48,7 @@ public sealed record ChangeAlerts(Alert[] Firing, AlertKey[] Resolved) : Command
 /// <summary>Silences an alert until it resolves, or removes the silence.</summary>
 public sealed record SilenceAlert(AlertKey Key, bool IsSilenced) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.AlertTable.SetSilenced(this);
+    internal override Result Apply(JobEngine engine) => engine.State.Alerts.SetSilenced(this);
 
     internal override AuditRow CreateAuditRow(Result result, AuditSetting[]? before) =>
         new(AuditAction.SilenceAlert, Key.Namespace, [Key.Kind, Key.SubjectName]);

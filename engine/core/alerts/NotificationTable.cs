@@ -15,7 +15,7 @@ public sealed record Notification(long Number, string ChannelName, long CreatedA
 /// <summary>Removes delivered or expired notifications.</summary>
 public sealed record AckNotifications(long[] Numbers) : Command
 {
-    internal override Result Apply(JobEngine engine) => engine.NotificationTable.RemoveAcked(this);
+    internal override Result Apply(JobEngine engine) => engine.State.Notifications.RemoveAcked(this);
 }
 
 /// <summary>Pending notifications.</summary>

@@ -6,7 +6,8 @@ namespace Sched.Engine;
 /// Captures the settings that a command changes, for a before-and-after diff in the audit log. Settings missing here
 /// are not audited.
 /// </summary>
-internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZoneTable zones, BulkTable bulk)
+internal sealed class AuditSettings(
+    ApplyContext entry, QueueTable queues, TimeZoneTable zones, BulkTable bulk, KeySettingsTable keySettings)
 {
     private static readonly (LimitKinds Kind, string Name)[] LimitNames =
     [
@@ -67,7 +68,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
             new("aging", FormatDuration(queue.PriorityAgingMs)),
             new("ordering", queue.Ordering == KeyOrdering.None ? "" : FormatEnum(queue.Ordering)),
             new("max_handler_pause", FormatDuration(queue.MaxHandlerPauseMs)),
-            .. queues.KeySettings.Get(queue, "").Pauses.SelectMany(CapturePause),
+            .. keySettings.Get(queue, "").Pauses.SelectMany(CapturePause),
         ];
     }
 
@@ -79,7 +80,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, TimeZ
             return [];
         }
 
-        var row = queues.KeySettings.Get(queues[number], key);
+        var row = keySettings.Get(queues[number], key);
         return
         [
             new("max_concurrency", FormatUnlessZero(row.Override.Limit.MaxConcurrency)),

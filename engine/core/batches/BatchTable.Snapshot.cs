@@ -1,6 +1,6 @@
 namespace Sched.Engine;
 
-/// <summary>Serializes batches, waits, pins and saved state in a snapshot.</summary>
+/// <summary>Batches and their members in a snapshot.</summary>
 internal sealed partial class BatchTable : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
@@ -11,14 +11,6 @@ internal sealed partial class BatchTable : ISnapshotPart
             SerializeBatch,
             RestoreBatch);
         JobMembership.SerializeFields(ref fields);
-
-        // The waits follow the batches, so that restoring a batch reports no change to them.
-        if (_applyContext.FeatureLevel >= FeatureLevels.Version1)
-        {
-            _queues.Waits.SerializeFields(ref fields);
-            _queues.Pins.SerializeFields(ref fields);
-            _queues.SavedStates.SerializeFields(ref fields);
-        }
     }
 
     private void RestoreBatch(BatchState batch)

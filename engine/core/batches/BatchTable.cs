@@ -16,12 +16,12 @@ internal sealed partial class BatchTable : IDisposable
     // Batches of schedule runs that finished during the current command.
     private readonly Queue<BatchState> _finishedScheduleRunBatches = [];
 
-    public BatchTable(ApplyContext entry, QueueTable queues)
+    public BatchTable(ApplyContext entry, QueueTable queues, WaitTable waits)
     {
         (_applyContext, _queues) = (entry, queues);
-        Index = new BatchIndex(entry, queues.Waits);
+        Index = new BatchIndex(entry, waits);
         JobMembership = new BatchJobs(Index);
-        queues.Waits.OnBatchReferencesChanged = Index.UpdateExpiry;
+        waits.OnBatchReferencesChanged = Index.UpdateExpiry;
     }
 
     public BatchIndex Index { get; }

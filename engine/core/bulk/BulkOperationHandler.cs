@@ -10,6 +10,7 @@ internal sealed class BulkOperationHandler(
     QueueTable queues,
     LeaseTable leases,
     RunHistory history,
+    BatchTable batches,
     RunLookup lookup,
     JobMutationHandler jobMutations,
     BulkTable bulk)
@@ -73,7 +74,7 @@ internal sealed class BulkOperationHandler(
             entry.SpendWorkUnits(1);
             if (IsInScope(operation, run))
             {
-                var code = operation.StartCommand.Restrictions.ForbidsChangingBatch(history.Batches.FindByJob(run))
+                var code = operation.StartCommand.Restrictions.ForbidsChangingBatch(batches.FindByJob(run))
                     ? ResultCode.CommandRoleRequired
                     : ApplyActionToRun(operation, run, operation.ChangedJobCount + counts[ResultCode.Done]);
                 counts[code] = counts.GetValueOrDefault(code) + 1;

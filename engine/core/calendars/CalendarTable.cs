@@ -1,7 +1,7 @@
 namespace Sched.Engine;
 
 /// <summary>The named calendars, and the state that only schedules with a calendar need.</summary>
-internal sealed class CalendarTable : ISnapshotPart
+internal sealed class CalendarTable
 {
     private const long AllReplannedMarker = long.MaxValue;
 

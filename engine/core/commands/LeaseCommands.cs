@@ -12,7 +12,7 @@ public sealed record OpenSession(SessionId Id, string Namespace, string[] Queues
 
     internal override bool IsRejectedWhilePaused => true;
 
-    internal override Result Apply(JobEngine engine) => engine.LeaseTable.OpenWorkerSession(this);
+    internal override Result Apply(JobEngine engine) => engine.State.Leases.OpenWorkerSession(this);
 }
 
 /// <summary>Expires a session and releases its runs.</summary>

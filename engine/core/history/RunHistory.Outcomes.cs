@@ -76,7 +76,7 @@ internal sealed partial class RunHistory
     /// <summary>Deletes the result or error of a job that is past its retention, and is kept only by a pin.</summary>
     public void DeletePinnedJob(in OutcomeRecord outcome)
     {
-        Invariant.Holds(queues.Pins.IsPinned(outcome.Seq));
+        Invariant.Holds(pins.IsPinned(outcome.Seq));
         reads.Put(outcome with { IsDeleted = true, ResultOrError = default });
     }
 

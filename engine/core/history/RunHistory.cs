@@ -6,12 +6,17 @@ namespace Sched.Engine;
 /// Finished runs: their outcomes, their retention, and the records that the store must keep for them.
 /// </summary>
 internal sealed partial class RunHistory(
-    ApplyContext entry, EntryRecordCache reads, ChunkPool pool, RunTable runs, QueueTable queues, BatchTable batches,
-    BulkTable bulk) : IDisposable
+    ApplyContext entry,
+    EntryRecordCache reads,
+    ChunkPool pool,
+    RunTable runs,
+    QueueTable queues,
+    BatchTable batches,
+    BulkTable bulk,
+    WaitTable waits,
+    PinTable pins,
+    SavedStateTable savedStates) : IDisposable
 {
-    /// <summary>The batch table, which is updated with each outcome.</summary>
-    public BatchTable Batches => batches;
-
     /// <summary>Sequence number of the newest outcome in the cluster.</summary>
     public long LastOutcomeNumber { get; set; }
 
@@ -25,7 +30,7 @@ internal sealed partial class RunHistory(
             in outcome, entry.SteadyMs, queues[outcome.QueueId].LastEvictedOutcome, LastEvictedOutcome);
 
     /// <summary>Whether a job's ID and outcome are kept beyond its retention: it is pinned or in a batch.</summary>
-    public bool IsIdReserved(long seq) => batches.FindByJob(seq) is not null || queues.Pins.IsPinned(seq);
+    public bool IsIdReserved(long seq) => batches.FindByJob(seq) is not null || pins.IsPinned(seq);
 
     /// <exception cref="CorruptRecordException">The store has lost an outcome that is still needed.</exception>
     public bool TryFindOutcome(long seq, out OutcomeRecord outcome) =>
@@ -88,7 +93,7 @@ internal sealed partial class RunHistory(
         {
             AdvanceOutcomeCounters(queue, RunState.Succeeded);
             ReleasePayload(run);
-            queues.Waits.OnTargetChanged(new WaitTarget(run, IsBatch: false), TargetStatus.Succeeded);
+            waits.OnTargetChanged(new WaitTarget(run, IsBatch: false), TargetStatus.Succeeded);
             batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresAtMs);
             AppendToPage(
                 new OutcomeRecord { Seq = run, State = RunState.Succeeded, QueueId = queue.Number }, previous: 0);
@@ -214,11 +219,11 @@ internal sealed partial class RunHistory(
     // Informs the job's waiters. Unless the job can be requeued, also drops what it kept for its next attempt.
     private void ReportFinishedJob(long seq, TargetStatus status)
     {
-        queues.Waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), status);
+        waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), status);
         if (status != TargetStatus.Failed)
         {
-            queues.Waits.Remove(seq);
-            queues.SavedStates.Remove(seq);
+            waits.Remove(seq);
+            savedStates.Remove(seq);
         }
     }
 }

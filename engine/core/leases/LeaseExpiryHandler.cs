@@ -8,6 +8,7 @@ internal sealed class LeaseExpiryHandler(
     RunTable runs,
     QueueTable queues,
     LeaseTable leases,
+    SavedStateTable savedStates,
     RunTransitions transitions,
     RunLookup lookup) : ITimedPart
 {
@@ -115,7 +116,7 @@ internal sealed class LeaseExpiryHandler(
         {
             transitions.FinishRun(slot, RunState.Unknown, default, AttemptOutcome.Released);
         }
-        else if (queues.SavedStates.HasSavedInLease(in row))
+        else if (savedStates.HasSavedInLease(in row))
         {
             // The run has made progress, so deployments can interrupt it any number of times.
             transitions.ReleaseAndRefundAttempt(slot, AttemptOutcome.Released, isCounted: false);

@@ -6,13 +6,14 @@ public sealed class KeyQueries
     private readonly RunTable _runs;
     private readonly QueueTable _queues;
     private readonly ReadyRuns _readyRuns;
+    private readonly KeySettingsTable _keySettings;
 
-    internal KeyQueries(RunTable runs, QueueTable queues, ReadyRuns ready) =>
-        (_runs, _queues, _readyRuns) = (runs, queues, ready);
+    internal KeyQueries(RunTable runs, QueueTable queues, ReadyRuns ready, KeySettingsTable keySettings) =>
+        (_runs, _queues, _readyRuns, _keySettings) = (runs, queues, ready, keySettings);
 
     /// <summary>Describes any key. The empty key stands for jobs without a key, which have no settings.</summary>
     public KeyView Get(uint queue, string key) => CreateView(
-        _queues[queue], key.Length == 0 ? KeySettingsRow.Empty : _queues.KeySettings.Get(_queues[queue], key));
+        _queues[queue], key.Length == 0 ? KeySettingsRow.Empty : _keySettings.Get(_queues[queue], key));
 
     /// <summary>Lists the keys that have an override or a pause, in ordinal order.</summary>
     /// <param name="queue">The queue.</param>
@@ -26,7 +27,7 @@ public sealed class KeyQueries
     public PauseView[] GetQueuePauses(uint queue)
     {
         var state = _queues[queue];
-        var row = _queues.KeySettings.Get(state, "");
+        var row = _keySettings.Get(state, "");
         if (!state.IsPausedByOperator)
         {
             return row.Pauses;
@@ -46,7 +47,7 @@ public sealed class KeyQueries
 
     /// <summary>Whether a key has reached a limit that its override sets.</summary>
     public bool IsHeldByOverride(uint queue, string key) =>
-        _readyRuns.IsHeldByOverride(_queues[queue], _queues.KeySettings.Get(_queues[queue], key));
+        _readyRuns.IsHeldByOverride(_queues[queue], _keySettings.Get(_queues[queue], key));
 
     /// <summary>The number of keys that count toward <see cref="NamespaceLimits.KeyOverrides"/>.</summary>
     public long CountOverrides(string ns) => _queues.TryFindNamespace(ns, out var state) ? state.KeyOverrideCount : 0;

@@ -7,8 +7,10 @@ public sealed class NamespaceQueries
 {
     private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
+    private readonly VersionTable _keyVersions;
 
-    internal NamespaceQueries(ApplyContext entry, QueueTable queues) => (_applyContext, _queues) = (entry, queues);
+    internal NamespaceQueries(ApplyContext entry, QueueTable queues, VersionTable keyVersions) =>
+        (_applyContext, _queues, _keyVersions) = (entry, queues, keyVersions);
 
     /// <summary>The names of all namespaces, in order.</summary>
     public IReadOnlyList<string> Names => [.. _queues.Namespaces.Select(static ns => ns.Name)];
@@ -41,13 +43,12 @@ public sealed class NamespaceQueries
     /// <summary>Whether an owner's version of a unique key is retained.</summary>
     public bool HasKeyVersion(string ns, ReadOnlySpan<byte> key, long owner) =>
         _queues.TryFindNamespace(ns, out var namespaceState)
-        && !_queues.KeyVersions.NeedsNewRow(_queues.KeyVersions.CreateKeyStamp(namespaceState, key, version: 1, owner));
+        && !_keyVersions.NeedsNewRow(_keyVersions.CreateKeyStamp(namespaceState, key, version: 1, owner));
 
     /// <summary>Whether an owner's version of a schedule name is retained.</summary>
     public bool HasScheduleVersion(string ns, ReadOnlySpan<byte> name, long owner) =>
         _queues.TryFindNamespace(ns, out var namespaceState)
-        && !_queues.KeyVersions.NeedsNewRow(
-            _queues.KeyVersions.CreateScheduleStamp(namespaceState, name, version: 1, owner));
+        && !_keyVersions.NeedsNewRow(_keyVersions.CreateScheduleStamp(namespaceState, name, version: 1, owner));
 
     public string GetName(uint number) => _queues.GetNamespace(number).Name;
 

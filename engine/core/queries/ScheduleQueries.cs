@@ -9,14 +9,15 @@ public sealed class ScheduleQueries
     private readonly QueueTable _queues;
     private readonly ScheduleTable _schedules;
     private readonly ScheduleRuns _scheduleRuns;
+    private readonly ScheduleChangeLog _changeLog;
     private readonly AppBuildTable _appBuilds;
     private readonly ScheduleHandler _handler;
 
     internal ScheduleQueries(
-        ApplyContext entry, QueueTable queues, ScheduleTable schedules, ScheduleRuns runs, AppBuildTable builds,
-        ScheduleHandler handler) =>
-        (_applyContext, _queues, _schedules, _scheduleRuns, _appBuilds, _handler) =
-            (entry, queues, schedules, runs, builds, handler);
+        ApplyContext entry, QueueTable queues, ScheduleTable schedules, ScheduleRuns runs, ScheduleChangeLog changeLog,
+        AppBuildTable builds, ScheduleHandler handler) =>
+        (_applyContext, _queues, _schedules, _scheduleRuns, _changeLog, _appBuilds, _handler) =
+            (entry, queues, schedules, runs, changeLog, builds, handler);
 
     public ScheduleView? Find(uint ns, ReadOnlySpan<byte> name) =>
         _schedules.TryGetSlotByName(ns, name, out var slot) ? CreateView(slot) : null;
@@ -121,7 +122,7 @@ public sealed class ScheduleQueries
     public long[] ListChangeSeqs(uint ns, ReadOnlySpan<byte> name)
     {
         var number = JobIds.ComputeKeyHash(_applyContext.HashKey, ns, name);
-        var seqs = _schedules.ChangeLog.ListChangeSeqs(number);
+        var seqs = _changeLog.ListChangeSeqs(number);
         if (_schedules.TryGetSlotByName(number, out var slot))
         {
             seqs.Add(_schedules.PeekRow(slot).Revision);
@@ -135,13 +136,12 @@ public sealed class ScheduleQueries
     /// the exclusion set are ignored.
     /// </summary>
     public bool WasPausedOrResumedAfter(uint ns, ReadOnlySpan<byte> name, long change, IReadOnlySet<long> except) =>
-        _schedules.ChangeLog.HasPauseOrResumeAfter(
-            JobIds.ComputeKeyHash(_applyContext.HashKey, ns, name), change, except);
+        _changeLog.HasPauseOrResumeAfter(JobIds.ComputeKeyHash(_applyContext.HashKey, ns, name), change, except);
 
     /// <inheritdoc cref="ScheduleChangeLog.ListChanges"/>
     public ChangeCursor? ListChanges(
         uint ns, ChangeCursor from, int maxScanned, int maxListed, List<ChangeCursor> into) =>
-        _schedules.ChangeLog.ListChanges(ns, from, maxScanned, maxListed, into);
+        _changeLog.ListChanges(ns, from, maxScanned, maxListed, into);
 
     /// <summary>
     /// A schedule's recent daily stats, oldest first. Older days are in the store: <see cref="PeriodOwner.Schedule"/>.

@@ -9,7 +9,8 @@ internal sealed class QueueCommands(
     AppBuildTable builds,
     BatchTable batches,
     TokenTable tokens,
-    ClusterSettings settings)
+    ClusterSettings settings,
+    KeySettingsTable keySettings)
 {
     public Result Put(PutNamespace put)
     {
@@ -211,7 +212,7 @@ internal sealed class QueueCommands(
         var change = pause.IsPaused
             ? new PauseView(PauseSource.Operator, long.MaxValue, pause.Note.Length > 0 ? pause.Note : queue.PauseNote)
             : PauseView.None(PauseSource.Operator);
-        ready.SetPause(queue, queues.KeySettings.Get(queue, ""), change);
+        ready.SetPause(queue, keySettings.Get(queue, ""), change);
         return Result.FromCode(ResultCode.Done);
     }
 }

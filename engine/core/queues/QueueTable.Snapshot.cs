@@ -19,11 +19,11 @@ internal sealed partial class QueueTable : ISnapshotPart
         _namespaceStats.SerializeFields(ref fields);
         if (entry.FeatureLevel >= FeatureLevels.Version1)
         {
-            SerializeKeySettings(ref fields);
+            SerializeKeySettingLimits(ref fields);
         }
     }
 
-    private void SerializeKeySettings(ref SnapshotFields fields)
+    private void SerializeKeySettingLimits(ref SnapshotFields fields)
     {
         foreach (var ns in _namespaces)
         {
@@ -36,7 +36,6 @@ internal sealed partial class QueueTable : ISnapshotPart
             (Number: 0U, MaxHandlerPauseMs: 0L),
             static (ref fields, item) => (fields.Serialize(item.Number), fields.Serialize(item.MaxHandlerPauseMs)),
             item => this[item.Number].MaxHandlerPauseMs = item.MaxHandlerPauseMs);
-        KeySettings.SerializeFields(ref fields);
     }
 
     private NamespaceState SerializeNamespace(ref SnapshotFields fields, NamespaceState ns)

@@ -16,17 +16,6 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
     // The longest retention that any queue has ever had.
     private int _longestRetentionHours = Limits.DefaultFailureRetentionHours;
 
-    /// <summary>The versions of the namespaces' unique keys and schedule names.</summary>
-    public VersionTable KeyVersions => field ??= new VersionTable(entry, this);
-
-    public KeySettingsTable KeySettings => field ??= new KeySettingsTable(entry, this);
-
-    public WaitTable Waits => field ??= new WaitTable(entry, this);
-
-    public PinTable Pins => field ??= new PinTable(entry, this);
-
-    public SavedStateTable SavedStates => field ??= new SavedStateTable(entry, this);
-
     public int Count => _queues.Count;
 
     /// <summary>All queues by number, including deleted queues.</summary>
@@ -164,7 +153,6 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
         _rows.Dispose();
         _queueStats.Dispose();
         _namespaceStats.Dispose();
-        KeyVersions.Dispose();
     }
 
     private void AddToIndexes(QueueState queue)

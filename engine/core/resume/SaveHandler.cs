@@ -10,6 +10,8 @@ internal sealed class SaveHandler(
     QueueTable queues,
     ReadyRuns ready,
     BatchTable batches,
+    WaitTable waits,
+    SavedStateTable savedStates,
     RunTransitions transitions,
     RunLookup lookup)
 {
@@ -32,7 +34,7 @@ internal sealed class SaveHandler(
             return Result.FromCode(ResultCode.SingleAttempt);
         }
 
-        var row = queues.SavedStates.Find(run.Seq)
+        var row = savedStates.Find(run.Seq)
             ?? new SavedStateView(run.Seq, queues[run.QueueId].NamespaceNumber);
         if (row.SaveToken == save.Lease.Token && save.Number <= row.SaveNumber)
         {
@@ -68,7 +70,7 @@ internal sealed class SaveHandler(
     // A suspension ends its lease, so a retry after a lost response finds no lease.
     private bool IsRepeatedSuspension(SaveState save) =>
         save.Suspension is not null
-        && queues.SavedStates.Find(save.Lease.Seq) is { SuspendToken.IsNone: false } row
+        && savedStates.Find(save.Lease.Seq) is { SuspendToken.IsNone: false } row
         && row.SuspendToken == save.Lease.Token
         && row.SaveNumber == save.Number;
 
@@ -109,9 +111,9 @@ internal sealed class SaveHandler(
     // The first save reserves the maximum size, so that a later save never fails on the quota.
     private ResultCode CheckCapacity(SavedStateView row, TargetView[] targets)
     {
-        var addedBytes = Limits.MaxSavedStateBytes - row.QuotaBytes + queues.Waits.GetQuotaBytes(targets);
-        return !queues.SavedStates.HasCapacityFor(row.RunSeq, row.NamespaceNumber) ? ResultCode.TooManySavedStates
-            : !queues.Waits.HasCapacityFor(row.NamespaceNumber, targets) ? ResultCode.TooManyWaitReferences
+        var addedBytes = Limits.MaxSavedStateBytes - row.QuotaBytes + waits.GetQuotaBytes(targets);
+        return !savedStates.HasCapacityFor(row.RunSeq, row.NamespaceNumber) ? ResultCode.TooManySavedStates
+            : !waits.HasCapacityFor(row.NamespaceNumber, targets) ? ResultCode.TooManyWaitReferences
             : addedBytes > 0 ? queues.GetNamespace(row.NamespaceNumber).CheckByteQuota(addedBytes)
             : ResultCode.Done;
     }
@@ -119,7 +121,7 @@ internal sealed class SaveHandler(
     private void Store(SavedStateView row, SaveState save)
     {
         var suspends = save.Suspension is not null;
-        queues.SavedStates.Put(row with
+        savedStates.Put(row with
         {
             HasState = true,
             State = save.State.ToArray(),
@@ -141,7 +143,7 @@ internal sealed class SaveHandler(
         }
 
         // The wait comes first, because the transition cancels a run whose unique key was taken, and removes its waits.
-        queues.Waits.Add(runs[slot].Seq, ns, WaitKind.Suspension, targets, entry.SteadyMs + suspension.MinMs);
+        waits.Add(runs[slot].Seq, ns, WaitKind.Suspension, targets, entry.SteadyMs + suspension.MinMs);
         transitions.Suspend(slot, suspension.TimeoutMs);
     }
 }

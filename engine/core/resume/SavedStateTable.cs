@@ -6,7 +6,8 @@ namespace Sched.Engine;
 /// A row for each run that has saved state or submitted children. The row stays while the run can run again: while it
 /// is live, or dead and retained.
 /// </summary>
-internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues)
+internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, WaitTable waits, PinTable pins)
+    : ISnapshotPart
 {
     // Immutable, so that a snapshot copies nothing.
     private ImmutableSortedDictionary<long, SavedStateView> _rowsBySeq =
@@ -38,7 +39,7 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues)
     {
         var row = Find(parent) ?? new SavedStateView(parent, ns);
         Put(row with { ChildCount = row.ChildCount + 1 });
-        queues.Pins.Add(parent, GetPinGroup(row), ns, child);
+        pins.Add(parent, GetPinGroup(row), ns, child);
     }
 
     /// <summary>Adds or replaces a run's row. It must not refer to the log entry's buffer.</summary>
@@ -80,7 +81,7 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues)
         }
 
         UnpinChildren(row);
-        queues.Waits.RemoveSuspension(seq);
+        waits.RemoveSuspension(seq);
         Put(new SavedStateView(seq, row.NamespaceNumber)
         {
             Generation = Math.Min(row.Generation, int.MaxValue - 1) + 1,
@@ -117,7 +118,7 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues)
     {
         if (row.ChildCount > 0)
         {
-            queues.Pins.Release(row.RunSeq, GetPinGroup(row));
+            pins.Release(row.RunSeq, GetPinGroup(row));
         }
     }
 

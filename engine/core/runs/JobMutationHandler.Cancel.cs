@@ -18,7 +18,7 @@ internal sealed partial class JobMutationHandler
             // Cancelling a run that has opened a batch cancels the batch, which drops its follow-ups.
             results[i] = !lookup.TryFindById(ns.Number, cancel.Jobs[i].Id.Span, out var seq)
                 ? new ItemResult(ResultCode.JobNotFound)
-                : IsForbiddenToChangeJob(seq) && history.Batches.FindByScheduleRun(seq) is null
+                : IsForbiddenToChangeJob(seq) && batches.FindByScheduleRun(seq) is null
                     ? new ItemResult(ResultCode.CommandRoleRequired)
                 : Cancel(seq, cancel.Force);
         }
@@ -38,8 +38,8 @@ internal sealed partial class JobMutationHandler
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        var version = queues.KeyVersions.CreateKeyStamp(ns, cancel.Key.Span, cancel.Version, cancel.Owner);
-        if (queues.KeyVersions.IsSuperseded(in version))
+        var version = keyVersions.CreateKeyStamp(ns, cancel.Key.Span, cancel.Version, cancel.Owner);
+        if (keyVersions.IsSuperseded(in version))
         {
             return Result.FromCode(ResultCode.Superseded);
         }
@@ -56,22 +56,22 @@ internal sealed partial class JobMutationHandler
         }
 
         var capacity = isHeld
-            ? queues.KeyVersions.CheckRowQuota(ns, in version, isRemoval: true)
-            : queues.KeyVersions.CheckQuotas(ns, in version);
+            ? keyVersions.CheckRowQuota(ns, in version, isRemoval: true)
+            : keyVersions.CheckQuotas(ns, in version);
         if (capacity != ResultCode.Done)
         {
             return Result.FromCode(capacity);
         }
 
         // From here on the command cannot fail.
-        queues.KeyVersions.RecordVersion(ns, in version, isSubmission: !isHeld);
+        keyVersions.RecordVersion(ns, in version, isSubmission: !isHeld);
         return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder, cancel.Owner) : [], []);
     }
 
     public ItemResult Cancel(long seq, bool isForced)
     {
         // Cancelling a run also cancels the jobs that it added to its batch.
-        var batch = history.Batches.FindByScheduleRun(seq);
+        var batch = batches.FindByScheduleRun(seq);
         var hasLiveBatchJobs = batch is { LiveJobCount: > 0 };
         if (hasLiveBatchJobs)
         {

@@ -8,6 +8,11 @@ internal sealed partial class JobMutationHandler(
     RunTable runs,
     QueueTable queues,
     RunHistory history,
+    BatchTable batches,
+    VersionTable keyVersions,
+    WaitTable waits,
+    PinTable pins,
+    SavedStateTable savedStates,
     RunTransitions transitions,
     RunLookup lookup,
     UniqueKeys uniqueKeys,
@@ -40,7 +45,7 @@ internal sealed partial class JobMutationHandler(
         for (var i = 0; i < results.Length; i++)
         {
             if (lookup.TryFindById(ns.Number, jobs[i].Id.Span, out var seq)
-                && (lookup.TryGetResult(seq, out _) || (includesPinned && queues.Pins.IsPinned(seq))))
+                && (lookup.TryGetResult(seq, out _) || (includesPinned && pins.IsPinned(seq))))
             {
                 var code = IsForbiddenToChangeJob(seq) ? ResultCode.CommandRoleRequired : mutate(ns, seq);
                 var exists = lookup.TryGetReservedResult(seq, out var result);
@@ -68,18 +73,18 @@ internal sealed partial class JobMutationHandler(
             return Requeue(seq, dueMs, isDelay: true, allowDuplicateRun, startsOver);
         }
 
-        if (IsLeased(seq) || (startsOver && queues.Waits.FindSuspension(seq) is { HasEnded: false }))
+        if (IsLeased(seq) || (startsOver && waits.FindSuspension(seq) is { HasEnded: false }))
         {
             return ResultCode.InvalidState;
         }
 
-        var discardsState = startsOver && queues.SavedStates.Find(seq) is { HasState: true } or { ChildCount: > 0 };
+        var discardsState = startsOver && savedStates.Find(seq) is { HasState: true } or { ChildCount: > 0 };
         if (runs.TryGetSlot(seq, out var slot) && (runs[slot].FailureId > 0 || discardsState))
         {
             transitions.DequeueRun(slot);
             transitions.ClearFailure(slot);
             runs.RateLimitedRuns.Remove(seq);
-            queues.SavedStates.OnRequeued(seq, startsOver);
+            savedStates.OnRequeued(seq, startsOver);
             ref var changed = ref runs.EditRow(slot);
             changed.AttemptCount = changed.UnchargedReleaseCount = changed.UnsupportedAckCount = 0;
 
@@ -174,7 +179,7 @@ internal sealed partial class JobMutationHandler(
     }
 
     private bool IsForbiddenToChangeJob(long seq) =>
-        entry.CommandRestrictions.ForbidsChangingBatch(history.Batches.FindByJob(seq));
+        entry.CommandRestrictions.ForbidsChangingBatch(batches.FindByJob(seq));
 
     private bool IsLeased(long seq) => runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased;
 
@@ -261,8 +266,8 @@ internal sealed partial class JobMutationHandler(
         }
 
         // From here on the requeue cannot fail.
-        queues.SavedStates.OnRequeued(seq, startsOver);
-        queues.Waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), TargetStatus.Pending);
+        savedStates.OnRequeued(seq, startsOver);
+        waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), TargetStatus.Pending);
         var slot = Requeue(in job, in outcome, queue, dueMs, policy);
         runs.EditRow(slot).DueClockEra = GetDueClockEra(dueMs, isDelay);
         return ResultCode.Done;

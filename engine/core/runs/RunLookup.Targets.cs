@@ -30,7 +30,7 @@ internal sealed partial class RunLookup
                 return ResultCode.TargetNotFound;
             }
 
-            var batch = target.IsBatch ? history.Batches.Index.Find(target.Seq) : null;
+            var batch = target.IsBatch ? batches.Index.Find(target.Seq) : null;
             if (batch is { Stage: BatchStage.Open })
             {
                 return ResultCode.BatchOpen;

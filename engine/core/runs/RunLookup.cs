@@ -13,7 +13,9 @@ internal sealed partial class RunLookup(
     QueueTable queues,
     LeaseTable leases,
     RunHistory history,
-    ClockRewinder clockRewinder)
+    ClockRewinder clockRewinder,
+    BatchTable batches,
+    WaitTable waits)
 {
     /// <summary>
     /// Resolves a client's job ID to a sequence number. May succeed even if the job is already past its retention.
@@ -250,8 +252,7 @@ internal sealed partial class RunLookup(
             FailedAtMs = RunTable.GetFailureTimeMs(row.FailureId),
             MayHaveRunTwice = row.MayHaveRunTwice,
             LostWorkerCount = row.LostWorkerCount,
-            IsSuspended =
-                row.State == RunState.Scheduled && queues.Waits.FindSuspension(row.Seq) is { HasEnded: false },
+            IsSuspended = row.State == RunState.Scheduled && waits.FindSuspension(row.Seq) is { HasEnded: false },
             BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover)
                 && takeover.NewerMustWait
                 ? takeover.OlderRunSeq

@@ -164,5 +164,5 @@ internal sealed partial class RunTransitions
 
     private bool ExceedsMaxAge(in RunRow row, RunPolicy policy, long waitMs) =>
         policy.MaxAgeMs > 0
-        && entry.ClockMs + waitMs > queues.Waits.GetAgeStartMs(row.Seq, row.FirstDueMs) + policy.MaxAgeMs;
+        && entry.ClockMs + waitMs > waits.GetAgeStartMs(row.Seq, row.FirstDueMs) + policy.MaxAgeMs;
 }

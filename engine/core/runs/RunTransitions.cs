@@ -11,7 +11,10 @@ internal sealed partial class RunTransitions(
     ReadyRuns ready,
     LeaseTable leases,
     RunHistory history,
-    ScheduleRuns scheduleRuns)
+    ScheduleRuns scheduleRuns,
+    BatchTable batches,
+    KeySettingsTable keySettings,
+    WaitTable waits)
 {
     /// <summary>
     /// Marks a run as live. For a plain run this only sets a bit. Other runs also get a row for the options that do not
@@ -42,7 +45,7 @@ internal sealed partial class RunTransitions(
         MarkLive(row.RunSeq, row.Options.OriginalQueueId, row.Options.SizeBytesLog2);
         var slot = runs.AddOptionRow(in row);
         ready.MarkHeadStarted(row.RunSeq);
-        if (history.Batches.FindByScheduleRun(row.RunSeq) is { ScheduleRun.IsCountedAsLive: true } batch)
+        if (batches.FindByScheduleRun(row.RunSeq) is { ScheduleRun.IsCountedAsLive: true } batch)
         {
             batch.ScheduleRun.IsCountedAsLive = false;
         }
@@ -58,7 +61,7 @@ internal sealed partial class RunTransitions(
     public void LetFollowUpBypassBlocker(QueueState queue, long seq, FollowUp followUp)
     {
         var blocking = ready.FindBlockingRun(queue, seq);
-        var parent = followUp.IsForBatch ? history.Batches.FindByJob(blocking)?.Number : blocking;
+        var parent = followUp.IsForBatch ? batches.FindByJob(blocking)?.Number : blocking;
         if (blocking != 0 && parent == followUp.ParentSeq && !followUp.IsOnSuccess)
         {
             ready.LetFollowUpBypass(seq, blocking);
@@ -304,7 +307,7 @@ internal sealed partial class RunTransitions(
             sizeClass = runs.OptionRows.GetReadOnly(optionSlot).Options.SizeBytesLog2;
             var schedule = runs.OptionRows.GetReadOnly(optionSlot).ScheduleId;
             runs.RemoveOptionRow(optionSlot);
-            if (history.Batches.FindByScheduleRun(seq) is { } batch)
+            if (batches.FindByScheduleRun(seq) is { } batch)
             {
                 batch.ScheduleRun.IsCountedAsLive = schedule != 0;
             }

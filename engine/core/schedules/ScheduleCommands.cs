@@ -81,7 +81,7 @@ public sealed record ClaimScheduleSet(string Namespace, string Set, string Build
     /// <summary>Opaque state that the server stores with the set. If empty, the stored state is kept.</summary>
     public long[] State { get; init; } = [];
 
-    internal override Result Apply(JobEngine engine) => engine.AppBuildTable.ClaimSet(this);
+    internal override Result Apply(JobEngine engine) => engine.State.AppBuilds.ClaimSet(this);
 }
 
 /// <summary>
@@ -119,7 +119,7 @@ public sealed record InstallTimeZoneData(string Version, ReadOnlyMemory<byte> Da
         return this with { Data = Data[range], Part = whole with { Start = whole.Start + range.Start.Value } };
     }
 
-    internal override Result Apply(JobEngine engine) => engine.ZoneTable.Install(this);
+    internal override Result Apply(JobEngine engine) => engine.State.TimeZones.Install(this);
 
     internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeZoneData();
 

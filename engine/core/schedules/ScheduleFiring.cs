@@ -14,6 +14,7 @@ internal sealed class ScheduleFiring(
     ReadyRuns ready,
     RunHistory history,
     ScheduleTable schedules,
+    BatchTable batches,
     RunTransitions transitions) : ITimedPart
 {
     // A fixed overhead charged per record, so that a log entry's byte budget also limits the number of small records.
@@ -190,7 +191,7 @@ internal sealed class ScheduleFiring(
     /// <summary>Cancels a schedule run and its batch. Unless forced, running jobs are only asked to stop.</summary>
     public void CancelRun(long seq, bool isForced)
     {
-        if (history.Batches.FindByScheduleRun(seq) is { } batch)
+        if (batches.FindByScheduleRun(seq) is { } batch)
         {
             history.CancelBatch(batch, isForced);
         }

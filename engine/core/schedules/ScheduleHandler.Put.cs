@@ -49,13 +49,12 @@ internal sealed partial class ScheduleHandler
         // A definition that does not grow needs no bytes, not even for its version, so a full namespace can shrink it.
         var growth = GetByteGrowth(ns, in spec);
         var needsBytes = !isKnown || growth > 0;
-        var bytes = addedBytes + growth
-            + (queues.KeyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
-        var versionCapacity = queues.KeyVersions.CheckQuotas(ns, in version, needsBytes);
+        var bytes = addedBytes + growth + (keyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
+        var versionCapacity = keyVersions.CheckQuotas(ns, in version, needsBytes);
         var hasCapacity = spec.Job.Spec.Policy is not { } requested
             || runs.Policies.HasCapacityFor(ns.Number, requested);
         return new ItemResult(
-            queues.KeyVersions.IsSuperseded(in version) ? ResultCode.Superseded
+            keyVersions.IsSuperseded(in version) ? ResultCode.Superseded
             : versionCapacity != ResultCode.Done ? versionCapacity
             : isKnown && schedules[slot].ContentHash == spec.Job.ContentHash ? ResultCode.Duplicate
             : spec.Revision != 0 && spec.Revision != (isKnown ? revision : -1) ? ResultCode.RevisionConflict
@@ -79,7 +78,7 @@ internal sealed partial class ScheduleHandler
         JobIds.ComputeKeyHash(entry.HashKey, ns.Number, spec.Name.Span);
 
     private VersionStamp GetVersionStamp(NamespaceState ns, in ScheduleSpec spec) =>
-        queues.KeyVersions.CreateScheduleStamp(ns, spec.Name.Span, spec.Version, spec.VersionOwner);
+        keyVersions.CreateScheduleStamp(ns, spec.Name.Span, spec.Version, spec.VersionOwner);
 
     private ItemResult Put(NamespaceState ns, in ScheduleSpec spec, string queueName, ChangeAuthor author)
     {
@@ -95,7 +94,7 @@ internal sealed partial class ScheduleHandler
             return result;
         }
 
-        queues.KeyVersions.RecordVersion(ns, GetVersionStamp(ns, in spec), isSubmission: true);
+        keyVersions.RecordVersion(ns, GetVersionStamp(ns, in spec), isSubmission: true);
 
         // An unfinished delete has paused the schedule. If this put supersedes it, nothing else would end the pause.
         if (schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot) && schedules[slot].IsDeleting)
@@ -183,7 +182,7 @@ internal sealed partial class ScheduleHandler
 
         if (!row.IsBackfill)
         {
-            schedules.ChangeLog.AddRevision(in row, queue.NamespaceNumber, revision);
+            changeLog.AddRevision(in row, queue.NamespaceNumber, revision);
         }
         else if (row.Revision != 0)
         {

@@ -12,6 +12,9 @@ internal sealed partial class ScheduleHandler(
     RunHistory history,
     ScheduleTable schedules,
     ScheduleRuns scheduleRuns,
+    BatchTable batches,
+    ScheduleChangeLog changeLog,
+    VersionTable keyVersions,
     ScheduleFiring firing)
 {
     public Result ApplyChange(ChangeSchedules change)
@@ -38,8 +41,8 @@ internal sealed partial class ScheduleHandler(
     private ItemResult ApplyChange(
         NamespaceState ns, ReadOnlySpan<byte> name, long versionNumber, ChangeSchedules change)
     {
-        var version = queues.KeyVersions.CreateScheduleStamp(ns, name, versionNumber, change.VersionOwner);
-        if (queues.KeyVersions.IsSuperseded(in version))
+        var version = keyVersions.CreateScheduleStamp(ns, name, versionNumber, change.VersionOwner);
+        if (keyVersions.IsSuperseded(in version))
         {
             return new ItemResult(ResultCode.Superseded);
         }
@@ -51,8 +54,8 @@ internal sealed partial class ScheduleHandler(
         }
 
         var capacity = isKnown
-            ? queues.KeyVersions.CheckRowQuota(ns, in version, isRemoval: true)
-            : queues.KeyVersions.CheckQuotas(ns, in version);
+            ? keyVersions.CheckRowQuota(ns, in version, isRemoval: true)
+            : keyVersions.CheckQuotas(ns, in version);
         if (capacity != ResultCode.Done)
         {
             return new ItemResult(capacity);
@@ -64,7 +67,7 @@ internal sealed partial class ScheduleHandler(
             : new ItemResult(version.IsNone ? ResultCode.ScheduleNotFound : ResultCode.Done);
         if (result.Code == ResultCode.Done)
         {
-            queues.KeyVersions.RecordVersion(ns, in version, isSubmission: !isKnown);
+            keyVersions.RecordVersion(ns, in version, isSubmission: !isKnown);
         }
 
         return result;
@@ -185,7 +188,7 @@ internal sealed partial class ScheduleHandler(
     private void CancelOrDetachRun(int schedule, long run, bool isCancelled)
     {
         entry.SpendWorkUnits(1);
-        var hasBatch = history.Batches.FindByScheduleRun(run) is not null;
+        var hasBatch = batches.FindByScheduleRun(run) is not null;
         if (isCancelled || !(hasBatch || (runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased)))
         {
             firing.CancelRun(run, isForced: false);

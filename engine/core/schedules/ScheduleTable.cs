@@ -15,6 +15,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     private readonly RunTable _runs;
     private readonly QueueTable _queues;
     private readonly RunHistory _runHistory;
+    private readonly ScheduleChangeLog _changeLog;
     private readonly PagedTable<ScheduleRow> _rows = new();
     private readonly SeqIndex _slotById = new();
     private readonly SeqIndex _slotByNameHash = new();
@@ -26,7 +27,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         ApplyContext entry, EntryRecordCache reads, ChunkPool pool, RunTable runs, QueueTable queues,
         RunHistory history, ScheduleChangeLog changes)
     {
-        (_applyContext, _runs, _queues, _runHistory, ChangeLog) = (entry, runs, queues, history, changes);
+        (_applyContext, _runs, _queues, _runHistory, _changeLog) = (entry, runs, queues, history, changes);
         Timers = new ScheduleTimers(pool, runs);
         History = new ScheduleHistory(entry, reads);
         WaitingOccurrences = new WaitingOccurrences(entry, runs, history, Timers, History);
@@ -41,9 +42,6 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public FiredRanges FiredRanges { get; }
     public CalendarTable Calendars { get; } = new();
     public OrphanRuns OrphanRuns { get; } = new();
-
-    /// <summary>The log of changes that can be undone. Changes to backfills are not logged.</summary>
-    public ScheduleChangeLog ChangeLog { get; }
 
     public int Count => _rows.Count;
     public int SlotCount => _rows.SlotCount;
@@ -85,7 +83,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         row.PausedUntilMs = long.MinValue;
         row.Terms.PolicyIndex = row.HistorySlot = -1;
         row.UnplannedListIndex = -1;
-        row.NewestOutcomeSeq = ChangeLog.GetNewestOutcomeSeq(nameHash);
+        row.NewestOutcomeSeq = _changeLog.GetNewestOutcomeSeq(nameHash);
         _slotById.Add(seq, slot);
         _slotByNameHash.Add(nameHash, slot);
         if (_applyContext.RequestTimeMs > _applyContext.ClockMs && !row.IsBackfill)
@@ -157,7 +155,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     {
         ref readonly var row = ref _rows.GetReadOnly(slot);
         var wasPaused = kind == ScheduleChangeKind.Delete ? !row.IsDeleting : kind == ScheduleChangeKind.Resume;
-        return row.IsBackfill ? 0 : ChangeLog.WriteChange(in row, kind, author, wasPaused, note);
+        return row.IsBackfill ? 0 : _changeLog.WriteChange(in row, kind, author, wasPaused, note);
     }
 
     /// <summary>Whether a schedule's next armed occurrence, or a waiting occurrence, is due at this time.</summary>

@@ -12,16 +12,16 @@ public sealed class EngineSnapshot
     private readonly List<IPinned> _pinnedTables;
     private readonly SnapshotPieces[] _piecesBySection;
 
-    /// <param name="partOf">Returns the engine component for a section.</param>
+    /// <param name="state">The state to capture.</param>
     /// <param name="pinned">Receives the tables that must be unpinned after the last use of the snapshot.</param>
-    internal EngineSnapshot(Func<EngineSection, ISnapshotPart> partOf, List<IPinned> pinned)
+    internal EngineSnapshot(EngineState state, List<IPinned> pinned)
     {
         _pinnedTables = pinned;
         _piecesBySection = Array.ConvertAll(Sections, section =>
         {
             var pieces = new SnapshotPieces();
             var fields = new SnapshotFields(pieces, pinned);
-            partOf(section).SerializeFields(ref fields);
+            state.SerializeSection(section, ref fields);
             return pieces;
         });
     }

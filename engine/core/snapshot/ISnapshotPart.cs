@@ -1,6 +1,6 @@
 namespace Sched.Engine;
 
-/// <summary>An engine component with its own snapshot section.</summary>
+/// <summary>A table that <see cref="EngineState"/> lists in a snapshot section.</summary>
 internal interface ISnapshotPart
 {
     /// <summary>Writes or reads all fields in a fixed order. Only a new engine may read a snapshot.</summary>

@@ -9,6 +9,8 @@ internal sealed class RunFactory(
     RunTable runs,
     QueueTable queues,
     ReadyRuns ready,
+    WaitTable waits,
+    SavedStateTable savedStates,
     RunTransitions transitions,
     UniqueKeys uniqueKeys,
     JobMutationHandler mutations)
@@ -53,12 +55,12 @@ internal sealed class RunFactory(
         // Start the wait before any other job changes, so that it misses no change of a parent's status.
         if (request.Parents is { Kind: var kind })
         {
-            queues.Waits.Add(job.Seq, queue.NamespaceNumber, kind, parents);
+            waits.Add(job.Seq, queue.NamespaceNumber, kind, parents);
         }
 
         if (request.ChildOf is { } lease)
         {
-            queues.SavedStates.AddChild(lease.Seq, queue.NamespaceNumber, job.Seq);
+            savedStates.AddChild(lease.Seq, queue.NamespaceNumber, job.Seq);
         }
 
         if (claim.ReplacedJobSeq > 0)
@@ -137,7 +139,7 @@ internal sealed class RunFactory(
             transitions.LetFollowUpBypassBlocker(queue, job.Seq, follows);
         }
 
-        var isHeld = !ticket.IsPlain && queues.Waits.IsHeld(job.Seq);
+        var isHeld = !ticket.IsPlain && waits.IsHeld(job.Seq);
         if (isHeld && job.DueMs > entry.RequestTimeMs)
         {
             // With a row, the run can be cancelled without reading its record.

@@ -22,20 +22,20 @@ internal sealed partial class SubmitHandler
         }
 
         var ownBatch = new WaitTarget(batch.Number, IsBatch: true);
-        return HasTarget(parents, ownBatch) || queues.Waits.IsAwaited(ownBatch)
+        return HasTarget(parents, ownBatch) || waits.IsAwaited(ownBatch)
             ? ResultCode.WaitCycle
             : ResultCode.Done;
     }
 
     private long GetWaitQuotaBytes(in NewJob request, TargetView[] parents) =>
-        (parents.Length > 0 ? queues.Waits.GetQuotaBytes(parents) : 0)
+        (parents.Length > 0 ? waits.GetQuotaBytes(parents) : 0)
         + (request.ChildOf is null ? 0 : Limits.MaxResultBytes);
 
     private ResultCode CheckParentRules(uint ns, in NewJob request, in UniqueKeyClaim claim, TargetView[] parents) =>
         MayTakeKeyFromAncestor(in request, in claim) ? ResultCode.WaitCycle
-        : !queues.Waits.HasCapacityFor(ns, parents, addsChild: request.ChildOf is not null)
+        : !waits.HasCapacityFor(ns, parents, addsChild: request.ChildOf is not null)
             ? ResultCode.TooManyWaitReferences
-        : request.ChildOf is { } lease ? queues.SavedStates.CheckChild(lease.Seq, ns)
+        : request.ChildOf is { } lease ? savedStates.CheckChild(lease.Seq, ns)
         : ResultCode.Done;
 
     // A search for a dependent's ancestors would be unbounded, so any awaited job counts as one, unless it has released
@@ -49,13 +49,13 @@ internal sealed partial class SubmitHandler
     private bool IsParent(in NewJob request, long seq) => seq > 0
         && (request.ChildOf?.Seq == seq
             || HasTarget(request.Parents, new WaitTarget(seq, IsBatch: false))
-            || (history.Batches.FindByJob(seq) is { } batch
+            || (batches.FindByJob(seq) is { } batch
                 && HasTarget(request.Parents, new WaitTarget(batch.Number, IsBatch: true))));
 
     private bool IsAwaited(long seq) => seq > 0
-        && (queues.Waits.IsAwaited(new WaitTarget(seq, IsBatch: false))
-            || (history.Batches.FindByJob(seq) is { } batch
-                && queues.Waits.IsAwaited(new WaitTarget(batch.Number, IsBatch: true))));
+        && (waits.IsAwaited(new WaitTarget(seq, IsBatch: false))
+            || (batches.FindByJob(seq) is { } batch
+                && waits.IsAwaited(new WaitTarget(batch.Number, IsBatch: true))));
 
     private static bool HasTarget(Parents? parents, WaitTarget target) =>
         parents is not null && Array.IndexOf(parents.Targets, target) >= 0;

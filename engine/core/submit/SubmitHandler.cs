@@ -10,6 +10,10 @@ internal sealed partial class SubmitHandler(
     QueueTable queues,
     RunHistory history,
     ScheduleRuns scheduleRuns,
+    BatchTable batches,
+    VersionTable keyVersions,
+    WaitTable waits,
+    SavedStateTable savedStates,
     RunLookup lookup,
     UniqueKeys uniqueKeys,
     RunFactory runFactory)
@@ -51,7 +55,7 @@ internal sealed partial class SubmitHandler(
 
         // The parent's batch, if any, already counted this follow-up when the parent finished. Below, either add the
         // job to the batch or undo that count.
-        var batch = followUp.IsForBatch ? null : history.Batches.FindByJob(followUp.ParentSeq);
+        var batch = followUp.IsForBatch ? null : batches.FindByJob(followUp.ParentSeq);
         var result = batch?.Stage == BatchStage.Cancelled
             ? new ItemResult(ResultCode.FollowUpGone)
             : Submit(ns, request with { BatchName = default }, queueName, ResultCode.Done);
@@ -63,11 +67,11 @@ internal sealed partial class SubmitHandler(
 
         if (batch is not null && result.Code == ResultCode.Done)
         {
-            history.Batches.AddJob(batch, result.RunSeq, queueName, isFollowUp: true);
+            batches.AddJob(batch, result.RunSeq, queueName, isFollowUp: true);
         }
         else if (batch is not null)
         {
-            history.Batches.WithdrawExpectedJob(batch, isRejected);
+            batches.WithdrawExpectedJob(batch, isRejected);
             scheduleRuns.RecordFinishedBatches();
         }
 
@@ -91,10 +95,9 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.LeaseLost);
         }
 
-        var batch = request.BatchName.IsEmpty ? null : history.Batches.Index.Find(ns.Number, request.BatchName.Span);
+        var batch = request.BatchName.IsEmpty ? null : batches.Index.Find(ns.Number, request.BatchName.Span);
         var key = default(NameKey);
-        var isSuperseded = request.Spec.Unique is not null
-            && queues.KeyVersions.IsSuperseded(GetVersionStamp(ns, in request));
+        var isSuperseded = request.Spec.Unique is not null && keyVersions.IsSuperseded(GetVersionStamp(ns, in request));
         if (!request.Id.IsEmpty)
         {
             key = JobIds.ComputeIdKey(entry.HashKey, ns.Number, request.Id.Span);
@@ -102,7 +105,7 @@ internal sealed partial class SubmitHandler(
                 && lookup.TryGetReservedResult(name.JobSeq, out var existing))
             {
                 var isSame = name.ContentHash == request.ContentHash
-                    && (batch is null || history.Batches.FindByJob(name.JobSeq) == batch);
+                    && (batch is null || batches.FindByJob(name.JobSeq) == batch);
 
                 // A handler that runs again need not repeat a child's content.
                 isSame |= request.ChildOf is not null;
@@ -173,7 +176,7 @@ internal sealed partial class SubmitHandler(
         var replaced = claim.IsKeyTakenByForce && entry.FeatureLevel >= FeatureLevels.Version1
             ? claim.LeasedHolderSeq
             : claim.ReplacedJobSeq;
-        if (replaced > 0 && IsBatchProtected(history.Batches.FindByJob(replaced), request.SourceFollowUp))
+        if (replaced > 0 && IsBatchProtected(batches.FindByJob(replaced), request.SourceFollowUp))
         {
             return new ItemResult(ResultCode.CommandRoleRequired);
         }
@@ -199,7 +202,7 @@ internal sealed partial class SubmitHandler(
 
         // From here on the item cannot fail.
         var (dueMs, version) = (entry.ResolveDueMs(request.DueMs, request.DueIsDelay), GetVersionStamp(ns, in request));
-        queues.KeyVersions.RecordVersion(ns, in version, isSubmission: false);
+        keyVersions.RecordVersion(ns, in version, isSubmission: false);
         if (request.SourceFollowUp is null)
         {
             ns.ChargeSubmitRate(entry.SteadyMs);
@@ -212,10 +215,10 @@ internal sealed partial class SubmitHandler(
 
         // Count the new job in the batch before creating it. It may replace the batch's last unfinished job (same
         // unique key), and the batch must not complete at that moment.
-        history.Batches.AddExpectedJob(batch);
+        batches.AddExpectedJob(batch);
         var result = runFactory.CreateRuns(
             queues[queue], in request, occurrence, dueMs, key, policy, in claim, parents);
-        history.Batches.AddJob(batch, result.RunSeq, queues[queue].Name, isFollowUp: false);
+        batches.AddJob(batch, result.RunSeq, queues[queue].Name, isFollowUp: false);
         return result;
     }
 
@@ -223,7 +226,7 @@ internal sealed partial class SubmitHandler(
     // parent's submitter was authorized.
     private bool IsBatchProtected(BatchState? batch, FollowUp? follows) => follows is null
         ? entry.CommandRestrictions.ForbidsChangingBatch(batch)
-        : batch is { CanStartCommandJob: true } && batch != history.Batches.FindByJob(follows.ParentSeq);
+        : batch is { CanStartCommandJob: true } && batch != batches.FindByJob(follows.ParentSeq);
 
     private ResultCode CheckBatchCapacity(BatchState? batch) => batch switch
     {
@@ -239,17 +242,17 @@ internal sealed partial class SubmitHandler(
         NamespaceState ns, in NewJob request, in VersionStamp version, long replaced, TargetView[] parents)
     {
         var bytes = (1L << request.Spec.SizeBytesLog2) + GetWaitQuotaBytes(in request, parents)
-            + (queues.KeyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
+            + (keyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
         var code = runs.IsFull ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)
                 ? ns.CheckChangeQuotas(
                     bytes - (1L << runs.OptionRows.GetReadOnly(optionSlot).Options.SizeBytesLog2), entry.SteadyMs)
             : ns.CheckSubmitQuotas(1, bytes, entry.SteadyMs);
-        return code == ResultCode.Done ? queues.KeyVersions.CheckRowQuota(ns, in version) : code;
+        return code == ResultCode.Done ? keyVersions.CheckRowQuota(ns, in version) : code;
     }
 
     private VersionStamp GetVersionStamp(NamespaceState ns, in NewJob request) =>
         request.Spec.Unique is { } rule
-            ? queues.KeyVersions.CreateKeyStamp(ns, rule.Key.Span, rule.Version, rule.Owner)
+            ? keyVersions.CreateKeyStamp(ns, rule.Key.Span, rule.Version, rule.Owner)
             : default;
 }

@@ -10,13 +10,16 @@ namespace Sched.Engine;
 /// A holder's pins are released in groups. A group is a wait's number, or the negated
 /// <see cref="SavedStateView.Generation"/> for children. A group that was released is never used again.
 /// </remarks>
-internal sealed class PinTable(ApplyContext entry, QueueTable queues)
+internal sealed class PinTable(ApplyContext entry, QueueTable queues) : ISnapshotPart
 {
     private readonly SortedDictionary<long, int> _pinCountBySeq = [];
 
     // Immutable, so that a snapshot copies neither of them.
     private ImmutableSortedSet<(long Holder, long Group, long Seq, uint Namespace)> _pins = [];
     private ImmutableList<(long Holder, long Group)> _releasedGroups = [];
+
+    /// <summary>The number of pins, including released pins that have yet to be removed.</summary>
+    public int Count => _pins.Count;
 
     /// <summary>Whether released pins have yet to be removed.</summary>
     public bool HasLeftoverWork => !_releasedGroups.IsEmpty;
@@ -88,7 +91,7 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues)
     {
         Invariant.Holds(pin.Seq > 0);
         _pins = _pins.Add(pin);
-        queues.Waits.AdjustReferenceCount(pin.Namespace, 1);
+        queues.GetNamespace(pin.Namespace).WaitReferenceCount++;
         var count = _pinCountBySeq[pin.Seq] = _pinCountBySeq.GetValueOrDefault(pin.Seq) + 1;
         queues.GetNamespace(pin.Namespace).ResumeBytes += count == 1 ? Limits.MaxResultBytes : 0;
     }
@@ -96,7 +99,7 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues)
     private void Remove((long Holder, long Group, long Seq, uint Namespace) pin)
     {
         _pins = _pins.Remove(pin);
-        queues.Waits.AdjustReferenceCount(pin.Namespace, -1);
+        queues.GetNamespace(pin.Namespace).WaitReferenceCount--;
         entry.XorIntoStateHash(ComputeStateHash(pin.Holder, pin.Group, pin.Seq));
         if (--_pinCountBySeq[pin.Seq] == 0)
         {

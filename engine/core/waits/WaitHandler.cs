@@ -7,23 +7,23 @@ namespace Sched.Engine;
 /// transition starts another, and it reads no records. It is a timed part only so that the leader keeps proposing
 /// entries while work is left.
 /// </summary>
-internal sealed class WaitHandler(ApplyContext entry, RunTable runs, QueueTable queues, RunTransitions transitions)
-    : ITimedPart
+internal sealed class WaitHandler(
+    ApplyContext entry, RunTable runs, WaitTable waits, PinTable pins, RunTransitions transitions) : ITimedPart
 {
     // Leftover work would postpone a rewind. Events and pins hold no cluster times, so they need not.
     public bool HasLeftoverWork => false;
 
     // The timing wheel tracks the timeouts of suspensions.
-    public long NextDueMs => queues.Waits.HasEvents || queues.Pins.HasLeftoverWork ? 0 : long.MaxValue;
+    public long NextDueMs => waits.HasEvents || pins.HasLeftoverWork ? 0 : long.MaxValue;
 
     public bool DoDueWork() => true;
 
     /// <summary>Updates up to <see cref="Limits.MaxWaitUpdatesPerEntry"/> waits, and then releases pins.</summary>
     public void Settle()
     {
-        for (var left = Limits.MaxWaitUpdatesPerEntry; left > 0 && queues.Waits.HasEvents; left--)
+        for (var left = Limits.MaxWaitUpdatesPerEntry; left > 0 && waits.HasEvents; left--)
         {
-            if (queues.Waits.ApplyNextEvent() is not { } wait)
+            if (waits.ApplyNextEvent() is not { } wait)
             {
                 continue;
             }
@@ -35,7 +35,7 @@ internal sealed class WaitHandler(ApplyContext entry, RunTable runs, QueueTable 
             }
         }
 
-        queues.Pins.ContinueReleasing();
+        pins.ContinueReleasing();
     }
 
     private void EndWait(WaitView wait)

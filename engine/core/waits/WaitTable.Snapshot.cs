@@ -1,7 +1,7 @@
 namespace Sched.Engine;
 
 /// <summary>Waits and events in a snapshot. The order of the arguments and initializers defines the format.</summary>
-internal sealed partial class WaitTable
+internal sealed partial class WaitTable : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {

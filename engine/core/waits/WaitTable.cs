@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// The waits of all jobs that can run again: at most one for a job's parents, and one for its last suspension. Until a
 /// wait ends, its run is Scheduled and has a row. Only <see cref="WaitHandler"/> acts on a target's change.
 /// </summary>
-internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
+internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, PinTable pins)
 {
     private readonly SortedDictionary<long, WaitView> _parentsByRun = [];
     private readonly SortedDictionary<long, WaitView> _suspensionsByRun = [];
@@ -15,9 +15,10 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
     // Immutable, so that a snapshot does not copy it.
     private ImmutableSortedDictionary<long, WaitView> _waitsByNumber = ImmutableSortedDictionary<long, WaitView>.Empty;
     private long _lastNumber;
+    private long _targetCount;
 
     /// <summary>The targets and pins of all namespaces.</summary>
-    public long ReferenceCount { get; private set; }
+    public long ReferenceCount => _targetCount + pins.Count;
 
     /// <summary>Called with a batch's number when <see cref="NamesBatch"/> may have changed.</summary>
     public Action<long>? OnBatchReferencesChanged { get; set; }
@@ -49,7 +50,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
     /// <summary>The bytes that a new wait for these targets adds to its namespace's quota usage.</summary>
     public long GetQuotaBytes(TargetView[] targets) =>
         ((long)targets.Length * Limits.QuotaBytesPerWaitTarget)
-        + ((long)ListJobs(targets).Distinct().Count(seq => !queues.Pins.IsPinned(seq)) * Limits.MaxResultBytes);
+        + ((long)ListJobs(targets).Distinct().Count(seq => !pins.IsPinned(seq)) * Limits.MaxResultBytes);
 
     /// <summary>Whether the limits allow a wait for these targets, which may be none, and a child's pin.</summary>
     public bool HasCapacityFor(uint ns, TargetView[] targets, bool addsChild = false)
@@ -59,10 +60,10 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
             && queues.GetNamespace(ns).WaitReferenceCount + added <= Limits.MaxWaitReferencesPerNamespace;
     }
 
-    /// <summary>Counts targets or pins toward <see cref="Limits.MaxWaitReferences"/>.</summary>
+    /// <summary>Counts targets toward <see cref="Limits.MaxWaitReferences"/>.</summary>
     public void AdjustReferenceCount(uint ns, long delta)
     {
-        ReferenceCount += delta;
+        _targetCount += delta;
         queues.GetNamespace(ns).WaitReferenceCount += delta;
     }
 
@@ -81,7 +82,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
         Replace(null, wait);
         foreach (var job in ListJobs(targets))
         {
-            queues.Pins.Add(seq, wait.Number, ns, job);
+            pins.Add(seq, wait.Number, ns, job);
         }
 
         if (!wait.HasEnded && WaitRules.MustEnd(wait))
@@ -124,7 +125,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues)
         if (wait is not null)
         {
             Replace(wait, null);
-            queues.Pins.Release(wait.RunSeq, wait.Number);
+            pins.Release(wait.RunSeq, wait.Number);
         }
     }
 

@@ -3,8 +3,13 @@ using System.Text;
 namespace Sched.Engine;
 
 /// <summary>Checks and applies the commands that change overrides and pauses, and ends pauses on time.</summary>
-internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, QueueTable queues, ReadyRuns ready)
-    : ITimedPart
+internal sealed class KeySettingsHandler(
+    ApplyContext entry,
+    RunTable runs,
+    QueueTable queues,
+    ReadyRuns ready,
+    VersionTable keyVersions,
+    KeySettingsTable keySettings) : ITimedPart
 {
     // Ending a pause updates several search trees.
     private const int WorkUnitsPerResume = 16;
@@ -15,7 +20,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
     // Always false, because pauses that were not ended remain due and are reported through NextDueMs.
     public bool HasLeftoverWork => false;
 
-    public long NextDueMs => queues.KeySettings.NextPauseEndMs;
+    public long NextDueMs => keySettings.NextPauseEndMs;
 
     public ResultCode Set(SetKeyOverride set)
     {
@@ -33,7 +38,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
         var code = Admit(ns, change, out var queue);
         if (queue is not null)
         {
-            ready.SetKeyOverride(queue, queues.KeySettings.Get(queue, set.Key), set.Override);
+            ready.SetKeyOverride(queue, keySettings.Get(queue, set.Key), set.Override);
         }
 
         return code;
@@ -56,7 +61,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
         if (queue is not null)
         {
             var pause = isResume ? PauseView.None(set.Source) : new PauseView(set.Source, set.UntilMs, set.Note);
-            ready.SetPause(queue, queues.KeySettings.Get(queue, set.Key), pause);
+            ready.SetPause(queue, keySettings.Get(queue, set.Key), pause);
         }
 
         return code;
@@ -72,7 +77,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
                 return false;
             }
 
-            var queue = queues.KeySettings.NextResumingQueue;
+            var queue = keySettings.NextResumingQueue;
             var row = queue.KeySettings!.RowsByPauseEnd.First();
             ready.SetPause(queue, row, PauseView.None(row.Pauses.MinBy(static pause => pause.UntilMs).Source));
         }
@@ -81,7 +86,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
     }
 
     // A version belongs to the queue's name, so that it also orders the operations around a deletion of the queue.
-    private VersionStamp CreateStamp(NamespaceState ns, Change change) => queues.KeyVersions.CreateKeySettingStamp(
+    private VersionStamp CreateStamp(NamespaceState ns, Change change) => keyVersions.CreateKeySettingStamp(
         ns, change.Kind, Encoding.UTF8.GetBytes($"{change.Queue}\0{change.Key}"), change.Version);
 
     /// <summary>
@@ -94,7 +99,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
     {
         queue = null;
         var version = CreateStamp(ns, change);
-        if (queues.KeyVersions.IsSuperseded(in version))
+        if (keyVersions.IsSuperseded(in version))
         {
             return ResultCode.Superseded;
         }
@@ -107,17 +112,17 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
             return ResultCode.QueueNotFound;
         }
 
-        var row = exists ? queues.KeySettings.Get(queues[number], change.Key) : KeySettingsRow.Empty;
+        var row = exists ? keySettings.Get(queues[number], change.Key) : KeySettingsRow.Empty;
         if (mayAddKey && !row.UsesQuota
-            && !queues.KeySettings.HasQuotaForKey(ns, isOperatorPause: change.Kind == (byte)PauseSource.Operator))
+            && !keySettings.HasQuotaForKey(ns, isOperatorPause: change.Kind == (byte)PauseSource.Operator))
         {
             return ResultCode.KeyOverrideQuotaExceeded;
         }
 
         var removesSetting = change.IsRemoval && !row.IsEmpty;
         var code = removesSetting
-            ? queues.KeyVersions.CheckRowQuota(ns, in version, isRemoval: true)
-            : queues.KeyVersions.CheckQuotas(ns, in version);
+            ? keyVersions.CheckRowQuota(ns, in version, isRemoval: true)
+            : keyVersions.CheckQuotas(ns, in version);
         if (code == ResultCode.Done && !recordsOnlyVersion)
         {
             code = queues.FindOrCreateQueue(ns, change.Queue, out number);
@@ -125,7 +130,7 @@ internal sealed class KeySettingsHandler(ApplyContext entry, RunTable runs, Queu
 
         if (code == ResultCode.Done)
         {
-            queues.KeyVersions.RecordVersion(ns, in version, isSubmission: !removesSetting);
+            keyVersions.RecordVersion(ns, in version, isSubmission: !removesSetting);
             queue = recordsOnlyVersion ? null : queues[number];
         }
 

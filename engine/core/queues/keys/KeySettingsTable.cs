@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// The overrides and pauses of all queues. It only stores and counts them: change them through
 /// <see cref="ReadyRuns"/>, which applies them to the runs that wait.
 /// </summary>
-internal sealed class KeySettingsTable(ApplyContext entry, QueueTable queues)
+internal sealed class KeySettingsTable(ApplyContext entry, QueueTable queues) : ISnapshotPart
 {
     // Every queue that has settings, by the end of its first pause.
     private readonly SortedSet<(long AtMs, uint Queue)> _queuesByPauseEnd = [];

@@ -46,7 +46,7 @@ internal sealed partial class ReadyRuns
     {
         var current = row.GetPause(PauseSource.Handler);
         if (current.IsNone && !row.IsWholeQueue
-            && !queues.KeySettings.HasCapacityForHandlerPause(queues.GetNamespaceOfQueue(queue.Number)))
+            && !keySettings.HasCapacityForHandlerPause(queues.GetNamespaceOfQueue(queue.Number)))
         {
             return false;
         }
@@ -67,7 +67,7 @@ internal sealed partial class ReadyRuns
             RequestLimitScan(queue);
         }
 
-        queues.KeySettings.RemoveAll(queue);
+        keySettings.RemoveAll(queue);
     }
 
     /// <summary>Whether a run's key has its own rate limit.</summary>
@@ -90,7 +90,7 @@ internal sealed partial class ReadyRuns
             pause = pause.UntilMs == long.MaxValue ? PauseView.None(pause.Source) : pause with { Note = "" };
         }
 
-        queues.KeySettings.Put(queue, row.WithPause(pause));
+        keySettings.Put(queue, row.WithPause(pause));
     }
 
     // After a collision with a key of another queue, the key's runs have the next hash.
@@ -98,7 +98,7 @@ internal sealed partial class ReadyRuns
     {
         var nextHash = JobIds.GetNextKeyHash(row.KeyHash);
         var (before, beforeAtNextHash) = (queue.GetKeySettings(row.KeyHash), queue.GetKeySettings(nextHash));
-        queues.KeySettings.Put(queue, row);
+        keySettings.Put(queue, row);
         ApplyKeySettings(queue, row.KeyHash, before);
         ApplyKeySettings(queue, nextHash, beforeAtNextHash);
     }

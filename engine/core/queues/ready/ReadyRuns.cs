@@ -7,7 +7,13 @@ namespace Sched.Engine;
 /// released runs. Subqueues are served round-robin.
 /// </summary>
 internal sealed partial class ReadyRuns(
-    ApplyContext entry, ChunkPool pool, RunTable runs, QueueTable queues) : IDisposable
+    ApplyContext entry,
+    ChunkPool pool,
+    RunTable runs,
+    QueueTable queues,
+    KeySettingsTable keySettings,
+    WaitTable waits,
+    SavedStateTable savedStates) : IDisposable
 {
     public const int NoKey = -1;
 
@@ -23,7 +29,7 @@ internal sealed partial class ReadyRuns(
     public void AddRun(QueueState queue, in Ticket ticket, bool isReturned = false)
     {
         Invariant.Holds(ticket.Queue == queue.Number);
-        if (queues.Waits.HoldsDueRun(ticket.Seq))
+        if (waits.HoldsDueRun(ticket.Seq))
         {
             Park(queue, in ticket);
             return;

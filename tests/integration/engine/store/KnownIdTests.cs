@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Reflection;
 using System.Runtime.InteropServices;
 using Sched.Engine;
 using Sched.Engine.Applier;
@@ -208,12 +207,8 @@ public sealed class KnownIdTests : IDisposable
         }
 
         /// <summary>Skips the outcomes up to a number, which would take minutes to produce.</summary>
-        public void SetOutcomeCount(long count)
-        {
-            var field = typeof(JobEngine).GetField("_history", BindingFlags.Instance | BindingFlags.NonPublic)!;
-            var history = _host.Read(field.GetValue)!;
-            history.GetType().GetProperty("LastOutcomeNumber")!.SetValue(history, count);
-        }
+        public void SetOutcomeCount(long count) =>
+            _host.Read(static engine => engine.State.History).LastOutcomeNumber = count;
 
         /// <summary>
         /// After a checkpoint, updates append a new record instead of overwriting the old one in memory.

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Sched.Engine;
 using Sched.Tests.Model;
 using Xunit;
@@ -81,7 +80,7 @@ public sealed class ManyRunsTests : IDisposable
     {
         var runs = StartAndKill(3);
         Change(runs, jobs => new RequeueJobs("default", jobs, AllowDuplicateRun: false));
-        SchedulesOf(_engine)[0].LiveRunCount = short.MinValue;
+        _engine.State.Schedules[0].LiveRunCount = short.MinValue;
 
         var snapshot = SnapshotBytes.Of(_engine);
         _engine.Dispose();
@@ -91,9 +90,6 @@ public sealed class ManyRunsTests : IDisposable
         Change(runs, jobs => new CancelJobs("default", jobs, Force: false));
         Assert.Empty(_engine.Schedules.Find(_schedule)!.LiveRunSeqs);
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_schedules")]
-    private static extern ref ScheduleTable SchedulesOf(JobEngine engine);
 
     private Result Apply(Command command)
     {

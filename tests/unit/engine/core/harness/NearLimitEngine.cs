@@ -26,11 +26,11 @@ internal sealed class NearLimitEngine : IDisposable
 
     public long WheelTickets => Runs.TimingWheel.Count;
 
-    public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(Part<ReadyRuns>("_readyRuns"), "_subqueues").Count;
+    public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(State.ReadyRuns, "_subqueues").Count;
 
-    public SavedStateTable SavedStates => Queues.SavedStates;
+    public SavedStateTable SavedStates => State.SavedStates;
 
-    public WaitTable Waits => Queues.Waits;
+    public WaitTable Waits => State.Waits;
 
     public long ClockMs { get; set; }
 
@@ -46,7 +46,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     public long OutcomesInCluster
     {
-        set => Part<RunHistory>("_history").LastOutcomeNumber = value;
+        set => State.History.LastOutcomeNumber = value;
     }
 
     public int Policies
@@ -65,7 +65,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     public uint LastSession
     {
-        set => Part<LeaseTable>("_leases").LastSessionNumber = value;
+        set => State.Leases.LastSessionNumber = value;
     }
 
     public long HandlerPausedKeysInNamespace
@@ -75,12 +75,12 @@ internal sealed class NearLimitEngine : IDisposable
 
     public long HandlerPausedKeysInCluster
     {
-        set => SetHidden(Queues.KeySettings, "_handlerPausedKeyCount", value);
+        set => SetHidden(State.KeySettings, "_handlerPausedKeyCount", value);
     }
 
     public long KeySettingsInCluster
     {
-        set => SetHidden(Queues.KeySettings, "_quotaKeyCount", value);
+        set => SetHidden(State.KeySettings, "_quotaKeyCount", value);
     }
 
     /// <summary>Pads the queue list to the given count with references to the first queue.</summary>
@@ -99,18 +99,18 @@ internal sealed class NearLimitEngine : IDisposable
     {
         PutSchedule("first");
         Apply(new ChangeSchedules("default", ["first"u8.ToArray()], ScheduleChange.Delete));
-        SetCount(Hidden<PagedTable<ScheduleRow>>(Part<ScheduleTable>("_schedules"), "_rows"), count);
+        SetCount(Hidden<PagedTable<ScheduleRow>>(State.Schedules, "_rows"), count);
     }
 
     /// <summary>Sets the number of retained schedule changes.</summary>
     public void FillChanges(int count) =>
-        SetCount(Hidden<PagedTable<ChangeRow>>(Part<ScheduleChangeLog>("_scheduleChangeLog"), "_rows"), count);
+        SetCount(Hidden<PagedTable<ChangeRow>>(State.ScheduleChanges, "_rows"), count);
 
     /// <summary>Opens a batch, and sets its number of jobs.</summary>
     public void OpenBatch(string name, long members)
     {
         var number = Apply(new OpenBatch("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) })).ReturnValue;
-        Part<BatchTable>("_batches").Index.Find(number)!.JobCount = members;
+        State.Batches.Index.Find(number)!.JobCount = members;
     }
 
     /// <summary>Opens and closes empty batches. Returns false if one cannot be opened.</summary>
@@ -228,11 +228,11 @@ internal sealed class NearLimitEngine : IDisposable
         _engine.Dispose();
     }
 
-    private RunTable Runs => Part<RunTable>("_runs");
+    private EngineState State => _engine.State;
 
-    private QueueTable Queues => Part<QueueTable>("_queues");
+    private RunTable Runs => State.Runs;
 
-    private T Part<T>(string name) => Hidden<T>(_engine, name);
+    private QueueTable Queues => State.Queues;
 
     private static void SetCount<T>(PagedTable<T> rows, int count)
         where T : unmanaged => rows.GetType().GetProperty(nameof(rows.Count))!.SetValue(rows, count);
