@@ -23,9 +23,9 @@ internal sealed class AddressChangeScenario(string schedd) : IGrayScenario
         }
 
         var start = TimeProvider.System.GetTimestamp();
-        for (var i = 0; i < nodes.Count; i++)
+        for (var i = 0; i < nodes.Length; i++)
         {
-            nodes[i].Configure("member", new JsonArray(nodes[i].Membership, nodes[(i + 1) % nodes.Count].Membership));
+            nodes[i].Configure("member", new JsonArray(nodes[i].Membership, nodes[(i + 1) % nodes.Length].Membership));
             nodes[i].Start();
         }
 

@@ -18,7 +18,7 @@ internal abstract class NodeProcess(string name, string directory) : IDisposable
     /// <summary>The address that clients connect to.</summary>
     public string Address { get; } = $"{Host}:{Ports.Hold()}";
 
-    /// <summary>The port for health checks, metrics and the dashboard, if the node is configured to serve them.</summary>
+    /// <summary>The port for health checks, metrics and the dashboard, if the node serves them.</summary>
     public int HttpPort { get; } = Ports.Hold();
 
     public string HttpAddress => $"{Host}:{HttpPort}";

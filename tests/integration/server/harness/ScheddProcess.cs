@@ -10,8 +10,8 @@ internal static class ScheddProcess
 
     /// <param name="environment">Additional environment variables.</param>
     /// <param name="arguments">The program's arguments.</param>
-    public static RunningProgram Start(IReadOnlyDictionary<string, string> environment, IEnumerable<string> arguments) =>
-        new(
+    public static RunningProgram Start(
+        IReadOnlyDictionary<string, string> environment, IEnumerable<string> arguments) => new(
             Checkout.Schedd,
             arguments,
             environment:
