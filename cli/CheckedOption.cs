@@ -8,10 +8,11 @@ namespace Sched.Cli;
 /// <summary>Options that validate their value. Errors show the input and the allowed values.</summary>
 internal static class CheckedOption
 {
-    private const int MaxBurst = 1_000_000;
-
     public static Option<int?> Number(string name, string help, string description, int min, int max) => Checked(
         name, help, description, text => ParseNumber(text, min, max), $"is not a whole number from {min} to {max}.");
+
+    public static Option<int?> Number(string name, string help, string description, NumberRange range) =>
+        Number(name, help, description, range.Min, range.Max);
 
     /// <summary>
     /// Creates an option for a limit. The value is a number with an optional k, M or G suffix, or <c>none</c>.
@@ -68,10 +69,13 @@ internal static class CheckedOption
         return option;
     }
 
+    public static Option<TimeSpan?> Span(string name, string description, DurationRange range) =>
+        Span(name, description, range.Min, range.Max);
+
     /// <summary>A job's run timeout: a duration, or <c>none</c>.</summary>
     public static Option<TimeSpan?> RunTimeout(string description)
     {
-        var option = Span("--run-timeout", description, TimeSpan.FromSeconds(1), TimeSpan.FromDays(7));
+        var option = Span("--run-timeout", description, FieldRanges.JobSpec.RunTimeout);
         option.HelpName = "DURATION|none";
         var parseSpan = option.CustomParser!;
         option.CustomParser = result =>
@@ -118,7 +122,8 @@ internal static class CheckedOption
 
     /// <summary>The burst of <c>--rate</c>.</summary>
     public static Option<int?> Burst() => Number(
-        "--burst", "N", "With --rate: how many jobs may start together after an idle period. Default: 1.", 1, MaxBurst);
+        "--burst", "N", "With --rate: how many jobs may start together after an idle period. Default: 1.",
+        FieldRanges.Rate.Burst);
 
     /// <summary>Combines a rate with its burst; null if the rate was not specified.</summary>
     public static RateLimit? ReadRate(ParseResult parsed, Option<RateLimit?> rate, Option<int?> burst)

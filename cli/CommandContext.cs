@@ -195,7 +195,7 @@ internal sealed class CommandContext : IDisposable
                 Token = Token,
                 TokenFile = TokenFile,
                 Namespace = RequestedNamespace,
-                MaxJobsPerRequest = 1_000,
+                MaxJobsPerRequest = FieldRanges.SubmitJobsRequest.JobsLength.Max,
                 Timeout = CallTimeout,
                 ConnectTimeout = ConnectTimeout,
                 AllowStaleReads = AllowStaleReads,

@@ -8,8 +8,6 @@ namespace Sched.Cli.Access;
 /// <summary><c>audit list</c>: the audit log, newest first.</summary>
 internal static class AuditCommand
 {
-    private const int ChangesPerPage = 1_000;
-
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var since = new Option<string?>("--since")
@@ -35,7 +33,7 @@ internal static class AuditCommand
                 Namespace = context.HasNamespace ? context.Namespace : "",
                 Since = from?.ToTimestamp(),
                 Caller = parsed.GetValue(by) ?? "",
-                PageSize = ChangesPerPage,
+                PageSize = FieldRanges.ListAuditRequest.PageSize.Max,
             };
             var changes = await context.ListAsync(
                 request,

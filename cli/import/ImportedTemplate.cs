@@ -13,7 +13,7 @@ internal sealed partial class ImportedTemplate
     /// <summary>The default <c>backoffLimit</c> (number of retries) of a Kubernetes Job.</summary>
     public const long BackoffLimit = 6;
 
-    private const int MaxPayloadBytes = 64 * 1_024;
+    private static readonly int MaxPayloadBytes = FieldRanges.JobSpec.PayloadLength.Max;
 
     // Counted during the conversion, because YAML aliases can make a small file expand without bound.
     private int _size;

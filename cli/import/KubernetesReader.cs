@@ -10,9 +10,9 @@ namespace Sched.Cli.Import;
 /// </summary>
 internal sealed class KubernetesReader(ImportOptions options)
 {
-    private static readonly TimeSpan MaxWindow = TimeSpan.FromDays(365);
+    private static readonly TimeSpan MaxWindow = FieldRanges.SchedulePolicy.CatchupWindow.Max;
 
-    private static readonly TimeSpan MaxRunTimeout = TimeSpan.FromDays(7);
+    private static readonly TimeSpan MaxRunTimeout = FieldRanges.JobSpec.RunTimeout.Max;
     private static readonly string[] KnownContainerKeys = ["name", "command", "args", "env", "image", "workingDir"];
     private static readonly string[] KnownPodKeys = ["containers", "initContainers", "restartPolicy"];
     private static readonly string[] KnownJobKeys =
@@ -252,7 +252,7 @@ internal sealed class KubernetesReader(ImportOptions options)
     private static int Attempts(YamlMap job)
     {
         var limit = job.Number("backoffLimit") ?? ImportedTemplate.BackoffLimit;
-        return limit is >= 0 and <= 1_000
+        return FieldRanges.RetryPolicy.MaxAttempts.Contains(limit + 1)
             ? (int)limit + 1
             : throw new RejectedEntryException($"backoffLimit: {limit} is out of range.");
     }

@@ -13,8 +13,8 @@ namespace Sched.Cli.Jobs;
 internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRun)
 {
     private const string Prefix = "again-";
-    private const int MaxIdChars = 128;
     private const int HashBytes = 8;
+    private static readonly int MaxIdChars = FieldRanges.JobSpec.IdLength.Max;
 
     private const string IsCreated = "created";
     private const string IsSkipped = "skipped";

@@ -23,8 +23,7 @@ internal sealed class PolicyOptions
     private readonly Option<TimeSpan?> _startDeadline = CheckedOption.Span(
         "--start-deadline",
         "The job expires if it has not started this long after its due time. Default: no limit.",
-        TimeSpan.FromMilliseconds(1),
-        TimeSpan.FromDays(365));
+        FieldRanges.JobSpec.StartDeadline);
 
     private readonly Option<string?> _onSuccess = new("--on-success")
     {

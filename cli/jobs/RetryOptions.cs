@@ -6,10 +6,9 @@ namespace Sched.Cli.Jobs;
 /// <summary>The retry options, which a job and a queue have in common.</summary>
 internal sealed class RetryOptions
 {
-    private const int MaxDelays = 16;
-
     private readonly Option<int?> _attempts = CheckedOption.Number(
-        "--max-attempts", "N", "Number of attempts, including the first. Default: 12, within 22 hours.", 1, 1_000);
+        "--max-attempts", "N", "Number of attempts, including the first. Default: 12, within 22 hours.",
+        FieldRanges.RetryPolicy.MaxAttempts);
 
     private readonly Option<TimeSpan?> _backoff = CheckedOption.Span(
         "--backoff",
@@ -19,13 +18,13 @@ internal sealed class RetryOptions
         "--backoff-max", "With --backoff: the maximum retry delay. Default: 1h.");
 
     private readonly Option<TimeSpan[]?> _delays = CheckedOption.Spans(
-        "--retry-delays", "Instead of --backoff: the exact retry delays, in order. The last one repeats.", MaxDelays);
+        "--retry-delays", "Instead of --backoff: the exact retry delays, in order. The last one repeats.",
+        FieldRanges.RetryPolicy.DelaysLength.Max);
 
     private readonly Option<TimeSpan?> _maxAge = CheckedOption.Span(
         "--max-age",
         "How long after its due time a job may be retried. Default: until all attempts are used.",
-        TimeSpan.FromSeconds(1),
-        TimeSpan.FromDays(365));
+        FieldRanges.RetryPolicy.MaxAge);
 
     public IEnumerable<Option> All => [_attempts, _backoff, _maxBackoff, _delays, _maxAge];
 

@@ -57,7 +57,7 @@ internal sealed class SubmitCommand
     };
 
     private readonly Option<int?> _priority = CheckedOption.Number(
-        "--priority", "0-7", "Priority: 0 is the most urgent, 7 the least. Default: 3.", 0, 7);
+        "--priority", "0-7", "Priority: 0 is the most urgent, 7 the least. Default: 3.", FieldRanges.JobSpec.Priority);
 
     private readonly PayloadOptions _payload = new("The payload for the handler, as text.");
 

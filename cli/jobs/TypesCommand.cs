@@ -20,8 +20,8 @@ internal static class TypesCommand
     {
         var queue = new Option<string?>("--queue") { HelpName = "NAME", Description = "Only jobs of this queue." };
         var window = CheckedOption.Span(
-            "--window", "The length of the window, from 1m to 7d. Default: 1h.", TimeSpan.FromMinutes(1),
-            TimeSpan.FromDays(7));
+            "--window", $"The length of the window, from {FieldRanges.GetJobTypeStatsRequest.Window}. Default: 1h.",
+            FieldRanges.GetJobTypeStatsRequest.Window);
         var command = new Command("types", "Shows throughput, failure rate and duration per job type.")
         {
             queue, window,

@@ -9,10 +9,6 @@ namespace Sched.Cli.Keys;
 /// <summary><c>key list|get|set|unset|pause|resume</c>.</summary>
 internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environment)
 {
-    private const int MaxCount = 1_000_000;
-    private const int MaxWeight = 100;
-    private const int KeysPerPage = 1_000;
-
     private delegate Task KeyAction(CommandContext context, string queue, string key, CancellationToken stop);
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
@@ -34,7 +30,7 @@ internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environm
                 {
                     Namespace = context.RequestedNamespace,
                     Queue = parsed.GetValue(queue)!,
-                    PageSize = KeysPerPage,
+                    PageSize = FieldRanges.ListKeysRequest.PageSize.Max,
                 },
                 request => context.Queues.ListKeysAsync(request, cancellationToken: stop),
                 static page => page.Keys,
@@ -57,12 +53,13 @@ internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environm
             "--max-concurrency",
             "N",
             "Maximum number of the key's jobs running concurrently. Default: the queue's --key-max-concurrency.",
-            1,
-            MaxCount);
+            FieldRanges.KeyLimits.MaxConcurrency);
         var rate = CheckedOption.Rate("--rate", "The key's rate limit. Default: the queue's --key-rate.");
         var burst = CheckedOption.Burst();
         var weight = CheckedOption.Number(
-            "--weight", "N", "The key's share of starts relative to other keys, 1 to 100. Default: 1.", 1, MaxWeight);
+            "--weight", "N",
+            $"The key's share of starts relative to other keys, {FieldRanges.KeyLimits.Weight}. Default: 1.",
+            FieldRanges.KeyLimits.Weight);
         return NewForKey(
             new Command("set", "Gives a key its own limits and weight. Replaces the key's whole override.")
             {

@@ -8,18 +8,15 @@ internal static class RateText
 {
     public const string Forms = "jobs per period of up to a day, such as 100/s, 5/m or 1/10m";
 
-    private const int MaxCount = 1_000_000;
-    private static readonly TimeSpan MaxPeriod = TimeSpan.FromDays(1);
-
     public static bool TryParse(string text, out RateLimit? rate)
     {
         rate = null;
         var parts = text.Split('/');
         if (parts.Length == 2
             && int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            && count is >= 1 and <= MaxCount
+            && FieldRanges.Rate.Count.Contains(count)
             && DurationFormat.TryParse(parts[1].Any(char.IsDigit) ? parts[1] : $"1{parts[1]}", out var period)
-            && period > TimeSpan.Zero && period <= MaxPeriod)
+            && FieldRanges.Rate.Period.Contains(period))
         {
             rate = new RateLimit { Count = count, Period = period };
         }

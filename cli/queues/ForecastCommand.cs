@@ -39,7 +39,8 @@ internal static class ForecastCommand
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var hours = CheckedOption.Number(
-            "--hours", "N", $"Hours to look ahead. Default: {HoursDefault}.", 1, HoursDefault);
+            "--hours", "N", $"Hours to look ahead. Default: {HoursDefault}.", 1,
+            FieldRanges.GetForecastRequest.Minutes.Max / MinutesPerHour);
         var command = new Command("forecast", "Shows how many jobs are due in the coming hours, across all namespaces.")
         {
             hours,

@@ -27,8 +27,7 @@ internal static class NamespaceCommands
         var scheduleInterval = CheckedOption.Span(
             "--min-schedule-interval",
             "Minimum interval between runs of a schedule. Default: 1s for a new namespace.",
-            TimeSpan.FromMilliseconds(1),
-            TimeSpan.FromDays(1));
+            FieldRanges.PutNamespaceRequest.MinScheduleInterval);
         var limits = new NamespaceLimitOptions();
         var put = new Command("put", "Creates or updates a namespace. Omitted settings keep their values.")
         {

@@ -18,7 +18,7 @@ internal sealed class PauseOptions
     };
 
     private readonly Option<TimeSpan?> _duration = CheckedOption.Span(
-        "--for", "Resume automatically after this duration.", TimeSpan.FromSeconds(1), TimeSpan.FromDays(366));
+        "--for", "Resume automatically after this duration.", FieldRanges.PauseQueueRequest.Duration);
 
     private readonly Option<PauseSource?> _source = CheckedOption.Choice<PauseSource?>(
         "--source",

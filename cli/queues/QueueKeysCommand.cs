@@ -7,8 +7,6 @@ namespace Sched.Cli.Queues;
 /// <summary><c>queue keys</c>: the fairness keys with the largest backlog.</summary>
 internal static class QueueKeysCommand
 {
-    private const int MaxKeys = 100;
-
     private static readonly Column[] Columns =
     [
         new("KEY", MayBeCut: true),
@@ -30,7 +28,8 @@ internal static class QueueKeysCommand
             HelpName = "KEY",
             Description = "Show only this fairness key, and explain why its jobs are waiting.",
         };
-        var limit = CheckedOption.Number("--limit", "N", "Maximum number of keys to show. Default: 10.", 1, MaxKeys);
+        var limit = CheckedOption.Number(
+            "--limit", "N", "Maximum number of keys to show. Default: 10.", FieldRanges.GetKeyBacklogRequest.MaxKeys);
         var command = new Command("keys", "Shows the fairness keys with the most ready jobs.") { name, key, limit };
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {

@@ -10,11 +10,6 @@ namespace Sched.Cli.Queues;
 /// </summary>
 internal sealed class QueuePutCommand
 {
-    private const int MaxCount = 1_000_000;
-
-    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
-    private static readonly TimeSpan MaxKeep = TimeSpan.FromDays(366);
-
     private readonly Argument<string> _name = new("name") { Description = "The queue's name." };
 
     private readonly RetryOptions _retry = new();
@@ -23,7 +18,8 @@ internal sealed class QueuePutCommand
         "Default timeout for one attempt, for jobs that do not set their own. Default: none.");
 
     private readonly Option<int?> _inFlight = CheckedOption.Number(
-        "--max-concurrency", "N", "Maximum number of jobs running concurrently. Default: no limit.", 1, MaxCount);
+        "--max-concurrency", "N", "Maximum number of jobs running concurrently. Default: no limit.",
+        FieldRanges.QueueLimits.MaxConcurrency);
 
     private readonly Option<RateLimit?> _rate = CheckedOption.Rate(
         "--rate", "Rate limit: maximum jobs started per period, spaced evenly. Default: no limit.");
@@ -31,32 +27,33 @@ internal sealed class QueuePutCommand
     private readonly Option<int?> _burst = CheckedOption.Burst();
 
     private readonly Option<int?> _maxConcurrencyPerKey = CheckedOption.Number(
-        "--key-max-concurrency", "N", "Like --max-concurrency, but per fairness key.", 1, MaxCount);
+        "--key-max-concurrency", "N", "Like --max-concurrency, but per fairness key.",
+        FieldRanges.QueueLimits.MaxConcurrencyPerKey);
 
     private readonly Option<RateLimit?> _keyRate = CheckedOption.Rate(
         "--key-rate", "Like --rate, but per fairness key.");
 
     private readonly Option<int?> _keyBurst = CheckedOption.Number(
-        "--key-burst", "N", "Like --burst, but for --key-rate.", 1, MaxCount);
+        "--key-burst", "N", "Like --burst, but for --key-rate.", FieldRanges.Rate.Burst);
 
     private readonly Option<TimeSpan?> _keep = CheckedOption.Span(
-        "--retention", "Retention of succeeded jobs, in whole hours. Default: 1d.", Hour, MaxKeep);
+        "--retention", "Retention of succeeded jobs, in whole hours. Default: 1d.",
+        FieldRanges.RetentionPolicy.Succeeded);
 
     private readonly Option<TimeSpan?> _failedRetention = CheckedOption.Span(
-        "--failed-retention", "Retention of all other finished jobs, in whole hours. Default: 14d.", Hour, MaxKeep);
+        "--failed-retention", "Retention of all other finished jobs, in whole hours. Default: 14d.",
+        FieldRanges.RetentionPolicy.Failed);
 
     private readonly Option<TimeSpan?> _aging = CheckedOption.Span(
         "--aging",
         "Wait time after which a job is treated as the next higher priority. Default: never, so urgent jobs always go "
         + "first.",
-        TimeSpan.FromSeconds(1),
-        TimeSpan.FromDays(7));
+        FieldRanges.PutQueueRequest.Aging);
 
     private readonly Option<TimeSpan?> _maxHandlerPause = CheckedOption.Span(
         "--max-handler-pause",
         "The longest pause that a handler can cause by reporting a rate limit. Default: 1h.",
-        TimeSpan.FromSeconds(1),
-        TimeSpan.FromDays(7));
+        FieldRanges.PutQueueRequest.MaxHandlerPause);
 
     private readonly Option<QueueOrdering?> _ordering = CheckedOption.Choice<QueueOrdering?>(
         "--ordering",

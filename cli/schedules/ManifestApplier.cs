@@ -8,8 +8,6 @@ namespace Sched.Cli.Schedules;
 /// <summary>Sends the queues and schedules of a file to the cluster, in requests that fit its limits.</summary>
 internal sealed class ManifestApplier(CommandContext context, bool isDryRun, bool takesOver)
 {
-    private const int SchedulesPerRequest = 1_000;
-
     // A request may have 4 MiB, including what the server adds to each schedule.
     private const int BytesPerRequest = 3 << 20;
 
@@ -37,7 +35,8 @@ internal sealed class ManifestApplier(CommandContext context, bool isDryRun, boo
     {
         V1.ScheduleSpec[] specs = [.. schedules.Select(ToSpec)];
         var count = Math.Clamp(
-            BytesPerRequest / specs.Max(static spec => spec.CalculateSize()), 1, SchedulesPerRequest);
+            BytesPerRequest / specs.Max(static spec => spec.CalculateSize()), 1,
+            FieldRanges.ApplyScheduleSetRequest.SchedulesLength.Max);
         return SendAsync(
             space, set, specs.Chunk(count).Select(static some => new V1.ApplyScheduleSetRequest
             {
@@ -50,7 +49,8 @@ internal sealed class ManifestApplier(CommandContext context, bool isDryRun, boo
     public Task<List<V1.AppliedSchedule>> PruneAsync(
         string space, string set, IEnumerable<string> names, CancellationToken stop) => SendAsync(
             space, set,
-            names.Chunk(SchedulesPerRequest).Select(static some => new V1.ApplyScheduleSetRequest { Prune = { some } }),
+            names.Chunk(FieldRanges.ApplyScheduleSetRequest.PruneLength.Max)
+                .Select(static some => new V1.ApplyScheduleSetRequest { Prune = { some } }),
             stop);
 
     private static V1.ScheduleSpec ToSpec(ScheduleRequest schedule)

@@ -118,8 +118,7 @@ internal sealed class PutScheduleCommand
     private readonly Option<TimeSpan?> _spread = CheckedOption.Span(
         "--jitter",
         "Delay each run by up to this duration to spread load. The delay is constant per schedule.",
-        TimeSpan.Zero,
-        TimeSpan.FromDays(1));
+        FieldRanges.SchedulePolicy.Jitter);
 
     private readonly Option<string?> _runbook = new("--runbook")
     {

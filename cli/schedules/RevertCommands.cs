@@ -6,9 +6,6 @@ namespace Sched.Cli.Schedules;
 /// <summary><c>schedule revert</c> and <c>schedule undo</c>.</summary>
 internal static class RevertCommands
 {
-    // The maximum number of changes per request.
-    private const int ChangesTogether = 1_000;
-
     public static Command NewRevert(GlobalOptions globals, CliEnvironment environment)
     {
         var name = new Argument<string>("name") { Description = "The schedule's name. Deleted schedules work too." };
@@ -84,7 +81,7 @@ internal static class RevertCommands
         var parts = new List<List<string>> { new() };
         foreach (var schedule in found.GroupBy(static change => change.Name, static change => change.Id))
         {
-            if (parts[^1].Count + schedule.Count() > ChangesTogether)
+            if (parts[^1].Count + schedule.Count() > FieldRanges.UndoScheduleChangesRequest.ChangesLength.Max)
             {
                 parts.Add([]);
             }

@@ -122,7 +122,8 @@ internal static class ScheduleCommands
     /// <summary>The option for a pause note.</summary>
     public static EmptyAllowedOption NewNote() => new("--note")
     {
-        Description = "The reason for the pause. Up to 200 characters.",
+        Description =
+            $"The reason for the pause. Up to {FieldRanges.ChangeSchedulesRequest.NoteLength.Max} characters.",
         HelpName = "TEXT",
     };
 
@@ -186,7 +187,10 @@ internal static class ScheduleCommands
         var from = NewOccurrence("--from", "Start of the time range (inclusive), such as 2026-03-01T00:00:00Z.");
         var to = NewOccurrence("--to", "End of the time range (exclusive). It must not be in the future.");
         var concurrent = CheckedOption.Number(
-            "--max-concurrency", "N", "How many runs may be active at the same time, 1 to 1000. Default: 1.", 1, 1_000);
+            "--max-concurrency", "N",
+            $"How many runs may be active at the same time, {FieldRanges.BackfillScheduleRequest.MaxConcurrency}. "
+            + "Default: 1.",
+            FieldRanges.BackfillScheduleRequest.MaxConcurrency);
         var operation = NewOperation();
         var command = new Command("backfill", "Runs a schedule for a past time range, oldest run first.")
         {

@@ -9,8 +9,6 @@ namespace Sched.Cli.Workers;
 /// <summary><c>worker run|list|drain</c>. <c>run</c> runs a command for each job.</summary>
 internal sealed class WorkerCommands
 {
-    private const int MaxLeases = 4_096;
-
     // Chosen so that a full shutdown (this timeout, the grace period and the final acks) takes at most 25 s, because
     // Kubernetes kills a container after 30 s.
     private static readonly TimeSpan StopTimeoutDefault = TimeSpan.FromSeconds(10);
@@ -20,7 +18,7 @@ internal sealed class WorkerCommands
 
     private readonly Option<string[]> _queues = new("--queue", "-q")
     {
-        Description = "Queue to take jobs from. Can be repeated, up to 16 times.",
+        Description = $"Queue to take jobs from. Can be repeated, up to {FieldRanges.Hello.QueuesLength.Max} times.",
         HelpName = "NAME",
         Required = true,
     };
@@ -34,12 +32,12 @@ internal sealed class WorkerCommands
     private readonly Option<int?> _slots = CheckedOption.Number(
         "--slots", "N",
         "Number of commands to run concurrently. If more than 1, output lines are prefixed with the job ID. "
-        + "Default: 1.", 1, MaxLeases);
+        + "Default: 1.", 1, FieldRanges.Credit.Slots.Max);
 
     // Defaults to 0, because running a command usually takes much longer than fetching the next job, and a prefetched
     // job waits here while another worker might be free.
     private readonly Option<int?> _prefetch = CheckedOption.Number(
-        "--prefetch", "N", "Jobs to fetch in advance, for very short commands. Default: 0.", 0, MaxLeases);
+        "--prefetch", "N", "Jobs to fetch in advance, for very short commands. Default: 0.", FieldRanges.Credit.Slots);
 
     private readonly Option<TimeSpan?> _grace = CheckedOption.Span(
         "--grace", "Time between SIGTERM and SIGKILL when a command is stopped. Default: 10s.");

@@ -6,8 +6,7 @@ namespace Sched.Cli.Workers;
 
 internal static class WorkerListCommand
 {
-    private const int MaxJobsPerWorker = 100;
-    private const int WorkersPerPage = 1_000;
+    private static readonly int MaxJobsPerWorker = FieldRanges.ListWorkersRequest.JobsPerWorker.Max;
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
@@ -55,7 +54,7 @@ internal static class WorkerListCommand
         CommandContext context, ListWorkersRequest request, CancellationToken stop)
     {
         request.Namespace = context.RequestedNamespace;
-        request.PageSize = WorkersPerPage;
+        request.PageSize = FieldRanges.ListWorkersRequest.PageSize.Max;
         return context.ListAsync(
             request,
             page => context.Workers.ListWorkersAsync(page, cancellationToken: stop),

@@ -9,8 +9,6 @@ public sealed record PageContext
     /// <summary>The number of rows per page in long lists.</summary>
     public const int RowsMax = 100;
 
-    private const int WorkersPerPage = 1_000;
-
     public PageContext(Viewer viewer, ClusterView snapshot, DashboardRequest request, DateTimeOffset now)
     {
         Viewer = viewer;
@@ -111,7 +109,7 @@ public sealed record PageContext
                 Queue = queue,
                 Contains = contains,
                 JobsPerWorker = jobs,
-                PageSize = WorkersPerPage,
+                PageSize = FieldRanges.ListWorkersRequest.PageSize.Max,
             },
             request => Workers.ListWorkersAsync(request),
             static page => page.Workers);

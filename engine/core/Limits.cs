@@ -487,13 +487,13 @@ public static class Limits
     public const int MaxJobIdChars = 128;
 
     /// <summary>The maximum length of a job type, key, queue name or namespace name.</summary>
-    public const int MaxNameChars = FieldRules.MaxNameChars;
+    public const int MaxNameChars = 128;
 
     /// <summary>
     /// The maximum length of the note that explains why a queue or schedule is paused. It is short because all notes
     /// are held in memory.
     /// </summary>
-    public const int MaxPauseNoteChars = FieldRules.MaxNoteChars;
+    public const int MaxPauseNoteChars = 200;
 
     /// <summary>The maximum size of a job's error: 1 KiB for the message and 4 KiB for the stack trace.</summary>
     public const int MaxErrorBytes = 5 * 1_024;

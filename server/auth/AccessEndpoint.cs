@@ -12,7 +12,6 @@ namespace Sched.Server.Auth;
 /// <summary>The RPCs for API tokens, logins and dashboard settings.</summary>
 internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessService.AccessServiceBase
 {
-    private const int MaxTokenNameChars = 100;
     private const int MaxGrantsPerToken = 100;
     private const long MaxTokenLifetimeMs = 36_525L * 24 * 3_600_000;
 
@@ -172,10 +171,9 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             : InvalidField("lifetime", "it must be greater than 0 and at most 100 years."))
         | ValidateGrants(request.Grants);
 
-    private static ApiError? ValidateTokenName(string name) => FieldValidator.ValidateName("name", name)
-        ?? (name.Length > MaxTokenNameChars || name.Any(static letter => letter is '(' or ')')
-            ? InvalidField("name", $"it is longer than {MaxTokenNameChars} characters, or contains a parenthesis.")
-            : null);
+    private static ApiError? ValidateTokenName(string name) =>
+        FieldValidator.ValidateText("name", name, FieldRanges.CreateTokenRequest.NameLength)
+        ?? (name.AsSpan().ContainsAny('(', ')') ? InvalidField("name", "it contains a parenthesis.") : null);
 
     private static ApiError? ValidateGrants(RepeatedField<RoleBinding> grants) =>
         grants.Count is 0 or > MaxGrantsPerToken

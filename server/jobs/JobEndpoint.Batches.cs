@@ -10,21 +10,16 @@ namespace Sched.Server.Jobs;
 /// <summary>The batch RPCs.</summary>
 internal sealed partial class JobEndpoint
 {
-    // The maximum length of a batch name. It is shorter than the job ID limit because the name is used as a prefix of
-    // the batch's job IDs.
-    private const int MaxBatchNameChars = 100;
-
     private readonly BatchRateTracker _batchRateTracker = new();
 
     public override Task<Batch> OpenBatch(OpenBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
             var (ns, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
-            ThrowIf(FieldValidator.ValidateName("name", request.Name) | (request.Name.Length > MaxBatchNameChars
-                ? InvalidField("name", $"it has {request.Name.Length} characters; the limit is {MaxBatchNameChars}.")
-                : request.Name.Contains('/', StringComparison.Ordinal)
-                ? InvalidField("name", "it contains a slash, which is the separator in the batch's job IDs.")
-                : null)
+            ThrowIf(FieldValidator.ValidateText("name", request.Name, FieldRanges.OpenBatchRequest.NameLength)
+                | (request.Name.Contains('/', StringComparison.Ordinal)
+                    ? InvalidField("name", "it contains a slash, which is the separator in the batch's job IDs.")
+                    : null)
                 | JobRequestConverter.ValidateFollowUp("on_success", request.OnSuccess)
                 | JobRequestConverter.ValidateFollowUp("on_finish", request.OnFinish));
             var job = new V1.JobSpec

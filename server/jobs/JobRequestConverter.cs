@@ -84,7 +84,8 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     // The limits on a job together with all its follow-ups.
     private static ApiError? ValidateTotalSize(WireSpec job, string field) => Nesting.IsTooDeep(job)
         ? ApiErrors.NestingTooDeep()
-        : ValidateFollowUpCount(field, job) ?? (GetTotalPayloadBytes(job) is > Limits.MaxPayloadBytes and var bytes
+        : ValidateFollowUpCount(field, job) ?? (GetTotalPayloadBytes(job) is var bytes
+            && bytes > FieldRanges.JobSpec.PayloadLength.Max
             ? ApiErrors.PayloadTooLarge($"{field}.payload", bytes)
             : null);
 
@@ -99,13 +100,11 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             | FieldValidator.ValidateName($"{field}.type", job.Type)
             | FieldValidator.ValidateName($"{field}.queue", RequestDefaults.QueueOrDefault(job.Queue))
             | FieldValidator.ValidateKey($"{field}.key", job.Key)
-            | FieldValidator.ValidateContentType($"{field}.content_type", job.ContentType)
+            | FieldValidator.ValidateKey($"{field}.content_type", job.ContentType)
             | FieldValidator.ValidateMap($"{field}.headers", job.Headers)
             | FieldValidator.ValidateMap($"{field}.labels", job.Labels)
-            | FieldValidator.ValidateNote($"{field}.runbook", job.Runbook)
-            | (job.HasPriority && job.Priority is < 0 or >= Limits.PriorityCount
-                ? ApiErrors.InvalidField($"{field}.priority", $"it must be between 0 and {Limits.PriorityCount - 1}.")
-                : null)
+            | FieldValidator.ValidateText($"{field}.runbook", job.Runbook, FieldRanges.JobSpec.RunbookLength)
+            | FieldValidator.ValidateRange($"{field}.priority", job.Priority, FieldRanges.JobSpec.Priority)
             | ValidateDue(job, field)
             | ResumeRequests.ValidateJob(field, job)
             | PolicyValidator.ValidateJobPolicy(field, job);

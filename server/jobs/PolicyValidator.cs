@@ -1,6 +1,7 @@
 using Google.Protobuf.WellKnownTypes;
 using Sched.Engine;
 using Sched.V1;
+using static Sched.Server.Requests.FieldValidator;
 using Enum = System.Enum;
 using RetentionPolicy = Sched.Engine.RetentionPolicy;
 using WireSpec = Sched.V1.JobSpec;
@@ -11,17 +12,13 @@ namespace Sched.Server.Jobs;
 internal static class PolicyValidator
 {
     private const long HourMs = RetentionPolicy.HourMs;
-    private const long SecondMs = 1_000;
-    private const long DayMs = 24 * 3_600 * SecondMs;
-    private const long MaxBackoffMs = 30 * DayMs;
-    private const long YearMs = 365 * DayMs;
-    private const int MaxConcurrencyLimit = 1_000_000;
+    private const long MaxRefillMs = 30 * 24 * HourMs;
 
     public static ApiError? ValidateJobPolicy(string field, WireSpec job)
     {
         return ValidateEnum($"{field}.delivery", job.Delivery)
             | ValidateRetry($"{field}.retry", job.Retry)
-            | ValidateDuration($"{field}.start_deadline", job.StartDeadline, 1, YearMs, "1 ms to 1 year")
+            | ValidateRange($"{field}.start_deadline", job.StartDeadline, FieldRanges.JobSpec.StartDeadline)
             | ValidateRunTimeout($"{field}.run_timeout", job.RunTimeout)
             | ValidateUniqueKey($"{field}.unique", job.Unique);
     }
@@ -33,20 +30,18 @@ internal static class PolicyValidator
             return null;
         }
 
-        return ValidateRange($"{field}.max_attempts", retry.MaxAttempts, Limits.MaxAllowedAttempts)
-            | ValidateDuration($"{field}.max_age", retry.MaxAge, SecondMs, YearMs, "1 s to 1 year")
+        return ValidateRange($"{field}.max_attempts", retry.MaxAttempts, FieldRanges.RetryPolicy.MaxAttempts)
+            | ValidateRange($"{field}.max_age", retry.MaxAge, FieldRanges.RetryPolicy.MaxAge)
             | (retry.Delays.Count > 0 ? ValidateRetryDelays(field, retry) : ValidateBackoff(field, retry));
     }
 
     public static ApiError? ValidateRunTimeout(string field, Duration? runTimeout) =>
         PolicyMapper.ToRunTimeoutMs(runTimeout) == RunPolicy.NoTimeoutMs
+        || FieldRanges.JobSpec.RunTimeout.Check(runTimeout) is null
             ? null
-            : ValidateDuration(
-                field, runTimeout, Limits.MinRunTimeoutMs, Limits.MaxRunTimeoutMs,
-                "1 s to 7 days, or 'none' (a negative duration) for no limit");
-
-    public static ApiError? ValidateScheduleInterval(string field, Duration? interval) =>
-        ValidateDuration(field, interval, 1, Limits.MaxScheduleIntervalFloorMs, "1 ms to 1 day");
+            : ApiErrors.InvalidField(
+                field,
+                $"it must be from {FieldRanges.JobSpec.RunTimeout}, or 'none' (a negative duration) for no limit.");
 
     public static ApiError? ValidateQueueLimits(string field, V1.QueueLimits? limits)
     {
@@ -55,8 +50,10 @@ internal static class PolicyValidator
             return null;
         }
 
-        return ValidateConcurrency($"{field}.max_concurrency", limits.MaxConcurrency)
-            | ValidateConcurrency($"{field}.max_concurrency_per_key", limits.MaxConcurrencyPerKey)
+        return ValidateRange($"{field}.max_concurrency", limits.MaxConcurrency, FieldRanges.QueueLimits.MaxConcurrency)
+            | ValidateRange(
+                $"{field}.max_concurrency_per_key", limits.MaxConcurrencyPerKey,
+                FieldRanges.QueueLimits.MaxConcurrencyPerKey)
             | ValidateRate($"{field}.rate", limits.Rate)
             | ValidateRate($"{field}.key_rate", limits.KeyRate);
     }
@@ -74,20 +71,14 @@ internal static class PolicyValidator
         limits is null or { MaxConcurrency: 0, Rate: null, Weight: 0 }
             ? ApiErrors.InvalidField(
                 field, "set max_concurrency, rate or weight. To remove an override, use DeleteKeyOverride.")
-            : ValidateRange($"{field}.max_concurrency", limits.MaxConcurrency, MaxConcurrencyLimit)
+            : ValidateRange($"{field}.max_concurrency", limits.MaxConcurrency, FieldRanges.KeyLimits.MaxConcurrency)
                 | ValidateRate($"{field}.rate", limits.Rate)
-                | ValidateRange($"{field}.weight", limits.Weight, Limits.MaxKeyWeight);
-
-    public static ApiError? ValidateMaxHandlerPause(string field, Duration? pause) =>
-        ValidateDuration(field, pause, Limits.MinHandlerPauseMs, Limits.MaxHandlerPauseMs, "1 s to 7 days");
+                | ValidateRange($"{field}.weight", limits.Weight, FieldRanges.KeyLimits.Weight);
 
     public static ApiError? ValidateRetention(string field, V1.RetentionPolicy? retention) => retention is null
         ? null
-        : ValidateWholeHours($"{field}.succeeded", retention.Succeeded)
-            | ValidateWholeHours($"{field}.failed", retention.Failed);
-
-    public static ApiError? ValidateAging(string field, Duration? aging) =>
-        ValidateDuration(field, aging, SecondMs, Limits.MaxPriorityAgingMs, "1 s to 7 days");
+        : ValidateWholeHours($"{field}.succeeded", retention.Succeeded, FieldRanges.RetentionPolicy.Succeeded)
+            | ValidateWholeHours($"{field}.failed", retention.Failed, FieldRanges.RetentionPolicy.Failed);
 
     public static ApiError? ValidateVersion(string field, long version) => version >= 0
         ? null
@@ -97,28 +88,14 @@ internal static class PolicyValidator
         where T : struct, Enum =>
         Enum.IsDefined(value) ? null : ApiErrors.InvalidField(field, "the value is not recognized.");
 
-    /// <summary>
-    /// Checks that a number is between 1 and the maximum. Zero is also accepted, because it means that the field was
-    /// omitted.
-    /// </summary>
-    public static ApiError? ValidateRange(string field, int number, int max) => number >= 0 && number <= max
-        ? null
-        : ApiErrors.InvalidField(field, $"it must be between 1 and {max}.");
-
-    public static ApiError? ValidateDuration(string field, Duration? duration, long minMs, long maxMs, string range) =>
-        duration is null || (Times.ToMsOrMinusOne(duration) is var ms && ms >= minMs && ms <= maxMs)
-            ? null
-            : ApiErrors.InvalidField(field, $"it must be {range}.");
-
     private static ApiError? ValidateNotNegative(string field, long number) => number >= 0
         ? null
         : ApiErrors.InvalidField(field, "it must be at least 1, or 0 to leave it unchanged.");
 
-    private static ApiError? ValidateWholeHours(string field, Duration? duration) =>
-        duration is null || (Times.ToMsOrMinusOne(duration) is var ms && ms % HourMs == 0
-            && ms / HourMs is >= 1 and <= Limits.MaxRetentionHours)
+    private static ApiError? ValidateWholeHours(string field, Duration? duration, DurationRange range) =>
+        duration is null || (Times.ToMsOrMinusOne(duration) is var ms && ms % HourMs == 0 && range.ContainsMs(ms))
             ? null
-            : ApiErrors.InvalidField(field, "it must be a whole number of hours, from 1 hour to 366 days.");
+            : ApiErrors.InvalidField(field, $"it must be a whole number of hours, from {range}.");
 
     private static ApiError? ValidateBackoff(string field, RetryPolicy retry)
     {
@@ -128,14 +105,11 @@ internal static class PolicyValidator
         }
 
         var policy = PolicyMapper.ToRunPolicy(retry);
-        if (policy.BackoffMs is < 1 or > MaxBackoffMs)
-        {
-            return ApiErrors.InvalidField($"{field}.backoff", "it must be between 1 ms and 30 days.");
-        }
-
-        return policy.BackoffMaxMs < policy.BackoffMs || policy.BackoffMaxMs > MaxBackoffMs
-            ? ApiErrors.InvalidField($"{field}.backoff_max", "it must be at least the backoff and at most 30 days.")
-            : null;
+        return ValidateRange($"{field}.backoff", retry.Backoff, FieldRanges.RetryPolicy.Backoff)
+            ?? ValidateRange($"{field}.backoff_max", retry.BackoffMax, FieldRanges.RetryPolicy.BackoffMax)
+            ?? (policy.BackoffMaxMs < policy.BackoffMs
+                ? ApiErrors.InvalidField($"{field}.backoff_max", "it must be at least the backoff.")
+                : null);
     }
 
     private static ApiError? ValidateRetryDelays(string field, RetryPolicy retry)
@@ -145,14 +119,14 @@ internal static class PolicyValidator
             return ApiErrors.InvalidField($"{field}.delays", "set either explicit delays or a backoff, not both.");
         }
 
-        if (retry.Delays.Count > Limits.MaxRetryDelayCount)
+        if (retry.Delays.Count > FieldRanges.RetryPolicy.DelaysLength.Max)
         {
             return ApiErrors.InvalidField(
-                $"{field}.delays", $"the limit is {Limits.MaxRetryDelayCount}; the last one repeats.");
+                $"{field}.delays", $"the limit is {FieldRanges.RetryPolicy.DelaysLength.Max}; the last one repeats.");
         }
 
         return retry.Delays
-            .Select((delay, i) => ValidateDuration($"{field}.delays[{i}]", delay, 1, MaxBackoffMs, "1 ms to 30 days"))
+            .Select((delay, i) => ValidateRange($"{field}.delays[{i}]", delay, FieldRanges.RetryPolicy.Delays))
             .FirstOrDefault(error => error is not null);
     }
 
@@ -163,7 +137,7 @@ internal static class PolicyValidator
             return null;
         }
 
-        return FieldValidator.ValidateName($"{field}.key", unique.Key)
+        return ValidateText($"{field}.key", unique.Key, FieldRanges.UniqueKey.KeyLength)
             | ValidateEnum($"{field}.scope", unique.Scope)
             | ValidateEnum($"{field}.on_conflict", unique.OnConflict)
             | ValidateVersion($"{field}.version", unique.Version)
@@ -172,11 +146,6 @@ internal static class PolicyValidator
                 : null);
     }
 
-    private static ApiError? ValidateConcurrency(string field, int concurrency) =>
-        concurrency is < 0 or > MaxConcurrencyLimit
-            ? ApiErrors.InvalidField(field, $"it must be between 1 and {MaxConcurrencyLimit}, or 0 for no limit.")
-            : null;
-
     private static ApiError? ValidateRate(string field, V1.Rate? rate)
     {
         if (rate is null)
@@ -184,25 +153,20 @@ internal static class PolicyValidator
             return null;
         }
 
-        if (rate.Count is < 1 or > Limits.MaxJobsPerRatePeriod)
+        if (!FieldRanges.Rate.Count.Contains(rate.Count))
         {
             return ApiErrors.InvalidField(
-                $"{field}.count",
-                $"it must be between 1 and {Limits.MaxJobsPerRatePeriod}. For no limit, omit the rate.");
+                $"{field}.count", $"it must be from {FieldRanges.Rate.Count}. For no limit, omit the rate.");
         }
 
-        if (rate.Burst is < 0 or > Limits.MaxJobsPerRatePeriod)
-        {
-            return ApiErrors.InvalidField($"{field}.burst", $"it must be between 1 and {Limits.MaxJobsPerRatePeriod}.");
-        }
-
-        if (ValidateDuration($"{field}.period", rate.Period, 1, Limits.MaxRatePeriodMs, "1 ms to 1 day") is { } error)
+        if ((ValidateRange($"{field}.burst", rate.Burst, FieldRanges.Rate.Burst)
+            ?? ValidateRange($"{field}.period", rate.Period, FieldRanges.Rate.Period)) is { } error)
         {
             return error;
         }
 
         var rule = PolicyMapper.ToEngineRate(rate);
-        return rule.Burst * rule.PeriodMs / rule.Count > MaxBackoffMs
+        return rule.Burst * rule.PeriodMs / rule.Count > MaxRefillMs
             ? ApiErrors.InvalidField($"{field}.burst", "it would take more than 30 days to refill.")
             : null;
     }

@@ -13,7 +13,6 @@ namespace Sched.Server.Queues;
 internal sealed class KeyBacklogReader(Replica node)
 {
     public const int DefaultKeysReturned = 10;
-    public const int MaxKeysReturned = 100;
 
     // One step holds the engine lock for well under a millisecond.
     private const int KeysPerLock = 4_096;

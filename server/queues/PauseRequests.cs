@@ -10,12 +10,10 @@ namespace Sched.Server.Queues;
 /// <summary>Validates and converts the fields that the requests to pause a queue or a key share.</summary>
 internal static class PauseRequests
 {
-    private const long MinPauseMs = 1_000;
-
     public static ApiError? Validate(string note, Timestamp? until, Duration? duration, V1.PauseSource source) =>
-        FieldValidator.ValidateNote("note", note)
+        FieldValidator.ValidateText("note", note, FieldRanges.PauseQueueRequest.NoteLength)
         | FieldValidator.ValidateTime("until", until)
-        | PolicyValidator.ValidateDuration("duration", duration, MinPauseMs, Limits.MaxPauseMs, "1 s to 366 days")
+        | FieldValidator.ValidateRange("duration", duration, FieldRanges.PauseQueueRequest.Duration)
         | PolicyValidator.ValidateEnum("source", source)
         | (source == V1.PauseSource.Handler
             ? InvalidField("source", "only a rate-limited ack starts a handler's pause. Use OPERATOR or APPLICATION.")

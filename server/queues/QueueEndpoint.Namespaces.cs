@@ -16,7 +16,9 @@ internal sealed partial class QueueEndpoint
         node.Scheduler.RunAsync(async () =>
         {
             ThrowIf(FieldValidator.ValidateNamespace("name", request.Name)
-                | PolicyValidator.ValidateScheduleInterval("min_schedule_interval", request.MinScheduleInterval)
+                | FieldValidator.ValidateRange(
+                    "min_schedule_interval", request.MinScheduleInterval,
+                    FieldRanges.PutNamespaceRequest.MinScheduleInterval)
                 | PolicyValidator.ValidateNamespaceLimits("limits", request.Limits));
             var put = new PutNamespace(request.Name, request.HasCreateQueues ? request.CreateQueues : null)
             {

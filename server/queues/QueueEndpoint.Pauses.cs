@@ -23,7 +23,7 @@ internal sealed partial class QueueEndpoint
         node.Scheduler.RunAsync(() =>
         {
             ThrowIf(FieldValidator.ValidateName("name", request.Name)
-                | FieldValidator.ValidateNote("note", request.Note)
+                | FieldValidator.ValidateText("note", request.Note, FieldRanges.PauseQueueRequest.NoteLength)
                 | PolicyValidator.ValidateEnum("source", request.Source)
                 | (request.EndCase == PauseQueueRequest.EndOneofCase.None
                     ? null

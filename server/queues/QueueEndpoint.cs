@@ -9,7 +9,6 @@ namespace Sched.Server.Queues;
 /// <summary>Implements the queue RPCs: policies, counters and stats.</summary>
 internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : QueueService.QueueServiceBase
 {
-    private const int MaxForecastMinutes = 24 * 60;
     private const long MsPerMinute = 60_000;
 
     private readonly QueuePageReader _queuePageReader = new(node);
@@ -87,10 +86,8 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
     public override Task<Forecast> GetForecast(GetForecastRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var minutes = request.Minutes == 0 ? MaxForecastMinutes : request.Minutes;
-            ThrowIf(minutes is > 0 and <= MaxForecastMinutes
-                ? null
-                : ApiErrors.InvalidField("minutes", $"it must be between 1 and {MaxForecastMinutes}."));
+            ThrowIf(FieldValidator.ValidateRange("minutes", request.Minutes, FieldRanges.GetForecastRequest.Minutes));
+            var minutes = request.Minutes == 0 ? FieldRanges.GetForecastRequest.Minutes.Max : request.Minutes;
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var nowMs = node.Runtime.NowMs;
@@ -136,11 +133,7 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
         GetKeyBacklogRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
         {
             ThrowIf(FieldValidator.ValidateKey("key", request.Key)
-                | (request.MaxKeys is >= 0 and <= KeyBacklogReader.MaxKeysReturned
-                    ? null
-                    : InvalidField(
-                        "max_keys",
-                        $"it is {request.MaxKeys}, but must be from 1 to {KeyBacklogReader.MaxKeysReturned}.")));
+                | FieldValidator.ValidateRange("max_keys", request.MaxKeys, FieldRanges.GetKeyBacklogRequest.MaxKeys));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var response = await _keyBacklogReader.ReadBacklogAsync(

@@ -32,7 +32,8 @@ internal static class QueueRequests
         | PolicyValidator.ValidateRunTimeout("run_timeout", request.RunTimeout)
         | PolicyValidator.ValidateQueueLimits("limits", request.Limits)
         | PolicyValidator.ValidateRetention("retention", request.Retention)
-        | PolicyValidator.ValidateAging("aging", request.Aging)
-        | PolicyValidator.ValidateMaxHandlerPause("max_handler_pause", request.MaxHandlerPause)
+        | FieldValidator.ValidateRange("aging", request.Aging, FieldRanges.PutQueueRequest.Aging)
+        | FieldValidator.ValidateRange(
+            "max_handler_pause", request.MaxHandlerPause, FieldRanges.PutQueueRequest.MaxHandlerPause)
         | PolicyValidator.ValidateEnum("ordering", request.Ordering);
 }

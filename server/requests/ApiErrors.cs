@@ -37,8 +37,8 @@ internal static class ApiErrors
 
     public static ApiError PayloadTooLarge(string field, int bytes) => new(
         StatusCode.InvalidArgument, ErrorReason.PayloadTooLarge,
-        CreateFieldViolations(field, $"{bytes} bytes; the limit is {Limits.MaxPayloadBytes}."),
-        ("limit", $"{Limits.MaxPayloadBytes}"));
+        CreateFieldViolations(field, $"{bytes} bytes; the limit is {FieldRanges.JobSpec.PayloadLength.Max}."),
+        ("limit", $"{FieldRanges.JobSpec.PayloadLength.Max}"));
 
     /// <param name="field">The list field that is too large.</param>
     /// <param name="size">The actual size.</param>

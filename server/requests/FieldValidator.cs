@@ -5,7 +5,7 @@ using Sched.Engine;
 
 namespace Sched.Server.Requests;
 
-/// <summary>Validates names, IDs and maps in requests. Methods return null for valid input.</summary>
+/// <summary>Validates names, IDs, maps and ranges in requests. Methods return null for valid input.</summary>
 internal static class FieldValidator
 {
     /// <summary>The maximum message size that a node accepts.</summary>
@@ -19,7 +19,7 @@ internal static class FieldValidator
         ?? (name.Contains('/', StringComparison.Ordinal) ? ApiErrors.InvalidField(field, "it contains a '/'.") : null);
 
     public static ApiError? ValidateId(string field, string id) =>
-        ToError(field, FieldRules.CheckName(id, Limits.MaxJobIdChars));
+        ToError(field, FieldRules.CheckLine(id, FieldRanges.JobSpec.IdLength with { Min = 1 }));
 
     /// <summary>Validates the ID of a new job. It must not look like a server-generated ID.</summary>
     public static ApiError? ValidateNewJobId(string field, string id)
@@ -41,12 +41,17 @@ internal static class FieldValidator
     public static ApiError? ValidateTime(string field, Timestamp? time) =>
         time is null || Times.IsValid(time) ? null : ApiErrors.InvalidField(field, "it is not a valid timestamp.");
 
-    public static ApiError? ValidateContentType(string field, string text) =>
-        ToError(field, FieldRules.CheckLine(text));
+    /// <summary>Validates a single line of text.</summary>
+    public static ApiError? ValidateText(string field, string text, NumberRange length) =>
+        ToError(field, FieldRules.CheckLine(text, length));
 
-    /// <summary>Validates single-line free text.</summary>
-    public static ApiError? ValidateNote(string field, string text) =>
-        ToError(field, FieldRules.CheckLine(text, FieldRules.MaxNoteChars));
+    /// <summary>Validates a number. Zero is accepted, because it means that the field was omitted.</summary>
+    public static ApiError? ValidateRange(string field, long number, NumberRange range) =>
+        ToError(field, range.Check(number));
+
+    /// <summary>Validates an optional duration.</summary>
+    public static ApiError? ValidateRange(string field, Duration? duration, DurationRange range) =>
+        ToError(field, range.Check(duration));
 
     public static ApiError? ValidateMap(string field, MapField<string, string> map) =>
         ToError(field, FieldRules.CheckMap(map));

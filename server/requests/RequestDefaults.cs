@@ -5,9 +5,6 @@ namespace Sched.Server.Requests;
 /// <summary>Default values for omitted request fields.</summary>
 internal static class RequestDefaults
 {
-    /// <summary>The maximum page size of a list request.</summary>
-    public const int MaxPageSize = 1_000;
-
     /// <summary>The default page size of a list request.</summary>
     private const int DefaultPageSize = 100;
 
@@ -24,12 +21,12 @@ internal static class RequestDefaults
 
     public static string QueueOrDefault(string name) => name.Length == 0 ? "default" : name;
 
-    public static int PageSizeOrDefault(int size) => size switch
+    /// <summary>Validates the page size of a list request. All list requests have the same range.</summary>
+    public static int PageSizeOrDefault(int size)
     {
-        0 => DefaultPageSize,
-        >= 1 and <= MaxPageSize => size,
-        _ => throw ApiErrors.InvalidField("page_size", $"it must be between 1 and {MaxPageSize}.").ToException(),
-    };
+        ApiErrors.ThrowIf(FieldValidator.ValidateRange("page_size", size, FieldRanges.ListJobsRequest.PageSize));
+        return size == 0 ? DefaultPageSize : size;
+    }
 
     public static SearchCursor ParsePageToken(string pageToken) => SearchCursor.TryParse(pageToken, out var cursor)
         ? cursor
@@ -44,9 +41,10 @@ internal static class RequestDefaults
             throw ApiErrors.InvalidField(field, "it is empty.").ToException();
         }
 
-        if (count > Limits.MaxJobsPerSubmit)
+        var max = FieldRanges.SubmitJobsRequest.JobsLength.Max;
+        if (count > max)
         {
-            throw ApiErrors.RequestTooLarge(field, count, Limits.MaxJobsPerSubmit, "items").ToException();
+            throw ApiErrors.RequestTooLarge(field, count, max, "items").ToException();
         }
     }
 

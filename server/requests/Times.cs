@@ -48,5 +48,5 @@ internal static class Times
         time.Seconds is >= -62_135_596_800 and <= 253_402_300_799 && time.Nanos is >= 0 and < 1_000_000_000;
 
     /// <summary>Converts a duration to milliseconds, rounding up; -1 if it is out of range.</summary>
-    public static long ToMsOrMinusOne(Duration duration) => IsValid(duration) ? ToMsRoundedUp(duration) : -1;
+    public static long ToMsOrMinusOne(Duration duration) => DurationRange.ToMs(duration);
 }

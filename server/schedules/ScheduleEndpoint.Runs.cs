@@ -83,7 +83,7 @@ internal sealed partial class ScheduleEndpoint
         var payload = ReplaceJobInput(input, body);
         var bytes = JobRequestConverter.GetTotalPayloadBytes(JobMapper.ToSpecMessage(job, ""))
             - body.Payload.Length + payload.Length;
-        ThrowIf(bytes > Limits.MaxPayloadBytes ? PayloadTooLarge("payload", bytes) : null);
+        ThrowIf(bytes > FieldRanges.JobSpec.PayloadLength.Max ? PayloadTooLarge("payload", bytes) : null);
         var output = new ArrayBufferWriter<byte>();
         (body with { Payload = payload }).Write(output);
         return job with { Body = output.WrittenMemory };
@@ -106,7 +106,8 @@ internal sealed partial class ScheduleEndpoint
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         ThrowIf(ScheduleRequestConverter.ValidateName("name", request.Name) | ValidateOperationId(request.OperationId)
-            | PolicyValidator.ValidateRange("max_concurrency", request.MaxConcurrency, Limits.MaxLiveRunsPerSchedule));
+            | FieldValidator.ValidateRange(
+                "max_concurrency", request.MaxConcurrency, FieldRanges.BackfillScheduleRequest.MaxConcurrency));
         if (request.From is null || request.To is null || !Times.IsValid(request.From) || !Times.IsValid(request.To)
             || request.From >= request.To)
         {

@@ -349,7 +349,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         RequestDefaults.ValidateItemCount("names", request.Names.Count);
-        ThrowIf(FieldValidator.ValidateNote("note", request.Note) | ValidateVersions(request, change));
+        ThrowIf(FieldValidator.ValidateText("note", request.Note, FieldRanges.ChangeSchedulesRequest.NoteLength)
+            | ValidateVersions(request, change));
         var owner = Caller.FromContext(context).GetUniqueKeyOwner(ns);
         var results = new ScheduleResult[request.Names.Count];
         var validIndexes = new List<int>();

@@ -19,15 +19,7 @@ internal sealed class ScheduleRequestConverter(
     long epochUnixMs, string ns, ZoneData zones, Caller caller,
     long minIntervalMs = Limits.DefaultMinScheduleIntervalMs, Func<string, BusinessCalendar?>? calendarOf = null)
 {
-    /// <summary>The maximum length of a schedule name.</summary>
-    /// <remarks>
-    /// The engine allows 128 characters, but 28 are reserved for the suffixes added to triggered runs and backfills.
-    /// </remarks>
-    public const int MaxNameChars = 100;
-
     public const string CreateOnlyEtag = "none";
-    private const long HourMs = 3_600_000;
-    private const long YearMs = 365 * 24 * HourMs;
 
     private readonly JobRequestConverter _jobConverter = new(epochUnixMs, caller, ns);
     private readonly ScheduleTimesValidator _timesValidator =
@@ -41,19 +33,11 @@ internal sealed class ScheduleRequestConverter(
 
     public static string FormatEtag(long revision) => revision.ToString("x", CultureInfo.InvariantCulture);
 
-    public static ApiError? ValidateName(string field, string name)
-    {
-        if (name.Length > MaxNameChars)
-        {
-            return ApiErrors.InvalidField(field, $"it is longer than {MaxNameChars} characters.");
-        }
-
-        // '/' is reserved for backfills, which are stored as schedules named "SCHEDULE/backfill-ID".
-        return FieldValidator.ValidateName(field, name)
-            ?? (name.Contains('/', StringComparison.Ordinal)
-                ? ApiErrors.InvalidField(field, "it contains a '/'.")
-                : null);
-    }
+    // '/' is reserved for backfills, which are stored as schedules named "SCHEDULE/backfill-ID". The engine allows
+    // longer names than the API, which leaves room for such suffixes.
+    public static ApiError? ValidateName(string field, string name) =>
+        FieldValidator.ValidateText(field, name, FieldRanges.ScheduleSpec.NameLength)
+        ?? (name.Contains('/', StringComparison.Ordinal) ? ApiErrors.InvalidField(field, "it contains a '/'.") : null);
 
     /// <summary>
     /// Validates one schedule. If there is no error, <paramref name="spec"/> is the schedule to propose.
@@ -80,7 +64,7 @@ internal sealed class ScheduleRequestConverter(
             | FieldValidator.ValidateMap($"{field}.labels", schedule.Labels)
             | ScheduleSetRules.ValidateLabels($"{field}.labels", schedule)
             | FieldValidator.ValidateKey($"{field}.set", schedule.Set)
-            | FieldValidator.ValidateNote($"{field}.runbook", schedule.Runbook)
+            | FieldValidator.ValidateText($"{field}.runbook", schedule.Runbook, FieldRanges.ScheduleSpec.RunbookLength)
             | ValidatePolicy($"{field}.policy", schedule.Policy)
             | ValidateUnusedOptions(field, schedule)
             | _timesValidator.Validate($"{field}.times", schedule)
@@ -256,22 +240,9 @@ internal sealed class ScheduleRequestConverter(
 
         return PolicyValidator.ValidateEnum($"{field}.overlap", policy.Overlap)
             | PolicyValidator.ValidateEnum($"{field}.misfire", policy.Misfire)
-            | PolicyValidator.ValidateRange(
-                $"{field}.max_concurrency", policy.MaxConcurrency, Limits.MaxLiveRunsPerSchedule)
-            | PolicyValidator.ValidateRange($"{field}.max_missed", policy.MaxMissed, Limits.MaxCatchUpOccurrences)
-            | PolicyValidator.ValidateRange($"{field}.max_runs", policy.MaxRuns, int.MaxValue)
-            | PolicyValidator.ValidateRange(
-                $"{field}.pause_after_failures", policy.PauseAfterFailures, Limits.MaxLiveRunsPerSchedule)
-            | PolicyValidator.ValidateDuration(
-                $"{field}.misfire_threshold", policy.MisfireThreshold, Limits.MinMisfireThresholdMs,
-                Limits.MaxMisfireThresholdMs, "1 s to 1 h")
-            | PolicyValidator.ValidateDuration(
-                $"{field}.catchup_window", policy.CatchupWindow, 1, YearMs, "1 ms to 1 year")
-            | PolicyValidator.ValidateDuration(
-                $"{field}.missed_interval", policy.MissedInterval, 1, HourMs, "1 ms to 1 h")
-            | PolicyValidator.ValidateDuration($"{field}.late_after", policy.LateAfter, 1_000, YearMs, "1 s to 1 year")
-            | PolicyValidator.ValidateDuration(
-                $"{field}.jitter", policy.Jitter, 0, Limits.MaxMisfireThresholdMs * 24L, "0 to 1 day");
+            | FieldRules.CheckRanges(policy).Aggregate(
+                (ApiError?)null,
+                (errors, each) => errors | ApiErrors.InvalidField($"{field}.{each.Field}", each.Problem));
     }
 
     // Converts a policy to the engine's form. Omitted fields get their defaults, so that omitting a value and

@@ -10,7 +10,6 @@ namespace Sched.Server.Workers;
 /// <summary>The RPCs for workers that poll for jobs.</summary>
 internal sealed partial class WorkerEndpoint
 {
-    private const int MaxJobsPerPoll = 100;
     private const long DefaultPollWaitMs = 20_000;
     private const long MaxPollWaitMs = 60_000;
 
@@ -111,17 +110,13 @@ internal sealed partial class WorkerEndpoint
         | (request.Session.Length > 0 && ParseSessionId(request.Session) is null
             ? ApiErrors.InvalidField("session", "use a new UUID for each polling loop, for example from uuidgen.")
             : null)
-        | (request.Max is < 0 or > MaxJobsPerPoll
-            ? ApiErrors.InvalidField("max", $"it must be 1 to {MaxJobsPerPoll}.")
-            : null)
+        | FieldValidator.ValidateRange("max", request.Max, FieldRanges.PollJobsRequest.Max)
         | ValidateSlots(request.Slots)
         | WorkerMapper.ValidateCapabilities("capabilities", request.Capabilities)
         | (request.Wait is { } wait && Times.ToMsOrMinusOne(wait) is < 0 or > MaxPollWaitMs
             ? ApiErrors.InvalidField("wait", "it must be at most 1m. Poll again to wait longer.")
             : null)
-        | (GetSessionTtlMs(request) is < Limits.MinPollSessionTtlMs or > Limits.MaxPollSessionTtlMs
-            ? ApiErrors.InvalidField("session_ttl", "it must be between 10s and 12h.")
-            : null)
+        | FieldValidator.ValidateRange("session_ttl", request.SessionTtl, FieldRanges.PollJobsRequest.SessionTtl)
         | (request.HeldLeases.Any(static each => !LeaseHandle.TryParse(each, out _))
             ? ApiErrors.InvalidField("held_leases", "pass the 'lease' of each job that the worker is still running.")
             : null);

@@ -9,16 +9,14 @@ namespace Sched.Server.Workers;
 /// <summary>The RPCs that list and drain workers.</summary>
 internal sealed partial class WorkerEndpoint
 {
-    private const int MaxJobsListedPerWorker = 100;
-
     private readonly WorkerPageReader _workerPageReader = new(node);
 
     public override Task<ListWorkersResponse> ListWorkers(ListWorkersRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            ThrowIf(request.JobsPerWorker is < 0 or > MaxJobsListedPerWorker
-                ? InvalidField("jobs_per_worker", $"it must be between 0 and {MaxJobsListedPerWorker}.")
-                : FieldValidator.ValidateKey("contains", request.Contains));
+            ThrowIf(FieldValidator.ValidateRange(
+                    "jobs_per_worker", request.JobsPerWorker, FieldRanges.ListWorkersRequest.JobsPerWorker)
+                ?? FieldValidator.ValidateKey("contains", request.Contains));
             var after =
                 (uint)Math.Min(RequestDefaults.ParsePageToken(request.PageToken).PrimaryPosition, uint.MaxValue);
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);

@@ -24,23 +24,15 @@ internal static class WorkerMapper
     private const long MaxCreditBytes = 64L << 20;
 
     private const long MaxAckDelayMs = 30L * 24 * 3_600_000;
-    private const int MaxProgressNoteChars = 256;
     private const long MaxOutputOffset = 1L << 60;
-    private const int MaxJobTypes = 100;
     private const int MaxCapabilities = 16;
     private const int MaxCapabilityChars = 64;
 
     public static ApiError? Validate(Hello hello)
     {
-        if (hello.Queues.Count is 0 or > Limits.MaxQueuesPerSession)
+        if (!FieldRanges.Hello.QueuesLength.Contains(hello.Queues.Count))
         {
-            return ApiErrors.InvalidField("hello.queues", $"specify 1 to {Limits.MaxQueuesPerSession} queues.");
-        }
-
-        if (hello.TtlMs != 0 && hello.TtlMs is < Limits.MinSessionTtlMs or > Limits.MaxSessionTtlMs)
-        {
-            return ApiErrors.InvalidField(
-                "hello.ttl_ms", $"it must be {Limits.MinSessionTtlMs} to {Limits.MaxSessionTtlMs}.");
+            return ApiErrors.InvalidField("hello.queues", $"specify {FieldRanges.Hello.QueuesLength} queues.");
         }
 
         if (hello.HeldTokens.Count > MaxItemsPerMessage)
@@ -53,10 +45,11 @@ internal static class WorkerMapper
             return ApiErrors.InvalidField("hello.started_tokens", $"the limit is {MaxItemsPerMessage} items.");
         }
 
-        if (hello.JobTypes.Count > MaxJobTypes)
+        if (hello.JobTypes.Count > FieldRanges.Hello.JobTypesLength.Max)
         {
             return ApiErrors.InvalidField(
-                "hello.job_types", $"the limit is {MaxJobTypes} types. For more, leave it empty.");
+                "hello.job_types",
+                $"the limit is {FieldRanges.Hello.JobTypesLength.Max} types. For more, leave it empty.");
         }
 
         return (hello.Namespace.Length == 0
@@ -66,6 +59,7 @@ internal static class WorkerMapper
                 .FirstOrDefault(f => f is not null)
             | hello.JobTypes.Select(type => FieldValidator.ValidateName("hello.job_types", type))
                 .FirstOrDefault(f => f is not null)
+            | FieldValidator.ValidateRange("hello.ttl_ms", hello.TtlMs, FieldRanges.Hello.TtlMs)
             | FieldValidator.ValidateKey("hello.worker", hello.Worker)
             | FieldValidator.ValidateKey("hello.version", hello.Version)
             | ValidateCapabilities("hello.capabilities", hello.Capabilities);
@@ -94,7 +88,7 @@ internal static class WorkerMapper
 
     public static ApiError? Validate(Credit credit)
     {
-        var maxLeases = Limits.MaxLeasesPerSession;
+        var maxLeases = FieldRanges.Credit.Slots.Max;
         return credit.Slots < 0 || credit.Slots > maxLeases
             ? ApiErrors.InvalidField("credit.slots", $"it must be between 0 and {maxLeases}.")
             : credit.Prefetch < 0 || credit.Prefetch > maxLeases - credit.Slots
@@ -134,9 +128,10 @@ internal static class WorkerMapper
             return ApiErrors.InvalidField("ack.items.kind", "the value is not recognized.");
         }
 
-        if (item.Kind == AckKind.AckSnooze && item.DelayMs is < Limits.MinSnoozeMs or > Limits.MaxRunTimeoutMs)
+        if (item.Kind == AckKind.AckSnooze && !FieldRanges.AckLeaseRequest.Snooze.ContainsMs(item.DelayMs))
         {
-            return ApiErrors.InvalidField("ack.items.delay_ms", "a snooze must be between 1 s and 7 days.");
+            return ApiErrors.InvalidField(
+                "ack.items.delay_ms", $"a snooze must be from {FieldRanges.AckLeaseRequest.Snooze}.");
         }
 
         if (item.RunMs < 0)
@@ -154,10 +149,10 @@ internal static class WorkerMapper
         : null;
 
     public static ApiError? Validate(Progress progress) =>
-        progress.Percent is < 0 or > 100 ? ApiErrors.InvalidField("progress.percent", "it must be between 0 and 100.")
-            : progress.Note.Length > MaxProgressNoteChars
-                ? ApiErrors.InvalidField("progress.note", $"the limit is {MaxProgressNoteChars} characters.")
-            : null;
+        FieldValidator.ValidateRange("progress.percent", progress.Percent, FieldRanges.Progress.Percent)
+        ?? (FieldRanges.Progress.NoteLength.Contains(progress.Note.Length)
+            ? null
+            : ApiErrors.InvalidField("progress.note", $"it must have {FieldRanges.Progress.NoteLength} characters."));
 
     public static ApiError? Validate(SendOutputRequest request) =>
         request.Pieces.Count > MaxItemsPerMessage

@@ -5,7 +5,7 @@ namespace Sched.Cli.Jobs;
 /// <summary>Lists jobs page by page until the limit is reached, all jobs are scanned, or Ctrl-C interrupts.</summary>
 internal sealed class JobSearch(SchedClient client, JobFilter filter, int limit)
 {
-    private const int MaxPageSize = 1_000;
+    private static readonly int MaxPageSize = FieldRanges.ListJobsRequest.PageSize.Max;
 
     // IDs of listed unfinished jobs, so that a job that finishes during the search is not listed twice.
     private readonly HashSet<string> _live = [];

@@ -26,7 +26,7 @@ internal sealed class WorkerHttpCommand
     };
 
     private readonly Option<int?> _slots = CheckedOption.Number(
-        "--slots", "N", $"Number of concurrent requests. Default: {SlotsDefault}.", 1, 4_096);
+        "--slots", "N", $"Number of concurrent requests. Default: {SlotsDefault}.", 1, FieldRanges.Credit.Slots.Max);
 
     private readonly Option<TimeSpan?> _timeout = CheckedOption.Span(
         "--timeout", $"Response timeout. Default: {TimeText.Show(TimeoutDefault)}.");

@@ -42,7 +42,8 @@ internal sealed class WorkerKubernetesCommand
     };
 
     private readonly Option<int?> _slots = CheckedOption.Number(
-        "--slots", "N", $"Number of concurrent Kubernetes Jobs. Default: {SlotsDefault}.", 1, 4_096);
+        "--slots", "N", $"Number of concurrent Kubernetes Jobs. Default: {SlotsDefault}.", 1,
+        FieldRanges.Credit.Slots.Max);
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {

@@ -79,16 +79,16 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
             : read(text) is { } value ? (true, value) : (false, default(T?)), whatToDo);
 
     /// <summary>Reads a duration; null if the field is empty.</summary>
-    public TimeSpan? Span(string name, TimeSpan? present, TimeSpan least, TimeSpan most) => Optional(
-        name, present, DurationFormat.Of, text =>
-            InputParser.Span(text) is { } span && span >= least && span <= most ? span : null,
-        $"Enter a duration from {DurationFormat.Of(least)} to {DurationFormat.Of(most)}, such as 90s, 15m or 1h30m.");
+    public TimeSpan? Span(string name, TimeSpan? present, DurationRange range) => Optional(
+        name, present, DurationFormat.Of,
+        text => InputParser.Span(text) is { } span && range.Contains(span) ? span : null,
+        $"Enter a duration from {range}, such as 90s, 15m or 1h30m.");
 
     /// <summary>Reads a whole number; null if the field is empty.</summary>
-    public int? Number(string name, int? present, int most) => Optional(
-        name, present, static number => $"{number}", text => InputParser.Number(text) is { } number && number >= 1
-            && number <= most ? number : null,
-        $"Enter a whole number from 1 to {NumberText.Count(most)}.");
+    public int? Number(string name, int? present, NumberRange range) => Optional(
+        name, present, static number => $"{number}",
+        text => InputParser.Number(text) is { } number && range.Contains(number) ? number : null,
+        $"Enter a whole number from {range.Min} to {NumberText.Count(range.Max)}.");
 
     /// <summary>Reads an enum value by name. A missing or empty field keeps the current value.</summary>
     public T Choice<T>(string name, T present)

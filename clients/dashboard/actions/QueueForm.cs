@@ -5,15 +5,7 @@ namespace Sched.Dashboard;
 /// <summary>The form for a queue's policy. An empty field leaves that setting unset.</summary>
 public sealed class QueueForm
 {
-    private const int CountMax = 1_000_000;
-    private const int AttemptsMax = 1_000;
-    private const int DelaysMax = 16;
     private const string RateForms = "Enter a number of jobs and a period, such as 50/s, 5/m or 1/10m.";
-
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
-    private static readonly TimeSpan Week = TimeSpan.FromDays(7);
-    private static readonly TimeSpan Year = TimeSpan.FromDays(366);
 
     private static readonly string[] Rare =
         ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging", "handlerpause"];
@@ -26,9 +18,10 @@ public sealed class QueueForm
         var (known, retry) = (_present.Limits ?? new QueueLimits(), ReadRetry(_present.Retry ?? new RetryPolicy()));
         var limits = known with
         {
-            MaxConcurrency = fields.Number("flight", known.MaxConcurrency, CountMax),
+            MaxConcurrency = fields.Number("flight", known.MaxConcurrency, FieldRanges.QueueLimits.MaxConcurrency),
             Rate = ReadRate("rate", "burst", known.Rate),
-            MaxConcurrencyPerKey = fields.Number("keyflight", known.MaxConcurrencyPerKey, CountMax),
+            MaxConcurrencyPerKey = fields.Number(
+                "keyflight", known.MaxConcurrencyPerKey, FieldRanges.QueueLimits.MaxConcurrencyPerKey),
             KeyRate = ReadRate("keyrate", "keyburst", known.KeyRate),
         };
         Result = _present with
@@ -38,12 +31,15 @@ public sealed class QueueForm
             RunTimeout = fields.Optional(
                 "maxrun", _present.RunTimeout, DurationFormat.Of,
                 static text => InputParser.Limit(text) is { } span
-                    && (span == Timeout.InfiniteTimeSpan || (span >= Second && span <= Week)) ? span : null,
-                "Enter a duration from 1s to 7d, or none."),
-            SucceededRetention = fields.Span("keep", _present.SucceededRetention, Hour, Year),
-            FailedRetention = fields.Span("keepfailed", _present.FailedRetention, Hour, Year),
-            Aging = fields.Span("aging", _present.Aging, Second, Week),
-            MaxHandlerPause = fields.Span("handlerpause", _present.MaxHandlerPause, Second, Week),
+                    && (span == Timeout.InfiniteTimeSpan || FieldRanges.PutQueueRequest.RunTimeout.Contains(span))
+                    ? span : null,
+                $"Enter a duration from {FieldRanges.PutQueueRequest.RunTimeout}, or none."),
+            SucceededRetention = fields.Span(
+                "keep", _present.SucceededRetention, FieldRanges.RetentionPolicy.Succeeded),
+            FailedRetention = fields.Span("keepfailed", _present.FailedRetention, FieldRanges.RetentionPolicy.Failed),
+            Aging = fields.Span("aging", _present.Aging, FieldRanges.PutQueueRequest.Aging),
+            MaxHandlerPause = fields.Span(
+                "handlerpause", _present.MaxHandlerPause, FieldRanges.PutQueueRequest.MaxHandlerPause),
             Ordering = fields.Choice("ordering", _present.Ordering),
         };
     }
@@ -61,10 +57,10 @@ public sealed class QueueForm
         var rate = Fields.Optional(
             name, present, InputParser.Of,
             static text =>
-                InputParser.Rate(text) is { Count: >= 1 and <= CountMax } limit && limit.Period > TimeSpan.Zero
-                && limit.Period <= TimeSpan.FromDays(1) ? limit : null,
+                InputParser.Rate(text) is { } limit && FieldRanges.Rate.Count.Contains(limit.Count)
+                && FieldRanges.Rate.Period.Contains(limit.Period) ? limit : null,
             RateForms);
-        var together = Fields.Number(burst, present?.Burst is > 1 ? present.Burst : null, CountMax);
+        var together = Fields.Number(burst, present?.Burst is > 1 ? present.Burst : null, FieldRanges.Rate.Burst);
         if (together is not null && rate is null)
         {
             Fields.Reject(burst, "A burst requires a rate limit. Set one, or leave this field empty.");
@@ -77,14 +73,17 @@ public sealed class QueueForm
     {
         var rule = present with
         {
-            MaxAttempts = Fields.Number("attempts", present.MaxAttempts, AttemptsMax) ?? new RetryPolicy().MaxAttempts,
-            Backoff = Fields.Span("backoff", present.Backoff, TimeSpan.FromMilliseconds(1), Year),
-            BackoffMax = Fields.Span("backoffmax", present.BackoffMax, TimeSpan.FromMilliseconds(1), Year),
+            MaxAttempts = Fields.Number("attempts", present.MaxAttempts, FieldRanges.RetryPolicy.MaxAttempts)
+                ?? new RetryPolicy().MaxAttempts,
+            Backoff = Fields.Span("backoff", present.Backoff, FieldRanges.RetryPolicy.Backoff),
+            BackoffMax = Fields.Span("backoffmax", present.BackoffMax, FieldRanges.RetryPolicy.BackoffMax),
             Delays = Fields.Read(
                 "delays", present.Delays, static delays => string.Join(", ", delays.Select(
                     static pause => DurationFormat.Of(pause))),
-                ReadDelays, $"Enter up to {DelaysMax} comma-separated durations, such as 10s, 1m, 1h."),
-            MaxAge = Fields.Span("maxage", present.MaxAge, Second, TimeSpan.FromDays(365)),
+                ReadDelays,
+                $"Enter up to {FieldRanges.RetryPolicy.DelaysLength.Max} comma-separated durations, such as "
+                + "10s, 1m, 1h."),
+            MaxAge = Fields.Span("maxage", present.MaxAge, FieldRanges.RetryPolicy.MaxAge),
         };
         if (rule.Delays.Count > 0 && (rule.Backoff ?? rule.BackoffMax) is not null)
         {
@@ -97,7 +96,8 @@ public sealed class QueueForm
     private static (bool IsCorrect, IReadOnlyList<TimeSpan> Delays) ReadDelays(string text)
     {
         TimeSpan?[] delays = [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(InputParser.Span)];
-        return (delays.Length <= DelaysMax && delays.All(static pause => pause is not null),
+        return (
+            delays.Length <= FieldRanges.RetryPolicy.DelaysLength.Max && delays.All(static each => each is not null),
             [.. delays.OfType<TimeSpan>()]);
     }
 }

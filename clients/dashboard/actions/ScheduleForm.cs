@@ -19,9 +19,6 @@ public sealed class ScheduleForm
     /// <summary>The key for errors that belong to no field.</summary>
     public const string Other = "other";
 
-    private const int RunsMax = 1_000;
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-
     /// <param name="present">The current definition, or an empty one for a new schedule.</param>
     /// <param name="fields">The submitted fields.</param>
     /// <param name="today">The viewer's date.</param>
@@ -60,7 +57,8 @@ public sealed class ScheduleForm
                 Payload = CanShowInput
                     ? fields.Read("input", job.Payload, TextOf, static text => (true, Encoding.UTF8.GetBytes(text)))
                     : job.Payload,
-                Retry = fields.Number("attempts", job.Retry?.MaxAttempts, RunsMax) is not { } attempts ? null
+                Retry = fields.Number("attempts", job.Retry?.MaxAttempts, FieldRanges.RetryPolicy.MaxAttempts)
+                    is not { } attempts ? null
                     : attempts == job.Retry?.MaxAttempts ? job.Retry
                     : (job.Retry ?? new RetryPolicy()) with { MaxAttempts = attempts },
             },
@@ -68,8 +66,8 @@ public sealed class ScheduleForm
             {
                 Misfire = fields.Choice("missed", rules.Misfire),
                 Overlap = fields.Choice("overlap", rules.Overlap),
-                LateAfter = fields.Span("late", rules.LateAfter, Second, TimeSpan.FromDays(365)),
-                Jitter = fields.Span("jitter", rules.Jitter, TimeSpan.Zero, TimeSpan.FromDays(1)),
+                LateAfter = fields.Span("late", rules.LateAfter, FieldRanges.SchedulePolicy.LateAfter),
+                Jitter = fields.Span("jitter", rules.Jitter, FieldRanges.SchedulePolicy.Jitter),
             },
         };
     }

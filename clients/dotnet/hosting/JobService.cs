@@ -19,8 +19,7 @@ internal sealed partial class JobService(
     IOptions<HostOptions> host,
     ILoggerFactory logs) : IHostedLifecycleService, IDisposable
 {
-    // The cluster's limit for one session.
-    private const int MaxQueuesPerWorker = 16;
+    private static readonly int MaxQueuesPerWorker = FieldRanges.Hello.QueuesLength.Max;
 
     // The delay before restarting the worker or the schedule updates after an error. Errors such as an unknown
     // namespace need an operator, so faster retries would not help.

@@ -1,224 +1,416 @@
+// Generated from the options in wire/api/schedapi/v1/.
+// Do not edit. To regenerate, run 'make docs-reference'.
+
 namespace Sched.Sdk;
 
 /// <summary>
-/// The values of <see cref="SchedException.Reason"/>: why the cluster rejected something. A newer server may send
-/// reasons that are missing here. The error reference gives the fix for each reason, at an anchor such as
-/// <c>docs/reference/errors.md#job_not_found</c>.
+/// The values of <see cref="SchedException.Reason"/>: why the cluster rejected something. A newer server
+/// may send reasons that are missing here. The error reference gives the fix for each reason, at an anchor
+/// such as <c>docs/reference/errors.md#job_not_found</c>.
 /// </summary>
 public static class ErrorReasons
 {
-    /// <summary>A field is malformed or out of range. See <see cref="SchedException.Fields"/>.</summary>
+    /// <summary>
+    /// A field is empty, too long, out of range or malformed, or the request is not a valid message.
+    /// </summary>
     public const string InvalidField = "INVALID_FIELD";
 
-    /// <summary>The payload exceeds 64 KiB.</summary>
+    /// <summary>
+    /// The payload is larger than 64 KiB. Metadata: <c>limit</c>.
+    /// </summary>
     public const string PayloadTooLarge = "PAYLOAD_TOO_LARGE";
 
     /// <summary>
-    /// A request exceeds 1,000 items or 4 MiB of jobs. The SDK splits its requests to avoid this error.
+    /// The request has more than 1,000 items or more than 4 MiB of jobs. Metadata: <c>limit</c>.
     /// </summary>
     public const string RequestTooLarge = "REQUEST_TOO_LARGE";
 
-    /// <summary>A message exceeds 5 MiB.</summary>
-    public const string MessageTooLarge = "MESSAGE_TOO_LARGE";
-
-    /// <summary>The due time is more than 33.8 years after the cluster was bootstrapped.</summary>
+    /// <summary>
+    /// The due time is more than 33.8 years after the cluster was created. Past due times are allowed.
+    /// </summary>
     public const string DueOutOfRange = "DUE_OUT_OF_RANGE";
 
-    /// <summary>A job with this ID exists with different content. <c>Metadata["id"]</c> contains the ID.</summary>
+    /// <summary>
+    /// The ID belongs to a job, backfill or bulk operation with different content. Repeating an identical request is
+    /// not an error: it returns the first response. Metadata: <c>id</c>.
+    /// </summary>
     public const string JobIdReused = "JOB_ID_REUSED";
 
-    /// <summary>Another unfinished job has the same unique key. <c>Metadata["id"]</c> contains that job's ID.</summary>
-    public const string UniqueConflict = "UNIQUE_CONFLICT";
-
-    /// <summary>The job does not exist in the namespace, or its retention has expired.</summary>
+    /// <summary>
+    /// The job does not exist, or its retention has expired. Metadata: <c>id</c>, <c>unique_key</c>.
+    /// </summary>
     public const string JobNotFound = "JOB_NOT_FOUND";
 
-    /// <summary>The queue does not exist, and its namespace does not create queues automatically.</summary>
+    /// <summary>
+    /// The queue does not exist, and its namespace does not create queues automatically. Metadata: <c>queue</c>.
+    /// </summary>
     public const string QueueNotFound = "QUEUE_NOT_FOUND";
 
-    /// <summary>The namespace does not exist. <c>schedctl namespace put</c> creates it.</summary>
+    /// <summary>
+    /// The namespace does not exist, or the API token is for another namespace. Metadata: <c>namespace</c>.
+    /// </summary>
     public const string NamespaceNotFound = "NAMESPACE_NOT_FOUND";
 
-    /// <summary>The namespace has no such schedule.</summary>
-    public const string ScheduleNotFound = "SCHEDULE_NOT_FOUND";
-
-    /// <summary>The <see cref="BulkOperation"/> does not exist, or finished more than a day ago.</summary>
-    public const string BulkOperationNotFound = "BULK_OPERATION_NOT_FOUND";
-
     /// <summary>
-    /// The schedule has changed since its etag was read, or already exists although the request used
-    /// <see cref="ScheduleRequest.NoEtag"/>. Read the schedule again.
+    /// The job has finished, so it cannot be changed, cancelled or run again. Metadata: <c>id</c>, <c>state</c>.
     /// </summary>
-    public const string EtagMismatch = "ETAG_MISMATCH";
-
-    /// <summary>The schedule has no occurrence between 1970 and 2199.</summary>
-    public const string NeverFires = "NEVER_FIRES";
-
-    /// <summary>The job has already finished, so it cannot be changed.</summary>
     public const string AlreadyFinished = "ALREADY_FINISHED";
 
     /// <summary>
-    /// The job cannot be changed in its current state, for example while it is leased. <c>Metadata["state"]</c>
-    /// contains the state.
+    /// The acked lease has expired, or was released or revoked.
     /// </summary>
-    public const string InvalidState = "INVALID_STATE";
-
-    /// <summary>A worker acked a job after losing its lease. The ack was ignored.</summary>
     public const string LeaseLost = "LEASE_LOST";
 
-    /// <summary>The lease was already acked with a different result. The first ack wins.</summary>
+    /// <summary>
+    /// The lease was already acked with a different outcome. Repeating the same ack is allowed.
+    /// </summary>
     public const string AlreadyAcked = "ALREADY_ACKED";
 
-    /// <summary>The lease belongs to another worker's session.</summary>
-    public const string LeaseNotOwned = "LEASE_NOT_OWNED";
-
-    /// <summary>The worker's session and its leases have expired. The SDK opens a new session.</summary>
+    /// <summary>
+    /// The worker's session has ended, and so have all its leases.
+    /// </summary>
     public const string SessionExpired = "SESSION_EXPIRED";
 
-    /// <summary>The node is not the leader, so it does not serve workers. The SDK connects to the leader.</summary>
-    public const string NotLeader = "NOT_LEADER";
-
-    /// <summary>There is no leader: an election is in progress, or too few nodes are running.</summary>
+    /// <summary>
+    /// An election is in progress, or too few members are running. Nothing was changed. Metadata:
+    /// <c>retry_after_ms</c>, <c>unreachable</c>.
+    /// </summary>
     public const string NoLeader = "NO_LEADER";
 
     /// <summary>
-    /// The leader changed during a write, so the write may or may not have been committed. It is safe to retry a
-    /// submission with the same ID.
+    /// The leader changed during the request. Some or all of the changes may have been committed, or may still be.
     /// </summary>
     public const string CommitUnknown = "COMMIT_UNKNOWN";
 
-    /// <summary>The node is shutting down. Another node can serve the call.</summary>
-    public const string Stopping = "STOPPING";
-
     /// <summary>
-    /// The leader's replicated log is full because the leader cannot write the checkpoints needed to truncate it. No
-    /// jobs are accepted.
+    /// The leader cannot create checkpoints, and its log has reached <c>--log-max-entries</c>. Submissions are
+    /// rejected; workers and reads are unaffected. Metadata: <c>member</c>.
     /// </summary>
     public const string LogFull = "LOG_FULL";
 
     /// <summary>
-    /// Too little disk space is free. No jobs are accepted. <c>Metadata["member"]</c> names the nodes.
+    /// Too many requests are waiting, a client has too many pending requests or unread responses, or a worker is not
+    /// reading its stream.
+    /// </summary>
+    public const string Overloaded = "OVERLOADED";
+
+    /// <summary>
+    /// A fixed limit was reached. Metadata: <c>batch</c>, <c>limit</c>.
+    /// </summary>
+    public const string LimitReached = "LIMIT_REACHED";
+
+    /// <summary>
+    /// This version does not support the field or RPC yet.
+    /// </summary>
+    public const string NotSupported = "NOT_SUPPORTED";
+
+    /// <summary>
+    /// This node is shutting down. Nothing was changed.
+    /// </summary>
+    public const string Stopping = "STOPPING";
+
+    /// <summary>
+    /// A worker opened its stream on a node that is not the leader. Other requests are forwarded. Metadata:
+    /// <c>leader</c>.
+    /// </summary>
+    public const string NotLeader = "NOT_LEADER";
+
+    /// <summary>
+    /// The message is larger than <c>limit</c> bytes. On a worker's stream, this error closes the stream. Metadata:
+    /// <c>limit</c>.
+    /// </summary>
+    public const string MessageTooLarge = "MESSAGE_TOO_LARGE";
+
+    /// <summary>
+    /// The node failed unexpectedly.
+    /// </summary>
+    public const string InternalError = "INTERNAL_ERROR";
+
+    /// <summary>
+    /// The current state does not allow the change. For example, the job is running, is <c>DEAD</c> and cannot be
+    /// moved, or is <c>UNKNOWN</c> and may have run; or the schedule is at its limit of concurrent runs. Metadata:
+    /// <c>batch</c>, <c>id</c>, <c>member</c>, <c>queue</c>, <c>schedule</c>, <c>state</c>.
+    /// </summary>
+    public const string InvalidState = "INVALID_STATE";
+
+    /// <summary>
+    /// The lease belongs to another session.
+    /// </summary>
+    public const string LeaseNotOwned = "LEASE_NOT_OWNED";
+
+    /// <summary>
+    /// The unfinished job <c>id</c> holds the unique key. Metadata: <c>id</c>.
+    /// </summary>
+    public const string UniqueConflict = "UNIQUE_CONFLICT";
+
+    /// <summary>
+    /// The schedule does not exist. Metadata: <c>schedule</c>.
+    /// </summary>
+    public const string ScheduleNotFound = "SCHEDULE_NOT_FOUND";
+
+    /// <summary>
+    /// The schedule or calendar has changed since its etag was read, or since the change to undo. With the etag
+    /// <c>none</c>, it already exists. Metadata: <c>calendar</c>, <c>schedule</c>.
+    /// </summary>
+    public const string EtagMismatch = "ETAG_MISMATCH";
+
+    /// <summary>
+    /// The schedule would not fire between 1970 and 2199.
+    /// </summary>
+    public const string NeverFires = "NEVER_FIRES";
+
+    /// <summary>
+    /// A member already has this name or address, or the node is a member that lost its data directory. Metadata:
+    /// <c>member</c>.
+    /// </summary>
+    public const string MemberExists = "MEMBER_EXISTS";
+
+    /// <summary>
+    /// The cluster has no member with this name, or no such node is waiting to be added. Metadata: <c>member</c>.
+    /// </summary>
+    public const string MemberNotFound = "MEMBER_NOT_FOUND";
+
+    /// <summary>
+    /// The new node is unreachable, is a different node, already belongs to a cluster, or does not support the
+    /// cluster's feature level. Also returned if a node cannot create a cluster. Metadata: <c>member</c>.
+    /// </summary>
+    public const string CannotJoin = "CANNOT_JOIN";
+
+    /// <summary>
+    /// Removing this member would leave no quorum of up-to-date members. Metadata: <c>member</c>, <c>unreachable</c>.
+    /// </summary>
+    public const string WouldLoseQuorum = "WOULD_LOSE_QUORUM";
+
+    /// <summary>
+    /// Another member is being added or removed. Metadata: <c>member</c>.
+    /// </summary>
+    public const string ChangeInProgress = "CHANGE_IN_PROGRESS";
+
+    /// <summary>
+    /// No majority of members has <c>--disk-reserve-mb</c> of free disk space. New submissions are rejected. Workers
+    /// and reads are unaffected while there is a leader. Metadata: <c>member</c>.
     /// </summary>
     public const string DiskFull = "DISK_FULL";
 
     /// <summary>
-    /// Too little memory is free. No jobs are accepted. <c>Metadata["member"]</c> names the nodes.
-    /// </summary>
-    public const string MemoryFull = "MEMORY_FULL";
-
-    /// <summary>The node's disk is not responding. Another node may serve the request.</summary>
-    public const string DiskHung = "DISK_HUNG";
-
-    /// <summary>The nodes' clocks disagree: no majority agrees on the time.</summary>
-    public const string NoClockQuorum = "NO_CLOCK_QUORUM";
-
-    /// <summary>The node cannot create a checkpoint, so it cannot send a backup. Try another node.</summary>
-    public const string NoCheckpoint = "NO_CHECKPOINT";
-
-    /// <summary>The cluster was restored from a backup. Nothing runs until it is resumed.</summary>
-    public const string ClusterPaused = "CLUSTER_PAUSED";
-
-    /// <summary>
-    /// The nodes cannot apply a log entry, so the cluster accepts no changes until the entry is applied or skipped. See
-    /// <c>schedctl cluster skip-entry</c>.
+    /// The cluster cannot apply a log entry and has stopped at it. Changes are rejected, and reads may show the state
+    /// before that entry. Metadata: <c>index</c>.
     /// </summary>
     public const string ApplyFailed = "APPLY_FAILED";
 
-    /// <summary>All nodes failed to apply this request and skipped it. Do not retry it unchanged.</summary>
+    /// <summary>
+    /// The nodes failed to apply this request's log entry and skipped it, so the request had no effect. Metadata:
+    /// <c>id</c>.
+    /// </summary>
     public const string RequestSkipped = "REQUEST_SKIPPED";
 
-    /// <summary>The cluster already has a node with this name or address.</summary>
-    public const string MemberExists = "MEMBER_EXISTS";
-
-    /// <summary>The cluster has no node with this name.</summary>
-    public const string MemberNotFound = "MEMBER_NOT_FOUND";
-
-    /// <summary>No worker with this name is connected to the namespace.</summary>
-    public const string WorkerNotFound = "WORKER_NOT_FOUND";
-
-    /// <summary>The node cannot join: it is unreachable or already belongs to a cluster.</summary>
-    public const string CannotJoin = "CANNOT_JOIN";
-
-    /// <summary>Removing this node would leave no quorum of running, up-to-date nodes.</summary>
-    public const string WouldLoseQuorum = "WOULD_LOSE_QUORUM";
-
-    /// <summary>Another node is being added or removed. Wait until that is done.</summary>
-    public const string ChangeInProgress = "CHANGE_IN_PROGRESS";
-
-    /// <summary>Too many requests are waiting, in the cluster or in this client. Submit more slowly.</summary>
-    public const string Overloaded = "OVERLOADED";
-
     /// <summary>
-    /// The cluster has reached a limit, such as on jobs, queues or schedules. <c>Metadata["limit"]</c> names it.
+    /// The disk of the leader or of the receiving node is not responding. Nothing was changed. Metadata: <c>member</c>.
     /// </summary>
-    public const string LimitReached = "LIMIT_REACHED";
-
-    /// <summary>The cluster requires an API token. Set <see cref="SchedClientOptions.Token"/>.</summary>
-    public const string TokenRequired = "TOKEN_REQUIRED";
-
-    /// <summary>The API token is unknown, revoked, expired or incomplete.</summary>
-    public const string TokenInvalid = "TOKEN_INVALID";
-
-    /// <summary>The API token lacks the required role, which is named in <c>Metadata["role"]</c>.</summary>
-    public const string PermissionDenied = "PERMISSION_DENIED";
-
-    /// <summary>There is no token with this name or ID.</summary>
-    public const string TokenNotFound = "TOKEN_NOT_FOUND";
-
-    /// <summary>The alert does not exist or has resolved.</summary>
-    public const string AlertNotFound = "ALERT_NOT_FOUND";
+    public const string DiskHung = "DISK_HUNG";
 
     /// <summary>
-    /// The namespace has reached a quota, named in <c>Metadata["limit"]</c>. <c>schedctl namespace put</c> can raise
-    /// it.
+    /// The bulk operation does not exist, or finished more than a day ago. Metadata: <c>id</c>.
+    /// </summary>
+    public const string BulkOperationNotFound = "BULK_OPERATION_NOT_FOUND";
+
+    /// <summary>
+    /// <c>schedctl cluster accept-time</c> found no majority of clocks that agree on the time within a second. Nothing
+    /// was changed.
+    /// </summary>
+    public const string NoClockQuorum = "NO_CLOCK_QUORUM";
+
+    /// <summary>
+    /// The node cannot create a checkpoint, so it cannot send a backup. Usually its disk is full, or a file is corrupt.
+    /// Metadata: <c>member</c>.
+    /// </summary>
+    public const string NoCheckpoint = "NO_CHECKPOINT";
+
+    /// <summary>
+    /// The cluster was restored from a backup. Nothing runs until it is resumed.
+    /// </summary>
+    public const string ClusterPaused = "CLUSTER_PAUSED";
+
+    /// <summary>
+    /// The namespace has reached its quota of queues, schedules, unfinished jobs, bytes, key overrides or submissions
+    /// per second. Metadata: <c>limit</c>, <c>namespace</c>.
     /// </summary>
     public const string QuotaExceeded = "QUOTA_EXCEEDED";
 
     /// <summary>
-    /// The queue or namespace cannot be deleted: it still has workers, or it has jobs or schedules and the deletion was
-    /// not forced. <c>Metadata</c> contains the counts.
+    /// The queue or namespace to delete has workers, or it has jobs or schedules and <c>force</c> is not set. Metadata:
+    /// <c>jobs</c>, <c>schedules</c>, <c>workers</c>.
     /// </summary>
     public const string NotEmpty = "NOT_EMPTY";
 
-    /// <summary>This version of the server does not support the call or the field.</summary>
-    public const string NotSupported = "NOT_SUPPORTED";
+    /// <summary>
+    /// No connected worker has this name. Metadata: <c>worker</c>.
+    /// </summary>
+    public const string WorkerNotFound = "WORKER_NOT_FOUND";
 
-    /// <summary>The node failed unexpectedly. See its log for details.</summary>
-    public const string InternalError = "INTERNAL_ERROR";
+    /// <summary>
+    /// The cluster requires an API token.
+    /// </summary>
+    public const string TokenRequired = "TOKEN_REQUIRED";
 
-    /// <summary>No notification channel has this name.</summary>
+    /// <summary>
+    /// The API token is unknown, revoked, expired or incomplete.
+    /// </summary>
+    public const string TokenInvalid = "TOKEN_INVALID";
+
+    /// <summary>
+    /// The API token lacks the required role, or a remote client called a cluster that has authentication disabled.
+    /// Metadata: <c>name</c>, <c>namespace</c>, <c>queue</c>, <c>role</c>, <c>unique_key</c>.
+    /// </summary>
+    public const string PermissionDenied = "PERMISSION_DENIED";
+
+    /// <summary>
+    /// No API token matches the request. Metadata: <c>name</c>.
+    /// </summary>
+    public const string TokenNotFound = "TOKEN_NOT_FOUND";
+
+    /// <summary>
+    /// The alert does not exist or has resolved. Metadata: <c>alert</c>.
+    /// </summary>
+    public const string AlertNotFound = "ALERT_NOT_FOUND";
+
+    /// <summary>
+    /// No notification channel has this name. Metadata: <c>name</c>.
+    /// </summary>
     public const string ChannelNotFound = "CHANNEL_NOT_FOUND";
 
-    /// <summary>No endpoint has this path. Only the HTTP API returns this reason.</summary>
+    /// <summary>
+    /// No endpoint matches this path and HTTP method. Metadata: <c>allow</c>.
+    /// </summary>
     public const string UnknownMethod = "UNKNOWN_METHOD";
 
-    /// <summary>The batch does not exist, or its retention has expired.</summary>
+    /// <summary>
+    /// The batch does not exist, or its retention has expired. Metadata: <c>batch</c>.
+    /// </summary>
     public const string BatchNotFound = "BATCH_NOT_FOUND";
 
-    /// <summary>The batch is done or cancelled, so it accepts no more jobs.</summary>
+    /// <summary>
+    /// All jobs in the batch have finished, or it was cancelled. Metadata: <c>batch</c>.
+    /// </summary>
     public const string BatchDone = "BATCH_DONE";
 
-    /// <summary>A batch with this name already exists and has different follow-up jobs.</summary>
+    /// <summary>
+    /// A batch with this name exists with different follow-ups. Metadata: <c>batch</c>.
+    /// </summary>
     public const string BatchExists = "BATCH_EXISTS";
 
-    /// <summary>A record that the request needs is corrupt in the leader's store.</summary>
+    /// <summary>
+    /// A record that the request needs is corrupt in the leader's store.
+    /// </summary>
     public const string RecordCorrupt = "RECORD_CORRUPT";
 
-    /// <summary>The namespace has no calendar with this name.</summary>
+    /// <summary>
+    /// The leader, or too many members to leave a majority, have reached 85% of their memory limit. New submissions are
+    /// rejected. Workers and reads are unaffected. Metadata: <c>member</c>.
+    /// </summary>
+    public const string MemoryFull = "MEMORY_FULL";
+
+    /// <summary>
+    /// The namespace has no calendar with this name. Metadata: <c>calendar</c>.
+    /// </summary>
     public const string CalendarNotFound = "CALENDAR_NOT_FOUND";
 
-    /// <summary>The calendar cannot be deleted because schedules use it.</summary>
+    /// <summary>
+    /// Schedules use the calendar. Metadata: <c>calendar</c>.
+    /// </summary>
     public const string CalendarInUse = "CALENDAR_IN_USE";
 
-    /// <summary>A schedule with this name exists outside the schedule set that is being applied.</summary>
+    /// <summary>
+    /// A schedule with this name exists outside the set that is being applied.
+    /// </summary>
     public const string OwnedByOtherSet = "OWNED_BY_OTHER_SET";
 
-    /// <summary>The node does not know a field or an enum value. It may be older than the client.</summary>
+    /// <summary>
+    /// The request has a field or an enum value that the node does not know. The node may be older than the client.
+    /// </summary>
     public const string UnknownField = "UNKNOWN_FIELD";
 
-    /// <summary>The request needs a higher feature level than the cluster has. Finalize the upgrade.</summary>
+    /// <summary>
+    /// The request needs a higher feature level than the cluster has. Metadata: <c>feature_level</c>.
+    /// </summary>
     public const string FeatureNotEnabled = "FEATURE_NOT_ENABLED";
 
-    /// <summary>The job would wait for itself: through a batch, an ordered key or a unique key.</summary>
+    /// <summary>
+    /// The job would wait for itself: through a batch, an ordered key or a unique key.
+    /// </summary>
     public const string DependencyCycle = "DEPENDENCY_CYCLE";
+
+    /// <summary>Whether a client repeats the request; null if the reason is empty or unknown.</summary>
+    internal static bool? IsRetryable(string reason) => reason switch
+    {
+        InvalidField => false,
+        PayloadTooLarge => false,
+        RequestTooLarge => false,
+        DueOutOfRange => false,
+        JobIdReused => false,
+        JobNotFound => false,
+        QueueNotFound => false,
+        NamespaceNotFound => false,
+        AlreadyFinished => false,
+        LeaseLost => false,
+        AlreadyAcked => false,
+        SessionExpired => false,
+        NoLeader => true,
+        CommitUnknown => true,
+        LogFull => false,
+        Overloaded => true,
+        LimitReached => false,
+        NotSupported => false,
+        Stopping => true,
+        NotLeader => false,
+        MessageTooLarge => false,
+        InternalError => false,
+        InvalidState => false,
+        LeaseNotOwned => false,
+        UniqueConflict => false,
+        ScheduleNotFound => false,
+        EtagMismatch => false,
+        NeverFires => false,
+        MemberExists => false,
+        MemberNotFound => false,
+        CannotJoin => false,
+        WouldLoseQuorum => false,
+        ChangeInProgress => false,
+        DiskFull => false,
+        ApplyFailed => true,
+        RequestSkipped => false,
+        DiskHung => true,
+        BulkOperationNotFound => false,
+        NoClockQuorum => false,
+        NoCheckpoint => true,
+        ClusterPaused => true,
+        QuotaExceeded => false,
+        NotEmpty => false,
+        WorkerNotFound => false,
+        TokenRequired => false,
+        TokenInvalid => false,
+        PermissionDenied => false,
+        TokenNotFound => false,
+        AlertNotFound => false,
+        ChannelNotFound => false,
+        UnknownMethod => false,
+        BatchNotFound => false,
+        BatchDone => false,
+        BatchExists => false,
+        RecordCorrupt => false,
+        MemoryFull => false,
+        CalendarNotFound => false,
+        CalendarInUse => false,
+        OwnedByOtherSet => false,
+        UnknownField => false,
+        FeatureNotEnabled => false,
+        DependencyCycle => false,
+        _ => null,
+    };
+
+    /// <summary>Whether a request with a retryable error certainly had no effect.</summary>
+    internal static bool IsNotApplied(string reason) => reason
+        is NoLeader
+        or Overloaded
+        or DiskHung;
 }

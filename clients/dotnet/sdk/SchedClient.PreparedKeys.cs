@@ -34,7 +34,8 @@ public sealed partial class SchedClient
         string queue, string key, DateTimeOffset? until = null, string? note = null)
     {
         var pause = Messages.ToPauseKey("", queue, key, PauseSource.Application, until, note);
-        FieldErrors.ThrowIfAny(errors => errors.Add("note", FieldRules.CheckLine(pause.Note, FieldRules.MaxNoteChars)));
+        FieldErrors.ThrowIfAny(errors =>
+            errors.Add("note", FieldRules.CheckLine(pause.Note, FieldRanges.PauseKeyRequest.NoteLength)));
         return SerializeForKey(OperationKind.PauseKey, pause, queue, key);
     }
 

@@ -70,7 +70,9 @@ public sealed class SchedException : Exception
 
     /// <summary>
     /// True if a retry may succeed: no node was reachable, there was no leader, the response to a write was lost, or
-    /// too many requests were waiting. It is safe to retry a submission with the same ID.
+    /// too many requests were waiting. It is safe to retry a submission with the same ID. docs/reference/errors.md
+    /// gives the value for each reason. For any other error it is true if the code is
+    /// <see cref="ErrorCode.Unavailable"/>.
     /// </summary>
-    public bool IsTransient => Code == ErrorCode.Unavailable || Reason == ErrorReasons.Overloaded;
+    public bool IsTransient => ErrorReasons.IsRetryable(Reason) ?? Code == ErrorCode.Unavailable;
 }

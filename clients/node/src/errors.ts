@@ -1,11 +1,11 @@
 import { inspect, types } from "node:util";
+import { RETRYABLE_BY_REASON } from "./contract.js";
 import type { JobHandle, JobState } from "./handle.js";
 import { type Duration, duration, fields, flag, milliseconds, type Optional, type Schema, text } from "./validation.js";
 import type { WireError } from "./wire.js";
 
 export const INVALID_ARGUMENT = 3;
 export const NOT_FOUND = 5;
-const RESOURCE_EXHAUSTED = 8;
 export const UNAVAILABLE = 14;
 
 // Limits the depth and the number of an error's causes, which may form a cycle.
@@ -27,9 +27,9 @@ export class SchedError extends Error {
     this.metadata = error.metadata ?? {};
   }
 
-  /** Whether the same request may succeed later. */
+  /** Whether the same request may succeed later. The client has already retried it until its timeout. */
   get transient(): boolean {
-    return this.code === UNAVAILABLE || (this.code === RESOURCE_EXHAUSTED && this.reason !== "MESSAGE_TOO_LARGE");
+    return RETRYABLE_BY_REASON.get(this.reason) ?? this.code === UNAVAILABLE;
   }
 }
 

@@ -1,3 +1,4 @@
+import { MAX_KEYS_PER_PAGE } from "./contract.js";
 import { type Pause, pausesOf } from "./pause.js";
 import { type RateLimit, rateLimit } from "./queue-options.js";
 import type { Transport } from "./transport.js";
@@ -14,8 +15,6 @@ import {
   time,
 } from "./validation.js";
 import type { WireKeyLimits, WireKeyPage, WireKeySettings } from "./wire.js";
-
-const PAGE_SIZE = "1000";
 
 /** The limits and weight of one fairness key. The queue's own limits still apply. */
 export type KeyLimits = Optional<{
@@ -100,7 +99,7 @@ export class Keys {
 
   /** Yields the keys of a queue that have an override or a pause. */
   async *list(queue: string): AsyncGenerator<KeySettings, void> {
-    const query = new URLSearchParams({ page_size: PAGE_SIZE });
+    const query = new URLSearchParams({ page_size: `${MAX_KEYS_PER_PAGE}` });
     while (true) {
       const page = await this.#transport.request<WireKeyPage>("GET", `${pathOf(queue)}/keys?${query}`);
       yield* page.keys.map(settingsOf);

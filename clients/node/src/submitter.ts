@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { MAX_JOBS_PER_REQUEST } from "./contract.js";
 import { Deadline } from "./deadline.js";
 import { hasReason, NOT_FOUND, SchedError } from "./errors.js";
 import { traceSubmit } from "./tracing.js";
@@ -6,7 +7,6 @@ import { backOff, type Transport } from "./transport.js";
 import type { WireError, WireJobSpec, WireSubmitted } from "./wire.js";
 
 // The cluster accepts 1,000 jobs and 4 MiB per request.
-const JOBS_PER_REQUEST = 1_000;
 const BYTES_PER_REQUEST = 3 << 20;
 
 // Further submissions wait and share the next request, so requests grow with the load.
@@ -23,14 +23,14 @@ const CAUSED_BY_ONE_JOB = [
   "UNKNOWN_FIELD",
 ];
 
-// After these gRPC codes, a caller may submit the job again: UNKNOWN, DEADLINE_EXCEEDED and INTERNAL.
-const UNKNOWN_OUTCOME = [2, 4, 13];
+// The gRPC codes of a limit or an unknown outcome: UNKNOWN, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED and INTERNAL.
+const RESUBMITTABLE = [2, 4, 8, 13];
 
 interface Submission {
   spec: WireJobSpec;
   json: string;
   /** The `submitMany` call of the job, with the IDs of its failed jobs, and the error that has stopped that call. */
-  call?: { failedIds: Set<string>; failure?: SchedError };
+  call?: { failedIds: Set<string>; failure?: unknown };
   deadline: Deadline;
   failures: number;
   /** The cluster's transient rejection of the job, while the job waits for its retry. */
@@ -104,7 +104,7 @@ export class Submitter {
     });
   }
 
-  // The delay does not occupy a sender, so that the jobs of a full queue do not hold up those of other queues.
+  // The delay does not occupy a sender, so that the rejected jobs do not hold up other jobs.
   async #retryLater(submissions: Submission[]): Promise<void> {
     await backOffFor(submissions);
     this.#waiting.push(...submissions);
@@ -179,7 +179,7 @@ function takeRequest(queue: Submission[]): Submission[] {
   let [count, bytes] = [0, 0];
   for (const { json } of queue) {
     bytes += Buffer.byteLength(json);
-    if (count === JOBS_PER_REQUEST || (count > 0 && bytes > BYTES_PER_REQUEST)) break;
+    if (count === MAX_JOBS_PER_REQUEST || (count > 0 && bytes > BYTES_PER_REQUEST)) break;
     count++;
   }
 
@@ -203,11 +203,13 @@ function fail(submission: Submission, error: unknown): void {
 
   // The `id` of a child is only its name.
   if (spec.parent_lease === undefined) call?.failedIds.add(spec.batch ? `${spec.batch}/${spec.id}` : `${spec.id}`);
-  if (call && error instanceof SchedError && (error.transient || UNKNOWN_OUTCOME.includes(error.code))) {
-    call.failure ??= error;
-  }
-
+  if (call && canResubmit(error)) call.failure ??= error;
   reject(error);
+}
+
+function canResubmit(error: unknown): boolean {
+  if (!(error instanceof SchedError)) return true;
+  return error.transient || (RESUBMITTABLE.includes(error.code) && error.reason !== "MESSAGE_TOO_LARGE");
 }
 
 // Fails a job that has no time left for its retry, whose call has stopped, or whose parent has failed.

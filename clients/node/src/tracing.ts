@@ -1,12 +1,10 @@
 // Creates the same spans as the .NET SDK, if the application has installed @opentelemetry/api.
+
 import { createRequire } from "node:module";
 import type * as OpenTelemetry from "@opentelemetry/api";
+import { MAX_HEADER_BYTES, MAX_HEADERS } from "./contract.js";
 import { messageOf, RateLimited, Snooze } from "./errors.js";
 import type { WireJobSpec, WireLease } from "./wire.js";
-
-// The cluster's limits on a job's headers.
-const HEADERS_MAX = 32;
-const HEADER_BYTES_MAX = 4_096;
 
 const api = loadApi();
 const tracer = api?.trace.getTracer("schedclient");
@@ -63,7 +61,7 @@ function attributesOf(name: string, type: string, queue: string, job: { id?: str
 
 function isWithinLimits(headers: Record<string, string>): boolean {
   const entries = Object.entries(headers);
-  return entries.length <= HEADERS_MAX && Buffer.byteLength(entries.flat().join("")) <= HEADER_BYTES_MAX;
+  return entries.length <= MAX_HEADERS && Buffer.byteLength(entries.flat().join("")) <= MAX_HEADER_BYTES;
 }
 
 // A dynamic import would need top-level await, which prevents CommonJS applications from requiring this package.

@@ -4,11 +4,11 @@ import type { RequestOptions as HttpOptions, IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaFile } from "./ca-file.js";
+import { NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS } from "./contract.js";
 import { Deadline } from "./deadline.js";
 import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
 import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
 import { parseOr } from "./json.js";
-import { NON_IDEMPOTENT_ROUTES } from "./routes.js";
 import type { WireError } from "./wire.js";
 
 // The time that a healthy node may take to respond. A long poll adds its wait time.
@@ -26,7 +26,10 @@ const DECLARE_ORDERING = "/v1/queues:declare-ordering";
 const ORDERING_MS = 10_000;
 
 const UNKNOWN = 2;
-const TRANSIENT_STATUSES = [429, 502, 503, 504];
+
+// As in gRPC, these statuses mean UNAVAILABLE if they come from a proxy.
+const UNAVAILABLE_STATUSES = [429, 502, 503, 504];
+
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
 const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT|CERT_SIGNATURE_FAILURE/;
 
@@ -208,9 +211,13 @@ async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unkn
   const status = response.statusCode ?? 0;
   const json = parseOr(await text(response), undefined) as Partial<WireError> | undefined;
   if (status === 200 && json) return json;
-  if (typeof json?.code === "number" && json.message) throw new SchedError(json as WireError);
+  const isUnavailable = !json?.reason && UNAVAILABLE_STATUSES.includes(status);
+  if (typeof json?.code === "number" && json.message) {
+    throw new SchedError({ ...(json as WireError), code: isUnavailable ? UNAVAILABLE : json.code });
+  }
+
   throw new SchedError({
-    code: TRANSIENT_STATUSES.includes(status) ? UNAVAILABLE : UNKNOWN,
+    code: isUnavailable ? UNAVAILABLE : UNKNOWN,
     message: `${endpoint.url} returned HTTP ${status}. Check that this is the URL of a Sched node.`,
   });
 }
@@ -236,7 +243,7 @@ function isIdempotent(method: string, path: string): boolean {
 }
 
 function mayHaveApplied(error: SchedError): boolean {
-  return error.reason ? error.reason === "COMMIT_UNKNOWN" : !NOT_CONNECTED.includes(codeOf(error.cause) ?? "");
+  return !NOT_APPLIED_REASONS.includes(error.reason) && !NOT_CONNECTED.includes(codeOf(error.cause) ?? "");
 }
 
 function codeOf(error: unknown): string | undefined {

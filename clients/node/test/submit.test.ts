@@ -78,7 +78,7 @@ for (const order of ["key", "unique"]) {
     const url = await proxy(t, ({ body, response }) => {
       const capacity = ++requests === 1 ? 400 : Infinity;
       const results = body.jobs.map(({ id }: Json, index: number) => {
-        if (index >= capacity) return { error: { code: 8, reason: "QUOTA_EXCEEDED", message: "Full." } };
+        if (index >= capacity) return { error: { code: 8, reason: "OVERLOADED", message: "Busy." } };
         accepted.push(Number(id));
         return { submitted: { id, state: "READY" } };
       });
@@ -130,14 +130,14 @@ it("each request of submitMany has the default timeout of 30 s", async (t) => {
   assert.deepEqual([handles.length, requests], [1_001, 4]);
 });
 
-it("jobs that wait for a quota do not hold up other jobs", async (t) => {
+it("jobs that wait for their retry do not hold up other jobs", async (t) => {
   const rejected = new Set<string>();
   let isFull = true;
   const url = await proxy(t, ({ body, response }) => {
     const results = body.jobs.map(({ id, queue }: Json) => {
       if (queue !== "full" || !isFull) return { submitted: { id, state: "READY" } };
       rejected.add(id);
-      return { error: { code: 8, reason: "QUOTA_EXCEEDED", message: "Full." } };
+      return { error: { code: 8, reason: "OVERLOADED", message: "Busy." } };
     });
     response.end(JSON.stringify({ results }));
   });

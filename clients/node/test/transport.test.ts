@@ -53,7 +53,7 @@ for (const stage of ["headers", "body"]) {
 }
 
 it("a call that is rejected until its timeout reports the rejection", BOUND, async (t) => {
-  const error = { code: 8, reason: "QUOTA_EXCEEDED", message: "Full." };
+  const error = { code: 8, reason: "OVERLOADED", message: "Full." };
   const url = await proxy(t, ({ body, response }) =>
     body.jobs
       ? response.end(JSON.stringify({ results: body.jobs.map((_: Json) => ({ error })) }))
@@ -63,5 +63,47 @@ it("a call that is rejected until its timeout reports the rejection", BOUND, asy
 
   const calls = [sched.handle("a"), sched.job("t").submit()];
 
-  await Promise.all(calls.map((call) => assert.rejects(call, { reason: "QUOTA_EXCEEDED" })));
+  await Promise.all(calls.map((call) => assert.rejects(call, { reason: "OVERLOADED" })));
 });
+
+const CLASSIFIED_ERRORS: [status: number, body: object | undefined, isTransient: boolean][] = [
+  [429, { code: 8, reason: "OVERLOADED" }, true],
+  [429, { code: 8, reason: "QUOTA_EXCEEDED" }, false],
+  [429, { code: 8, reason: "DISK_FULL" }, false],
+  [429, { code: 8, reason: "FROM_A_NEWER_NODE" }, false],
+  [503, { code: 14, reason: "FROM_A_NEWER_NODE" }, true],
+  [429, undefined, true],
+  [500, undefined, false],
+  [502, undefined, true],
+  [502, { code: 502 }, true],
+];
+
+for (const [status, body, isTransient] of CLASSIFIED_ERRORS) {
+  it(`HTTP ${status} with the body ${JSON.stringify(body)} is ${isTransient ? "" : "not "}retried`, async (t) => {
+    let requests = 0;
+    const url = await proxy(t, ({ response }) =>
+      ++requests > 1
+        ? response.end("{}")
+        : response.writeHead(status).end(body && JSON.stringify({ ...body, message: "No." })),
+    );
+
+    const outcome = await new Sched({ urls: [url] }).call("GET", "/v1/queues").catch((error) => error.transient);
+
+    assert.deepEqual([outcome, requests], isTransient ? [{}, 2] : [false, 1]);
+  });
+}
+
+for (const [reason, expectedRequests] of Object.entries({ NO_LEADER: 2, STOPPING: 1, FROM_A_NEWER_NODE: 1 })) {
+  it(`a non-idempotent request is sent ${expectedRequests} times after ${reason}`, async (t) => {
+    let requests = 0;
+    const url = await proxy(t, ({ response }) =>
+      ++requests > 1
+        ? response.end("{}")
+        : response.writeHead(503).end(JSON.stringify({ code: 14, reason, message: "No." })),
+    );
+
+    await Promise.allSettled([new Sched({ urls: [url] }).call("POST", "/v1/jobs:requeue", { ids: ["a"] })]);
+
+    assert.equal(requests, expectedRequests);
+  });
+}

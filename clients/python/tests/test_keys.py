@@ -23,7 +23,7 @@ def test_an_override_replaces_the_previous_override_until_it_is_removed(url: str
 
 
 async def test_a_list_reads_all_pages(sched: AsyncSched, name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("schedclient._keys.PAGE_SIZE", 2)
+    monkeypatch.setattr("schedclient._keys.MAX_KEYS_PER_PAGE", 2)
     await asyncio.gather(*(sched.keys.pause(name, key) for key in "abc"))
 
     assert [each.key async for each in sched.keys.list(name)] == ["a", "b", "c"]

@@ -147,15 +147,17 @@ internal static class OpenApiGenerator
 
         private JsonObject AddDescription(FieldDescriptor field, JsonObject schema)
         {
-            if (comments.GetValueOrDefault($"{field.ContainingType.Name}.{field.Name}") is { Length: > 0 } comment)
+            var comment = comments.GetValueOrDefault($"{field.ContainingType.Name}.{field.Name}");
+            var range = new V1.DeclaredRanges(field).ToString();
+            if ($"{comment} {(range.Length > 0 ? $"Range: {range}." : "")}".Trim() is { Length: > 0 } description)
             {
-                schema["description"] = comment;
+                schema["description"] = description;
             }
 
             return schema;
         }
 
-        private JsonObject CreateFieldSchema(FieldDescriptor field) => field switch
+        private JsonObject CreateFieldSchema(FieldDescriptor field) => AddBounds(field, field switch
         {
             { IsMap: true } => new JsonObject
             {
@@ -164,7 +166,26 @@ internal static class OpenApiGenerator
             },
             { IsRepeated: true } => new JsonObject { ["type"] = "array", ["items"] = CreateElementSchema(field) },
             _ => CreateElementSchema(field),
-        };
+        });
+
+        // JSON Schema has no keywords for durations and sizes in bytes, so only the description gives their ranges.
+        private static JsonObject AddBounds(FieldDescriptor field, JsonObject schema)
+        {
+            var ranges = new V1.DeclaredRanges(field);
+            var (minKeyword, maxKeyword, range) = field switch
+            {
+                { IsMap: true } => ("minProperties", "maxProperties", ranges.Length),
+                { IsRepeated: true } => ("minItems", "maxItems", ranges.Length),
+                { FieldType: FieldType.String } => ("minLength", "maxLength", ranges.Length),
+                _ => ("minimum", "maximum", ranges.Number),
+            };
+            if (range is var (min, max))
+            {
+                (schema[minKeyword], schema[maxKeyword]) = (min, max);
+            }
+
+            return schema;
+        }
 
         private JsonObject CreateElementSchema(FieldDescriptor field) => field.FieldType switch
         {

@@ -31,11 +31,11 @@ internal static class ResumeRequests
         (request.Number < 1
             ? ApiErrors.InvalidField("number", "it must be 1 for a lease's first save, and higher for each later save.")
             : null)
-        | (request.State.Length > Limits.MaxSavedStateBytes
+        | (request.State.Length > FieldRanges.SaveStateRequest.StateLength.Max
             ? ApiErrors.InvalidField(
                 "state",
-                $"{request.State.Length} bytes; the limit is {Limits.MaxSavedStateBytes}. Store the data elsewhere, "
-                    + "and save a reference to it.")
+                $"{request.State.Length} bytes; the limit is {FieldRanges.SaveStateRequest.StateLength.Max}. Store "
+                    + "the data elsewhere, and save a reference to it.")
             : null)
         | FieldValidator.ValidateKey("step", request.Step)
         | (request.Wait is { } wait ? ValidateSuspension(wait) : null);

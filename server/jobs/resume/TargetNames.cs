@@ -14,11 +14,11 @@ internal sealed record TargetNames(IReadOnlyList<string> Jobs, IReadOnlyList<str
 
     /// <param name="field">The path of the message that contains the two lists.</param>
     public ApiError? Validate(string field) =>
-        Jobs.Count + Batches.Count is (0 or > Engine.Limits.MaxWaitTargets) and var count
+        Jobs.Count + Batches.Count is var count && (count == 0 || count > FieldRanges.Dependencies.JobsLength.Max)
             ? ApiErrors.InvalidField(
                 field,
-                $"it has {count} jobs and batches, but needs 1 to {Engine.Limits.MaxWaitTargets}. To wait for more "
-                    + "jobs, put them in a batch.")
+                $"it has {count} jobs and batches, but needs 1 to {FieldRanges.Dependencies.JobsLength.Max}. To wait "
+                    + "for more jobs, put them in a batch.")
             : ValidateList($"{field}.jobs", Jobs, FieldValidator.ValidateId)
                 | ValidateList($"{field}.batches", Batches, FieldValidator.ValidateName);
 

@@ -14,9 +14,7 @@ internal sealed partial class JobEndpoint
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var windowMs =
                 request.Window is null ? JobTypeReport.DefaultWindowMs : Times.ToMsOrMinusOne(request.Window);
-            ThrowIf(windowMs is >= JobTypeReport.MinWindowMs and <= JobTypeReport.MaxWindowMs
-                ? null
-                : InvalidField("window", $"it is {request.Window!.Seconds} s, but must be from 1 minute to 7 days."));
+            ThrowIf(FieldValidator.ValidateRange("window", request.Window, FieldRanges.GetJobTypeStatsRequest.Window));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var condition = CreateCondition(

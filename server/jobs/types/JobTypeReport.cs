@@ -9,9 +9,7 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal static class JobTypeReport
 {
-    public const long MinWindowMs = 60_000;
-    public const long DefaultWindowMs = 60 * MinWindowMs;
-    public const long MaxWindowMs = 7 * 24 * DefaultWindowMs;
+    public const long DefaultWindowMs = 3_600_000;
 
     // Retrying jobs are read in this many steps of this many jobs.
     private const int MaxRetryingScanSteps = 10;

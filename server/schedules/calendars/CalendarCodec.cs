@@ -16,7 +16,8 @@ internal static class CalendarCodec
     {
         calendar ??= new CalendarSpec();
         ApiErrors.ThrowIf(ScheduleRequestConverter.ValidateName("calendar.name", calendar.Name)
-            | FieldValidator.ValidateNote("calendar.description", calendar.Description));
+            | FieldValidator.ValidateText(
+                "calendar.description", calendar.Description, FieldRanges.CalendarSpec.DescriptionLength));
         try
         {
             var stored = new CalendarSpec

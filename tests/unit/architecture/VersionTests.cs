@@ -29,7 +29,7 @@ public sealed partial class VersionTests
     [InlineData("clients/node/package.json", "\"version\": \"{0}\"")]
     [InlineData("clients/node/package-lock.json", "\"schedclient\",\n  \"version\": \"{0}\"")]
     [InlineData("clients/node/package-lock.json", "\"schedclient\",\n      \"version\": \"{0}\"")]
-    [InlineData("CHANGELOG.md", "in between.\n\n## [{0}] - ")]
+    [InlineData("CHANGELOG.md", "\n## [{0}] - ")]
     public void The_file_contains_the_current_version(string path, string text) =>
         Assert.Contains(text.Replace("{0}", Version, StringComparison.Ordinal), Text(path), StringComparison.Ordinal);
 

@@ -1,8 +1,6 @@
 using System.Text.RegularExpressions;
-using Google.Protobuf.Reflection;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Sched.Tests.Architecture;
-using Sched.V1;
 using Xunit;
 
 namespace Sched.Tests.Docs;
@@ -17,30 +15,35 @@ internal static partial class ErrorReference
     {
         var page = new ReferencePage(
             "Error reference",
-            "the comments in wire/api/schedapi/v1/errors.proto",
+            "the comments and options in wire/api/schedapi/v1/errors.proto",
             "This page lists every error reason with its gRPC status code, cause and fix. Programs should check the "
             + "code and the reason, not the message. Over gRPC the reason and metadata are in a "
             + "`google.rpc.ErrorInfo`; for JSON, see the [HTTP API](http-api.md). A metadata key is present only "
             + "where it applies.");
         page.Paragraph("`CANCELLED`, `DEADLINE_EXCEEDED` and connection failures have no reason, and the request may "
             + "have taken effect. Retrying a submission is safe only if the client chose the job ID.");
+        page.Paragraph("All clients repeat a request after a *retryable* error, until their timeout, and report any "
+            + "other error immediately. If an error has no reason, or one that the client does not know, it is "
+            + "retryable if its code is `UNAVAILABLE`. A failed connection has that code, and so has a proxy's "
+            + "response with the HTTP status 429, 502, 503 or 504. A [non-idempotent](http-routes.md) request is "
+            + "repeated only if it certainly had no effect.");
         var sent = ErrorsInServer().ToLookup(static error => error.Reason);
-        var reasons = ErrorsReflection.Descriptor.FindTypeByName<EnumDescriptor>(nameof(ErrorReason)).Values;
-        foreach (var reason in reasons.Skip(1).OrderBy(static reason => reason.Name, StringComparer.Ordinal))
+        foreach (var reason in Contract.Reasons.OrderBy(static reason => reason.Name, StringComparer.Ordinal))
         {
-            var comment = Comment().Match(ProtoComments.Of(reason));
-            Assert.True(comment.Success, $"The comment on {reason.Name} must match {Comment()}");
-            var (code, cause) = (comment.Groups["code"].Value, comment.Groups["cause"].Value);
-            string[] keys = [.. comment.Groups["key"].Captures.Select(static key => key.Value)];
+            var (code, keys) = (reason.Code, reason.MetadataKeys);
             Assert.Equal(
                 Describe(reason.Name, sent[reason.Name].Select(static error => error.Code))
                     + Describe("", sent[reason.Name].SelectMany(static error => error.Keys)),
                 Describe(reason.Name, [code]) + Describe("", keys));
 
             page.Heading(2, reason.Name);
-            page.Paragraph($"Code: `{code}`." + (keys.Length == 0 ? "" : $" Metadata: `{string.Join("`, `", keys)}`."));
-            page.Paragraph($"{char.ToUpperInvariant(cause[0])}{cause[1..]}");
-            page.Paragraph($"**What to do:** {comment.Groups["fix"].Value}");
+            var retries = reason.IsNotApplied ? "Retryable, even for a non-idempotent request"
+                : reason.IsRetryable ? "Retryable"
+                : "Not retryable";
+            page.Paragraph(
+                $"Code: `{code}`. {retries}." + (keys.Length == 0 ? "" : $" Metadata: `{string.Join("`, `", keys)}`."));
+            page.Paragraph(reason.Cause);
+            page.Paragraph($"**What to do:** {reason.Fix}");
         }
 
         return page;
@@ -63,9 +66,6 @@ internal static partial class ErrorReference
                 .OfType<LiteralExpressionSyntax>().Select(static key => key.Token.ValueText));
 
     private static string UpperSnake(string name) => WordStart().Replace(name, "_$0").ToUpperInvariant();
-
-    [GeneratedRegex("""^(?<code>[A-Z_]+): (?<cause>.+?)( Metadata:( "(?<key>\w+)"[,.])+)? Fix: (?<fix>.+)$""")]
-    private static partial Regex Comment();
 
     [GeneratedRegex(@"^\(\s*[\w.]*StatusCode\.(?<code>\w+),\s*(V1\.)?ErrorReason\.(?<reason>\w+)")]
     private static partial Regex CodeAndReason();

@@ -21,12 +21,10 @@ internal static class LimitReference
 
     private static readonly (string Heading, FieldInfo[] Constants)[] Sections =
     [
-        ("Jobs", [
-            .. InEngine(nameof(MaxPayloadBytes), nameof(MaxJobIdChars), nameof(MaxNameChars)),
-            .. In(typeof(FieldRules), "MaxMapEntries", "MaxMapBytes"),
-            .. InEngine(
-                nameof(MaxResultBytes), nameof(MaxErrorBytes), nameof(MaxFollowUpMetadataBytes),
-                nameof(MaxFollowUpBytes), nameof(MaxDueMs), nameof(PriorityCount), nameof(DefaultPriority))]),
+        ("Jobs", InEngine(
+            nameof(MaxPayloadBytes), nameof(MaxJobIdChars), nameof(MaxNameChars), nameof(MaxResultBytes),
+            nameof(MaxErrorBytes), nameof(MaxFollowUpMetadataBytes), nameof(MaxFollowUpBytes), nameof(MaxDueMs),
+            nameof(PriorityCount), nameof(DefaultPriority))),
         ("Retries and timeouts", InEngine(
             nameof(DefaultMaxAttempts), nameof(MaxAllowedAttempts), nameof(DefaultInitialBackoffMs),
             nameof(DefaultMaxBackoffMs), nameof(MaxRetryDelayCount), nameof(MinRunTimeoutMs), nameof(MaxRunTimeoutMs),
@@ -39,7 +37,7 @@ internal static class LimitReference
         ("Requests", [
             .. InEngine(nameof(MaxJobsPerSubmit), nameof(MaxSubmitBytes)),
             .. In(typeof(FieldValidator), nameof(FieldValidator.MaxMessageBytes)),
-            .. In(typeof(RequestDefaults), "DefaultPageSize", nameof(RequestDefaults.MaxPageSize))]),
+            .. In(typeof(RequestDefaults), "DefaultPageSize")]),
         ("Queues and workers", InEngine(
             nameof(MaxJobsPerRatePeriod), nameof(MaxRatePeriodMs), nameof(MaxQueuesPerSession),
             nameof(MaxLeasesPerSession), nameof(DefaultSessionTtlMs), nameof(MinSessionTtlMs), nameof(MaxSessionTtlMs),
@@ -50,7 +48,6 @@ internal static class LimitReference
             nameof(MaxFreeRateLimitedReturns), nameof(MaxHandlerPausedKeysPerNamespace),
             nameof(MaxHandlerPausedKeys), nameof(MaxKeySettingsForOperatorPause))),
         ("Schedules", [
-            .. In(typeof(ScheduleRequestConverter), nameof(ScheduleRequestConverter.MaxNameChars)),
             .. In(
                 typeof(CalendarLimits), nameof(CalendarLimits.MaxPatternLength),
                 nameof(CalendarLimits.MaxRulesPerSchedule), nameof(CalendarLimits.MaxExclusions),
@@ -83,7 +80,7 @@ internal static class LimitReference
     {
         var page = new ReferencePage(
             "Limits and defaults",
-            "engine/core/Limits.cs and the other constants that LimitReference.cs selects",
+            "the constants that LimitReference.cs selects, and the ranges in wire/api/schedapi/v1/",
             "This page lists the built-in limits and defaults. They are not measured capacities: for those, see "
             + "[capacity planning](../operate/capacity-planning.md). Node settings are in the "
             + "[configuration reference](configuration.md).");
@@ -95,6 +92,13 @@ internal static class LimitReference
                 constants.Select(static constant => new[] { DocComments.Summary(constant), ValueOf(constant) }));
         }
 
+        page.Heading(2, "Ranges of request fields");
+        page.Paragraph("The protocol declares these ranges, and a node rejects a value outside them. Characters are "
+            + "UTF-16 code units. The [OpenAPI document](openapi.json) describes each field.");
+        page.Table(
+            ["Field", "Range"],
+            Contract.RangedFields.Select(
+                static each => new[] { $"`{Contract.NameOf(each)}`", $"{new V1.DeclaredRanges(each)}" }));
         return page;
     }
 

@@ -1,3 +1,7 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Sched.Server.Http;
 using Sched.Tests.Architecture;
 using Sched.Tests.Wording;
 using Xunit;
@@ -5,10 +9,13 @@ using Xunit;
 namespace Sched.Tests.Docs;
 
 /// <summary>
-/// The generated pages in docs/reference match the source. Run these tests with UPDATE_GOLDEN=1 to rewrite the pages.
+/// The generated pages and source files are current. <c>make docs-reference</c> rewrites them.
 /// </summary>
 public sealed class ReferenceTests
 {
+    private static readonly JsonSerializerOptions Readable =
+        new() { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     [Fact]
     public void The_CLI_page_matches_the_command_tree() => Check("cli", CliReference.Generate());
 
@@ -32,12 +39,25 @@ public sealed class ReferenceTests
     public void The_routes_page_matches_the_descriptors() => Check("http-routes", RouteReference.Generate());
 
     [Fact]
-    public void The_Python_routes_match_the_descriptors() => Golden.CheckFile(
-        Repository.Absolute("clients/python/src/schedclient/_routes.py"), ClientRoutes.GeneratePython());
+    public void The_OpenAPI_document_matches_what_a_node_serves() => Golden.CheckFile(
+        Repository.Absolute("docs/reference/openapi.json"),
+        $"{JsonNode.Parse(OpenApiGenerator.GenerateJson())!.ToJsonString(Readable)}\n");
 
     [Fact]
-    public void The_TypeScript_routes_match_the_descriptors() => Golden.CheckFile(
-        Repository.Absolute("clients/node/src/routes.ts"), ClientRoutes.GenerateTypeScript());
+    public void The_field_ranges_match_the_descriptors() => Golden.CheckFile(
+        Repository.Absolute("wire/api/FieldRanges.cs"), DotNetContract.GenerateFieldRanges());
+
+    [Fact]
+    public void The_error_reasons_of_the_SDK_match_the_descriptors() => Golden.CheckFile(
+        Repository.Absolute("clients/dotnet/sdk/ErrorReasons.cs"), DotNetContract.GenerateErrorReasons());
+
+    [Fact]
+    public void The_Python_contract_matches_the_descriptors() => Golden.CheckFile(
+        Repository.Absolute("clients/python/src/schedclient/_contract.py"), ClientContract.GeneratePython());
+
+    [Fact]
+    public void The_TypeScript_contract_matches_the_descriptors() => Golden.CheckFile(
+        Repository.Absolute("clients/node/src/contract.ts"), ClientContract.GenerateTypeScript());
 
     private static void Check(string name, ReferencePage page) =>
         Golden.CheckFile(Repository.Absolute($"docs/reference/{name}.md"), page.ToString());

@@ -9,7 +9,7 @@ namespace Sched.Hosting;
 /// </summary>
 internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IServiceProvider services)
 {
-    private const int MaxUniqueKeyChars = 128;
+    private static readonly int MaxUniqueKeyChars = FieldRanges.UniqueKey.KeyLength.Max;
 
     public JobRequest For(Type type, object? message, JobOptions? options = null)
     {
@@ -50,7 +50,7 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
     public static void CheckUniqueKey(string uniqueKey)
     {
         ArgumentException.ThrowIfNullOrEmpty(uniqueKey);
-        if (uniqueKey.EnumerateRunes().Count() is var length and > MaxUniqueKeyChars)
+        if (uniqueKey.EnumerateRunes().Count() is var length && length > MaxUniqueKeyChars)
         {
             throw new ArgumentException(
                 $"The unique key '{uniqueKey}' has {length} characters; the maximum is {MaxUniqueKeyChars}. "

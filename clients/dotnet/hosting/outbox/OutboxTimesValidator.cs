@@ -14,8 +14,7 @@ internal static class OutboxTimesValidator
     // The cluster counts this range from its creation, so it can also reject slightly earlier times.
     private static readonly TimeSpan MaxTimeUntilDue = TimeSpan.FromMilliseconds((1L << 40) - 2);
 
-    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromDays(366);
+    private static readonly DurationRange Pause = FieldRanges.PauseKeyRequest.Duration;
 
     /// <summary>Validates the due times of a job and its follow-ups.</summary>
     public static void ValidateDue(JobRequest? job, DateTimeOffset now)
@@ -40,17 +39,18 @@ internal static class OutboxTimesValidator
 
     public static void ValidatePauseEnd(DateTimeOffset? until, DateTimeOffset now)
     {
-        if (until - now > MaxPause)
+        if (until - now > Pause.Max)
         {
-            throw NewPauseError("until", "it must be at most 366 days from now. For a pause without an end, omit it.");
+            throw NewPauseError(
+                "until", $"it must be at most {Pause.Max.Days} days from now. For a pause without an end, omit it.");
         }
     }
 
     public static void ValidatePauseDuration(TimeSpan duration)
     {
-        if (duration < MinPause || duration > MaxPause)
+        if (!Pause.Contains(duration))
         {
-            throw NewPauseError("duration", "it must be 1 s to 366 days.");
+            throw NewPauseError("duration", $"it must be from {Pause}.");
         }
     }
 

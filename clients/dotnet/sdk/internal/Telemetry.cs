@@ -14,10 +14,6 @@ internal static class Telemetry
     private const string TraceParent = "traceparent";
     private const string TraceState = "tracestate";
 
-    // The cluster's limits on a job's headers.
-    private const int MaxHeaders = 32;
-    private const int MaxHeaderBytes = 4_096;
-
     private static readonly ActivitySource Source = new(SchedTelemetry.Name);
     private static readonly Meter Meter = new(SchedTelemetry.Name);
 
@@ -195,7 +191,8 @@ internal static class Telemetry
     private static bool TryAdd(MapField<string, string> headers, string name, string value)
     {
         var bytes = headers.Sum(static each => Encoding.UTF8.GetByteCount(each.Key + each.Value));
-        if (headers.Count >= MaxHeaders || bytes + name.Length + value.Length > MaxHeaderBytes)
+        if (headers.Count >= FieldRanges.JobSpec.HeadersLength.Max
+            || bytes + name.Length + value.Length > FieldRanges.JobSpec.HeadersTotalBytes.Max)
         {
             return false;
         }

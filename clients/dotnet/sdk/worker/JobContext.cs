@@ -6,7 +6,7 @@ namespace Sched.Sdk;
 /// <summary>The job that a handler works on.</summary>
 public sealed partial class JobContext
 {
-    private const int MaxNoteChars = 256;
+    private static readonly int MaxNoteChars = FieldRanges.Progress.NoteLength.Max;
 
     // The columnar batch of leases that contains this job; null if the job arrived as its own Lease message. For a
     // columnar job, a Lease message is built only when a rarely used property is read.

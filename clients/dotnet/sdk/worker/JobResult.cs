@@ -18,8 +18,8 @@ public sealed class JobResult
     /// </summary>
     public const int MaxErrorBytes = 5 * 1_024;
 
-    private static readonly TimeSpan MinSnooze = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(7);
+    private static readonly TimeSpan MinSnooze = FieldRanges.AckLeaseRequest.Snooze.Min;
+    private static readonly TimeSpan MaxDelay = FieldRanges.AckLeaseRequest.Snooze.Max;
 
     private static readonly JobResult Plain = new(JobResultKind.Success);
 

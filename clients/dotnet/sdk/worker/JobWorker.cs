@@ -22,7 +22,7 @@ namespace Sched.Sdk;
 /// </example>
 public sealed class JobWorker
 {
-    internal const int MaxLeasesPerSession = 4_096;
+    internal static readonly int MaxLeasesPerSession = FieldRanges.Credit.Slots.Max;
 
     // The maximum number of thread pool threads to reserve for handlers. More threads would only add contention when
     // handlers are short.
@@ -137,14 +137,16 @@ public sealed class JobWorker
                 nameof(options));
         }
 
-        if (options.Queues.Count is < 1 or > 16)
+        if (!FieldRanges.Hello.QueuesLength.Contains(options.Queues.Count))
         {
-            throw new ArgumentException("A worker must have 1 to 16 queues.", nameof(options));
+            throw new ArgumentException(
+                $"A worker must have {FieldRanges.Hello.QueuesLength} queues.", nameof(options));
         }
 
-        if (options.Ttl < TimeSpan.FromSeconds(3) || options.Ttl > TimeSpan.FromSeconds(60))
+        var ttl = new DurationRange(FieldRanges.Hello.TtlMs.Min, FieldRanges.Hello.TtlMs.Max);
+        if (options.Ttl < ttl.Min || options.Ttl > ttl.Max)
         {
-            throw new ArgumentException("The TTL must be between 3 s and 60 s.", nameof(options));
+            throw new ArgumentException($"The TTL must be from {ttl}.", nameof(options));
         }
     }
 }

@@ -1,4 +1,5 @@
 import { format } from "node:util";
+import { MAX_PROGRESS_NOTE_CHARS } from "../contract.js";
 import {
   describeError,
   Fail,
@@ -27,7 +28,6 @@ import { probeThreadPool } from "./thread-pool.js";
 
 // More than the cluster stores of a result or an error, so that it still detects the truncation.
 const ACK_BYTES = 16_384;
-const NOTE_CHARACTERS = 256;
 
 // A heartbeat reports a run timeout as a cancellation, and the cluster's timer starts slightly before the worker's.
 const TIMEOUT_SKEW_MS = 1_000;
@@ -197,7 +197,8 @@ export class Attempt {
       savedState: decodeState(job),
       progress: (percent, note = "") => {
         if (!(percent >= 0 && percent <= 100)) invalid("The progress", "between 0 and 100", percent);
-        this.#lease.reportProgress(Math.floor(percent), truncate(text(note, "The note").slice(0, NOTE_CHARACTERS)));
+        const shortNote = text(note, "The note").slice(0, MAX_PROGRESS_NOTE_CHARS);
+        this.#lease.reportProgress(Math.floor(percent), truncate(shortNote));
       },
       print: (...values) => this.#output.write(format(...values)),
       parentResult: <Result>() => parentResultOf(job) as Result,

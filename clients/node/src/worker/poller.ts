@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { MAX_JOBS_PER_POLL } from "../contract.js";
 import { Deadline } from "../deadline.js";
 import { messageOf, type StopReason } from "../errors.js";
 import type { WireAck, WireLease } from "../wire.js";
@@ -10,7 +11,6 @@ import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
 const WAIT_MS = 2_000;
 const RETRY_MS = 3_000;
 const ERROR_PAUSE_MS = 2_000;
-const JOBS_PER_POLL = 100;
 
 // Far more than one session can have unacked. Older entries belong to leases that have expired.
 const UNSENT_ACKS_MAX = 10_000;
@@ -83,7 +83,7 @@ export class Poller {
       worker: `${hostname()}-${process.pid}`,
       version: process.env.SCHED_WORKER_VERSION,
       slots: settings.concurrency,
-      max: Math.min(JOBS_PER_POLL, settings.concurrency - this.#running.size),
+      max: Math.min(MAX_JOBS_PER_POLL, settings.concurrency - this.#running.size),
       wait: `${WAIT_MS}ms`,
       session_ttl: `${settings.sessionTtlMs}ms`,
       held_leases: [...this.#running.keys(), ...this.#expiringLeases],

@@ -1,3 +1,4 @@
+import { MAX_SESSION_TTL_MS, MIN_SESSION_TTL_MS } from "../contract.js";
 import type { Logger } from "../logger.js";
 import type { RunMiddleware } from "../middleware.js";
 import type { Transport } from "../transport.js";
@@ -67,7 +68,7 @@ const workerOptions = fields({
   shutdownTimeout: between("0s", "7d"),
   stopGrace: between("0s", "7d"),
   maxLostSlots: positiveInteger,
-  sessionTtl: between("10s", "12h"),
+  sessionTtl: between(`${MIN_SESSION_TTL_MS / 1_000}s`, `${MAX_SESSION_TTL_MS / 3_600_000}h`),
   heartbeatInterval: milliseconds,
 } satisfies Schema<WorkerOptions>);
 

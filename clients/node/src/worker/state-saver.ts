@@ -1,5 +1,5 @@
 import { Deadline } from "../deadline.js";
-import { hasReason, JobAbortedError, SchedError, type StopReason, Suspended, UNAVAILABLE } from "../errors.js";
+import { hasReason, JobAbortedError, SchedError, type StopReason, Suspended } from "../errors.js";
 import { encodeState } from "../json.js";
 import type { Transport } from "../transport.js";
 import { duration, fields, type Schema, text } from "../validation.js";
@@ -103,9 +103,8 @@ export class StateSaver {
       try {
         return await this.#transport.request<T>(method, `${this.#path}/${resource}`, options);
       } catch (error) {
-        const isOutage = error instanceof SchedError && (error.code === UNAVAILABLE || error.reason === "OVERLOADED");
         if (hasReason(error, ...LOST)) throw this.#stop("LEASE_LOST");
-        if (!isOutage) throw error;
+        if (!(error instanceof SchedError && error.transient)) throw error;
         signal.throwIfAborted();
       }
     }

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 
 from . import _io, _tracing
 from ._codec import UNTYPED, FunctionCodec, ValueCodec, encode_request, payload_fields
+from ._contract import MAX_CONTINUATIONS
 from ._errors import SchedError, SubmitManyError
 from ._models import BatchInfo, JobInfo, Json
 from ._options import CONTINUATIONS, PreparedJob, merge_options
@@ -26,7 +27,6 @@ HandleFactory = Callable[["Core", Json, ValueCodec], H]
 
 SubmitMiddleware = Callable[[PreparedJob[Any]], PreparedJob[Any]]
 
-MAX_CONTINUATIONS = 50
 LONG_POLL_SECONDS = 30
 
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from ._contract import RETRYABLE_BY_REASON
 from ._models import JobInfo, parse_seconds
 
 UNKNOWN, INVALID_ARGUMENT, DEADLINE_EXCEEDED, PERMISSION_DENIED, RESOURCE_EXHAUSTED = 2, 3, 4, 7, 8
@@ -33,8 +34,7 @@ class SchedError(Exception):
     @property
     def transient(self) -> bool:
         """Whether the same request may succeed later. The client has already retried it until its timeout."""
-        is_overload = self.code == RESOURCE_EXHAUSTED and self.reason in ("OVERLOADED", "")
-        return is_overload or self.code in (DEADLINE_EXCEEDED, UNAVAILABLE)
+        return RETRYABLE_BY_REASON.get(self.reason, self.code == UNAVAILABLE)
 
 
 class SubmitManyError(SchedError):

@@ -8,12 +8,11 @@ from typing import Self, TypedDict, Unpack
 from urllib.parse import urlencode
 
 from . import _io
+from ._contract import MAX_KEYS_PER_PAGE
 from ._core import Core
 from ._models import Json, Pause, PauseSource, parse_pauses
 from ._options import Duration, RateLimit, check_options
 from ._transport import segment
-
-PAGE_SIZE = 1_000
 
 
 class KeyLimits(TypedDict, total=False):
@@ -94,7 +93,7 @@ class AsyncKeys:
 
     async def list(self, queue: str) -> AsyncGenerator[KeySettings, None]:
         """Yields the keys of a queue that have an override or a pause."""
-        query: Json = {"page_size": PAGE_SIZE}
+        query: Json = {"page_size": MAX_KEYS_PER_PAGE}
         while True:
             page = await self._call("GET", queue, f"keys?{urlencode(query)}")
             for each in page["keys"]:

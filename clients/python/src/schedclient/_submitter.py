@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from ._contract import MAX_JOBS_PER_REQUEST
 from ._errors import (
     INTERNAL,
     INVALID_ARGUMENT,
@@ -27,7 +28,6 @@ from ._transport import Transport, back_off
 
 # A lone job is sent immediately. Jobs that arrive while this many requests are in flight share the next request.
 MAX_REQUESTS = 2
-MAX_JOBS_PER_REQUEST = 1_000
 MAX_BYTES_PER_REQUEST = 2 << 20
 
 # A request lasts until the deadline of its last job. A job with a deadline this much earlier gets its own timer.

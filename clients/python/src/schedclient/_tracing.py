@@ -4,6 +4,8 @@ from collections.abc import Mapping
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
+from ._contract import MAX_HEADER_BYTES, MAX_HEADERS
+
 try:
     from opentelemetry import context, trace
     from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
@@ -13,10 +15,6 @@ else:
     _INSTALLED = True
     _tracer = trace.get_tracer("schedclient")
     _propagator = TraceContextTextMapPropagator()
-
-# The limits of a job's headers. Tracing must not make a valid job too large.
-_MAX_HEADERS = 32
-_MAX_HEADER_BYTES = 4_096
 
 
 def submit_span(job_type: str, queue: str) -> AbstractContextManager[Any]:
@@ -54,7 +52,8 @@ def with_trace_headers(headers: Mapping[str, str]) -> Mapping[str, str]:
     for name, value in added.items():
         extended = {**headers, name: value}
         size = sum(len(f"{key}{text}".encode(errors="replace")) for key, text in extended.items())
-        if len(extended) > _MAX_HEADERS or size > _MAX_HEADER_BYTES:
+        # Tracing must not make a valid job too large.
+        if len(extended) > MAX_HEADERS or size > MAX_HEADER_BYTES:
             break
         headers = extended
     return headers

@@ -19,10 +19,10 @@ import aiohttp
 from yarl import URL
 
 from ._codec import encode_request
-from ._errors import RESOURCE_EXHAUSTED, UNAVAILABLE, UNKNOWN, SchedError, error_from_json
+from ._contract import NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS
+from ._errors import UNAVAILABLE, UNKNOWN, SchedError, error_from_json
 from ._io import io_thread
 from ._models import Json
-from ._routes import NON_IDEMPOTENT_ROUTES
 
 T = TypeVar("T")
 
@@ -42,7 +42,9 @@ STREAM_IDLE_SECONDS = 60.0
 ORDERING_SECONDS = 10.0
 
 _NETWORK_ERRORS = (aiohttp.ClientError, OSError)
-_CODES = {429: RESOURCE_EXHAUSTED, 502: UNAVAILABLE, 503: UNAVAILABLE, 504: UNAVAILABLE}
+
+# As in gRPC, these statuses mean UNAVAILABLE if they come from a proxy.
+_UNAVAILABLE_STATUSES = (429, 502, 503, 504)
 
 
 def segment(name: str) -> str:
@@ -199,8 +201,8 @@ class Transport:
                 error = error_from_json(json.loads(await response.read()))
             except (ValueError, KeyError, TypeError):
                 raise _unexpected_response(node, response.status) from None
-            if error.code == UNKNOWN:
-                error.code = _CODES.get(response.status, UNKNOWN)
+            if not error.reason and response.status in _UNAVAILABLE_STATUSES:
+                error.code = UNAVAILABLE
             raise error
 
     async def _request(
@@ -289,7 +291,7 @@ def _check_url(url: Any) -> str:
 
 def _unexpected_response(node: _Node, status: int) -> SchedError:
     message = f"{node.url} returned HTTP {status} without an API response. Is this a node's API URL?"
-    return SchedError(message, code=_CODES.get(status, UNKNOWN))
+    return SchedError(message, code=UNAVAILABLE if status in _UNAVAILABLE_STATUSES else UNKNOWN)
 
 
 def _is_idempotent(method: str, path: str) -> bool:
@@ -298,5 +300,4 @@ def _is_idempotent(method: str, path: str) -> bool:
 
 
 def _was_not_applied(error: SchedError) -> bool:
-    is_refused = isinstance(error.__cause__, aiohttp.ClientConnectorError)
-    return is_refused or error.code == RESOURCE_EXHAUSTED or error.reason in ("NO_LEADER", "NOT_LEADER", "DISK_HUNG")
+    return error.reason in NOT_APPLIED_REASONS or isinstance(error.__cause__, aiohttp.ClientConnectorError)

@@ -17,7 +17,7 @@ public sealed class WorkerReportTests(OneNode shared)
         { "ack.items", "4096", Ack(TooMany.Select(_ => new AckItem())) },
         { "ack.items.kind", "not recognized", Ack([new AckItem { FencingToken = 1 }]) },
         {
-            "ack.items.delay_ms", "7 days",
+            "ack.items.delay_ms", "7d",
             Ack([new AckItem { Kind = AckKind.AckSnooze, DelayMs = long.MaxValue }])
         },
         { "started.tokens", "4096", new WorkerMessage { Started = new Started { Tokens = { TooMany } } } },

@@ -25,8 +25,8 @@ public sealed class OutboxValidationTests : IDisposable
 
     private static readonly int[] LengthLimits =
     [
-        0, ScheduleRequestConverter.MaxNameChars, Limits.MaxNameChars, Limits.MaxJobIdChars, Limits.MaxPauseNoteChars,
-        4_095,
+        0, FieldRanges.ScheduleSpec.NameLength.Max, Limits.MaxNameChars, Limits.MaxJobIdChars,
+        Limits.MaxPauseNoteChars, 4_095,
     ];
 
     private static readonly long[] DurationLimitsMs =

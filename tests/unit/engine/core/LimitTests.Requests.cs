@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Sched.Calendar;
 using Sched.Server.Jobs;
+using Sched.Server.Queues;
 using Sched.Server.Requests;
 using Sched.Server.Schedules;
 using Sched.Server.Workers;
@@ -26,12 +27,11 @@ public sealed partial class LimitTests
     {
         [nameof(Limits.PriorityCount)] = n => Takes(new NewJob { Priority = (int)n - 1 }),
         [nameof(Limits.MaxKeyWeight)] = n => PolicyValidator.ValidateKeyLimits("", new() { Weight = (int)n }) is null,
-        [nameof(Limits.MaxPauseMs)] = n =>
-            Sched.Server.Queues.PauseRequests.Validate("", null, Times.ToDuration(n), default) is null,
+        [nameof(Limits.MaxPauseMs)] = n => PauseRequests.Validate("", null, Times.ToDuration(n), default) is null,
         [nameof(Limits.MinHandlerPauseMs)] = n =>
-            PolicyValidator.ValidateMaxHandlerPause("", Times.ToDuration(n)) is null,
+            QueueRequests.Validate(new PutQueueRequest { Name = "q", MaxHandlerPause = Times.ToDuration(n) }) is null,
         [nameof(Limits.MaxHandlerPauseMs)] = n =>
-            PolicyValidator.ValidateMaxHandlerPause("", Times.ToDuration(n)) is null,
+            QueueRequests.Validate(new PutQueueRequest { Name = "q", MaxHandlerPause = Times.ToDuration(n) }) is null,
         [nameof(Limits.MaxPayloadBytes)] = n => Takes(new NewJob { Payload = Bytes(n) }),
         [nameof(Limits.MaxFollowUpMetadataBytes)] = n =>
         {
@@ -64,7 +64,8 @@ public sealed partial class LimitTests
             Takes(new SchedulePolicy { MisfireThreshold = Times.ToDuration(n) }),
         [nameof(Limits.MaxJobIdChars)] = n => FieldValidator.ValidateId("id", new string('x', (int)n)) is null,
         [nameof(Limits.MaxNameChars)] = n => FieldValidator.ValidateName("name", new string('x', (int)n)) is null,
-        [nameof(Limits.MaxPauseNoteChars)] = n => FieldValidator.ValidateNote("note", new string('x', (int)n)) is null,
+        [nameof(Limits.MaxPauseNoteChars)] = n =>
+            PauseRequests.Validate(new string('x', (int)n), null, null, default) is null,
         [nameof(Limits.MaxJobsPerSubmit)] = n => Passes(() => RequestDefaults.ValidateItemCount("jobs", (int)n)),
         [nameof(Limits.MaxSubmitBytes)] = n => Passes(() => RequestDefaults.ValidateSubmitSize((int)n)),
         [nameof(Limits.MinSessionTtlMs)] = n => Takes(new Hello { Queues = { "q" }, TtlMs = (int)n }),

@@ -47,7 +47,7 @@ public sealed class LargestItemTests
 
         var schedule = new V1.ScheduleSpec
         {
-            Name = Name[..ScheduleRequestConverter.MaxNameChars],
+            Name = Name[..FieldRanges.ScheduleSpec.NameLength.Max],
             Job = Largest(),
             Times = times,
             Labels = { ["l"] = new string('l', 4_095) },

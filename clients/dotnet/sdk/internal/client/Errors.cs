@@ -38,9 +38,7 @@ internal static partial class Errors
     /// processed.
     /// </summary>
     public static bool IsCertainlyNotDone(SchedException error) =>
-        error.Reason is ErrorReasons.NoLeader or ErrorReasons.NotLeader
-            or ErrorReasons.Overloaded or ErrorReasons.DiskHung
-        || IsConnectionRefused(error) || IsNeverConnected(error);
+        ErrorReasons.IsNotApplied(error.Reason) || IsConnectionRefused(error) || IsNeverConnected(error);
 
     // The address of a leader that is behind a load balancer may not resolve, or may not answer.
     private static bool IsNeverConnected(SchedException error) =>

@@ -16,7 +16,7 @@ internal interface IItemResult
 internal static class RequestChunker
 {
     /// <summary>The maximum number of items per request.</summary>
-    public const int MaxItems = 1_000;
+    public static readonly int MaxItems = FieldRanges.SubmitJobsRequest.JobsLength.Max;
 
     // The maximum size of the items in one request: the server's 4 MiB limit, minus room for the request's other
     // fields.

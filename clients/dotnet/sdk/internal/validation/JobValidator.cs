@@ -1,5 +1,6 @@
 using Sched.Wire.Api;
-using static Sched.Sdk.Internal.FieldErrors;
+using JobRanges = Sched.FieldRanges.JobSpec;
+using RetryRanges = Sched.FieldRanges.RetryPolicy;
 
 namespace Sched.Sdk.Internal;
 
@@ -8,17 +9,13 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal static class JobValidator
 {
-    private const int MaxPayloadBytes = 64 * 1_024;
     private const int MaxFollowUpMetadataBytes = 16 * 1_024;
 
     // A node measures a follow-up in its storage format, which is at most this much larger than the protobuf message.
     private const int FollowUpOverheadBytes = 32;
 
-    private const int MaxPriority = 7;
-    private const int MaxAttempts = 1_000;
-    private const int MaxRetryDelays = 16;
-    private const int MaxParents = 100;
-    private const long MaxBackoffMs = 30 * DayMs;
+    private const long DefaultBackoffMs = 1_000;
+    private const long DefaultBackoffMaxMs = 3_600_000;
     private const string GeneratedIdPrefix = "53636865-6400-8000-8000-";
 
     /// <summary>Validates a job and its follow-ups.</summary>
@@ -30,12 +27,13 @@ internal static class JobValidator
     {
         var followUps = ListFollowUps(job, path).ToList();
         var followUpPayloadBytes = followUps.Sum(static each => each.Job.Payload.Length);
-        if (job.Payload.Length + followUpPayloadBytes is > MaxPayloadBytes and var bytes)
+        var (bytes, maxBytes) = (job.Payload.Length + followUpPayloadBytes, JobRanges.PayloadLength.Max);
+        if (bytes > maxBytes)
         {
             throw new SchedException(
                 ErrorCode.InvalidArgument,
                 ErrorReasons.PayloadTooLarge,
-                $"The payload has {bytes} bytes, including follow-ups; the maximum is {MaxPayloadBytes}. Store the "
+                $"The payload has {bytes} bytes, including follow-ups; the maximum is {maxBytes}. Store the "
                 + "data elsewhere, and put a reference to it in the job.");
         }
 
@@ -77,8 +75,8 @@ internal static class JobValidator
     private static void ValidateParents(FieldErrors errors, V1.Dependencies after, string field)
     {
         var count = after.Jobs.Count + after.Batches.Count;
-        errors.AddIf(
-            count is < 1 or > MaxParents, field, $"it has {count} jobs and batches; it must have 1 to {MaxParents}.");
+        var range = FieldRanges.Dependencies.JobsLength with { Min = 1 };
+        errors.AddIf(!range.Contains(count), field, $"it has {count} jobs and batches; it must have {range}.");
         errors.CheckEnum($"{field}.on_failure", after.OnFailure);
         ValidateNames(errors, after.Jobs, $"{field}.jobs");
         ValidateNames(errors, after.Batches, $"{field}.batches");
@@ -103,7 +101,7 @@ internal static class JobValidator
     private static void ValidateId(FieldErrors errors, V1.JobSpec job, string field)
     {
         var id = job.Batch.Length == 0 ? job.Id : $"{job.Batch}/{job.Id}";
-        errors.Add(field, FieldRules.CheckLine(id));
+        errors.Add(field, FieldRules.CheckLine(id, JobRanges.IdLength));
         errors.AddIf(job.Batch.Length > 0 && job.Id.Length == 0, field, "a job in a batch requires an ID.");
         errors.AddIf(
             id.StartsWith(GeneratedIdPrefix, StringComparison.Ordinal) && Guid.TryParseExact(id, "D", out _), field,
@@ -118,14 +116,12 @@ internal static class JobValidator
         errors.Add($"{path}content_type", FieldRules.CheckLine(job.ContentType));
         errors.Add($"{path}headers", FieldRules.CheckMap(job.Headers));
         errors.Add($"{path}labels", FieldRules.CheckMap(job.Labels));
-        errors.Add($"{path}runbook", FieldRules.CheckLine(job.Runbook, FieldRules.MaxNoteChars));
-        errors.AddIf(
-            job.Priority is < 0 or > MaxPriority, $"{path}priority", $"it must be between 0 and {MaxPriority}.");
-        errors.CheckDuration($"{path}start_deadline", job.StartDeadline, 1, YearMs, "1 ms to 1 year");
+        errors.Add($"{path}runbook", FieldRules.CheckLine(job.Runbook, JobRanges.RunbookLength));
+        errors.Add($"{path}priority", JobRanges.Priority.Check(job.Priority));
+        errors.Add($"{path}start_deadline", JobRanges.StartDeadline.Check(job.StartDeadline));
         if (job.RunTimeout is { Seconds: >= 0, Nanos: >= 0 } timeout)
         {
-            errors.CheckDuration(
-                $"{path}run_timeout", timeout, SecondMs, 7 * DayMs, "1 s to 7 days, or negative for no limit");
+            errors.Add($"{path}run_timeout", JobRanges.RunTimeout.Check(timeout));
         }
 
         if (job.Retry is { } retry)
@@ -135,7 +131,7 @@ internal static class JobValidator
 
         if (job.Unique is { } unique)
         {
-            errors.Add($"{path}unique.key", FieldRules.CheckName(unique.Key));
+            errors.Add($"{path}unique.key", FieldRules.CheckLine(unique.Key, FieldRanges.UniqueKey.KeyLength));
             errors.CheckEnum($"{path}unique.scope", unique.Scope);
             errors.CheckEnum($"{path}unique.on_conflict", unique.OnConflict);
         }
@@ -143,20 +139,19 @@ internal static class JobValidator
 
     private static void ValidateRetry(FieldErrors errors, V1.RetryPolicy retry, string path)
     {
-        errors.CheckCount($"{path}max_attempts", retry.MaxAttempts, MaxAttempts);
-        errors.CheckDuration($"{path}max_age", retry.MaxAge, SecondMs, YearMs, "1 s to 1 year");
-        errors.CheckDuration($"{path}backoff", retry.Backoff, 1, MaxBackoffMs, "1 ms to 30 days");
-        var backoffMs = retry.Backoff is null ? SecondMs : ToMs(retry.Backoff);
-        var backoffMaxMs = retry.BackoffMax is null ? HourMs : ToMs(retry.BackoffMax);
+        errors.Add($"{path}max_attempts", RetryRanges.MaxAttempts.Check(retry.MaxAttempts));
+        errors.Add($"{path}max_age", RetryRanges.MaxAge.Check(retry.MaxAge));
+        errors.Add($"{path}backoff", RetryRanges.Backoff.Check(retry.Backoff));
+        var backoffMs = retry.Backoff is null ? DefaultBackoffMs : DurationRange.ToMs(retry.Backoff);
+        var backoffMaxMs = retry.BackoffMax is null ? DefaultBackoffMaxMs : DurationRange.ToMs(retry.BackoffMax);
+        errors.Add($"{path}backoff_max", RetryRanges.BackoffMax.Check(retry.BackoffMax)
+            ?? (backoffMaxMs < backoffMs ? "it must be at least the backoff." : null));
         errors.AddIf(
-            backoffMaxMs < backoffMs || backoffMaxMs > MaxBackoffMs, $"{path}backoff_max",
-            "it must be at least the backoff and at most 30 days.");
-        errors.AddIf(
-            retry.Delays.Count > MaxRetryDelays, $"{path}delays",
-            $"the limit is {MaxRetryDelays}; the last one repeats.");
+            retry.Delays.Count > RetryRanges.DelaysLength.Max, $"{path}delays",
+            $"the limit is {RetryRanges.DelaysLength.Max}; the last one repeats.");
         foreach (var (i, delay) in retry.Delays.Index())
         {
-            errors.CheckDuration($"{path}delays[{i}]", delay, 1, MaxBackoffMs, "1 ms to 30 days");
+            errors.Add($"{path}delays[{i}]", RetryRanges.Delays.Check(delay));
         }
     }
 }

@@ -1,14 +1,9 @@
-using static Sched.Sdk.Internal.FieldErrors;
-
 namespace Sched.Sdk.Internal;
 
 /// <summary>Applies the cluster's rules for the form of a change to a fairness key.</summary>
 internal static class KeyValidator
 {
-    private const int MaxConcurrency = 1_000_000;
-    private const int MaxJobsPerPeriod = 1_000_000;
-    private const int MaxWeight = 100;
-    private const long MaxRefillMs = 30 * DayMs;
+    private const long MaxRefillMs = 30 * TimeSpan.MillisecondsPerDay;
 
     public static void ValidateNames(FieldErrors errors, string queue, string key)
     {
@@ -22,15 +17,16 @@ internal static class KeyValidator
         errors.AddIf(
             limits is { MaxConcurrency: 0, Rate: null, Weight: 0 }, "limits",
             "it is empty. Set a limit or the weight, or remove the override.");
-        errors.CheckCount("limits.max_concurrency", limits.MaxConcurrency, MaxConcurrency);
-        errors.CheckCount("limits.weight", limits.Weight, MaxWeight);
+        errors.Add("limits.max_concurrency", FieldRanges.KeyLimits.MaxConcurrency.Check(limits.MaxConcurrency));
+        errors.Add("limits.weight", FieldRanges.KeyLimits.Weight.Check(limits.Weight));
         if (limits.Rate is { } rate)
         {
-            errors.CheckCount("limits.rate.count", rate.Count, MaxJobsPerPeriod);
-            errors.CheckCount("limits.rate.burst", rate.Burst, MaxJobsPerPeriod);
-            errors.CheckDuration("limits.rate.period", rate.Period, 1, DayMs, "1 ms to 1 day");
+            errors.Add("limits.rate.count", FieldRanges.Rate.Count.Check(rate.Count));
+            errors.Add("limits.rate.burst", FieldRanges.Rate.Burst.Check(rate.Burst));
+            errors.Add("limits.rate.period", FieldRanges.Rate.Period.Check(rate.Period));
+            var periodMs = Math.Clamp(DurationRange.ToMs(rate.Period), 0, FieldRanges.Rate.Period.MaxMs);
             errors.AddIf(
-                rate.Burst * Math.Clamp(ToMs(rate.Period), 0, DayMs) / rate.Count > MaxRefillMs, "limits.rate.burst",
+                rate.Burst * periodMs / rate.Count > MaxRefillMs, "limits.rate.burst",
                 "it would take more than 30 days to refill.");
         }
     }

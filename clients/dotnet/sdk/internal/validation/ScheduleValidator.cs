@@ -1,6 +1,5 @@
 using System.Globalization;
 using Sched.Wire.Api;
-using static Sched.Sdk.Internal.FieldErrors;
 
 namespace Sched.Sdk.Internal;
 
@@ -10,7 +9,6 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal static class ScheduleValidator
 {
-    private const int MaxRunCount = 1_000;
     private const int MaxTimesBytes = 16 * 1_024;
     private const string ReservedLabel = "sched/set";
 
@@ -23,7 +21,7 @@ internal static class ScheduleValidator
         errors.Add("labels", FieldRules.CheckMap(schedule.Labels));
         errors.AddIf(schedule.Labels.ContainsKey(ReservedLabel), "labels", $"the key '{ReservedLabel}' is reserved.");
         errors.Add("set", FieldRules.CheckLine(schedule.Set));
-        errors.Add("runbook", FieldRules.CheckLine(schedule.Runbook, FieldRules.MaxNoteChars));
+        errors.Add("runbook", FieldRules.CheckLine(schedule.Runbook, FieldRanges.ScheduleSpec.RunbookLength));
         ValidatePolicy(errors, policy);
         ValidateTimes(errors, schedule.Times, policy);
         foreach (var (field, problem) in UnusedScheduleOptions.Find(schedule))
@@ -43,15 +41,10 @@ internal static class ScheduleValidator
     {
         errors.CheckEnum("policy.overlap", policy.Overlap);
         errors.CheckEnum("policy.misfire", policy.Misfire);
-        errors.CheckCount("policy.max_concurrency", policy.MaxConcurrency, MaxRunCount);
-        errors.CheckCount("policy.max_missed", policy.MaxMissed, MaxRunCount);
-        errors.CheckCount("policy.max_runs", policy.MaxRuns, int.MaxValue);
-        errors.CheckCount("policy.pause_after_failures", policy.PauseAfterFailures, MaxRunCount);
-        errors.CheckDuration("policy.misfire_threshold", policy.MisfireThreshold, SecondMs, HourMs, "1 s to 1 h");
-        errors.CheckDuration("policy.catchup_window", policy.CatchupWindow, 1, YearMs, "1 ms to 1 year");
-        errors.CheckDuration("policy.missed_interval", policy.MissedInterval, 1, HourMs, "1 ms to 1 h");
-        errors.CheckDuration("policy.late_after", policy.LateAfter, SecondMs, YearMs, "1 s to 1 year");
-        errors.CheckDuration("policy.jitter", policy.Jitter, 0, DayMs, "0 to 1 day");
+        foreach (var (field, problem) in FieldRules.CheckRanges(policy))
+        {
+            errors.Add($"policy.{field}", problem);
+        }
     }
 
     private static void ValidateTimes(FieldErrors errors, V1.ScheduleTimes times, V1.SchedulePolicy policy)
@@ -65,7 +58,7 @@ internal static class ScheduleValidator
             times.NonBusinessDay != 0 && times.Calendar.Length == 0, NonBusinessDay, "it requires a calendar.");
         var movesRuns = times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip || times.BusinessDay != 0;
         errors.AddIf(
-            movesRuns && policy.Jitter is { } jitter && ToMs(jitter) != 0, "policy.jitter",
+            movesRuns && policy.Jitter is { } jitter && DurationRange.ToMs(jitter) != 0, "policy.jitter",
             "a schedule with jitter cannot move its runs. Use H in the cron expression instead.");
         if (times.Calendar.Length > 0)
         {

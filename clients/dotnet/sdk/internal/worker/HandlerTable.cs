@@ -6,7 +6,7 @@ internal sealed class HandlerTable(JobHandler? others)
 {
     // The maximum number of job types that a worker reports to the cluster. A worker with more types sends an empty
     // list, which means all types.
-    private const int MaxAdvertisedTypes = 100;
+    private static readonly int MaxAdvertisedTypes = FieldRanges.Hello.JobTypesLength.Max;
 
     private readonly Dictionary<string, JobHandler> _byType = new(StringComparer.Ordinal);
 

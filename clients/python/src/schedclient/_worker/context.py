@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar, overload
 
 from .. import _io
 from .._codec import UNTYPED, escape_surrogates, to_json, typed_result
+from .._contract import MAX_PROGRESS_NOTE_CHARS
 from .._errors import JobCancelledError, ResultError, Suspended
 from .._models import Json, Progress, parse_time, read_saved_state
 from .._options import Duration, JobRef, job_ids
@@ -25,7 +26,6 @@ if TYPE_CHECKING:
 R = TypeVar("R")
 
 MAX_OUTPUT_BYTES = 1_000_000
-MAX_NOTE_CHARS = 256
 
 
 class StopReason(StrEnum):
@@ -95,7 +95,7 @@ class JobContext:
             raise ValueError(f"The progress is {percent}, but must be from 0 to 100.")
 
         # The cluster counts UTF-16 code units.
-        units = escape_surrogates(note).encode("utf-16-le")[: 2 * MAX_NOTE_CHARS]
+        units = escape_surrogates(note).encode("utf-16-le")[: 2 * MAX_PROGRESS_NOTE_CHARS]
         self._progress = Progress(int(percent), units.decode("utf-16-le", "ignore"))
         self._lease.request_report()
 

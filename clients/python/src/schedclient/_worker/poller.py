@@ -6,6 +6,7 @@ import platform
 import time
 import uuid
 
+from .._contract import MAX_JOBS_PER_POLL
 from .._core import Core, Handler
 from .._errors import SchedError
 from .._models import Json
@@ -15,8 +16,6 @@ from .context import JobContext, StopReason
 from .host import HandlerHost
 from .lease import Lease, may_have_expired
 from .settings import log
-
-MAX_JOBS_PER_POLL = 100
 
 
 class QueuePoller:

@@ -5,6 +5,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TypedDict
 
+from .._contract import MAX_SESSION_TTL_MS, MIN_SESSION_TTL_MS
+
 log = logging.getLogger("schedclient")
 
 # A stopping worker lets its polls finish, so that no job is left in transit. This bounds that delay.
@@ -51,5 +53,6 @@ class WorkerSettings:
                 raise ValueError(f"'{name}' is {value}, but must be at least {least}.")
         if not 0 < self.heartbeat_interval <= 15:
             raise ValueError(f"'heartbeat_interval' is {self.heartbeat_interval}, but must be over 0 and at most 15.")
-        if not 10 <= self.session_ttl <= 43_200:
-            raise ValueError(f"'session_ttl' is {self.session_ttl}, but must be between 10 and 43,200.")
+        least, most = MIN_SESSION_TTL_MS // 1_000, MAX_SESSION_TTL_MS // 1_000
+        if not least <= self.session_ttl <= most:
+            raise ValueError(f"'session_ttl' is {self.session_ttl}, but must be between {least} and {most:,}.")

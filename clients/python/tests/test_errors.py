@@ -1,0 +1,52 @@
+"""Which errors the client retries."""
+
+import contextlib
+from typing import Any
+
+import pytest
+from aiohttp import web
+from aiohttp.test_utils import RawTestServer
+
+from schedclient import AsyncSched, SchedError
+
+
+async def count_requests(method: str, path: str, status: int, body: dict[str, Any] | None) -> int:
+    """Makes one call to a server that fails the first request."""
+    requests = 0
+
+    async def respond(_: web.BaseRequest) -> web.Response:
+        nonlocal requests
+        requests += 1
+        if requests > 1:
+            return web.json_response({})
+        return web.json_response({**body, "message": "No."}, status=status) if body else web.Response(status=status)
+
+    async with RawTestServer(respond) as server:
+        with contextlib.suppress(SchedError):
+            await AsyncSched(str(server.make_url(""))).call(method, path)
+    return requests
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "is_retried"),
+    [
+        (429, {"code": 8, "reason": "OVERLOADED"}, True),
+        (429, {"code": 8, "reason": "QUOTA_EXCEEDED"}, False),
+        (429, {"code": 8, "reason": "DISK_FULL"}, False),
+        (429, {"code": 8, "reason": "FROM_A_NEWER_NODE"}, False),
+        (503, {"code": 14, "reason": "FROM_A_NEWER_NODE"}, True),
+        (429, None, True),
+        (500, None, False),
+        (502, None, True),
+        (502, {"code": 502}, True),
+    ],
+)
+async def test_the_reason_or_else_the_status_decides_a_retry(
+    status: int, body: dict[str, Any] | None, is_retried: bool
+) -> None:
+    assert await count_requests("GET", "/v1/queues", status, body) == (2 if is_retried else 1)
+
+
+@pytest.mark.parametrize(("reason", "requests"), [("NO_LEADER", 2), ("STOPPING", 1), ("FROM_A_NEWER_NODE", 1)])
+async def test_a_non_idempotent_request_is_repeated_only_if_it_had_no_effect(reason: str, requests: int) -> None:
+    assert await count_requests("POST", "/v1/jobs:requeue", 503, {"code": 14, "reason": reason}) == requests
