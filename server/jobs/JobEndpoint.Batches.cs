@@ -151,20 +151,19 @@ internal sealed partial class JobEndpoint
     }
 
     /// <summary>
-    /// Checks that the caller may add these jobs to their batches. Returns the restrictions for the submission, and the
-    /// errors of the jobs that it may not add. Opens a schedule run's batch on first use.
+    /// Rejects the jobs that the caller may not add to their batches, and sets the submission's restrictions. Opens a
+    /// schedule run's batch on first use.
     /// </summary>
-    private async ValueTask<(Restrictions, Dictionary<V1.JobSpec, ApiError> Rejections)> AuthorizeBatchesAsync(
-        string ns, IEnumerable<V1.JobSpec> jobs, Caller caller, CancellationToken token)
+    private async ValueTask AuthorizeBatchesAsync(Submission submission, CancellationToken token)
     {
-        var batches = jobs.Where(static job => job.Batch.Length > 0).ToLookup(static job => job.Batch);
+        var (ns, caller, jobs) = (submission.Namespace, submission.Caller, submission.Jobs);
+        var batches = submission.FindOpen(static job => job.Batch.Length > 0).ToLookup(i => jobs[i].Batch);
         if (batches.Any(added => FindBatchOrNull(ns, added.Key) is null))
         {
             await node.Runtime.ReadBarrierAsync(token);
         }
 
-        var restrictions = caller.GetRestrictions(ns, batches.Count == 0 ? null : node.LastJobSeq);
-        var rejections = new Dictionary<V1.JobSpec, ApiError>(ReferenceEqualityComparer.Instance);
+        submission.Restrictions = caller.GetRestrictions(ns, batches.Count == 0 ? null : node.LastJobSeq);
         foreach (var added in batches)
         {
             var name = added.Key;
@@ -177,16 +176,14 @@ internal sealed partial class JobEndpoint
                 error = BatchNotFound(name);
             }
 
-            foreach (var job in added)
+            foreach (var i in added)
             {
-                if ((error ?? caller.CheckCommandRole(RequiresCommandRole(batch, job), ns)) is { } rejection)
+                if ((error ?? caller.CheckCommandRole(RequiresCommandRole(batch, jobs[i]), ns)) is { } rejection)
                 {
-                    rejections[job] = rejection;
+                    submission.Reject(i, rejection);
                 }
             }
         }
-
-        return (restrictions, rejections);
     }
 
     // The first job sets the default queue for the batch's follow-ups. A job's own follow-up may replace any job of the

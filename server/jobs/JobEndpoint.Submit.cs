@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Sched.Engine;
+using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server.Telemetry;
 using Sched.V1;
@@ -7,54 +8,46 @@ using static Sched.Server.Requests.ApiErrors;
 
 namespace Sched.Server.Jobs;
 
+/// <summary>
+/// The submit pipeline: validate, authorize, then admit and propose each part. A single job is a list of one. A block
+/// is checked as one job that stands for all, and is expanded into a list unless they all pass.
+/// </summary>
 internal sealed partial class JobEndpoint
 {
-    // Validating this many follow-ups takes a few milliseconds, during which the leader does nothing else.
-    private const int FollowUpsValidatedPerYield = 500;
-
-    private static readonly Dictionary<long, KnownJob?> NoExistingJobs = [];
+    private static readonly string[] SingleJobField = ["job"];
+    private static readonly string[] ListFields =
+        [.. Enumerable.Range(0, Engine.Limits.MaxJobsPerSubmit).Select(static i => $"jobs[{i}]")];
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
     public Task<SubmitJobResponse> SubmitAsCallerAsync(
         SubmitJobRequest request, Caller caller, CancellationToken token) =>
         node.Scheduler.RunAsync(() => SubmitOneAsync(request, caller, token));
 
+    // A single job is never expensive, so it needs no call context.
     private async Task<SubmitJobResponse> SubmitOneAsync(
         SubmitJobRequest request, Caller caller, CancellationToken token)
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-        var epoch = await node.GetEpochUnixMsAsync(token);
-        var requests = new JobRequestConverter(epoch, caller, ns);
-        ThrowIf(requests.ValidateAndConvert(request.Job, "job", out var spec));
-        var (restrictions, denied) = await AuthorizeBatchesAsync(ns, [request.Job], caller, token);
-        ThrowIf(denied.GetValueOrDefault(request.Job));
-        if (ResumeRequests.RefersToOtherJobs(request.Job))
-        {
-            var submit = new SubmitJobs(ns, requests.QueueNames, [spec]) { Restrictions = restrictions };
-            V1.JobSpec[] jobs = [request.Job];
-            var (response, rejection) = (await SubmitInPartsAsync(submit, jobs, jobs, caller, null, token))[0];
-            ThrowIf(rejection);
-            return response!;
-        }
-
-        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(ns, [spec], token))[0]);
-        var applied = await ProposeSubmitAsync(ns, requests.QueueNames, [spec], caller.DisplayName, restrictions);
-        var existing = await ReadExistingJobsAsync(applied);
-        var result = ToJobResult(
-            request.Job, applied, 0, existing, epoch, node.CreateNamespaceErrors(ns), out var error);
-        ThrowIf(error);
-        return result!;
+        var job = request.Job ?? throw InvalidField("job", "it is missing.").ToException();
+        var submission = new Submission(node, ns, caller, await node.GetEpochUnixMsAsync(token), [job]);
+        await CheckAsync(submission, SingleJobField, context: null, token);
+        await SubmitAsync(submission, context: null, token);
+        ThrowIf(submission[0].Error);
+        return submission[0].Response!;
     }
 
     private async Task<SubmitJobsResponse> SubmitManyAsync(SubmitJobsRequest request, ServerCallContext context)
     {
-        var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+        var (ns, token) = (RequestDefaults.NamespaceOrDefault(request.Namespace), context.CancellationToken);
         RequestDefaults.ValidateSubmitSize(request.CalculateSize());
+        var (caller, epoch) = (Caller.FromContext(context), await node.GetEpochUnixMsAsync(token));
         if (request.Block is { } block)
         {
             BlockRequestConverter.ThrowIfInvalid(block);
             ThrowIf(request.Jobs.Count > 0 ? InvalidField("jobs", "set either jobs or block, not both.") : null);
-            if (await TrySubmitBlockAsync(ns, block, context) is { } response)
+            var common = new Submission(node, ns, caller, epoch, [block.Common]);
+            await CheckAsync(common, SingleJobField, context, token);
+            if (await TrySubmitBlockAsync(common, block) is { } response)
             {
                 return response;
             }
@@ -63,231 +56,178 @@ internal sealed partial class JobEndpoint
         }
 
         RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
-        var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var caller = Caller.FromContext(context);
-        var requests = new JobRequestConverter(epoch, caller, ns);
-        var results = new SubmitResult[request.Jobs.Count];
-        var (restrictions, denied) = await AuthorizeBatchesAsync(ns, request.Jobs, caller, context.CancellationToken);
-        var validate = () => ValidateJobsAsync(request, requests, denied, results);
-        var (specs, positions) =
-            await (request.Jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield
-                ? _expensiveCallLimiter.RunLimitedAsync(context, validate)
-                : validate());
-        if (positions.Exists(i => ResumeRequests.RefersToOtherJobs(request.Jobs[i])))
-        {
-            var submit = new SubmitJobs(ns, requests.QueueNames, specs) { Restrictions = restrictions };
-            V1.JobSpec[] jobs = [.. positions.Select(i => request.Jobs[i])];
-            var ended = await SubmitInPartsAsync(
-                submit, jobs, request.Jobs, caller, context, context.CancellationToken);
-            foreach (var (position, (submitted, error)) in positions.Zip(ended))
-            {
-                results[position] = ToSubmitResult(submitted, error);
-            }
-
-            return new SubmitJobsResponse { Results = { results } };
-        }
-
-        var rejections = await _jobLookup.GetSubmitRejectionsAsync(ns, specs, context.CancellationToken);
-        ThrowIf(rejections.Length > 0 && Array.TrueForAll(rejections, static rejection => rejection is not null)
-            ? rejections[0]
-            : null);
-        if (Array.Exists(rejections, static rejection => rejection is not null))
-        {
-            var kept = Enumerable.Range(0, specs.Length).ToLookup(i => rejections[i] is null);
-            foreach (var i in kept[false])
-            {
-                results[positions[i]] = new SubmitResult { Error = rejections[i]!.ToItemError() };
-            }
-
-            specs = [.. kept[true].Select(i => specs[i])];
-            positions = [.. kept[true].Select(i => positions[i])];
-        }
-
-        if (specs.Length > 0)
-        {
-            var applied = await ProposeSubmitAsync(ns, requests.QueueNames, specs, caller.DisplayName, restrictions);
-            var existing = await ReadExistingJobsAsync(applied);
-            var errors = node.CreateNamespaceErrors(ns);
-            for (var i = 0; i < specs.Length; i++)
-            {
-                results[positions[i]] = ToJobResult(request.Jobs[positions[i]], applied, i, existing, epoch, errors);
-            }
-        }
-
-        return new SubmitJobsResponse { Results = { results } };
+        var submission = new Submission(node, ns, caller, epoch, request.Jobs);
+        await CheckAsync(submission, ListFields, context, token);
+        await SubmitAsync(submission, context, token);
+        return submission.ToResponse();
     }
 
-    // Returns the valid, authorized jobs and their positions in the request, and sets the results of the others.
-    private static async Task<(NewJob[] Specs, List<int> Positions)> ValidateJobsAsync(
-        SubmitJobsRequest request, JobRequestConverter requests, Dictionary<V1.JobSpec, ApiError> denied,
-        SubmitResult[] results)
+    // Rejects the jobs that are invalid, or that the caller may not submit.
+    private async ValueTask CheckAsync(
+        Submission submission, string[] fields, ServerCallContext? context, CancellationToken token)
     {
-        var (specs, positions, followUps) = (new NewJob[results.Length], new List<int>(results.Length), 0);
-        for (var i = 0; i < results.Length; i++)
-        {
-            if ((followUps += JobRequestConverter.CountFollowUps(request.Jobs[i])) > FollowUpsValidatedPerYield)
-            {
-                followUps = 0;
-                await Task.Yield();
-            }
-
-            var job = request.Jobs[i];
-            if ((requests.ValidateAndConvert(job, $"jobs[{i}]", out var spec) ?? denied.GetValueOrDefault(job))
-                is { } error)
-            {
-                results[i] = new SubmitResult { Error = error.ToItemError() };
-                continue;
-            }
-
-            specs[positions.Count] = spec;
-            positions.Add(i);
-        }
-
-        // Trim the array to the valid jobs. If all are valid, Array.Resize avoids copying this large array.
-        Array.Resize(ref specs, positions.Count);
-        return (specs, positions);
+        await RunStepAsync(submission.IsExpensiveToValidate ? context : null, () => submission.ValidateAsync(fields));
+        await AuthorizeBatchesAsync(submission, token);
     }
 
-    // Submits a block of jobs as a single command. Returns null if the jobs must instead be validated and submitted
-    // individually.
-    private async Task<SubmitJobsResponse?> TrySubmitBlockAsync(
-        string ns, V1.JobBlock block, ServerCallContext context)
+    // Gives every open job its result.
+    private async Task SubmitAsync(Submission submission, ServerCallContext? context, CancellationToken token)
     {
-        var (caller, epoch) = (Caller.FromContext(context), await node.GetEpochUnixMsAsync(context.CancellationToken));
-        var requests = new JobRequestConverter(epoch, caller, ns);
+        var referring = await FindReferringJobsAsync(submission, token);
+        var resolver = referring.Count == 0 ? null : new TargetResolver(node, submission.Namespace, submission.Caller);
+        using var reservation = resolver is null ? null : node.ResumeLimiter.Reserve(
+            submission.Namespace, referring.Sum(CountReferences), CountNewSavedStates(referring));
+        var expensiveCall = resolver is not null && TargetResolver.IsExpensive(referring) ? context : null;
+        for (int start = 0, end; start < submission.Jobs.Count; start = end)
+        {
+            end = submission.FindEndOfPart(start);
+            try
+            {
+                var part = submission.BeginPart(start, end);
+                part = await RunStepAsync(
+                    expensiveCall, () => AdmitAsync(submission, part, resolver, reservation?.Rejection, token));
+                await ProposePartAsync(submission, part, resolver);
+            }
+            catch (Exception error) when (
+                start > 0 && error is NotLeaderException or OverloadedException or RpcException)
+            {
+                // These errors would imply that no job was submitted.
+                throw new CommitUnknownException();
+            }
+        }
+    }
 
-        // Check for rejections with the job ID cleared. A job whose ID already exists skips those checks, so a
-        // duplicate first job would let the whole block through.
-        if (requests.ValidateAndConvert(block.Common, "job", out var common) is not null
-            || ResumeRequests.RefersToOtherJobs(block.Common)
-            || node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt
-            || BlockRequestConverter.TryConvertToEngineBlock(block, in common, requests) is not { } jobs
-            || (await _jobLookup.GetSubmitRejectionsAsync(
-                ns, [common with { Id = default }], context.CancellationToken))[0] is not null)
+    // Proposes a block without expanding it. Returns null if its jobs may be rejected individually before that.
+    private async Task<SubmitJobsResponse?> TrySubmitBlockAsync(Submission common, V1.JobBlock block)
+    {
+        if (!common.IsOpen(0) || ResumeRequests.RefersToOtherJobs(block.Common) || _jobLookup.MayRejectSubmits
+            || BlockRequestConverter.TryConvertToEngineBlock(block, in common.Specs[0], common.Converter)
+                is not { } jobs)
         {
             return null;
         }
 
-        var (restrictions, denied) = await AuthorizeBatchesAsync(ns, [block.Common], caller, context.CancellationToken);
-        if (denied.Count > 0)
-        {
-            return null;
-        }
-
-        var submit = new SubmitBlock(ns, requests.QueueNames[common.QueueIndex], jobs) { Restrictions = restrictions };
-        var applied = await ProposeSubmitAsync(submit, ns, jobs.Count, caller.DisplayName);
-        var (itemResults, errors) = (applied.Result.Items, node.CreateNamespaceErrors(ns));
+        var applied = await ProposeSubmitAsync(common, common.ToCommand(jobs, 0), jobs.Count);
 
         // Return one result for the whole block only if all jobs were created in the same state and kept their relative
         // due times. These can shift if the block was split across log entries.
-        if (itemResults.Index().All(each => each.Item.Code == ResultCode.Done && each.Item.State == itemResults[0].State
-            && each.Item.DueMs == itemResults[0].DueMs + jobs.GetDueOffsetMs(each.Index)))
+        var items = applied.Result.Items;
+        if (items.Index().All(each => each.Item.Code == ResultCode.Done && each.Item.State == items[0].State
+            && each.Item.DueMs == items[0].DueMs + jobs.GetDueOffsetMs(each.Index)))
         {
-            var first = ToJobResult(block.Common, applied, 0, NoExistingJobs, epoch, errors, out _);
-            return new SubmitJobsResponse { BlockResult = first };
+            await common.SetResultsAsync([0], applied);
+            return new SubmitJobsResponse { BlockResult = common[0].Response };
         }
 
-        var existing = await ReadExistingJobsAsync(applied);
-        return new SubmitJobsResponse
-        {
-            Results =
-            {
-                BlockRequestConverter.SplitIntoJobs(block)
-                    .Select((job, i) => ToJobResult(job, applied, i, existing, epoch, errors)),
-            },
-        };
+        var expanded = common.WithJobs([.. BlockRequestConverter.SplitIntoJobs(block)]);
+        await expanded.SetResultsAsync([.. Enumerable.Range(0, jobs.Count)], applied);
+        return expanded.ToResponse();
     }
 
-    // Proposes the jobs as a block if possible. Once a log entry has failed to apply, uses a plain list instead, so
-    // that only the offending job is rejected.
-    private Task<AppliedCommand> ProposeSubmitAsync(
-        string ns, string[] queues, NewJob[] specs, string caller, Restrictions restrictions) => ProposeSubmitAsync(
-        node.Runtime.FailedRequestHashes().Count == 0 && JobBlockBuilder.TryBuild(specs) is { } block
-            ? new SubmitBlock(ns, queues[specs[0].QueueIndex], block) { Restrictions = restrictions }
-            : TrimQueues(new SubmitJobs(ns, queues, specs) { Restrictions = restrictions }),
-        ns, specs.Length, caller);
+    // Returns the open dependents and children. Below their feature level, it rejects them instead.
+    private async ValueTask<List<V1.JobSpec>> FindReferringJobsAsync(Submission submission, CancellationToken token)
+    {
+        var positions = submission.FindOpen(ResumeRequests.RefersToOtherJobs);
+        if (positions.Count == 0)
+        {
+            return [];
+        }
 
-    // The request's other jobs may be rejected, or be in other parts. Their queue names could outweigh these jobs.
-    private static Command TrimQueues(SubmitJobs submit) =>
-        submit.Queues.Length > submit.Jobs.Length ? submit.Slice(..) : submit;
+        await node.Runtime.ReadBarrierAsync(token);
+        if (node.Host.Read(static engine => engine.FeatureLevel) is < FeatureLevels.Version1 and var level)
+        {
+            var error = ErrorTranslator.ToApiError(new FeatureNotEnabledException(FeatureLevels.Version1, level))!;
+            ThrowIf(positions.Count == submission.Jobs.Count ? error : null);
+            positions.ForEach(i => submission.Reject(i, error));
+            return [];
+        }
 
-    private async Task<AppliedCommand> ProposeSubmitAsync(Command submit, string ns, int jobs, string caller)
+        submission.LinkParents();
+        return positions.ConvertAll(i => submission.Jobs[i]);
+    }
+
+    private static long CountReferences(V1.JobSpec job) =>
+        (TargetNames.FromJob(job)?.ReferenceCount ?? 0) + (job.ParentLease.Length > 0 ? 1 : 0);
+
+    // A job's first child gives it a saved state.
+    private int CountNewSavedStates(List<V1.JobSpec> jobs) => jobs
+        .Select(static job => LeaseHandle.TryParse(job.ParentLease, out var lease) ? lease.JobSeq : 0).Distinct()
+        .Count(seq => seq > 0 && node.Host.Read(engine => engine.SavedStates.Find(seq)) is null);
+
+    // Resolves the references of a part's jobs, and rejects the jobs that the cluster cannot take now. Returns the
+    // positions of the others. The limit error is set if the request's references exceed the leader's limit.
+    private async Task<List<int>> AdmitAsync(
+        Submission submission, List<int> part, TargetResolver? resolver, ApiError? limitError, CancellationToken token)
+    {
+        var (jobs, specs) = (submission.Jobs, submission.Specs);
+        if (resolver is not null)
+        {
+            await resolver.LookUpAsync(part.Select(i => TargetNames.FromJob(jobs[i])).OfType<TargetNames>());
+            part.ForEach(i => specs[i] = resolver.Resolve(jobs[i], specs[i], submission.FindRejectedParent(i)));
+        }
+
+        if (part.Count == 0 || (limitError is null && !_jobLookup.MayRejectSubmits))
+        {
+            return part;
+        }
+
+        var rejections = await _jobLookup.GetSubmitRejectionsAsync(
+            submission.Namespace, submission.GetSpecs(part), token, limitError);
+        var isWholeRequest = limitError is null && rejections.Count(static each => each is not null) == jobs.Count;
+        ThrowIf(isWholeRequest ? rejections[0] : null);
+        foreach (var (i, rejection) in part.Zip(rejections).Where(static each => each.Second is not null))
+        {
+            var isLimit = ReferenceEquals(rejection, limitError);
+            if (isLimit && !ResumeRequests.RefersToOtherJobs(jobs[i]))
+            {
+                // The job adds no references, so the limit affects it only through an earlier job of its key.
+                submission.RejectIfBlocked(i);
+            }
+            else
+            {
+                submission.Reject(i, rejection!, isLimit ? ResultCode.TooManyWaitReferences : ResultCode.None);
+            }
+        }
+
+        return part.FindAll(submission.IsOpen);
+    }
+
+    private async Task ProposePartAsync(Submission submission, List<int> part, TargetResolver? resolver)
+    {
+        if (part.Count == 0)
+        {
+            return;
+        }
+
+        var applied = await ProposeSubmitAsync(submission, submission.ToCommand(part), part.Count);
+        await submission.SetResultsAsync(part, applied);
+
+        // The engine does not report which target of a dependent it has rejected.
+        for (var i = 0; resolver is not null && i < part.Count; i++)
+        {
+            var targets = TargetNames.FromJob(submission.Jobs[part[i]]);
+            if (submission.FindRejectedParent(part[i]) is null
+                && await resolver.ExplainAsync(applied.Result.Items[i].Code, targets) is { } error)
+            {
+                submission.Reject(part[i], error);
+            }
+        }
+    }
+
+    private async Task<AppliedCommand> ProposeSubmitAsync(Submission submission, Command submit, int jobs)
     {
         using var span = NodeTracing.StartChildSpan("commit")?.SetTag("messaging.batch.message_count", jobs);
-        var applied = await node.Runtime.ProposeAsync(caller, submit);
+        var applied = await node.Runtime.ProposeAsync(submission.Caller.DisplayName, submit);
         span?.SetTag("sched.log.index", applied.LogIndex);
         if (applied.Result.Items.Length != jobs)
         {
-            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
+            ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, submission.Namespace));
         }
 
         return applied;
     }
 
-    // For each duplicate or conflicting submission, reads the existing job for the response. Keyed by sequence number.
-    private async ValueTask<Dictionary<long, KnownJob?>> ReadExistingJobsAsync(AppliedCommand applied)
-    {
-        var itemResults = applied.Result.Items;
-        return !Array.Exists(itemResults, static result => RefersToExistingJob(result.Code))
-            ? NoExistingJobs
-            : await node.RecordReader.SelectJobsAsync(
-                itemResults.Where(static result => RefersToExistingJob(result.Code))
-                    .Select(static result => result.RunSeq),
-                static job => job.Seq > 0 ? new KnownJob(job.FormatId(), job.DueMs) : null);
-    }
-
-    private static bool RefersToExistingJob(ResultCode code) =>
-        code is ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.UniqueConflict;
-
-    private static SubmitResult ToJobResult(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs,
-        long epochUnixMs, NamespaceErrors errors)
-    {
-        var submitted = ToJobResult(job, applied, position, existingJobs, epochUnixMs, errors, out var error);
-        return ToSubmitResult(submitted, error);
-    }
-
-    private static SubmitResult ToSubmitResult(SubmitJobResponse? submitted, ApiError? error) => error is null
-        ? new SubmitResult { Submitted = submitted }
-        : new SubmitResult { Error = error.ToItemError() };
-
-    private static SubmitJobResponse? ToJobResult(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> existingJobs,
-        long epochUnixMs, NamespaceErrors errors, out ApiError? error)
-    {
-        var result = applied.Result.Items[position];
-        var existing = RefersToExistingJob(result.Code) ? existingJobs[result.RunSeq] : null;
-        var id = existing?.Id ?? JobRequestConverter.GetFullJobId(job);
-        error = result.Code switch
-        {
-            ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
-                ApiErrors.FromResultCode(result.Code, job.Batch),
-            ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
-            ResultCode.NotYourKey or ResultCode.CommandRoleRequired =>
-                ApiErrors.FromResultCode(result.Code, job.Unique.Key),
-            _ => errors.FromResultCode(result.Code, id, RequestDefaults.QueueOrDefault(job.Queue)),
-        };
-        if (error is not null)
-        {
-            return null;
-        }
-
-        if (result.Code == ResultCode.Superseded)
-        {
-            return new SubmitJobResponse { Id = id, Superseded = true, RetrySafe = true, Revision = applied.LogIndex };
-        }
-
-        return new SubmitJobResponse
-        {
-            Id = id.Length > 0 ? id : JobIds.FromSeq(result.RunSeq).ToString(),
-            Duplicate = result.Code == ResultCode.Duplicate,
-            Existing = result.Code == ResultCode.ReturnedExisting,
-            State = (JobState)result.State,
-            RetrySafe = job.Id.Length > 0,
-            DueAt = Times.FromUnixMs(epochUnixMs + (existing?.DueMs ?? result.DueMs)),
-            Revision = applied.LogIndex,
-        };
-    }
-
-    private sealed record KnownJob(string Id, long DueMs);
+    // Runs a step immediately, or, for an expensive call, when it is the turn of its client.
+    private Task<T> RunStepAsync<T>(ServerCallContext? expensiveCall, Func<Task<T>> step) =>
+        expensiveCall is null ? step() : _expensiveCallLimiter.RunLimitedAsync(expensiveCall, step);
 }

@@ -22,6 +22,10 @@ internal sealed class JobLookup(Replica node)
     private readonly JobOriginReader _originReader = new(node);
     private readonly WaitReader _waitReader = new(node);
 
+    /// <summary>False if <see cref="GetSubmitRejectionsAsync"/> would accept any job, unless given a limit.</summary>
+    public bool MayRejectSubmits =>
+        node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt || SubmitRejectionError is not null;
+
     // The error to return for new submissions; null if they are accepted. A development node that is inspecting a
     // backup rejects submissions, because its data directory is temporary.
     private ApiError? SubmitRejectionError =>

@@ -19,9 +19,6 @@ internal sealed class MalformedJobs
 
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = Nesting.MaxLevels };
 
-    // The fields that relate a job to the others in its request.
-    private static readonly string[] SharedFields = ["id", "batch", "queue", "key"];
-
     private readonly List<(int Position, JobSpec Parsed, JsonFieldException Error)> _errors = [];
 
     /// <summary>Builds a request from the body, without its malformed jobs if there are any.</summary>
@@ -84,7 +81,7 @@ internal sealed class MalformedJobs
 
                 fieldErrors += error.All.Count;
                 var json = JsonMarshal.GetRawUtf8Value(job);
-                if (fieldErrors > MaxFieldErrors || IsSharedFieldUnreadable(error, path)
+                if (fieldErrors > MaxFieldErrors || IsIdUnreadable(error, path)
                     || !body.Span.Overlaps(json, out var offset))
                 {
                     return null;
@@ -118,7 +115,7 @@ internal sealed class MalformedJobs
         }
     }
 
-    // Also true if the job is not an object.
-    private static bool IsSharedFieldUnreadable(JsonFieldException error, string path) =>
-        error.All.Any(each => each.Path == path || SharedFields.Any(field => each.Path == $"{path}.{field}"));
+    // Without its full ID, the job's dependents cannot be found. Also true if the job is not an object.
+    private static bool IsIdUnreadable(JsonFieldException error, string path) =>
+        error.All.Any(each => each.Path == path || each.Path == $"{path}.id" || each.Path == $"{path}.batch");
 }

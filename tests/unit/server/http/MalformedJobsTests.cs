@@ -15,6 +15,8 @@ public sealed class MalformedJobsTests
     [InlineData("'delay': 'soon'", "jobs[1].delay")]
     [InlineData("'due': '2031-07-01T06:00:00'", "jobs[1].due")]
     [InlineData("'labels': {'customer': null}", "jobs[1].labels")]
+    [InlineData("'key': 1", "jobs[1].key")]
+    [InlineData("'queue': 1", "jobs[1].queue")]
     [InlineData("'dealy': '5m'", "jobs[1].dealy", "UNKNOWN_FIELD")]
     public void A_malformed_job_is_emptied_and_gets_its_error_at_its_position(
         string field, string path, string reason = "INVALID_FIELD")
@@ -31,10 +33,8 @@ public sealed class MalformedJobsTests
 
     [Theory]
     [InlineData("{'jobs': [{'type': 'a'}, {'delay': 'soon'}")]
-    [InlineData("{'jobs': [{'type': 'a'}, {'key': 1}]}")]
     [InlineData("{'jobs': [{'type': 'a'}, {'id': 1}]}")]
     [InlineData("{'jobs': [{'type': 'a'}, {'batch': 1}]}")]
-    [InlineData("{'jobs': [{'type': 'a'}, {'queue': 1}]}")]
     [InlineData("{'jobs': [{'type': 'a'}, 1]}")]
     [InlineData("{'jobs': [{'type': 'a'}, {'delay': 'soon'}], 'unknown': 1}")]
     [InlineData("{'jobs': [{'delay': 'soon'}]}")]

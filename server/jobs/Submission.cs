@@ -1,0 +1,262 @@
+using System.Text;
+using Sched.Engine;
+using Sched.Leader;
+using Sched.Server.Membership;
+using Sched.V1;
+
+namespace Sched.Server.Jobs;
+
+/// <summary>
+/// The jobs of one request, and their results. A position is an index into the request. A job is open until it has a
+/// result. This class keeps a job from overtaking a job that a limit has rejected, and from outliving its parent.
+/// </summary>
+internal sealed class Submission(Replica node, string ns, Caller caller, long epochUnixMs, IList<V1.JobSpec> jobs)
+{
+    // Validating this many follow-ups takes a few milliseconds, during which the leader does nothing else.
+    private const int FollowUpsValidatedPerYield = 500;
+
+    private readonly (SubmitJobResponse? Response, ApiError? Error)[] _results =
+        new (SubmitJobResponse?, ApiError?)[jobs.Count];
+
+    // For each job, the positions of its parents in the request. Null unless the request has dependents or children.
+    private int[][]? _parents;
+
+    // The codes of the jobs that a limit has rejected. Null until there is one.
+    private ItemResult[]? _limitRejections;
+
+    public string Namespace => ns;
+
+    public Caller Caller => caller;
+
+    public IList<V1.JobSpec> Jobs => jobs;
+
+    /// <summary>The valid jobs in the engine's form, by position.</summary>
+    public NewJob[] Specs { get; } = new NewJob[jobs.Count];
+
+    public JobRequestConverter Converter { get; } = new(epochUnixMs, caller, ns);
+
+    public Restrictions Restrictions { get; set; }
+
+    public bool IsExpensiveToValidate => jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield;
+
+    // Complete only after the validation.
+    private string[] Queues => field ??= Converter.QueueNames;
+
+    private NamespaceErrors Errors => field ??= node.CreateNamespaceErrors(ns);
+
+    public (SubmitJobResponse? Response, ApiError? Error) this[int position] => _results[position];
+
+    public bool IsOpen(int position) => _results[position] is (null, null);
+
+    /// <summary>Returns the positions of the open jobs that match a condition.</summary>
+    public List<int> FindOpen(Predicate<V1.JobSpec> match)
+    {
+        var positions = new List<int>();
+        for (var i = 0; i < _results.Length; i++)
+        {
+            if (IsOpen(i) && match(jobs[i]))
+            {
+                positions.Add(i);
+            }
+        }
+
+        return positions;
+    }
+
+    /// <summary>Converts the valid jobs and rejects the others. Returns this object.</summary>
+    /// <param name="fields">For each position, the job's path in the request.</param>
+    public async Task<Submission> ValidateAsync(string[] fields)
+    {
+        for (var (i, followUps) = (0, 0); i < _results.Length; i++)
+        {
+            if ((followUps += JobRequestConverter.CountFollowUps(jobs[i])) > FollowUpsValidatedPerYield)
+            {
+                followUps = 0;
+                await Task.Yield();
+            }
+
+            _results[i].Error = Converter.ValidateAndConvert(jobs[i], fields[i], out Specs[i]);
+        }
+
+        return this;
+    }
+
+    /// <summary>Links each open dependent to the latest earlier jobs with the IDs of its parents.</summary>
+    public void LinkParents()
+    {
+        var positionsById = new Dictionary<string, int>(StringComparer.Ordinal);
+        _parents = new int[jobs.Count][];
+        foreach (var (i, job) in jobs.Index())
+        {
+            _parents[i] = IsOpen(i) && job.After is { } after
+                ? [.. after.Jobs.Where(positionsById.ContainsKey).Select(id => positionsById[id])]
+                : [];
+
+            // The ID field of a child is only its name.
+            if (job.ParentLease.Length == 0)
+            {
+                positionsById[JobRequestConverter.GetFullJobId(job)] = i;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the end of the part that begins at a position. A parent has no sequence number until it is applied, so
+    /// its dependents must be in a later part. Most requests have only one part.
+    /// </summary>
+    public int FindEndOfPart(int start) => _parents is not null
+        && Array.FindIndex(_parents, start, parents => parents.Any(parent => parent >= start)) is >= 0 and var end
+            ? end
+            : jobs.Count;
+
+    /// <summary>Rejects a part's blocked jobs, and returns the positions of its open jobs.</summary>
+    public List<int> BeginPart(int start, int end)
+    {
+        var positions = new List<int>(end - start);
+        for (var i = start; i < end; i++)
+        {
+            if (IsOpen(i) && !RejectIfBlocked(i))
+            {
+                positions.Add(i);
+            }
+        }
+
+        return positions;
+    }
+
+    /// <summary>
+    /// Rejects a job if a limit has rejected one of its parents, or a job that it must not overtake: see
+    /// <see cref="SubmitOrder"/>. Call it in the order of the request. The engine does the same within a part.
+    /// </summary>
+    public bool RejectIfBlocked(int position)
+    {
+        var code = _limitRejections is null ? ResultCode.Done : FindBlockingRejection(position);
+        if (code != ResultCode.Done)
+        {
+            Reject(position, Errors.FromResultCode(code, jobs[position].Id, jobs[position].Queue)!, code);
+        }
+
+        return code != ResultCode.Done;
+    }
+
+    /// <summary>
+    /// Returns the ID of a parent that an earlier part should have created, but did not; null if there is none. An
+    /// older job with that ID must not take its place.
+    /// </summary>
+    public string? FindRejectedParent(int position) => _parents?[position]
+        .Where(parent => _results[parent].Response is null or { Superseded: true })
+        .Select(parent => JobRequestConverter.GetFullJobId(jobs[parent]))
+        .FirstOrDefault();
+
+    /// <summary>Rejects a job. If the code is that of a limit, the job blocks later jobs.</summary>
+    public void Reject(int position, ApiError error, ResultCode code = ResultCode.None)
+    {
+        _results[position].Error = error;
+        if (SubmitOrder.IsLimitRejection(code))
+        {
+            (_limitRejections ??= new ItemResult[jobs.Count])[position] = new ItemResult(code);
+        }
+    }
+
+    /// <summary>Returns some jobs in the engine's form. A whole request needs no copy of this large array.</summary>
+    public NewJob[] GetSpecs(List<int> positions) =>
+        positions.Count == Specs.Length ? Specs : [.. positions.Select(i => Specs[i])];
+
+    /// <summary>
+    /// Returns the command for some jobs: a block if possible. Once a log entry has failed to apply, it is a plain
+    /// list, so that only the offending job is rejected.
+    /// </summary>
+    public Command ToCommand(List<int> positions)
+    {
+        var specs = GetSpecs(positions);
+        if (node.Runtime.FailedRequestHashes().Count == 0 && JobBlockBuilder.TryBuild(specs) is { } block)
+        {
+            return ToCommand(block, positions[0]);
+        }
+
+        // The request's other jobs may be rejected, or be in other parts. Their queue names could outweigh these jobs.
+        var submit = new SubmitJobs(ns, Queues, specs) { Restrictions = Restrictions };
+        return Queues.Length > specs.Length ? submit.Slice(..) : submit;
+    }
+
+    /// <summary>Returns the command for a block whose first job is at a position.</summary>
+    public SubmitBlock ToCommand(Engine.JobBlock block, int position) =>
+        new(ns, Queues[Specs[position].QueueIndex], block) { Restrictions = Restrictions };
+
+    /// <summary>Sets the results of the jobs that a command contained.</summary>
+    public async ValueTask SetResultsAsync(List<int> positions, AppliedCommand applied)
+    {
+        var items = applied.Result.Items;
+        var existingJobs = !Array.Exists(items, RefersToExistingJob) ? null : await node.RecordReader.SelectJobsAsync(
+            items.Where(RefersToExistingJob).Select(static item => item.RunSeq),
+            static job => job.Seq > 0 ? new KnownJob(job.FormatId(), job.DueMs) : null);
+        for (var i = 0; i < positions.Count; i++)
+        {
+            var item = items[i];
+            var existing = RefersToExistingJob(item) ? existingJobs![item.RunSeq] : null;
+            SetResult(positions[i], in item, existing, applied.LogIndex);
+        }
+    }
+
+    /// <summary>Returns a submission of other jobs by the same caller.</summary>
+    public Submission WithJobs(IList<V1.JobSpec> others) => new(node, ns, caller, epochUnixMs, others);
+
+    public SubmitJobsResponse ToResponse() => new()
+    {
+        Results =
+        {
+            Array.ConvertAll(_results, static result => result.Error is { } error
+                ? new SubmitResult { Error = error.ToItemError() }
+                : new SubmitResult { Submitted = result.Response }),
+        },
+    };
+
+    private static bool RefersToExistingJob(ItemResult item) =>
+        item.Code is ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.UniqueConflict;
+
+    private ResultCode FindBlockingRejection(int position) => (_parents?[position] ?? [])
+        .Select(parent => _limitRejections![parent].Code)
+        .FirstOrDefault(
+            SubmitOrder.IsLimitRejection,
+            SubmitOrder.FindEarlierRejection(new(ns, Queues, Specs), _limitRejections.AsSpan(0, position), position));
+
+    private void SetResult(int position, in ItemResult item, KnownJob? existing, long revision)
+    {
+        var (job, parentLease) = (jobs[position], Specs[position].ChildOf);
+        var id = existing?.Id ?? (parentLease is null
+            ? JobRequestConverter.GetFullJobId(job)
+            : Encoding.UTF8.GetString(Specs[position].Id.Span));
+        var error = item.Code switch
+        {
+            ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
+                ApiErrors.FromResultCode(item.Code, job.Batch),
+            ResultCode.JobIdReused when job.Batch.Length > 0 => ApiErrors.BatchJobIdReused(id),
+            ResultCode.NotYourKey or ResultCode.CommandRoleRequired =>
+                ApiErrors.FromResultCode(item.Code, job.Unique.Key),
+            ResultCode.LeaseLost when parentLease is not null => ResumeErrors.LeaseLost(parentLease.Token),
+            ResultCode.TargetNotFound when FindRejectedParent(position) is { } parent =>
+                ResumeErrors.ParentRejected(parent),
+            _ => Errors.FromResultCode(item.Code, id, RequestDefaults.QueueOrDefault(job.Queue)),
+        };
+        if (error is not null)
+        {
+            Reject(position, error, item.Code);
+            return;
+        }
+
+        _results[position].Response = item.Code == ResultCode.Superseded
+            ? new SubmitJobResponse { Id = id, Superseded = true, RetrySafe = true, Revision = revision }
+            : new SubmitJobResponse
+            {
+                Id = id.Length > 0 ? id : JobIds.FromSeq(item.RunSeq).ToString(),
+                Duplicate = item.Code == ResultCode.Duplicate,
+                Existing = item.Code == ResultCode.ReturnedExisting,
+                State = (JobState)item.State,
+                RetrySafe = job.Id.Length > 0,
+                DueAt = Times.FromUnixMs(epochUnixMs + (existing?.DueMs ?? item.DueMs)),
+                Revision = revision,
+            };
+    }
+
+    private sealed record KnownJob(string Id, long DueMs);
+}
