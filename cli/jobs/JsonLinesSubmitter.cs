@@ -21,8 +21,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private readonly HashSet<string> _roundIds = [];
 
     // A dependent of a rejected job must not be sent in a later round: it would wait for an older job with that ID.
-    // The value is the error if a limit has rejected the job.
-    private readonly Dictionary<string, SchedException?> _limitErrorsByRejectedId = [];
+    private readonly HashSet<string> _rejectedIds = [];
     private readonly string _name = InputFile.NameOf(from);
     private Task _sendBy = Task.CompletedTask;
     private int _taken;
@@ -32,11 +31,10 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     // Jobs that were not created, because their unique key is taken or already has their version.
     private int _skipped;
 
-    // The number of jobs that were sent but got no response, so their outcome is unknown.
+    // The number of jobs that got no response, so their outcome is unknown.
     private int _unknown;
 
-    // The line of the first job whose outcome is unknown, or that a limit rejected and later jobs of its key must not
-    // overtake. Once it is set, no further round is sent.
+    // The line of the first job that can be resubmitted. As in the SDK, it stops the call: no further round is sent.
     private int? _resumeLine;
 
     // The line of the first job that was rejected for any reason, or whose outcome is unknown.
@@ -105,7 +103,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private async Task AddAsync(JobLine line, Action<int> report, CancellationToken stop)
     {
         var parents = line.Job.After?.Jobs ?? [];
-        var rejectedParent = parents.FirstOrDefault(_limitErrorsByRejectedId.ContainsKey);
+        var rejectedParent = parents.FirstOrDefault(_rejectedIds.Contains);
 
         // Lines are reported in order, and a recovery must know whether a dependent's parents have copies.
         if (rejectedParent is not null || (recovery is not null && _roundIds.Overlaps(parents)))
@@ -128,7 +126,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         _sendBy = _round.Count == 0 ? Task.Delay(MaxWait, commandContext.Environment.Time, stop) : _sendBy;
         _round.Add(line);
         _roundIds.Add(line.FullId);
-        _limitErrorsByRejectedId.Remove(line.FullId);
+        _rejectedIds.Remove(line.FullId);
         if (_round.Count == LinesPerRound)
         {
             await SendRoundAsync(report, stop);
@@ -191,14 +189,15 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     {
         if (result.Job is not { } job)
         {
+            _resumeLine ??= result.CanResubmit ? line.Number : null;
             TallyError(line, result.Id, result.Error!);
             return;
         }
 
-        _limitErrorsByRejectedId.Remove(line.FullId);
+        _rejectedIds.Remove(line.FullId);
         if (job.Superseded && recovery is null && line.FullId.Length > 0)
         {
-            _limitErrorsByRejectedId[line.FullId] = null;
+            _rejectedIds.Add(line.FullId);
         }
 
         var isSkipped = job.IsExisting || job.Superseded;
@@ -214,20 +213,15 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private void RejectDependent(JobLine line, string parent) => TallyError(
         line,
         line.FullId,
-        _limitErrorsByRejectedId[parent] ?? new SchedException(
+        new SchedException(
             ErrorCode.NotFound,
             ErrorReasons.JobNotFound,
             $"Cannot wait for job '{parent}', because its line created no job. Fix that line first."));
 
     private void TallyError(JobLine line, string id, SchedException error)
     {
-        var isUnknown = ExitCodes.Of(error) == ExitCodes.Unavailable;
-        var isFirst = isUnknown ? ++_unknown == 1 : ++_rejected <= MaxWarnings;
+        var isFirst = ExitCodes.Of(error) == ExitCodes.Unavailable ? ++_unknown == 1 : ++_rejected <= MaxWarnings;
         _firstFailedLine ??= line.Number;
-        if (isUnknown || (error.Code == ErrorCode.ResourceExhausted && line.Job is not { Key: null, Unique: null }))
-        {
-            _resumeLine ??= line.Number;
-        }
 
         // A recovery reports its lines itself, and looks up their parents.
         if (recovery is not null)
@@ -235,7 +229,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             return;
         }
 
-        _limitErrorsByRejectedId[line.FullId] = error.Code == ErrorCode.ResourceExhausted ? error : null;
+        _rejectedIds.Add(line.FullId);
         if (commandContext.Printer.IsJson)
         {
             commandContext.Environment.Out.WriteLine(Printer.Line(new JsonObject
@@ -293,8 +287,8 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         if (_resumeLine is not null)
         {
             var cause = _unknown > 0
-                ? $"{Count(_unknown)} jobs were sent but not acknowledged."
-                : "A limit rejected a job, and later jobs of its key must not overtake it.";
+                ? $"{Count(_unknown)} jobs were not acknowledged."
+                : "A rejected job can be submitted again, and later jobs must not overtake it.";
             error.WriteLine(
                 $"Stopped early. {cause} Continue from line {_resumeLine}: resubmitting lines with an ID is safe.");
         }

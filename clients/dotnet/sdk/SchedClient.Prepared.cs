@@ -99,7 +99,10 @@ public sealed partial class SchedClient
         return _core.Executor.RunAsync<IReadOnlyList<SchedException?>>(async () =>
         {
             var parsed = operations.Select(TryParse).ToArray();
-            var submitting = SendAllAsync([.. parsed.OfType<V1.JobSpec>()], cancellationToken);
+
+            // These jobs have no order, so a job that exceeds a quota must not hold back the others.
+            var submitting = SendAllAsync(
+                [.. parsed.OfType<V1.JobSpec>()], static result => result.Error!.IsTransient, cancellationToken);
             var others = new Queue<SchedException?>(await Task.WhenAll(operations.Zip(parsed)
                 .Where(static each => each.Second is not V1.JobSpec)
                 .Select(each => TryApplyAsync(each.First, each.Second, cancellationToken))));

@@ -76,16 +76,13 @@ public sealed partial class SchedClient
 
     private async Task<SchedException?> ApplyAsync(V1.SubmitJobsRequest add, CancellationToken cancellationToken)
     {
-        var results = await SendAllAsync([.. add.Jobs], cancellationToken);
+        var results = await SendAllAsync([.. add.Jobs], CanResubmit, cancellationToken);
 
         // The caller decides from one error whether to send the jobs again, so report the error that a retry can most
         // likely fix.
-        return results.Select(static result => result.Error).OfType<SchedException>().MinBy(static error => error switch
-        {
-            { Reason: ErrorReasons.JobIdReused } => 2,
-            { IsTransient: true } or { Code: ErrorCode.ResourceExhausted or ErrorCode.Internal } => 0,
-            _ => 1,
-        });
+        return results.Where(static result => result.Error is not null)
+            .MinBy(static result => result.CanResubmit ? 0 : result.Error!.Reason == ErrorReasons.JobIdReused ? 2 : 1)
+            ?.Error;
     }
 
     private async Task<SchedException?> ApplyAsync(V1.CloseBatchRequest close, CancellationToken cancellationToken)

@@ -153,10 +153,10 @@ public sealed partial class SchedClient : IDisposable
     /// Submits any number of jobs, up to <see cref="SchedClientOptions.MaxJobsPerRequest"/> in a request. The cluster
     /// accepts or rejects each job individually; a rejection is returned in the job's result, not thrown.
     /// <para>
-    /// Jobs with the same queue and key, or the same unique key, are submitted in the order of the list. If one of them
-    /// fails with a transient error or exceeds a quota, the later jobs fail with the same error, so that resubmitting
-    /// the failed jobs keeps the order. The same holds for a job and the later jobs that name it in
-    /// <see cref="JobRequest.After"/>. After any other error, those fail with <see cref="ErrorReasons.JobNotFound"/>.
+    /// Jobs with the same queue and key, or the same unique key, are submitted in the order of the list. The call stops
+    /// at the first failure for which <see cref="SubmitResult.CanResubmit"/> is true: the unsent jobs fail with the
+    /// same error, so that resubmitting the failed jobs keeps the order. Any other rejection affects only the later
+    /// jobs that name the job in <see cref="JobRequest.After"/>. They fail with <see cref="ErrorReasons.JobNotFound"/>.
     /// </para>
     /// <para>
     /// Adjacent jobs without an ID that differ only in due time and payload are sent and stored together. For the
@@ -254,6 +254,8 @@ public sealed partial class SchedClient : IDisposable
 
     private static bool HasId(JobRequest request) => !request.NeedsGeneratedId;
 
+    private static bool CanResubmit(SubmitResult result) => result.CanResubmit;
+
     // If the client generated the ID, a duplicate can only come from its own retry, so do not report it to the caller.
     private static SubmittedJob ToOwnView(JobRequest request, SubmittedJob job) =>
         HasId(request) ? job : job with { IsDuplicate = false };
@@ -292,7 +294,7 @@ public sealed partial class SchedClient : IDisposable
     {
         var begun = _core.Options.TimeProvider.GetTimestamp();
         var pipeline = new SubmitPipeline<JobRequest>(
-            static request => request.Proto, some => SubmitSomeAsync(some, cancellationToken), FailUnsent);
+            static request => request.Proto, some => SubmitSomeAsync(some, cancellationToken), FailUnsent, CanResubmit);
         var results = await pipeline.SendAsync(BlockCall.SplitIntoRequests(requests, _core.Options.MaxJobsPerRequest));
         Telemetry.MeasureSubmit(_core.Options.TimeProvider.GetElapsedTime(begun), error: null);
         return results;
@@ -308,19 +310,21 @@ public sealed partial class SchedClient : IDisposable
         }
 
         var results = await SendAllAsync([.. requests.Select((request, i) =>
-            HasId(request) ? ToSpec(request) : ToSpec(request, ids(i)))], cancellationToken);
+            HasId(request) ? ToSpec(request) : ToSpec(request, ids(i)))], CanResubmit, cancellationToken);
         return [.. results.Zip(requests, static (result, request) =>
             result.Job is { } job ? new SubmitResult(result.Id, ToOwnView(request, job)) : result)];
     }
 
-    private async Task<IReadOnlyList<SubmitResult>> SendAllAsync(V1.JobSpec[] jobs, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<SubmitResult>> SendAllAsync(
+        V1.JobSpec[] jobs, Predicate<SubmitResult> stopsCall, CancellationToken cancellationToken)
     {
         var pipeline = new SubmitPipeline<V1.JobSpec>(
             static job => job,
             async some => await _core.Submit.SendAsync(
                 Namespace, some, CallDeadline.At(_core.Caller.NewDeadline()), new SubmitResult[some.Length],
                 cancellationToken),
-            static (job, error) => new SubmitResult(job.Id, error));
+            static (job, error) => new SubmitResult(job.Id, error),
+            stopsCall);
         var results = await pipeline.SendAsync(
             RequestChunker.Cut(jobs, _core.Options.MaxJobsPerRequest).Select(static some => some.ToArray()));
         foreach (var (job, result) in jobs.Zip(results))

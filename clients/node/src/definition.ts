@@ -62,7 +62,8 @@ export class JobDefinition<Payload, Result> {
    * Submits one job per payload. For per-job options such as `id`, pass a function.
    *
    * The jobs are sent in order, in requests of up to 1,000 jobs, and the client's `timeout` applies to each request.
-   * After a transient failure, the unsent jobs fail with the same error, so that resubmitting them keeps the order.
+   * After a transient error, a quota or limit, or an unknown outcome, the call stops: the unsent jobs fail with the
+   * same error, so that resubmitting the failed jobs keeps the order. The dependents of a rejected job are rejected too.
    *
    * @throws {SubmitManyError} Some jobs were rejected. The error has the outcome of each job.
    */

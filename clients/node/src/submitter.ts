@@ -14,7 +14,6 @@ const CONCURRENT_REQUESTS = 4;
 
 // One job can cause the cluster to reject a whole request for these reasons.
 const CAUSED_BY_ONE_JOB = [
-  "FEATURE_NOT_ENABLED",
   "INVALID_FIELD",
   "MESSAGE_TOO_LARGE",
   "PAYLOAD_TOO_LARGE",

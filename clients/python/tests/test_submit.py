@@ -88,7 +88,7 @@ async def test_submit_many_does_not_overtake_a_job_that_a_quota_rejects(
     await AsyncSched(url).call("PUT", f"/v1/namespaces/{name}", {"limits": {"bytes": 10_000}})
     sched = AsyncSched(url, namespace=name)
     same: dict[str, Any] = {order: "a"}
-    unreadable: dict[str, Any] = {"key": 1} if is_bisected else {}
+    unreadable: dict[str, Any] = {"id": 1} if is_bisected else {}
     malformed = sched.prepare("t", **unreadable)
     jobs = [
         sched.prepare("t", "x" * 20_000, **same),
@@ -101,7 +101,17 @@ async def test_submit_many_does_not_overtake_a_job_that_a_quota_rejects(
         await sched.submit_many(jobs)
 
     first, _, second, other = error.value.results
-    assert [getattr(each, "reason", "") for each in (first, second, other)] == ["QUOTA_EXCEEDED", "QUOTA_EXCEEDED", ""]
+    assert [each.reason for each in (first, second, other)] == ["QUOTA_EXCEEDED"] * 3
+
+
+async def test_a_quota_does_not_stop_the_single_submissions_of_a_bisected_request(url: str, name: str) -> None:
+    await AsyncSched(url).call("PUT", f"/v1/namespaces/{name}", {"limits": {"bytes": 10_000}})
+    sched = AsyncSched(url, namespace=name)
+    options: list[dict[str, Any]] = [{"payload": "x" * 20_000}, {"id": 1}, {}, {}] * 5
+
+    results = await asyncio.gather(*(sched.submit("t", **each) for each in options), return_exceptions=True)
+
+    assert [getattr(each, "reason", "") for each in results] == ["QUOTA_EXCEEDED", "INVALID_FIELD", "", ""] * 5
 
 
 @pytest.mark.parametrize("jobs_per_request", [1, 3])

@@ -69,16 +69,18 @@ public sealed class CommandTests
             terminal.Error.Trim());
     }
 
-    [Fact]
-    public async Task No_more_lines_are_sent_after_a_quota_rejects_a_job_with_a_key()
+    [Theory]
+    [InlineData("""{"type":"t","key":"k"}""")]
+    [InlineData("""{"type":"t"}""")]
+    public async Task No_more_lines_are_sent_after_a_quota_rejects_a_job(string job)
     {
-        var terminal = NewTerminal(string.Join('\n', Enumerable.Repeat("""{"type":"t","key":"k"}""", 4_001)));
+        var terminal = NewTerminal(string.Join('\n', Enumerable.Repeat(job, 4_001)));
         terminal.Cluster.Serve =
             static _ => throw FakeCluster.Error(StatusCode.ResourceExhausted, "QUOTA_EXCEEDED");
 
         Assert.Equal(Sched.Cli.ExitCodes.Rejected, await terminal.RunAsync("job submit --from - -o json"));
 
-        Assert.Single(terminal.Cluster.Endpoints);
+        Assert.InRange(terminal.Cluster.Endpoints.Count, 1, job.Contains("key", StringComparison.Ordinal) ? 1 : 2);
         using var summary = JsonDocument.Parse(terminal.Error);
         Assert.Equal(1, summary.RootElement.GetProperty("resume_from_line").GetInt32());
     }

@@ -29,4 +29,12 @@ public sealed record SubmitResult
     /// job may still have been submitted.
     /// </summary>
     public SchedException? Error { get; }
+
+    /// <summary>
+    /// True if the job failed, but may be accepted later without a change: the error is transient, a quota or limit is
+    /// reached, or the outcome is unknown. Such a failure stops <see cref="SchedClient.SubmitManyAsync"/>.
+    /// </summary>
+    public bool CanResubmit => Error is { IsTransient: true }
+        or { Code: ErrorCode.ResourceExhausted, Reason: not ErrorReasons.MessageTooLarge }
+        or { Code: ErrorCode.DeadlineExceeded or ErrorCode.Internal or ErrorCode.Unknown };
 }

@@ -40,8 +40,8 @@ class SchedError(Exception):
 class SubmitManyError(SchedError):
     """Some jobs of ``submit_many`` were rejected. The reason and metadata are those of the first rejection.
 
-    If a job fails with a transient error or exceeds a quota, the later jobs of its key fail with the same error, so
-    that resubmitting the failed jobs keeps their order. The dependents of a rejected job are rejected too.
+    After a transient error, a quota or limit, or an unknown outcome, the call stops: the unsent jobs fail with the same
+    error, so that resubmitting the failed jobs keeps their order. The dependents of a rejected job are rejected too.
 
     Attributes:
         results: For each job in order, its handle or its ``SchedError``.

@@ -4,14 +4,16 @@ import asyncio
 import concurrent.futures
 import contextlib
 import contextvars
+import functools
 import time
 from collections import defaultdict, deque
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from ._contract import MAX_JOBS_PER_REQUEST
 from ._errors import (
+    DEADLINE_EXCEEDED,
     INTERNAL,
     INVALID_ARGUMENT,
     NOT_FOUND,
@@ -37,17 +39,10 @@ Outcome = Json | SchedError
 
 
 class Links(NamedTuple):
-    """What connects a job to the other jobs of its call.
+    """What connects a job to the other jobs of its ``submit_many`` call."""
 
-    ``keys`` are the keys whose jobs keep their order: the queue with the fairness key, and the unique key.
-    """
-
-    keys: Sequence[str] = ()
-    id: str | None = None
-    parents: Sequence[str] = ()
-
-
-_NO_LINKS = Links()
+    id: str | None
+    parents: Sequence[str]
 
 
 @dataclass(slots=True)
@@ -55,7 +50,7 @@ class _Submission:
     job: bytes
     future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]
     deadline: float
-    links: Links = _NO_LINKS
+    links: Links | None = None
     is_expired: bool = False
 
     @property
@@ -63,30 +58,42 @@ class _Submission:
         return self.is_expired or self.future.cancelled()
 
 
-class _KeyOrder:
-    """Sends consecutive requests, without the dependents of a failed job, or the jobs that would overtake its retry."""
+class _Call:
+    """Sends consecutive requests of ``submit_many``, without the dependents of a failed job.
 
-    def __init__(self, send: Callable[[Sequence[_Submission]], Awaitable[list[Outcome]]]) -> None:
-        self._send = send
-        self._failures: dict[str, SchedError] = {}
-        self._failures_by_id: dict[str | None, SchedError] = {}
+    A failed job that can be resubmitted stops the call. Later jobs would overtake it, and an unreachable cluster would
+    cost one timeout per request. A job without links was submitted alone, and does not affect other jobs.
+    """
 
-    async def send(self, jobs: Sequence[_Submission]) -> list[Outcome]:
+    def __init__(self) -> None:
+        self._stop_error: SchedError | None = None
+        self._failed_ids: set[str | None] = set()
+
+    async def send(
+        self, jobs: Sequence[_Submission], send: Callable[[Sequence[_Submission]], Awaitable[list[Outcome]]]
+    ) -> list[Outcome]:
         outcomes: dict[int, Outcome] = {}
         for i, job in enumerate(jobs):
-            ahead = (self._failures[key] for key in job.links.keys if key in self._failures)
-            if error := _find_parent_error(job, self._failures_by_id) or next(ahead, None):
-                outcomes[i] = self._record(job, error)
+            if error := self._stop_error or self.find_parent_error(job):
+                outcomes[i] = self.record(job, error)
         if sent := [i for i in range(len(jobs)) if i not in outcomes]:
-            for i, outcome in zip(sent, await self._send([jobs[i] for i in sent]), strict=True):
-                outcomes[i] = self._record(jobs[i], outcome)
+            for i, outcome in zip(sent, await send([jobs[i] for i in sent]), strict=True):
+                outcomes[i] = self.record(jobs[i], outcome)
         return [outcomes[i] for i in range(len(jobs))]
 
-    def _record(self, job: _Submission, outcome: Outcome) -> Outcome:
-        if isinstance(outcome, SchedError):
-            self._failures_by_id[job.links.id] = outcome
-            self._failures |= dict.fromkeys(job.links.keys if _invites_retry(outcome) else (), outcome)
+    def record(self, job: _Submission, outcome: Outcome) -> Outcome:
+        if job.links and isinstance(outcome, SchedError):
+            self._failed_ids.add(job.links.id)
+            self._stop_error = self._stop_error or (outcome if _can_resubmit(outcome) else None)
         return outcome
+
+    def find_parent_error(self, job: _Submission) -> SchedError | None:
+        """In a request without the failed parent, the cluster would let an older job with its ID take its place."""
+        for parent in job.links.parents if job.links else ():
+            if parent in self._failed_ids:
+                message = f"Cannot wait for job '{parent}', because it was rejected earlier in this call. Fix it first."
+                return self._stop_error or SchedError(message, "JOB_NOT_FOUND", {"id": parent}, NOT_FOUND)
+        return None
 
 
 class Submitter:
@@ -117,19 +124,15 @@ class Submitter:
     async def submit_many(self, jobs: Sequence[bytes], links: Sequence[Links]) -> list[Outcome]:
         """Submits jobs in order, one request at a time, so that other callers need not wait for all of them."""
         outcomes: list[Outcome] = []
-        order = _KeyOrder(self._send)
+        call = _Call()
 
         # Cancelling this coroutine ends its retries, so the jobs need no futures of their own.
         unused = concurrent.futures.Future[Outcome]()
         while (start := len(outcomes)) < len(jobs):
             end = start + _count_that_fits([len(job) for job in jobs[start : start + MAX_JOBS_PER_REQUEST]])
             deadline = time.monotonic() + self._transport.timeout
-            sent = await order.send([_Submission(jobs[i], unused, deadline, links[i]) for i in range(start, end)])
-            outcomes += sent
-
-            # Without this, an unreachable cluster would cost one timeout per request.
-            if isinstance(last := sent[-1], SchedError) and last.transient:
-                return outcomes + [last] * (len(jobs) - end)
+            request = [_Submission(jobs[i], unused, deadline, links[i]) for i in range(start, end)]
+            outcomes += await call.send(request, self._send)
         return outcomes
 
     def _enqueue(self, job: bytes, future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]) -> None:
@@ -207,13 +210,12 @@ class Submitter:
             )
         except SchedError as error:
             is_caused_by_a_job = error.code in (INVALID_ARGUMENT, PERMISSION_DENIED)
-            is_unsupported = error.reason in ("MESSAGE_TOO_LARGE", "FEATURE_NOT_ENABLED")
-            if len(jobs) == 1 or not (is_caused_by_a_job or is_unsupported):
+            if len(jobs) == 1 or not (is_caused_by_a_job or error.reason == "MESSAGE_TOO_LARGE"):
                 return [error] * len(jobs)
 
             # One job can fail the whole request. Bisect, so that it does not fail the jobs of other callers.
-            half, order = len(jobs) // 2, _KeyOrder(lambda some: self._send_once(some, deadline))
-            return await order.send(jobs[:half]) + await order.send(jobs[half:])
+            half, call, send = len(jobs) // 2, _Call(), functools.partial(self._send_once, deadline=deadline)
+            return await call.send(jobs[:half], send) + await call.send(jobs[half:], send)
         return [
             error_from_json(result["error"]) if "error" in result else result["submitted"]
             for _, result in zip(jobs, response["results"], strict=True)
@@ -221,37 +223,23 @@ class Submitter:
 
 
 def links_of(options: Json) -> Links:
-    keys = [f"{options.get('queue') or 'default'}\n{key}"] if (key := options.get("key")) else []
-    if unique := options.get("unique"):
-        keys.append(f"\n{unique.get('key') if isinstance(unique, dict) else unique}")
     prefix = f"{batch}/" if (batch := options.get("batch")) else ""
     job_id = f"{prefix}{options['id']}" if "id" in options else None
-    return Links(keys, job_id, options["after"]["jobs"] if "after" in options else ())
+    return Links(job_id, options["after"]["jobs"] if "after" in options else ())
 
 
-def _invites_retry(error: SchedError) -> bool:
-    is_temporary = error.transient or error.code in (RESOURCE_EXHAUSTED, INTERNAL, UNKNOWN)
-    return is_temporary and error.reason != "MESSAGE_TOO_LARGE"
-
-
-def _find_parent_error(job: _Submission, failures_by_id: Mapping[str | None, SchedError]) -> SchedError | None:
-    """Returns the error for a job with a failed parent. In a later request, an older job could replace that parent."""
-    for parent in job.links.parents:
-        if error := failures_by_id.get(parent):
-            message = f"Cannot wait for job '{parent}', because it was rejected earlier in this call. Fix it first."
-            return error if _invites_retry(error) else SchedError(message, "JOB_NOT_FOUND", {"id": parent}, NOT_FOUND)
-    return None
+def _can_resubmit(error: SchedError) -> bool:
+    is_limit = error.code == RESOURCE_EXHAUSTED and error.reason != "MESSAGE_TOO_LARGE"
+    return error.transient or is_limit or error.code in (DEADLINE_EXCEEDED, INTERNAL, UNKNOWN)
 
 
 def _fail_dependents(jobs: Sequence[_Submission], outcomes: list[Outcome]) -> None:
     """Replaces the transient errors of the jobs whose parents will not be sent again."""
-    failures_by_id: dict[str | None, SchedError] = {}
+    call = _Call()
     for i, job in enumerate(jobs):
         if isinstance(outcome := outcomes[i], SchedError):
-            error = (_find_parent_error(job, failures_by_id) or outcome) if outcome.transient else outcome
-            outcomes[i] = error
-            if not error.transient:
-                failures_by_id[job.links.id] = error
+            error = call.find_parent_error(job) if outcome.transient else outcome
+            outcomes[i] = call.record(job, error) if error else outcome
 
 
 def _count_that_fits(sizes: Sequence[int]) -> int:

@@ -54,6 +54,20 @@ public sealed class DependentSubmitTests
     }
 
     [Fact]
+    public void The_dependent_of_a_superseded_job_is_not_sent_without_it()
+    {
+        using var client = NewClient(maxJobsPerRequest: 1);
+        var results = client.SubmitManyAsync([Parent, Dependent], Stop);
+
+        _cluster.NextCall().Answer.SetResult(new V1.SubmitJobsResponse
+        {
+            Results = { new V1.SubmitResult { Submitted = new() { Id = "a", Superseded = true } } },
+        });
+
+        Assert.Equal([null, ErrorReasons.JobNotFound], _pump.Run(results).Select(static each => each.Error?.Reason));
+    }
+
+    [Fact]
     public void Equal_dependents_are_not_sent_as_a_block()
     {
         using var client = NewClient();

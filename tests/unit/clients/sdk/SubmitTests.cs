@@ -228,10 +228,12 @@ public sealed class SubmitTests
     }
 
     [Theory]
-    [InlineData(StatusCode.Unavailable, ErrorReasons.CommitUnknown, "c")]
-    [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, "c")]
+    [InlineData(StatusCode.Unavailable, ErrorReasons.CommitUnknown, "")]
+    [InlineData(StatusCode.Internal, ErrorReasons.Internal, "")]
+    [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, "")]
+    [InlineData(StatusCode.ResourceExhausted, ErrorReasons.MessageTooLarge, "bcd")]
     [InlineData(StatusCode.InvalidArgument, ErrorReasons.InvalidField, "bcd")]
-    public void A_job_that_may_be_resubmitted_is_not_overtaken(StatusCode code, string reason, string expected)
+    public void Only_a_job_that_can_be_resubmitted_stops_its_call(StatusCode code, string reason, string expected)
     {
         var accepted = "";
         _cluster.Serve = call => Accept(call, job =>
@@ -253,6 +255,35 @@ public sealed class SubmitTests
         Assert.Equal(
             "abcd".Select(id => ($"{id}", expected.Contains(id, StringComparison.Ordinal) ? null : reason)),
             results.Select(static result => (result.Id, result.Error?.Reason)));
+    }
+
+    [Fact]
+    public void A_request_that_is_in_flight_when_its_call_stops_keeps_its_results()
+    {
+        using var client = NewClient(options => options with { MaxJobsPerRequest = 1 });
+        var results = client.SubmitManyAsync([Mail, Mail, Mail], Cancelled);
+        var (first, second) = (_cluster.NextCall(), _cluster.NextCall());
+
+        first.Answer.SetResult(Accept(first, static _ => Full));
+        second.Answer.SetResult(Accept(second));
+
+        Assert.Equal([true, false, true], _pump.Run(results).Select(static result => result.CanResubmit));
+        Assert.False(_cluster.HasCall);
+    }
+
+    [Fact]
+    public void A_quota_holds_back_neither_other_prepared_jobs_nor_other_callers()
+    {
+        _cluster.Serve = call => Accept(call, static job => job.Id == "0" ? Full : null);
+        using var client = NewClient(options => options with { MaxJobsPerRequest = 1 });
+        JobRequest[] jobs = [.. Enumerable.Range(0, 600).Select(static i => Mail with { Id = $"{i}" })];
+
+        var errors = Finish(client.ApplyPreparedAsync(Array.ConvertAll(jobs, client.PrepareSubmit), Cancelled));
+        var singles = Array.ConvertAll(jobs, job => client.SubmitAsync(job, Cancelled));
+
+        Assert.Equal(ErrorReasons.QuotaExceeded, Assert.Single(errors.OfType<SchedException>()).Reason);
+        Assert.Equal(599, Finish(Task.WhenAll(singles[1..])).Length);
+        Assert.Equal(ErrorReasons.QuotaExceeded, Assert.Throws<SchedException>(() => Finish(singles[0])).Reason);
     }
 
     [Fact]
@@ -365,6 +396,9 @@ public sealed class SubmitTests
     }
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+
+    private static ItemError Full =>
+        new() { Code = (int)StatusCode.ResourceExhausted, Reason = ErrorReasons.QuotaExceeded };
 
     private static SubmitJobsResponse Accept(FakeCall call, Func<V1.JobSpec, ItemError?>? reject = null)
     {

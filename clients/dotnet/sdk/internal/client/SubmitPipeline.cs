@@ -2,23 +2,25 @@ namespace Sched.Sdk.Internal;
 
 /// <summary>
 /// Sends the requests of one call, concurrently unless they share a key: a queue and fairness key, or a unique key. A
-/// request with dependents waits for all earlier requests. If a job fails, its dependents are not sent. If its error
-/// invites a retry, the later jobs of its key get that error and are not sent either.
+/// request with dependents waits for all earlier requests. If a job fails, its dependents are not sent. If its failure
+/// stops the call, all unsent jobs get its error.
 /// </summary>
 /// <typeparam name="T">A job.</typeparam>
 /// <param name="specOf">Returns a job's fields.</param>
 /// <param name="send">Sends jobs, retries them, and returns their final results.</param>
 /// <param name="fail">Returns the result of a job that is not sent.</param>
+/// <param name="stopsCall">Whether a failed job stops the call.</param>
 internal sealed class SubmitPipeline<T>(
     Func<T, V1.JobSpec> specOf,
     Func<T[], Task<IReadOnlyList<SubmitResult>>> send,
-    Func<T, SchedException, SubmitResult> fail)
+    Func<T, SchedException, SubmitResult> fail,
+    Predicate<SubmitResult> stopsCall)
 {
-    private readonly Dictionary<OrderKey, SchedException> _failures = [];
     private readonly FailedParents _failedParents = new();
 
     // The buffer of ShareKey.
     private readonly HashSet<OrderKey> _earlierKeys = [];
+    private SchedException? _stopError;
 
     /// <summary>Returns the results in the order of the jobs.</summary>
     public async Task<IReadOnlyList<SubmitResult>> SendAsync(IEnumerable<T[]> requests)
@@ -49,7 +51,6 @@ internal sealed class SubmitPipeline<T>(
         return results;
     }
 
-    // Avoids KeysOf, which would allocate for every job.
     private bool ShareKey(T[] earlier, T[] later)
     {
         _earlierKeys.Clear();
@@ -76,7 +77,7 @@ internal sealed class SubmitPipeline<T>(
         var (results, sent) = (new SubmitResult[jobs.Length], new List<int>(jobs.Length));
         for (var i = 0; i < jobs.Length; i++)
         {
-            if ((_failures.Count > 0 || !_failedParents.IsEmpty) && FailureAhead(jobs[i]) is { } error)
+            if ((_stopError ?? _failedParents.FindError(specOf(jobs[i]))) is { } error)
             {
                 results[i] = Record(jobs[i], fail(jobs[i], error));
             }
@@ -97,27 +98,11 @@ internal sealed class SubmitPipeline<T>(
         return results;
     }
 
-    private SchedException? FailureAhead(T job) => _failedParents.FindError(specOf(job))
-        ?? KeysOf(job).Select(key => _failures.GetValueOrDefault(key)).FirstOrDefault(static each => each is not null);
-
     private SubmitResult Record(T job, SubmitResult result)
     {
         _failedParents.AddIfFailed(specOf(job), result);
-        if (result.Error is { } error && FailedParents.InvitesRetry(error))
-        {
-            foreach (var key in KeysOf(job))
-            {
-                _failures[key] = error;
-            }
-        }
-
+        _stopError ??= result.Error is { } error && stopsCall(result) ? error : null;
         return result;
-    }
-
-    private OrderKey[] KeysOf(T job)
-    {
-        OrderKey[] unique = UniqueKeyOf(job) is { } uniqueKey ? [uniqueKey] : [];
-        return FairnessKeyOf(job) is { } key ? [key, .. unique] : unique;
     }
 
     private OrderKey? FairnessKeyOf(T job) =>
