@@ -38,10 +38,6 @@ internal sealed class PauseOptions
         ("application", PauseSource.Application),
         ("handler", PauseSource.Handler));
 
-    /// <summary>Omits the default source, because older nodes reject the field.</summary>
-    public static PauseSource QueueSourceOf(PauseSource? source) =>
-        source is { } other and not PauseSource.Operator ? other : PauseSource.Unspecified;
-
     public PauseQueueRequest ReadForQueue(CommandContext context, string queue)
     {
         var request = ReadEnd(context) switch
@@ -51,7 +47,7 @@ internal sealed class PauseOptions
         };
         (request.Namespace, request.Name) = (context.RequestedNamespace, queue);
         request.Note = context.Parsed.GetValue(_note) ?? "";
-        request.Source = QueueSourceOf(context.Parsed.GetValue(_source));
+        request.Source = context.Parsed.GetValue(_source) ?? PauseSource.Operator;
         return request;
     }
 

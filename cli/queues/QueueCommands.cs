@@ -91,7 +91,7 @@ internal static class QueueCommands
             {
                 Namespace = context.RequestedNamespace,
                 Name = parsed.GetValue(name)!,
-                Source = PauseOptions.QueueSourceOf(parsed.GetValue(source)),
+                Source = parsed.GetValue(source) ?? V1.PauseSource.Operator,
             };
             var response = await context.CallAsync(context.Queues.ResumeQueueAsync(request, cancellationToken: stop));
             PutResultPrinter.Print(context.Printer, request.Name, response);

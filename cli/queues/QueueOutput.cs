@@ -49,7 +49,7 @@ internal static class QueueOutput
             ("why jobs wait", queue.WaitReason),
             ("consecutive failures", queue.ConsecutiveFailures == 0 ? "" : Number(queue.ConsecutiveFailures)),
             ("last error", queue.LastError),
-            ("paused", PauseText.Lines(V1.PauseDescriber.PausesOf(queue.Proto))),
+            ("paused", PauseText.Lines(queue.Proto.Pauses)),
             ("waiting since", TimeText.Show(queue.OldestReady)),
             ("recovered at", queue.ConsecutiveFailures > 0 ? "" : TimeText.Show(queue.RecoveredAt)),
             ("last success", TimeText.Relative(queue.LastSuccess, now)),
@@ -77,7 +77,7 @@ internal static class QueueOutput
     // Uncommon queue conditions. They are shown as notes because dedicated columns would be mostly zeros.
     private static IEnumerable<string> StatesOf(QueueInfo queue) => Those(
         [
-            (queue.IsPaused, string.Join(", ", V1.PauseDescriber.PausesOf(queue.Proto).Select(PauseText.Short))),
+            (queue.IsPaused, string.Join(", ", queue.Proto.Pauses.Select(PauseText.Short))),
             (queue is { Workers: 0, Ready: > 0 }, "no worker"),
             (queue.Prefetched > 0, $"{Number(queue.Prefetched)} prefetched"),
             (queue.OldestReady is not null, $"jobs waiting since {TimeText.Minute(queue.OldestReady)}"),

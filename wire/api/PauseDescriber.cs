@@ -22,9 +22,4 @@ public static class PauseDescriber
         PauseSource.Handler => "handler",
         _ => "operator",
     };
-
-    /// <summary>A queue's pauses. A node that lists none knows only the operator's pause without an end.</summary>
-    public static IReadOnlyList<Pause> PausesOf(Queue queue) => queue is { Paused: true, Pauses.Count: 0 }
-        ? [new Pause { Source = PauseSource.Operator, Note = queue.PauseNote }]
-        : queue.Pauses;
 }

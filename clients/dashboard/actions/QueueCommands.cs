@@ -73,16 +73,13 @@ internal static class QueueCommands
     private static async Task DoAsync(PageContext view, IFormCollection form, string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-
-        // The operator's source is the default. It is omitted because older nodes reject the field.
-        var source = SourceOf(form);
         var request = new V1.PauseQueueRequest
         {
             Namespace = view.SpaceName,
             Name = name,
             Note = form["note"].ToString(),
             Duration = DurationOf(form),
-            Source = source == V1.PauseSource.Operator ? V1.PauseSource.Unspecified : source,
+            Source = SourceOf(form),
         };
         if (form["do"] == "pause")
         {

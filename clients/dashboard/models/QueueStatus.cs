@@ -21,7 +21,7 @@ public sealed record QueueStatus(string Shape, string Color, string Text)
 
         if (queue.IsPaused)
         {
-            return new QueueStatus("pause", "", Pauses.Summary(V1.PauseDescriber.PausesOf(queue.Proto), clock));
+            return new QueueStatus("pause", "", Pauses.Summary(queue.Proto.Pauses, clock));
         }
 
         var failures = FailureCounts.Of(queue) with { Retrying = 0 };

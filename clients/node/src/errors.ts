@@ -100,7 +100,7 @@ const rateLimitedOptions = fields({ wholeQueue: flag, reason: text } satisfies S
 /**
  * Throw this from a handler to pause the job's fairness key, because a service has limited its rate. The job keeps its
  * place, and the first 100 times use no attempt. A job without a key is snoozed instead, and a job with a single
- * attempt fails. Below the cluster's feature level 2, the job is snoozed and nothing is paused.
+ * attempt fails. Below the cluster's feature level 2, the attempt fails and nothing is paused.
  */
 export class RateLimited extends Error {
   override readonly name = "RateLimited";

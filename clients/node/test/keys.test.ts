@@ -61,29 +61,20 @@ it("a rate limit can pause the whole queue", async (t) => {
   assert.deepEqual([history[0].outcome, history[0].error], ["RATE_LIMITED", "429"]);
 });
 
-for (const [reason, code] of Object.entries({ INVALID_FIELD: 3, FEATURE_NOT_ENABLED: 9 })) {
-  it(`a rate limit that is rejected with ${reason} becomes a clamped snooze, with one warning`, async (t) => {
-    const { client, read } = await connect();
-    const snoozes: string[] = [];
-    const url = await proxy(t, ({ body, response, pass }) => {
-      if (body.rate_limited) return response.writeHead(400).end(JSON.stringify({ code, reason, message: "Too old." }));
-      if (body.snooze) snoozes.push(body.snooze);
-      return pass();
-    });
-    const warnings: string[] = [];
-    const sched = client({ urls: [url], logger: { ...SILENT, warn: (line: string) => warnings.push(line) } });
-    const job = sched.job("t", { key: "acme" }, (delay: Duration) => Promise.reject(new RateLimited(delay)));
-    work(t, sched);
+it("a rate limit below its feature level fails the attempt with the cluster's error", async (t) => {
+  const { client, read } = await connect();
+  const rejection = JSON.stringify({ code: 9, reason: "FEATURE_NOT_ENABLED", message: "Finalize the upgrade." });
+  const url = await proxy(t, ({ body, response, pass }) =>
+    body.rate_limited ? response.writeHead(400).end(rejection) : pass(),
+  );
+  const sched = client({ urls: [url], logger: SILENT });
+  const { id } = await sched.job("t", { key: "acme" }, () => Promise.reject(new RateLimited("10m"))).submit();
 
-    for (const delay of ["10m", "2d"] as const) {
-      const { id } = await job.submit(delay);
-      assert.equal(await eventually(async () => (await read(`jobs/${id}`)).history?.[0]?.outcome), "SNOOZED");
-    }
+  work(t, sched);
 
-    assert.deepEqual(snoozes, ["600000ms", "3600000ms"]);
-    assert.equal(warnings.filter((line) => line.includes("Too old.")).length, 1);
-  });
-}
+  const attempt = await eventually(async () => (await read(`jobs/${id}`)).history?.[0]);
+  assert.deepEqual([attempt.outcome, attempt.error], ["FAILED", "Finalize the upgrade."]);
+});
 
 it("a rate limit needs a unit or a valid date, and is never negative", () => {
   assert.equal(new RateLimited("1m30s").retryAfterMs, 90_000);

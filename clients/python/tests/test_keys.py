@@ -57,24 +57,19 @@ async def test_a_rate_limit_from_a_task_group_can_pause_the_whole_queue(sched: A
     assert [(each["outcome"], each["error"]) for each in job.raw["history"]] == [("RATE_LIMITED", "429")]
 
 
-@pytest.mark.parametrize(("code", "reason"), [(3, "INVALID_FIELD"), (9, "FEATURE_NOT_ENABLED")])
-async def test_a_rejected_rate_limit_becomes_a_clamped_snooze_with_one_warning(
-    proxy: Proxy, name: str, code: int, reason: str, caplog: pytest.LogCaptureFixture
-) -> None:
-    sched, delays = AsyncSched(proxy.url), ["10m", "2d"]
-    proxy.fault = lambda request: SchedError("No.", reason, code=code) if "rate_limited" in request.body else None
+async def test_a_rate_limit_below_its_feature_level_fails_the_attempt_with_the_error(proxy: Proxy, name: str) -> None:
+    sched, rejection = AsyncSched(proxy.url), SchedError("Finalize the upgrade.", "FEATURE_NOT_ENABLED", code=9)
+    proxy.fault = lambda request: rejection if "rate_limited" in request.body else None
 
     @sched.job(queue=name, key="acme")
-    async def call(delay: str) -> None:
-        raise RateLimited(delay)
+    async def call() -> None:
+        raise RateLimited("10m")
 
     async with sched.worker():
-        for delay in delays:
-            job = await eventually((await call.submit(delay)).get, lambda info: info.raw.get("history"))
-            assert (job.state, job.raw["history"][0]["outcome"]) == (JobState.SCHEDULED, "SNOOZED")
+        job = await eventually((await call.submit()).get, lambda info: info.raw.get("history"))
 
-    assert [each.body["snooze"] for each in proxy.requests if "snooze" in each.body] == ["600000ms", "3600000ms"]
-    assert [record.levelname for record in caplog.records if record.module == "snooze_fallback"] == ["WARNING"]
+    assert job.raw["history"][0]["outcome"] == "FAILED"
+    assert str(rejection) in job.raw["history"][0]["error"]
 
 
 def test_a_rate_limit_needs_a_unit_or_a_time_zone_and_is_never_negative() -> None:

@@ -68,10 +68,9 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
         lease.IsAnswered = true;
     }
 
-    // A worker does not report a rate limit's scope, or that it sent a snooze because the feature level was too low.
+    // A worker does not report a rate limit's scope.
     private static bool HasTaken(LeaseFacts lease, AckType type) => lease.HasTaken(type)
-        || (type == AckType.KeyRateLimited
-            && (lease.HasTaken(AckType.QueueRateLimited) || lease.HasTaken(AckType.Snooze)));
+        || (type == AckType.KeyRateLimited && lease.HasTaken(AckType.QueueRateLimited));
 
     // Returns how far cluster time may still be ahead of true time. After the clocks are corrected, cluster time runs
     // at half speed or slower until true time has caught up with it.

@@ -293,7 +293,11 @@ public sealed class CommandTests
             {
                 Queues =
                 {
-                    new Queue { Name = "sms", Limits = put?.Limits, Paused = true, Unknown = 2, Throttled = 5 },
+                    new Queue
+                    {
+                        Name = "sms", Limits = put?.Limits, Paused = true, Unknown = 2, Throttled = 5,
+                        Pauses = { new Pause { Source = V1.PauseSource.Operator } },
+                    },
                 },
             };
         };

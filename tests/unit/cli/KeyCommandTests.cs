@@ -66,8 +66,9 @@ public sealed class KeyCommandTests
     [Theory]
     [InlineData("queue pause sync")]
     [InlineData("queue resume sync --source operator")]
-    public async Task An_operators_plain_queue_pause_has_no_field_that_older_nodes_reject(string line) =>
-        Assert.Equal(new PauseQueueRequest { Name = "sync" }, await SendAsync<PauseQueueRequest>(line));
+    public async Task A_queue_pause_is_the_operators_by_default(string line) => Assert.Equal(
+        new PauseQueueRequest { Name = "sync", Source = PauseSource.Operator },
+        await SendAsync<PauseQueueRequest>(line));
 
     [Theory]
     [InlineData("queue resume sync", "", "queue resume --source handler sync")]

@@ -42,11 +42,6 @@ internal sealed record OutboxSql
     // original's retention expires, and would run the jobs a second time.
     private const string IsRetryable = "rejected NOT LIKE 'JOB_ID_REUSED%' AND rejected NOT LIKE 'BATCH_EXISTS%'";
 
-    // Version 0.1 rejects a row of an unknown kind with this text. During a deployment, it can do so after the last
-    // newer instance has started, so such a row does not wait for the next startup. Later versions use another text.
-    private const string IsRejectedByOldRelay =
-        "rejected LIKE 'INVALID_FIELD: The stored operation is corrupt, or was not prepared%'";
-
     // A job that is never sent again does not block its key. A rejected row of a batch, which has no queue, always
     // blocks: the later rows would add jobs to another batch, or close an incomplete batch.
     private const string IsBlocking = $"(rejected IS NOT NULL AND (queue IS NULL OR ({IsRetryable})))";
@@ -374,8 +369,7 @@ internal sealed record OutboxSql
         """;
 
     // A row waits for its key's older cancels, which the cluster would ignore after a higher version.
-    private string IsReady =>
-        $"((rejected IS NULL OR {IsRejectedByOldRelay}) AND NOT {HasCancel("<")} AND NOT {IsBlocked})";
+    private string IsReady => $"(rejected IS NULL AND NOT {HasCancel("<")} AND NOT {IsBlocked})";
 
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.
     private string IsBlocked => $"""

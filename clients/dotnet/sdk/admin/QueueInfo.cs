@@ -115,7 +115,7 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     /// <summary>True if any source has paused the queue: it accepts jobs but does not dispatch them.</summary>
     public bool IsPaused => Proto.Paused;
 
-    /// <summary>The pauses of the whole queue, at most one per source. Older nodes do not report them.</summary>
+    /// <summary>The pauses of the whole queue, at most one per source.</summary>
     public IReadOnlyList<PauseInfo> Pauses => Messages.ToPauses(Proto.Pauses);
 
     /// <summary>Why the queue is paused; empty if no note was given.</summary>

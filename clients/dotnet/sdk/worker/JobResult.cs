@@ -100,8 +100,8 @@ public sealed class JobResult
     /// queue is paused, and the job keeps its place. Its first 100 such reports do not count as attempts. A job with a
     /// single attempt or <see cref="Delivery.AtMostOnce"/> causes the pause, but becomes dead.
     /// <para>
-    /// The job is snoozed instead, and nothing is paused, if it has no key to pause or the cluster is below feature
-    /// level 2.
+    /// The job is snoozed instead, and nothing is paused, if it has no key to pause. Below the cluster's feature level
+    /// 2, the attempt fails.
     /// </para>
     /// </summary>
     /// <param name="retryAfter">

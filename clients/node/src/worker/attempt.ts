@@ -20,8 +20,9 @@ import type { WireAck, WireLease } from "../wire.js";
 import { type Handler, type JobContext, LEASES } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
-import { Lease, type LeaseServices } from "./lease.js";
+import { Lease } from "./lease.js";
 import { JobOutput } from "./output.js";
+import type { WorkerServices } from "./settings.js";
 import { StateSaver } from "./state-saver.js";
 import { runSteps } from "./steps.js";
 import { probeThreadPool } from "./thread-pool.js";
@@ -32,7 +33,7 @@ const ACK_BYTES = 16_384;
 // A heartbeat reports a run timeout as a cancellation, and the cluster's timer starts slightly before the worker's.
 const TIMEOUT_SKEW_MS = 1_000;
 
-export interface AttemptServices extends LeaseServices {
+export interface AttemptServices extends WorkerServices {
   thread: KeepAliveThread;
   deadlockDetector: DeadlockDetector;
   /** Whether the worker has been told to stop. A drain does not count, because it interrupts nothing. */

@@ -3,7 +3,6 @@ import { hasReason, messageOf, type StopReason } from "../errors.js";
 import type { WireAck, WireLease } from "../wire.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
 import type { WorkerServices } from "./settings.js";
-import type { SnoozeFallback } from "./snooze-fallback.js";
 
 /** The job was reassigned or has finished. */
 export const LOST = ["LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED"];
@@ -11,13 +10,9 @@ export const LOST = ["LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_
 // The minimum time between two progress reports.
 const PROGRESS_INTERVAL_MS = 250;
 
-export interface LeaseServices extends WorkerServices {
-  snoozeFallback: SnoozeFallback;
-}
-
 /** Checks one lease with heartbeats, reports its progress, and acks it. */
 export class Lease {
-  readonly #services: LeaseServices;
+  readonly #services: WorkerServices;
   readonly #thread: KeepAliveThread;
   readonly #job: WireLease;
   readonly #onStop: (reason: StopReason) => void;
@@ -28,7 +23,7 @@ export class Lease {
   #isRenewing = false;
 
   /** `onStop` is called when a heartbeat shows that the handler must stop. */
-  constructor(services: LeaseServices, thread: KeepAliveThread, job: WireLease, onStop: (reason: StopReason) => void) {
+  constructor(services: WorkerServices, thread: KeepAliveThread, job: WireLease, onStop: (reason: StopReason) => void) {
     this.#services = services;
     this.#thread = thread;
     this.#job = job;
@@ -63,16 +58,18 @@ export class Lease {
   }
 
   async #send(ack: WireAck): Promise<boolean> {
-    const { transport, settings, logger, snoozeFallback } = this.#services;
+    const { transport, settings, logger } = this.#services;
     try {
       const deadline = Deadline.forRetries(settings.sessionTtlMs);
       await transport.request("POST", `/v1/leases/${this.#job.lease}`, { body: ack, deadline });
       return true;
     } catch (error) {
-      const snooze = snoozeFallback.replace(ack, error);
-      if (snooze) return this.#send(snooze);
       logger.warn(`The ack for job '${this.#job.id}' was not accepted: ${messageOf(error)}`);
-      if ("snooze" in ack && hasReason(error, "INVALID_FIELD")) return this.#send({ retry: error.message });
+      const isDelay = "snooze" in ack || "rate_limited" in ack;
+      if (isDelay && hasReason(error, "INVALID_FIELD", "FEATURE_NOT_ENABLED")) {
+        return this.#send({ retry: error.message });
+      }
+
       return hasReason(error, ...LOST);
     }
   }

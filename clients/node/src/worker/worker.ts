@@ -7,7 +7,6 @@ import { DeadlockDetector } from "./deadlock-detector.js";
 import { KeepAliveThread } from "./keep-alive-thread.js";
 import { Poller } from "./poller.js";
 import type { WorkerServices } from "./settings.js";
-import { SnoozeFallback } from "./snooze-fallback.js";
 import { killProcessIfExitHangs } from "./thread-pool.js";
 
 /** Runs jobs until it is stopped or drained. See `Sched.startWorker`. */
@@ -30,7 +29,6 @@ export class Worker {
       ...services,
       thread,
       deadlockDetector: new DeadlockDetector(services),
-      snoozeFallback: new SnoozeFallback(services.logger),
       isStopping: () => this.#shutdownTimer !== undefined,
       onLostSlot: this.#loseSlot.bind(this),
     };

@@ -98,7 +98,7 @@ class RateLimited(Exception):
     """Raise this in a handler to pause the job's fairness key, because a service has limited its rate.
 
     The job keeps its place, and the first 100 times use no attempt. A job without a key is snoozed instead, and a job
-    with a single attempt fails. Below the cluster's feature level 2, the job is snoozed and nothing is paused.
+    with a single attempt fails. Below the cluster's feature level 2, the attempt fails and nothing is paused.
 
     Args:
         retry_after: The length of the pause, such as ``"30s"``, or its end. The cluster clamps the length to between

@@ -89,22 +89,6 @@ public sealed partial class OutboxTests
     }
 
     [Fact]
-    public void A_row_that_an_older_application_version_could_not_read_is_sent_without_a_restart()
-    {
-        using var shop = Start();
-        Place(shop, 1);
-        Relay(shop);
-        var requests = RecordKeyChanges(shop);
-        Commit(shop, static jobs => jobs.PauseKey("q", "acme"));
-        Run("UPDATE sched_outbox SET rejected = "
-            + "'INVALID_FIELD: The stored operation is corrupt, or was not prepared by SchedClient.'");
-
-        Relay(shop);
-
-        Assert.Equal((1, 0), (requests.Count, Count("sched_outbox")));
-    }
-
-    [Fact]
     public void A_corrupt_row_is_rejected_only_once()
     {
         using var shop = Start();

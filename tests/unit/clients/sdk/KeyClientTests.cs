@@ -67,7 +67,7 @@ public sealed class KeyClientTests : IDisposable
     }
 
     [Fact]
-    public void A_queue_pause_sends_an_end_and_a_source_only_if_it_has_them()
+    public void A_queue_pause_sends_its_source_and_any_end()
     {
         _pump.Run(_client.Admin.PauseQueueAsync("q", cancellationToken: Never));
         _pump.Run(_client.Admin.ResumeQueueAsync("q", Never));
@@ -76,9 +76,9 @@ public sealed class KeyClientTests : IDisposable
 
         V1.PauseQueueRequest[] expected =
         [
-            new() { Namespace = "ns", Name = "q" },
-            new() { Namespace = "ns", Name = "q" },
-            new() { Namespace = "ns", Name = "q", Duration = Hour.ToDuration() },
+            new() { Namespace = "ns", Name = "q", Source = V1.PauseSource.Operator },
+            new() { Namespace = "ns", Name = "q", Source = V1.PauseSource.Operator },
+            new() { Namespace = "ns", Name = "q", Duration = Hour.ToDuration(), Source = V1.PauseSource.Operator },
             new() { Namespace = "ns", Name = "q", Until = End.ToTimestamp(), Source = V1.PauseSource.Application },
         ];
         Assert.Equal(expected, _requests.Cast<V1.PauseQueueRequest>());

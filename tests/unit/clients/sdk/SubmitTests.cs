@@ -229,7 +229,7 @@ public sealed class SubmitTests
 
     [Theory]
     [InlineData(StatusCode.Unavailable, ErrorReasons.CommitUnknown, "")]
-    [InlineData(StatusCode.Internal, ErrorReasons.Internal, "")]
+    [InlineData(StatusCode.Internal, ErrorReasons.InternalError, "")]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, "")]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.MessageTooLarge, "bcd")]
     [InlineData(StatusCode.InvalidArgument, ErrorReasons.InvalidField, "bcd")]

@@ -16,7 +16,7 @@ public sealed partial class WorkerTests
     {
         var worker = Run((_, _) =>
             ValueTask.FromResult(JobResult.RateLimited(_time.GetUtcNow().AddHours(2), wholeQueue, "429")));
-        var stream = WelcomeAtFeatureLevel(2);
+        var stream = WelcomedStream();
 
         stream.Send(KeyedLeases(1, "a"));
 
@@ -26,40 +26,22 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
-    public void Rate_limits_are_snoozes_with_one_warning_until_the_feature_level_rises()
+    public void A_rate_limit_below_its_feature_level_fails_the_attempt_and_releases_the_withheld_jobs()
     {
-        var worker = Run(static (_, _) => ValueTask.FromResult(JobResult.RateLimited(TimeSpan.FromHours(2))));
-        var stream = WelcomeAtFeatureLevel(0);
-        (AckKind, long) RunJob(long token)
-        {
-            stream.Send(KeyedLeases(token, "a"));
-            var block = stream.Next(Kind.Ack).Ack;
-            stream.Answer(block);
-            return (block.Items[0].Kind, block.Items[0].DelayMs);
-        }
+        var worker = Run(
+            static (_, _) => ValueTask.FromResult(JobResult.RateLimited(TimeSpan.FromMinutes(1))),
+            static options => options with { Slots = 1 });
+        var stream = WelcomedStream();
+        stream.Send(KeyedLeases(1, "a", "a"));
+        var rejected = new RejectedAck { FencingToken = 1, Reason = ErrorReasons.FeatureNotEnabled };
 
-        Assert.Equal((AckKind.AckSnooze, 3_600_000L), RunJob(1));
-        Assert.Equal((AckKind.AckSnooze, 3_600_000L), RunJob(2));
-        stream.Send(new ServerMessage { KeepAlive = new KeepAliveAck { FeatureLevel = 2 } });
-        Assert.Equal((AckKind.AckKeyRateLimited, 7_200_000L), RunJob(3));
+        stream.Answer(stream.Next(Kind.Ack).Ack, rejected);
 
-        Assert.Single(_log.Events, static each => each.Name == "RateLimitSnoozed");
-        Kill(worker);
-    }
-
-    [Fact]
-    public void An_unconfirmed_rate_limit_is_resent_as_a_snooze_to_a_cluster_at_a_lower_feature_level()
-    {
-        var worker = Run(static (_, _) => ValueTask.FromResult(JobResult.RateLimited(TimeSpan.FromMinutes(1))));
-        var stream = WelcomeAtFeatureLevel(2);
-        stream.Send(KeyedLeases(1, "a"));
-        stream.Next(Kind.Ack);
-
-        stream.End();
-        var next = NextStreamInTime();
-        next.Welcome();
-
-        Assert.Equal(AckKind.AckSnooze, next.Next(Kind.Ack).Ack.Items.Single().Kind);
+        var ack = stream.Next(Kind.Ack).Ack;
+        Assert.Equal((1, AckKind.AckRetry), (ack.Items.Single().FencingToken, ack.Items[0].Kind));
+        Assert.Contains("schedctl cluster finalize", ack.Items[0].Error, StringComparison.Ordinal);
+        stream.Answer(ack);
+        Assert.Equal(2, stream.Next(Kind.Release).Release.Items.Single().FencingToken);
         Kill(worker);
     }
 
@@ -77,7 +59,7 @@ public sealed partial class WorkerTests
                     job.Key == "a" ? JobResult.RateLimited(TimeSpan.FromMinutes(1), wholeQueue) : JobResult.Success());
             },
             static options => options with { Slots = 1 });
-        var stream = WelcomeAtFeatureLevel(2);
+        var stream = WelcomedStream();
 
         stream.Send(KeyedLeases(1, "a", "a", "b"));
         var ack = stream.Next(Kind.Ack, Kind.Release).Ack;
@@ -106,12 +88,10 @@ public sealed partial class WorkerTests
         return message;
     }
 
-    private FakeWorkerStream WelcomeAtFeatureLevel(int level)
+    private FakeWorkerStream WelcomedStream()
     {
         var stream = _cluster.NextStream();
-        stream.Next(Kind.Hello);
-        var welcome = new Welcome { Session = "s-1", TtlMs = 15_000, FeatureLevel = level };
-        stream.Send(new ServerMessage { Welcome = welcome });
+        stream.Welcome();
         return stream;
     }
 }

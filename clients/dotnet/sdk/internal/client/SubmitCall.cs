@@ -20,21 +20,7 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
         {
             while (true)
             {
-                try
-                {
-                    await SendOpenAsync(namespaceName, jobs, open, results, deadline, cancellationToken);
-                }
-                catch (SchedException error) when (
-                    error.Reason is ErrorReasons.FeatureNotEnabled or ErrorReasons.UnknownField
-                    && open.FindAll(index => NeedsLevel2(jobs[index])) is { Count: > 0 } rejected
-                    && rejected.Count < open.Count)
-                {
-                    // The other jobs may belong to other callers, and an older cluster accepts them.
-                    rejected.ForEach(index => results[index] = new SubmitResult(jobs[index].Id, error));
-                    open = [.. open.Except(rejected)];
-                    continue;
-                }
-
+                await SendOpenAsync(namespaceName, jobs, open, results, deadline, cancellationToken);
                 open = open.FindAll(index => MustRetry(jobs[index], ref results[index], failedParents));
                 if (open.Count == 0)
                 {
@@ -54,8 +40,6 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
             return results;
         }
     }
-
-    private static bool NeedsLevel2(V1.JobSpec job) => job.After is not null || job.ParentLease.Length > 0;
 
     // Call it in the order of the jobs. It fails a job whose parent will not be sent again.
     private static bool MustRetry(V1.JobSpec job, ref SubmitResult result, FailedParents failedParents)

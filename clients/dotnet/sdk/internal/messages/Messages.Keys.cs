@@ -49,17 +49,10 @@ internal static partial class Messages
         return new() { Namespace = namespaceName, Queue = queue, Key = key, Source = (V1.PauseSource)source };
     }
 
-    // Omits the operator as the source: it is the default, and older nodes reject the field.
     public static V1.PauseQueueRequest ToPauseQueue(string namespaceName, string name, PauseSource source, string note)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return new()
-        {
-            Namespace = namespaceName,
-            Name = name,
-            Note = note,
-            Source = source == PauseSource.Operator ? V1.PauseSource.Unspecified : (V1.PauseSource)source,
-        };
+        return new() { Namespace = namespaceName, Name = name, Note = note, Source = (V1.PauseSource)source };
     }
 
     public static KeyLimits ToKeyLimits(V1.KeyLimits limits) => new()

@@ -31,7 +31,6 @@ internal static partial class Messages
     public static IReadOnlyList<QueueInfo> ToQueues(V1.ListQueuesResponse response) =>
         [.. response.Queues.Select(queue => new QueueInfo(queue, response.Revision))];
 
-    // Converts job stats. Returns empty stats if the response has none, as with older server versions.
     public static JobStats ToStats(V1.JobStats? stats) => stats is null ? new JobStats() : new JobStats
     {
         Started = stats.Started,

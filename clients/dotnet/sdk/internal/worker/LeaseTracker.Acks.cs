@@ -58,6 +58,13 @@ internal sealed partial class LeaseTracker
                 job.Group = null;
                 _acks.Add(job);
             }
+            else if (reason == ErrorReasons.FeatureNotEnabled)
+            {
+                // The lease continues, and would block the job until its run timeout.
+                Report(job, JobResult.Retry(
+                    $"The handler's result {job.Result!.Kind} needs a higher feature level than the cluster has. "
+                    + "Upgrade all nodes, then run: schedctl cluster finalize."));
+            }
             else if (reason != ErrorReasons.LeaseNotOwned || job.EndedSession.Length == 0 || !_acks.TryPutOff(job))
             {
                 Remove(job);

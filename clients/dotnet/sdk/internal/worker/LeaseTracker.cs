@@ -336,10 +336,5 @@ internal sealed partial class LeaseTracker(
             + " replaced ({Lost} of at most {MaxLostSlots}). Pass the cancellation token to every call that can hang.")]
         public static partial void SlotReplaced(
             ILogger logger, string id, string type, TimeSpan grace, int lost, int maxLostSlots);
-
-        [LoggerMessage(5, LogLevel.Warning,
-            "Job '{Id}' reported a rate limit, but pauses require feature level {Level}. Rate-limited jobs are snoozed"
-            + " instead. Upgrade all nodes, then run: schedctl cluster finalize")]
-        public static partial void RateLimitSnoozed(ILogger logger, string id, int level);
     }
 }

@@ -186,7 +186,6 @@ internal sealed partial class WorkerLoop : IDisposable
                 break;
             case V1.ServerMessage.KindOneofCase.KeepAlive:
                 _session?.Acknowledge(message.KeepAlive.Sequence);
-                _leases.SetFeatureLevel(message.KeepAlive.FeatureLevel);
                 break;
             case V1.ServerMessage.KindOneofCase.Acked:
                 OnAckResult(message.Acked);
@@ -228,7 +227,6 @@ internal sealed partial class WorkerLoop : IDisposable
             _ = WatchExpiryAsync(_session);
         }
 
-        _leases.SetFeatureLevel(welcome.FeatureLevel);
         _leases.Lose(welcome.LostTokens);
         _backoff.Reset();
         _hintsInARow = 0;

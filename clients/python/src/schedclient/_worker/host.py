@@ -12,7 +12,6 @@ from .execution import Execution
 from .keep_alive import KeepAlive
 from .lease import Lease
 from .settings import WorkerSettings, log
-from .snooze_fallback import SnoozeFallback
 from .threads import DefaultExecutor, ThreadPool
 
 # An event loop that is unresponsive for this long is reported.
@@ -32,7 +31,6 @@ class HandlerHost:
         self.settings = settings
         self.keep_alive = keep_alive
         self.threads = ThreadPool()
-        self.snooze_fallback = SnoozeFallback()
         self.stopping = asyncio.Event()
         self.exhausted = asyncio.Event()
         self.lost: set[Execution] = set()

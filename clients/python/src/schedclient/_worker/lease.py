@@ -12,7 +12,6 @@ from .._models import Json, parse_seconds
 from .._transport import Transport, back_off
 from .context import JobContext, StopReason
 from .settings import WorkerSettings, log
-from .snooze_fallback import SnoozeFallback
 
 # The job was reassigned or has finished.
 LOST_REASONS = ("LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED")
@@ -150,7 +149,7 @@ class Lease:
     async def list_awaited(self) -> Json:
         return await self._call_for_handler("GET", "awaited")
 
-    async def acknowledge(self, ack: Json, stopping: asyncio.Event, fallback: SnoozeFallback) -> None:
+    async def acknowledge(self, ack: Json, stopping: asyncio.Event) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
         await self._send_output()
         if self.is_left_to_expire or self.is_suspended:
@@ -164,13 +163,11 @@ class Lease:
             except SchedError as error:
                 if error.reason == "ALREADY_ACKED":
                     return
-                if snooze := fallback.replace(ack, error):
-                    ack = snooze
-                    continue
                 log.warning("The ack for job %s was not accepted: %s", self.context.id, error)
                 if error.reason in LOST_REASONS or (stopping.is_set() and time.monotonic() > give_up_at):
                     return
-                if not is_replaced and (error.code == INVALID_ARGUMENT or error.reason == "MESSAGE_TOO_LARGE"):
+                is_unusable = error.reason in ("MESSAGE_TOO_LARGE", "FEATURE_NOT_ENABLED")
+                if not is_replaced and (error.code == INVALID_ARGUMENT or is_unusable):
                     ack, is_replaced = _without_content(ack, error), True
                     continue
             await back_off(5)

@@ -130,7 +130,7 @@ class QueuePoller:
                 # cluster counts as started.
                 async with self._poll_lock:
                     pass
-            await lease.acknowledge(ack, self._host.stopping, self._host.snooze_fallback)
+            await lease.acknowledge(ack, self._host.stopping)
         finally:
             maintenance.cancel()
             del self._leases[lease.name]
