@@ -20,6 +20,8 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 
     public JsonElement[] Specs { get; init; } = [];
 
+    public string Endpoint { get; init; } = "";
+
     public OutboxStep[] Steps { get; init; } = [];
 
     public Dictionary<string, string> Variables { get; init; } = [];
@@ -114,7 +116,8 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
             Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
         "submitWithEnvironment" => await SubmitWithEnvironmentAsync(request),
         "submitToOrderedQueue" => await SubmitToOrderedQueueAsync(request.Name, request.Job),
-        "submitSpecs" => await SubmitSpecsAsync(request.Specs),
+        "submitSpecs" => await SubmitSpecsAsync(client, request.Specs),
+        "submitSpecsTo" => await SubmitSpecsToAsync(request),
         "cancelById" => await DoneAsync(client.CancelAsync(request.Id, request.Force)),
         "transact" => await DoneAsync(Database.TransactAsync(request.Steps, request.Commits)),
         "countOutbox" => new { Rows = await Database.CountOutboxAsync() },
@@ -187,9 +190,20 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         return new { handle.Id };
     }
 
-    private async Task<object> SubmitSpecsAsync(JsonElement[] specs)
+    private static async Task<object> SubmitSpecsToAsync(Request request)
     {
-        var results = await client.SubmitManyAsync(
+        using var other = new SchedClient(new SchedClientOptions
+        {
+            Endpoints = [request.Endpoint],
+            Namespace = request.Name,
+            Timeout = TimeSpan.FromSeconds(15),
+        });
+        return await SubmitSpecsAsync(other, request.Specs);
+    }
+
+    private static async Task<object> SubmitSpecsAsync(SchedClient submitter, JsonElement[] specs)
+    {
+        var results = await submitter.SubmitManyAsync(
             [.. specs.Select(static spec => JobRequest.FromJson(spec.GetRawText()))]);
         return new
         {

@@ -163,6 +163,12 @@ function optionsOfSpec({ type, payload, ...spec }) {
 const resultsOf = (submitting) =>
   submitting.catch((error) => (error instanceof SubmitManyError ? error.results : Promise.reject(error)));
 
+async function submitSpecs(definition, specs) {
+  const payloads = specs.map((spec) => spec.payload);
+  const results = await resultsOf(definition.submitMany(payloads, (_, i) => optionsOfSpec(specs[i])));
+  return { results: results.map((each) => each.reason ?? (each.duplicate ? "duplicate" : "new")) };
+}
+
 async function submitInTurn(count) {
   for (let a = 0; a < count; a++) await definitions.add.submit({ a, b: 1 });
 }
@@ -178,11 +184,9 @@ const operations = {
     const results = await resultsOf(submitMany(jobs));
     return { results: results.map((each) => each.reason ?? each.id) };
   },
-  async submitSpecs({ specs }) {
-    const payloads = specs.map((spec) => spec.payload);
-    const results = await resultsOf(definitions.scripted.submitMany(payloads, (_, i) => optionsOfSpec(specs[i])));
-    return { results: results.map((each) => each.reason ?? (each.duplicate ? "duplicate" : "new")) };
-  },
+  submitSpecs: ({ specs }) => submitSpecs(definitions.scripted, specs),
+  submitSpecsTo: ({ endpoint, name, specs }) =>
+    submitSpecs(new Sched({ urls: [endpoint], namespace: name, timeout: "15s" }).job(specs[0].type), specs),
   submitWithEnvironment: async ({ id, variables, name }) => {
     Object.assign(process.env, variables);
     try {

@@ -218,9 +218,9 @@ def prepare_spec(spec):
     return sched.prepare(**spec | follow_ups)
 
 
-async def submit_specs(specs):
+async def submit_specs(client, specs):
     try:
-        results = await sched.submit_many(map(prepare_spec, specs))
+        results = await client.submit_many(map(prepare_spec, specs))
     except SubmitManyError as error:
         results = error.results
     return {"results": [each.reason if isinstance(each, SchedError) else KINDS[each.duplicate] for each in results]}
@@ -316,7 +316,9 @@ async def run(request):
         case {"op": "submitToOrderedQueue", "name": name, "job": job}:
             return await submit_to_ordered_queue(name, job)
         case {"op": "submitSpecs", "specs": specs}:
-            return await submit_specs(specs)
+            return await submit_specs(sched, specs)
+        case {"op": "submitSpecsTo", "endpoint": endpoint, "name": name, "specs": specs}:
+            return await submit_specs(AsyncSched(endpoint, namespace=name, timeout=15), specs)
         case {"op": "cancelById", "id": id, "force": force}:
             await sched.handle(id).cancel(force=force)
         case _:

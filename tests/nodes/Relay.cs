@@ -32,6 +32,12 @@ internal sealed class Relay : IDisposable
         _ = AcceptAsync();
     }
 
+    /// <summary>The address on which the relay listens.</summary>
+    public EndPoint Address => _listener.LocalEndpoint;
+
+    /// <summary>If set, a connection is dropped instead of passing on a chunk with these bytes to the node.</summary>
+    public byte[]? CutAt { get; init; }
+
     /// <summary>The node that receives new connections.</summary>
     public IPEndPoint Node { get; set; }
 
@@ -114,6 +120,11 @@ internal sealed class Relay : IDisposable
         var buffer = new byte[BufferBytes];
         while (await from.ReadAsync(buffer, _stopping.Token) is > 0 and var read)
         {
+            if (isToNode && CutAt is not null && buffer.AsSpan(0, read).IndexOf(CutAt) >= 0)
+            {
+                return;
+            }
+
             while (IsBlocked(port))
             {
                 await Task.Delay(BlockedInterval, Time, _stopping.Token);

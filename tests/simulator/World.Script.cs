@@ -13,7 +13,7 @@ internal sealed partial class World
     /// Runs a script on virtual time, with the real SDK and real nodes but no random faults. The history checker is
     /// off, because it does not track the script's jobs. Rethrows exceptions from the script or any simulated process.
     /// </summary>
-    public static void Play(Func<ScriptContext, Task> script)
+    public static void Play(Func<ScriptContext, Task> script, bool startsAtInitialLevel = false)
     {
         var options = new Plan.Options
         {
@@ -28,6 +28,7 @@ internal sealed partial class World
             LostPerMille = 0,
             ReadFailuresPerMille = 0,
             CheckpointEvery = int.MaxValue,
+            StartsAtInitialLevel = startsAtInitialLevel,
         };
         var plan = new Plan.Case("script", options, [], []);
         if (Simulation.Run(NewWorld).Fault is { } fault)

@@ -63,7 +63,7 @@ export class JobDefinition<Payload, Result> {
    *
    * The jobs are sent in order, in requests of up to 1,000 jobs, and the client's `timeout` applies to each request.
    * After a transient error, a quota or limit, or an unknown outcome, the call stops: the unsent jobs fail with the
-   * same error, so that resubmitting the failed jobs keeps the order. The dependents of a rejected job are rejected too.
+   * same error, so that resubmitting the failed jobs keeps the order. A rejected job's dependents are rejected too.
    *
    * @throws {SubmitManyError} Some jobs were rejected. The error has the outcome of each job.
    */
