@@ -23,6 +23,9 @@ public sealed class InMemoryJobStore : IJobStore
     /// <summary>Number of job blocks stored.</summary>
     public int Blocks { get; private set; }
 
+    /// <summary>Number of job records that were requested.</summary>
+    public long JobReads { get; private set; }
+
     /// <summary>The full pages of the outcome history.</summary>
     public List<OutcomePage> Pages { get; } = [];
 
@@ -73,6 +76,7 @@ public sealed class InMemoryJobStore : IJobStore
             throw new ModelMismatchException($"A record is read twice: [{string.Join(", ", seqs.ToArray())}].");
         }
 
+        JobReads += seqs.Length;
         _tables.ReadJobs(seqs, found);
     }
 

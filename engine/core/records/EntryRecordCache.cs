@@ -17,7 +17,8 @@ internal sealed class EntryRecordCache(IJobStore store)
     private readonly RecordCacheTable<OutcomeRecord> _cachedOutcomes = new();
     private readonly RecordCacheTable<AttemptRecord> _cachedAttempts = new();
     private readonly List<NameKey> _requestedNameKeys = [];
-    private readonly List<long> _requestedSeqs = [];
+    private readonly List<long> _requestedJobSeqs = [];
+    private readonly List<long> _requestedOutcomeSeqs = [];
     private readonly List<FencingToken> _requestedAttemptTokens = [];
     private NameRecord[] _nameBuffer = [];
     private JobRecord[] _jobBuffer = [];
@@ -36,7 +37,8 @@ internal sealed class EntryRecordCache(IJobStore store)
         _cachedOutcomes.Clear();
         _cachedAttempts.Clear();
         _requestedNameKeys.Clear();
-        _requestedSeqs.Clear();
+        _requestedJobSeqs.Clear();
+        _requestedOutcomeSeqs.Clear();
         _requestedAttemptTokens.Clear();
         _writtenSuccesses.Clear();
         _writtenBlocks.Clear();
@@ -44,7 +46,14 @@ internal sealed class EntryRecordCache(IJobStore store)
 
     public void RequestName(NameKey key) => _requestedNameKeys.Add(key);
 
-    public void RequestRun(long seq) => _requestedSeqs.Add(seq);
+    /// <summary>Requests a run's outcome and its job record, which contains the payload.</summary>
+    public void RequestRun(long seq)
+    {
+        _requestedJobSeqs.Add(seq);
+        RequestOutcome(seq);
+    }
+
+    public void RequestOutcome(long seq) => _requestedOutcomeSeqs.Add(seq);
 
     public void RequestAttempt(FencingToken token) => _requestedAttemptTokens.Add(token);
 
@@ -60,10 +69,16 @@ internal sealed class EntryRecordCache(IJobStore store)
             _requestedNameKeys.Clear();
         }
 
-        if (_requestedSeqs.Count > 0)
+        if (_requestedJobSeqs.Count > 0)
         {
-            FetchRuns();
-            _requestedSeqs.Clear();
+            FetchJobs();
+            _requestedJobSeqs.Clear();
+        }
+
+        if (_requestedOutcomeSeqs.Count > 0)
+        {
+            FetchOutcomes();
+            _requestedOutcomeSeqs.Clear();
         }
 
         if (_requestedAttemptTokens.Count > 0)
@@ -183,30 +198,36 @@ internal sealed class EntryRecordCache(IJobStore store)
             if (found[i].JobSeq != 0)
             {
                 _cachedNames.Set(ToCacheKey(_requestedNameKeys[i]), in found[i]);
-                _requestedSeqs.Add(found[i].JobSeq);
+                RequestRun(found[i].JobSeq);
             }
         }
 
         found.Clear();
     }
 
-    private void FetchRuns()
+    private void FetchJobs()
     {
-        // Deduplicate first: a request may list the same job a thousand times, and its record can be large.
-        _requestedSeqs.Sort();
-        var seqs = CollectionsMarshal.AsSpan(_requestedSeqs);
-        seqs = seqs[..Deduplicate(seqs)];
+        var seqs = Deduplicate(_requestedJobSeqs);
         var jobs = EnsureBuffer(ref _jobBuffer, seqs.Length);
         store.ReadJobs(seqs, jobs);
+        for (var i = 0; i < seqs.Length; i++)
+        {
+            _cachedJobs.Set((UInt128)(ulong)seqs[i], in jobs[i]);
+        }
+
+        jobs.Clear();
+    }
+
+    private void FetchOutcomes()
+    {
+        var seqs = Deduplicate(_requestedOutcomeSeqs);
         var outcomes = EnsureBuffer(ref _outcomeBuffer, seqs.Length);
         store.ReadOutcomes(seqs, outcomes);
         for (var i = 0; i < seqs.Length; i++)
         {
-            _cachedJobs.Set((UInt128)(ulong)seqs[i], in jobs[i]);
             _cachedOutcomes.Set((UInt128)(ulong)seqs[i], in outcomes[i]);
         }
 
-        jobs.Clear();
         outcomes.Clear();
     }
 
@@ -223,9 +244,11 @@ internal sealed class EntryRecordCache(IJobStore store)
         attempts.Clear();
     }
 
-    /// <summary>Deduplicates a sorted list in place. Returns the number of distinct values.</summary>
-    private static int Deduplicate(Span<long> sorted)
+    // Sorts and deduplicates in place. A request may list the same job a thousand times, and its record can be large.
+    private static Span<long> Deduplicate(List<long> seqs)
     {
+        seqs.Sort();
+        var sorted = CollectionsMarshal.AsSpan(seqs);
         var count = 0;
         foreach (var number in sorted)
         {
@@ -235,7 +258,7 @@ internal sealed class EntryRecordCache(IJobStore store)
             }
         }
 
-        return count;
+        return sorted[..count];
     }
 
     // Resizes the buffer if needed. The caller must clear it after use.

@@ -143,11 +143,12 @@ internal sealed partial class RunLookup
         }
     }
 
+    // A worker can name any run here, also one of another namespace, so this must not read the run's payload.
     private void RequestOutcome(long seq)
     {
         if (seq is > 0 and <= Ticket.MaxSeq && !runs.LiveSeqs[seq])
         {
-            reads.RequestRun(seq);
+            reads.RequestOutcome(seq);
         }
     }
 

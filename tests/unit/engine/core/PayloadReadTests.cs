@@ -1,0 +1,52 @@
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>
+/// Commands that need only a job's state do not read its payload. Every node holds an entry's records in memory, and
+/// again after each restart, so one message that names thousands of large jobs could keep a cluster down.
+/// </summary>
+public sealed class PayloadReadTests : IDisposable
+{
+    private readonly NearLimitEngine _cluster = new();
+    private readonly long _finished;
+
+    public PayloadReadTests()
+    {
+        _cluster.Apply(new OpenSession(new SessionId(7, 7), "default", ["q"], 15_000, "worker"));
+        _finished = _cluster.Submit(1, new NewJob()).Items[0].RunSeq;
+        _cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(_finished))], Force: false));
+    }
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Theory]
+    [InlineData(AckType.Success)]
+    [InlineData(AckType.Retry)]
+    public void An_ack_of_a_finished_job_reads_no_job_record(AckType type) => Assert.Equal(
+        (ResultCode.LeaseLost, 0),
+        Apply(new AckRuns(1, default, 0, default, [new AckItem(_finished, new FencingToken(9), type, default)])));
+
+    [Fact]
+    public void A_release_of_a_finished_job_reads_no_job_record() => Assert.Equal(
+        (ResultCode.LeaseLost, 0), Apply(new ReleaseRuns(1, [new RunRef(_finished, new FencingToken(9))])));
+
+    [Fact]
+    public void A_dependent_of_a_finished_job_reads_no_job_record()
+    {
+        var dependent = new NewJob
+        {
+            Spec = new JobSpec { After = "a"u8.ToArray() },
+            Parents = new Parents([new WaitTarget(_finished, IsBatch: false)], WaitKind.WaitOnFailure),
+        };
+
+        Assert.Equal((ResultCode.Done, 0), Apply(new SubmitJobs("default", ["q"], [dependent])));
+    }
+
+    private (ResultCode Code, long JobReads) Apply(Command command)
+    {
+        var before = _cluster.Store.JobReads;
+        return (_cluster.Apply(command).Items[0].Code, _cluster.Store.JobReads - before);
+    }
+}
