@@ -166,13 +166,14 @@ internal sealed partial class JobEndpoint
             part.ForEach(i => specs[i] = resolver.Resolve(jobs[i], specs[i], submission.FindRejectedParent(i)));
         }
 
-        if (part.Count == 0 || (limitError is null && !_jobLookup.MayRejectSubmits))
+        var capacityError = (submission.CapacityError ??= _jobLookup.SubmitRejectionError) ?? limitError;
+        if (part.Count == 0 || (capacityError is null && !_jobLookup.MayRejectSubmits))
         {
             return part;
         }
 
         var rejections = await _jobLookup.GetSubmitRejectionsAsync(
-            submission.Namespace, submission.GetSpecs(part), token, limitError);
+            submission.Namespace, submission.GetSpecs(part), capacityError, token);
         var isWholeRequest = limitError is null && rejections.Count(static each => each is not null) == jobs.Count;
         ThrowIf(isWholeRequest ? rejections[0] : null);
         foreach (var (i, rejection) in part.Zip(rejections).Where(static each => each.Second is not null))

@@ -22,13 +22,15 @@ internal sealed class JobLookup(Replica node)
     private readonly JobOriginReader _originReader = new(node);
     private readonly WaitReader _waitReader = new(node);
 
-    /// <summary>False if <see cref="GetSubmitRejectionsAsync"/> would accept any job, unless given a limit.</summary>
+    /// <summary>False if <see cref="GetSubmitRejectionsAsync"/> has no reason to reject a job now.</summary>
     public bool MayRejectSubmits =>
         node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt || SubmitRejectionError is not null;
 
-    // The error to return for new submissions; null if they are accepted. A development node that is inspecting a
-    // backup rejects submissions, because its data directory is temporary.
-    private ApiError? SubmitRejectionError =>
+    /// <summary>
+    /// The error to return for new submissions; null if they are accepted. A development node that is inspecting a
+    /// backup rejects submissions, because its data directory is temporary.
+    /// </summary>
+    public ApiError? SubmitRejectionError =>
         node.Settings.IsDev && node.Host.Read(static engine => engine.IsPaused)
             ? ApiErrors.CannotResumeDevRestore()
             : node.NewWorkRejection;
@@ -147,8 +149,12 @@ internal sealed class JobLookup(Replica node)
     /// Returns an error for each job that must be rejected, and null for the others. A job that already exists is not
     /// rejected for lack of capacity, because a retried submission must get the original response.
     /// </summary>
+    /// <param name="ns">The jobs' namespace.</param>
+    /// <param name="jobs">The jobs.</param>
+    /// <param name="capacityError">The error for jobs that do not exist yet; null if there is capacity.</param>
+    /// <param name="token">Cancels the reads.</param>
     public async Task<ApiError?[]> GetSubmitRejectionsAsync(
-        string ns, IReadOnlyList<NewJob> jobs, CancellationToken token, ApiError? limitError = null)
+        string ns, IReadOnlyList<NewJob> jobs, ApiError? capacityError, CancellationToken token)
     {
         var rejections = new ApiError?[jobs.Count];
         if (node.Runtime.FailedRequestHashes() is { Count: > 0 } failed)
@@ -166,7 +172,7 @@ internal sealed class JobLookup(Replica node)
             rejections[i] ??= await CheckForCorruptionAsync(ns, jobs[i]);
         }
 
-        if ((SubmitRejectionError ?? limitError) is not { } rejection)
+        if (capacityError is null)
         {
             return rejections;
         }
@@ -175,7 +181,7 @@ internal sealed class JobLookup(Replica node)
         var (number, hashKey) = FindNamespace(ns);
         for (var i = 0; i < rejections.Length; i++)
         {
-            rejections[i] ??= await IsDuplicateSubmitAsync(number, hashKey, jobs[i]) ? null : rejection;
+            rejections[i] ??= await IsDuplicateSubmitAsync(number, hashKey, jobs[i]) ? null : capacityError;
         }
 
         return rejections;

@@ -37,6 +37,12 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
 
     public Restrictions Restrictions { get; set; }
 
+    /// <summary>
+    /// Set once a part has found the cluster full, for example its disk. It also applies to all later parts, whose jobs
+    /// would otherwise overtake the rejected jobs if space were freed in between.
+    /// </summary>
+    public ApiError? CapacityError { get; set; }
+
     public bool IsExpensiveToValidate => jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield;
 
     // Complete only after the validation.

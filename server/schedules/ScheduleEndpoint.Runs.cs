@@ -40,7 +40,8 @@ internal sealed partial class ScheduleEndpoint
                 ? revision.Spec
                 : OverridePayload(revision.Spec, payload, Caller.FromContext(context), ns),
         };
-        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(ns, [job], context.CancellationToken))[0]);
+        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(
+            ns, [job], _jobLookup.SubmitRejectionError, context.CancellationToken))[0]);
         var applied = await node.Runtime.ProposeAsync(
             Caller.FromContext(context).DisplayName, new SubmitJobs(ns, [queue], [job])
             {

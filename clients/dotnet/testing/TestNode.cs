@@ -149,6 +149,8 @@ internal sealed class TestNode : IAsyncDisposable
 
     public MemoryLog Log => _log;
 
+    public NodeAlerts Alerts => _status.Alerts;
+
     /// <summary>Commits a command without the validation of an RPC.</summary>
     public Task ProposeAsync(Command command) =>
         _node.Scheduler.RunAsync(() => _node.Runtime.ProposeAsync(Name, command));
