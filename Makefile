@@ -15,7 +15,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
 .DEFAULT_GOAL := help
 .PHONY: help programs build verify bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
-  test-kubernetes test-gray test-guarantees soak soak-check check check-format sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
+  test-kubernetes test-gray test-guarantees soak soak-check check check-format check-benchmarks sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
   bench-dashboard bench-keys bench-sustained bench-clients test-python test-node node-client packages docs docs-reference format public-api \
   record-release sdk restore
 
@@ -82,7 +82,7 @@ docs-reference: build
 test: build ## Run the quick tests. Needs only the .NET SDK.
 	@tests/run quick
 
-# BASE defaults to the commit at which this branch left its upstream, or to HEAD if it has none.
+# BASE defaults to the commit at which this branch left origin/main, or main.
 verify: sdk ## Run the checks that the changes since BASE affect.
 	@.ci/verify $(BASE)
 
@@ -111,8 +111,11 @@ node-client: clients/node/node_modules/.package-lock.json
 clients/node/node_modules/.package-lock.json: clients/node/package-lock.json
 	@npm ci --prefix clients/node --ignore-scripts --no-audit --no-fund --loglevel error >/dev/null
 
-check: ANALYZE := all
-check: build check-format ## Run the analyzers and verify the formatting.
+check: ## Run the analyzers and verify the formatting.
+	@$(MAKE) --no-print-directory build check-format check-benchmarks ANALYZE=all BUILT=
+
+# Run each microbenchmark once.
+check-benchmarks: build
 	@$(OUTPUT)/Bench/release/Bench --job Dry --inProcess --filter '*' --artifacts artifacts/bench \
 	  >artifacts/bench.log 2>&1 || { cat artifacts/bench.log; exit 1; }
 	@echo "Benchmarks that ran: $$(sed -n 's/^Global.*executed benchmarks: //p' artifacts/bench.log)."

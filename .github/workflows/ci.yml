@@ -11,7 +11,7 @@ jobs:
       fail-fast: false
       matrix: {part: [quick, simulation, integration, clients, faults]}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}

@@ -4,7 +4,6 @@ using Sched.JepsenStyle;
 using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Durability;
 using Sched.Sdk;
-using Sched.Tests.Nodes;
 
 namespace Sched.ClusterBench;
 

@@ -1,5 +1,4 @@
 using Sched.Sdk;
-using Sched.Tests.Nodes;
 using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;

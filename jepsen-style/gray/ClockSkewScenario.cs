@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Sched.JepsenStyle.Durability;
 using Sched.Sdk;
-using Sched.Tests.Nodes;
 using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;

@@ -53,5 +53,5 @@ public sealed class OneNodeTests : ICollectionFixture<OneNode>;
 /// <summary>
 /// The tests of HTTP workers and pings share a second <see cref="OneNode"/>, because their sessions outlast the tests.
 /// </summary>
-[CollectionDefinition(nameof(HttpProtocolTests))]
-public sealed class HttpProtocolTests : ICollectionFixture<OneNode>;
+[CollectionDefinition(nameof(HttpWorkerNode))]
+public sealed class HttpWorkerNode : ICollectionFixture<OneNode>;

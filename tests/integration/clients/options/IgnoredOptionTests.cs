@@ -2,7 +2,6 @@ extern alias cli;
 
 using cli::Sched.Cli.Workers;
 using Sched.Hosting;
-using Sched.Tests.Integration.Programs;
 using Xunit;
 
 namespace Sched.Tests.Integration.Options;

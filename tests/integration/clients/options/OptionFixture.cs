@@ -11,7 +11,6 @@ using Microsoft.Extensions.Hosting;
 using Sched.Hosting;
 using Sched.Sdk;
 using Sched.Tests.Integration.Http;
-using Sched.Tests.Integration.Programs;
 using Sched.Tests.Integration.Raft;
 using Xunit;
 

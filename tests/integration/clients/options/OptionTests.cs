@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sched.Sdk;
-using Sched.Tests.Integration.Programs;
 using Sched.Wire.Api.Json;
 using Xunit;
 

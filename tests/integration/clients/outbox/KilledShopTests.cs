@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Data.Sqlite;
-using Sched.Tests.Integration.Programs;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Integration.Store;
 using Sched.Tests.Nodes;

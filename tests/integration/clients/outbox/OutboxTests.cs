@@ -13,7 +13,6 @@ using MySqlConnector;
 using Npgsql;
 using Sched.Hosting;
 using Sched.Sdk;
-using Sched.Tests.Integration.Programs;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Integration.Store;
 using Sched.Tests.Nodes;

@@ -1,4 +1,3 @@
-using Sched.Tests.Integration.Programs;
 using Xunit;
 
 namespace Sched.Tests.Integration.Notifications;

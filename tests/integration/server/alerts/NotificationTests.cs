@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Sched.Sdk;
-using Sched.Tests.Integration.Programs;
 using Sched.Tests.Integration.Raft;
 using Xunit;
 

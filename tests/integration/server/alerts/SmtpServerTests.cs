@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Sched.Sdk;
-using Sched.Tests.Integration.Programs;
 using Xunit;
 
 namespace Sched.Tests.Integration.Notifications;

@@ -5,8 +5,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Access;
 
 /// <summary>
-/// A test class's own namespace, on the <see cref="AuthCluster"/> of its collection. A class that changes or reads
-/// more than its namespace, such as the list of tokens, needs a cluster of its own.
+/// A test class's own namespace, on the <see cref="AuthCluster"/> of its collection. A class that stops nodes, or
+/// depends on all of the cluster's tokens or limits, needs a cluster of its own.
 /// </summary>
 public sealed class AuthNamespace(AuthCluster cluster) : IAsyncLifetime
 {

@@ -8,7 +8,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Jobs that call a URL.</summary>
-[Collection(nameof(HttpProtocolTests))]
+[Collection(nameof(HttpWorkerNode))]
 public sealed class CallTests(OneNode node) : IDisposable
 {
     private const string Key = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz";

@@ -7,7 +7,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Workers that poll over plain HTTP, and misbehaving clients.</summary>
-[Collection(nameof(HttpProtocolTests))]
+[Collection(nameof(HttpWorkerNode))]
 public sealed class HttpWorkerTests(OneNode node) : IDisposable
 {
     private readonly PlainHttp _http = new(node.Http);

@@ -10,7 +10,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Long chains of follow-ups, through gRPC, HTTP and the SDK.</summary>
-[Collection(nameof(HttpProtocolTests))]
+[Collection(nameof(HttpWorkerNode))]
 public sealed class NestingTests(OneNode node)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

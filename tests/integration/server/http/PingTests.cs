@@ -6,7 +6,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Http;
 
 /// <summary>Schedules whose job runs externally and reports its result to a ping URL.</summary>
-[Collection(nameof(HttpProtocolTests))]
+[Collection(nameof(HttpWorkerNode))]
 public sealed partial class PingTests(OneNode node) : IDisposable
 {
     private readonly HttpClient _http = new();

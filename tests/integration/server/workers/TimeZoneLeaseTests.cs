@@ -6,7 +6,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>Workers receive a run's scheduled fire time in the schedule's time zone.</summary>
-[Collection(nameof(HttpProtocolTests))]
+[Collection(nameof(HttpWorkerNode))]
 public sealed class TimeZoneLeaseTests(OneNode node)
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
