@@ -78,6 +78,7 @@ internal sealed partial class JobEndpoint
         using var reservation = resolver is null ? null : node.ResumeLimiter.Reserve(
             submission.Namespace, referring.Sum(CountReferences), CountNewSavedStates(referring));
         var expensiveCall = resolver is not null && TargetResolver.IsExpensive(referring) ? context : null;
+        var hasProposed = false;
         for (int start = 0, end; start < submission.Jobs.Count; start = end)
         {
             end = submission.FindEndOfPart(start);
@@ -87,9 +88,10 @@ internal sealed partial class JobEndpoint
                 part = await RunStepAsync(
                     expensiveCall, () => AdmitAsync(submission, part, resolver, reservation?.Rejection, token));
                 await ProposePartAsync(submission, part, resolver);
+                hasProposed |= part.Count > 0;
             }
             catch (Exception error) when (
-                start > 0 && error is NotLeaderException or OverloadedException or RpcException)
+                hasProposed && error is NotLeaderException or OverloadedException or RpcException)
             {
                 // These errors would imply that no job was submitted.
                 throw new CommitUnknownException();

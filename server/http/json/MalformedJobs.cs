@@ -81,7 +81,7 @@ internal sealed class MalformedJobs
 
                 fieldErrors += error.All.Count;
                 var json = JsonMarshal.GetRawUtf8Value(job);
-                if (fieldErrors > MaxFieldErrors || IsIdUnreadable(error, path)
+                if (fieldErrors > MaxFieldErrors || IsIdUnreadable(job, parsed)
                     || !body.Span.Overlaps(json, out var offset))
                 {
                     return null;
@@ -116,6 +116,10 @@ internal sealed class MalformedJobs
     }
 
     // Without its full ID, the job's dependents cannot be found. Also true if the job is not an object.
-    private static bool IsIdUnreadable(JsonFieldException error, string path) =>
-        error.All.Any(each => each.Path == path || each.Path == $"{path}.id" || each.Path == $"{path}.batch");
+    private static bool IsIdUnreadable(JsonElement job, JobSpec parsed) =>
+        job.ValueKind != JsonValueKind.Object || IsUnread(job, "id", parsed.Id) || IsUnread(job, "batch", parsed.Batch);
+
+    // The field is malformed, or the reader gave up before it because of too many errors.
+    private static bool IsUnread(JsonElement job, string field, string parsed) =>
+        parsed.Length == 0 && job.TryGetProperty(field, out var value) && value.GetRawText() is not ("null" or "\"\"");
 }

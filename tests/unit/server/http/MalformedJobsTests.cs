@@ -49,6 +49,14 @@ public sealed class MalformedJobsTests
         Assert.Equal(new JobSpec { Id = "p", Batch = "b" }, request.Jobs[0]);
     }
 
+    [Fact]
+    public void The_whole_request_fails_if_too_many_errors_hide_the_ID_of_a_job()
+    {
+        var unknown = string.Concat(Enumerable.Range(0, 100).Select(static i => $"'unknown{i}': 1, "));
+
+        Assert.Throws<JsonFieldException>(() => CreateRequest("{'jobs': [{" + unknown + "'id': 'p'}, {}]}"));
+    }
+
     private SubmitJobsRequest CreateRequest(string json) => (SubmitJobsRequest)_malformedJobs.CreateRequest(
         HttpRoute.AllRoutes.Single(static route => route.PathTemplate == "/v1/jobs:submit"),
         new Dictionary<string, string>(StringComparer.Ordinal),

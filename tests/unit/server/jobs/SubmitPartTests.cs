@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sched.Server.Health;
 using Sched.Server.Requests;
@@ -7,16 +8,15 @@ using Xunit;
 
 namespace Sched.Tests.Server;
 
-/// <summary>Submissions to a cluster that is out of capacity.</summary>
-public sealed class SubmitCapacityTests
+/// <summary>Requests with dependents, which the leader proposes in several parts.</summary>
+public sealed class SubmitPartTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_job_does_not_overtake_a_rejected_job_if_the_disk_is_freed_during_the_request()
     {
-        await using var node = new TestNode(
-            new TestClock(new DateTimeOffset(2026, 3, 24, 20, 0, 0, TimeSpan.Zero)), NullLoggerFactory.Instance);
+        await using var node = NewNode();
         var jobs = new JobService.JobServiceClient(node.Connect());
         var parent = new JobSpec { Id = "parent", Type = "t" };
         await node.WhenAsync(static engine => engine.IsBootstrapped);
@@ -44,4 +44,20 @@ public sealed class SubmitCapacityTests
             [null, "DISK_FULL", "DISK_FULL", "DISK_FULL"],
             response.Results.Select(static result => result.Error?.Reason));
     }
+
+    [Fact]
+    public async Task An_error_keeps_its_code_if_no_earlier_part_was_proposed()
+    {
+        await using var node = NewNode();
+        await node.WhenAsync(static engine => engine.IsBootstrapped);
+        JobSpec[] jobs = [new() { Id = "invalid" }, new() { Type = "t", After = new() { Jobs = { "invalid" } } }];
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => new JobService.JobServiceClient(node.Connect())
+            .SubmitJobsAsync(new() { Namespace = "missing", Jobs = { jobs } }, cancellationToken: Stop).ResponseAsync);
+
+        Assert.Equal(StatusCode.NotFound, error.StatusCode);
+    }
+
+    private static TestNode NewNode() => new(
+        new TestClock(new DateTimeOffset(2026, 3, 24, 20, 0, 0, TimeSpan.Zero)), NullLoggerFactory.Instance);
 }
