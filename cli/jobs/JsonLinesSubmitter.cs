@@ -37,6 +37,9 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     // The line of the first job that can be resubmitted. As in the SDK, it stops the call: no further round is sent.
     private int? _resumeLine;
 
+    // Jobs after that line that were accepted in the same round.
+    private int _acceptedAfterStop;
+
     // The line of the first job that was rejected for any reason, or whose outcome is unknown.
     private int? _firstFailedLine;
 
@@ -203,6 +206,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         var isSkipped = job.IsExisting || job.Superseded;
         _skipped += isSkipped ? 1 : 0;
         _taken += isSkipped ? 0 : 1;
+        _acceptedAfterStop += _resumeLine is null ? 0 : 1;
         _duplicates += !isSkipped && job.IsDuplicate ? 1 : 0;
         if (recovery is null && commandContext.Printer.IsJson)
         {
@@ -291,6 +295,20 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
                 : "A rejected job can be submitted again, and later jobs must not overtake it.";
             error.WriteLine(
                 $"Stopped early. {cause} Continue from line {_resumeLine}: resubmitting lines with an ID is safe.");
+        }
+
+        if (_acceptedAfterStop > 0)
+        {
+            error.WriteLine(
+                $"Accepted after line {_resumeLine}: {Count(_acceptedAfterStop, "job")}. Remove those that have no ID "
+                + "before you continue, or they will run twice.");
+        }
+
+        if (_firstFailedLine < _resumeLine)
+        {
+            error.WriteLine(
+                $"Earlier lines were rejected too, starting with line {_firstFailedLine}. Fix and submit them first if "
+                + "later lines depend on them.");
         }
     }
 

@@ -28,8 +28,11 @@ const RESUBMITTABLE = [2, 4, 8, 13];
 interface Submission {
   spec: WireJobSpec;
   json: string;
-  /** The `submitMany` call of the job, with the IDs of its failed jobs, and the error that has stopped that call. */
-  call?: { failedIds: Set<string>; failure?: unknown };
+  /**
+   * The `submitMany` call of the job: for each job that was not created, the error that its dependents get, and the
+   * error that has stopped the call.
+   */
+  call?: { parentErrors: Map<string, unknown>; failure?: unknown };
   deadline: Deadline;
   failures: number;
   /** The cluster's transient rejection of the job, while the job waits for its retry. */
@@ -65,7 +68,7 @@ export class Submitter {
     const queue: Submission[] = [];
 
     // A job does not time out while it waits for its request.
-    const shared = { deadline: Deadline.forRetries(Infinity), call: { failedIds: new Set<string>() } };
+    const shared = { deadline: Deadline.forRetries(Infinity), call: { parentErrors: new Map<string, unknown>() } };
     const responses = specs.map((spec) => this.#enqueue(spec, queue, shared));
     void this.#sendInOrder(queue);
     return responses;
@@ -197,13 +200,23 @@ function latestDeadline(submissions: Submission[]): Deadline {
 // If the caller may submit the job again, the error also stops its `submitMany` call. Later jobs would overtake the
 // job, and an unreachable cluster would cost one timeout per request.
 function fail(submission: Submission, error: unknown): void {
-  const { spec, call, reject } = submission;
+  const { call, reject } = submission;
   submission.isSettled = true;
-
-  // The `id` of a child is only its name.
-  if (spec.parent_lease === undefined) call?.failedIds.add(spec.batch ? `${spec.batch}/${spec.id}` : `${spec.id}`);
+  failDependents(submission, canResubmit(error) ? error : undefined);
   if (call && canResubmit(error)) call.failure ??= error;
   reject(error);
+}
+
+// In a request without this job, the cluster would let an older job with the same ID take its place as a parent.
+function failDependents({ spec, call }: Submission, error?: unknown): void {
+  // The `id` of a child is only its name.
+  if (!call || spec.parent_lease !== undefined) return;
+  const id = spec.batch ? `${spec.batch}/${spec.id}` : `${spec.id}`;
+  const message = `Cannot wait for job '${id}', because it was rejected earlier in this call. Fix that job first.`;
+  call.parentErrors.set(
+    id,
+    error ?? new SchedError({ code: NOT_FOUND, message, reason: "JOB_NOT_FOUND", metadata: { id } }),
+  );
 }
 
 function canResubmit(error: unknown): boolean {
@@ -213,18 +226,12 @@ function canResubmit(error: unknown): boolean {
 
 // Fails a job that has no time left for its retry, whose call has stopped, or whose parent has failed.
 function maySend(submission: Submission): boolean {
-  const { call, rejection, deadline } = submission;
-  const error = deadline.allowsRetry && !call?.failure ? parentError(submission) : (rejection ?? call?.failure);
+  const { spec, call, rejection, deadline } = submission;
+  const parentError = spec.after?.jobs?.map((parent) => call?.parentErrors.get(parent)).find(Boolean);
+  const isStopped = !deadline.allowsRetry || call?.failure;
+  const error = parentError ?? (isStopped ? (rejection ?? call?.failure) : undefined);
   if (error) fail(submission, error);
   return !submission.isSettled;
-}
-
-// In a request without the failed parent, the cluster would let an older job with the same ID take its place.
-function parentError({ spec, call }: Submission): SchedError | undefined {
-  const id = spec.after?.jobs?.find((parent) => call?.failedIds.has(parent));
-  if (id === undefined) return undefined;
-  const message = `Cannot wait for job '${id}', because it was rejected earlier in this call. Fix that job first.`;
-  return new SchedError({ code: NOT_FOUND, message, reason: "JOB_NOT_FOUND", metadata: { id } });
 }
 
 // A UUIDv7 starts with a timestamp, which allows searching for jobs by ID prefix.

@@ -132,6 +132,23 @@ async def test_submit_many_rejects_the_dependents_of_a_rejected_job(
     assert [each.reason for each in error.value.results] == ["JOB_ID_REUSED", "JOB_NOT_FOUND", "JOB_NOT_FOUND"]
 
 
+@pytest.mark.parametrize("jobs_per_request", [1, 2])
+async def test_submit_many_rejects_the_dependent_of_a_superseded_job(
+    sched: AsyncSched, name: str, jobs_per_request: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_submitter, "MAX_JOBS_PER_REQUEST", jobs_per_request)
+    await sched.submit("t", "new", id=name, queue=name, unique={"key": name, "on_conflict": "LATEST", "version": 5})
+    jobs = [
+        sched.prepare("t", "old", id=name, queue=name, unique={"key": name, "on_conflict": "LATEST", "version": 3}),
+        sched.prepare("t", after=[name]),
+    ]
+
+    with pytest.raises(SubmitManyError) as error:
+        await sched.submit_many(jobs)
+
+    assert [getattr(each, "reason", None) for each in error.value.results] == [None, "JOB_NOT_FOUND"]
+
+
 async def test_a_submission_whose_response_is_lost_creates_one_job(proxy: Proxy, name: str) -> None:
     sched = AsyncSched(proxy.url)
     proxy.once("lose response", lambda _: True)

@@ -67,14 +67,16 @@ class _Call:
 
     def __init__(self) -> None:
         self._stop_error: SchedError | None = None
-        self._failed_ids: set[str | None] = set()
+
+        # For each job that was not created, the error that its dependents get.
+        self._parent_errors: dict[str | None, SchedError] = {}
 
     async def send(
         self, jobs: Sequence[_Submission], send: Callable[[Sequence[_Submission]], Awaitable[list[Outcome]]]
     ) -> list[Outcome]:
         outcomes: dict[int, Outcome] = {}
         for i, job in enumerate(jobs):
-            if error := self._stop_error or self.find_parent_error(job):
+            if error := self.find_parent_error(job) or self._stop_error:
                 outcomes[i] = self.record(job, error)
         if sent := [i for i in range(len(jobs)) if i not in outcomes]:
             for i, outcome in zip(sent, await send([jobs[i] for i in sent]), strict=True):
@@ -82,18 +84,21 @@ class _Call:
         return [outcomes[i] for i in range(len(jobs))]
 
     def record(self, job: _Submission, outcome: Outcome) -> Outcome:
-        if job.links and isinstance(outcome, SchedError):
-            self._failed_ids.add(job.links.id)
-            self._stop_error = self._stop_error or (outcome if _can_resubmit(outcome) else None)
+        if job.links is None:
+            return outcome
+        job_id = job.links.id
+        if isinstance(outcome, SchedError) and _can_resubmit(outcome):
+            self._stop_error = self._stop_error or outcome
+            self._parent_errors[job_id] = outcome
+        elif isinstance(outcome, SchedError) or outcome.get("superseded"):
+            message = f"Cannot wait for job '{job_id}', because it was rejected earlier in this call. Fix it first."
+            self._parent_errors[job_id] = SchedError(message, "JOB_NOT_FOUND", {"id": f"{job_id}"}, NOT_FOUND)
         return outcome
 
     def find_parent_error(self, job: _Submission) -> SchedError | None:
         """In a request without the failed parent, the cluster would let an older job with its ID take its place."""
-        for parent in job.links.parents if job.links else ():
-            if parent in self._failed_ids:
-                message = f"Cannot wait for job '{parent}', because it was rejected earlier in this call. Fix it first."
-                return self._stop_error or SchedError(message, "JOB_NOT_FOUND", {"id": parent}, NOT_FOUND)
-        return None
+        parents = job.links.parents if job.links else ()
+        return next((self._parent_errors[parent] for parent in parents if parent in self._parent_errors), None)
 
 
 class Submitter:
@@ -240,6 +245,8 @@ def _fail_dependents(jobs: Sequence[_Submission], outcomes: list[Outcome]) -> No
         if isinstance(outcome := outcomes[i], SchedError):
             error = call.find_parent_error(job) if outcome.transient else outcome
             outcomes[i] = call.record(job, error) if error else outcome
+        else:
+            call.record(job, outcome)
 
 
 def _count_that_fits(sizes: Sequence[int]) -> int:

@@ -97,6 +97,25 @@ public sealed partial class ConformanceTests
         Assert.Equal(expected, results);
     }
 
+    // Otherwise a caller who resubmits the dependent would attach it to the older job.
+    [Theory, MemberData(nameof(ClientsAndCli)), Trait(Feature, StopFeature)]
+    public async Task A_stopped_call_does_not_report_the_dependent_of_a_rejected_job_as_resubmittable(string client)
+    {
+        const int Dependent = 3_500;
+        var driver = DriverOrCli(client);
+        var (space, jobs) = (await NewNamespaceAsync(driver, new() { Bytes = 50_000 }), JobsOfOneKey());
+        await SubmitOlderJobAsync(space, "1");
+        jobs[0]["payload"] = new string('x', 60_000);
+        jobs[1]["key"] = "other";
+        jobs[Dependent] = JobAfter("1", id: "dependent");
+
+        var results = await SubmitManyAsync(driver, space, jobs);
+
+        Assert.Equal(
+            (ErrorReasons.QuotaExceeded, ErrorReasons.JobIdReused, ErrorReasons.JobNotFound),
+            (results[0], results[1], results[Dependent]));
+    }
+
     private static JsonObject[] JobsOfOneKey() =>
     [
         .. Enumerable.Range(0, ManyJobs)

@@ -77,7 +77,7 @@ internal sealed class SubmitPipeline<T>(
         var (results, sent) = (new SubmitResult[jobs.Length], new List<int>(jobs.Length));
         for (var i = 0; i < jobs.Length; i++)
         {
-            if ((_stopError ?? _failedParents.FindError(specOf(jobs[i]))) is { } error)
+            if ((_failedParents.FindError(specOf(jobs[i])) ?? _stopError) is { } error)
             {
                 results[i] = Record(jobs[i], fail(jobs[i], error));
             }
