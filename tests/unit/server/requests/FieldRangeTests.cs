@@ -3,7 +3,9 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using Microsoft.Extensions.Logging.Abstractions;
 using Sched.Server.Workers;
+using Sched.Testing;
 using Sched.Tests.Docs;
 using Sched.V1;
 using Sched.Wire.Api;
@@ -15,7 +17,7 @@ namespace Sched.Tests.Server;
 /// A node enforces each range that the proto files declare: it accepts both bounds, and rejects the values next to
 /// them. Each field is sent in the request that nests it least deeply.
 /// </summary>
-public sealed class FieldRangeTests(InProcessNode node) : IClassFixture<InProcessNode>
+public sealed class FieldRangeTests : IAsyncDisposable
 {
     private const string Lease = "5f1b3c7e000040008000000000000001.1.2";
 
@@ -52,7 +54,13 @@ public sealed class FieldRangeTests(InProcessNode node) : IClassFixture<InProces
         ["SetJobByUniqueKeyRequest"] = """{"job": {"type": "t"}}""",
     };
 
+    // Each field has its own node, so that the result does not depend on what earlier requests have created.
+    private readonly TestNode _node = new(
+        new TestClock(new DateTimeOffset(2026, 3, 24, 20, 0, 0, TimeSpan.Zero)), NullLoggerFactory.Instance);
+
     public static TheoryData<string> Fields => [.. Contract.RangedFields.Select(Contract.NameOf)];
+
+    public ValueTask DisposeAsync() => _node.DisposeAsync();
 
     [Theory, MemberData(nameof(Fields))]
     public async Task A_node_accepts_the_bounds_of_a_field_and_rejects_values_beyond_them(string name)
@@ -65,7 +73,7 @@ public sealed class FieldRangeTests(InProcessNode node) : IClassFixture<InProces
         foreach (var (value, isValid) in ListValues(field))
         {
             var request = NewRequest(path, value);
-            var error = request is WorkerMessage message ? Validate(message) : await CallAsync(rpc, request);
+            var error = request is WorkerMessage message ? Validate(message) : await CallAsync(rpc, request, path);
 
             var isRejected = error?.Code == (int)StatusCode.InvalidArgument;
             Assert.True(isRejected != isValid, $"{rpc.Name} with {Describe(value)} returned '{error}'.");
@@ -185,16 +193,18 @@ public sealed class FieldRangeTests(InProcessNode node) : IClassFixture<InProces
         _ => [],
     };
 
-    // Returns the error of the call or of its first rejected item; null if there is none.
-    private async Task<ItemError?> CallAsync(MethodDescriptor rpc, IMessage request)
+    // Returns the error of the call or of its first rejected item; null if there is none. The length of a request's own
+    // list can only fail the call. Its items may fail for another reason, such as naming a change that does not exist.
+    private async Task<ItemError?> CallAsync(MethodDescriptor rpc, IMessage request, FieldDescriptor[] path)
     {
         var method = new Method<IMessage, IMessage>(
             MethodType.Unary, rpc.Service.FullName, rpc.Name,
             MarshallerOf(rpc.InputType), MarshallerOf(rpc.OutputType));
         try
         {
-            using var call = node.Invoker.AsyncUnaryCall(method, null, default, request);
-            return FindErrors(await call).FirstOrDefault();
+            using var call = _node.Connect().AsyncUnaryCall(method, null, default, request);
+            var response = await call;
+            return path is [{ IsRepeated: true }] ? null : FindErrors(response).FirstOrDefault();
         }
         catch (RpcException error) when (error.StatusCode is not (StatusCode.Internal or StatusCode.Unimplemented))
         {
