@@ -142,7 +142,11 @@ internal sealed partial class World
                 break;
             default:
                 CutProgram(worker.Process.Name, isCut: true);
-                After(fault, () => CutProgram(worker.Process.Name, isCut: false));
+                After(fault, () =>
+                {
+                    Saw(new WorkerReachable(Timeline.Now, worker.Process.FullName));
+                    CutProgram(worker.Process.Name, isCut: false);
+                });
                 break;
         }
     }
