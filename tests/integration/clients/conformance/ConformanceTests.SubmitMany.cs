@@ -97,12 +97,13 @@ public sealed partial class ConformanceTests
         Assert.Equal(expected, results);
     }
 
-    // Otherwise a caller who resubmits the dependent would attach it to the older job.
-    [Theory, MemberData(nameof(ClientsAndCli)), Trait(Feature, StopFeature)]
+    // Otherwise a caller who resubmits the dependent would attach it to the older job. schedctl stops reading, so it
+    // reports nothing for the dependent's line, and its caller resubmits the rejected parent too.
+    [Theory, MemberData(nameof(Clients)), Trait(Feature, StopFeature)]
     public async Task A_stopped_call_does_not_report_the_dependent_of_a_rejected_job_as_resubmittable(string client)
     {
         const int Dependent = 3_500;
-        var driver = DriverOrCli(client);
+        var driver = cluster.DriverOf(client);
         var (space, jobs) = (await NewNamespaceAsync(driver, new() { Bytes = 50_000 }), JobsOfOneKey());
         await SubmitOlderJobAsync(space, "1");
         jobs[0]["payload"] = new string('x', 60_000);
