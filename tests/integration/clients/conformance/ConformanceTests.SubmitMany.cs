@@ -23,10 +23,14 @@ public sealed partial class ConformanceTests
         const int Unlucky = 1_500;
         var drivers = Driver.Clients.Select(cluster.DriverOf).Append(null).ToArray();
 
+        // A follower would tell the .NET clients the leader's address, and they would then bypass the relay.
+        var name = (await cluster.Observer.Admin.GetClusterAsync(Stop)).Leader;
+        var leader = cluster.Cluster.Nodes.Index().Single(each => each.Item.Name == name).Index;
+
         await Task.WhenAll(drivers.Select(async driver =>
         {
             var (space, jobs) = (await NewNamespaceAsync(driver, new()), JobsOfOneKey());
-            var node = AddressFor(driver);
+            var node = AddressFor(driver, leader);
             using var relay = new Relay(new IPEndPoint(IPAddress.Loopback, 0), IPEndPoint.Parse(node))
             {
                 CutAt = "unlucky"u8.ToArray(),
@@ -132,8 +136,8 @@ public sealed partial class ConformanceTests
     // Null stands for schedctl.
     private Driver? DriverOrCli(string client) => client == Cli ? null : cluster.DriverOf(client);
 
-    private string AddressFor(Driver? driver) =>
-        driver is null or { Client: "dotnet" } ? cluster.Cluster[0].Address : cluster.Cluster[0].HttpAddress;
+    private string AddressFor(Driver? driver, int node = 0) =>
+        driver is null or { Client: "dotnet" } ? cluster.Cluster[node].Address : cluster.Cluster[node].HttpAddress;
 
     // Creates the client's namespace for this test, or changes its limits.
     private async Task<string> NewNamespaceAsync(Driver? driver, V1.NamespaceLimits limits)
