@@ -74,7 +74,7 @@ internal static class JobOutput
             { IsDeleted: true } => " (deleted)",
             _ => "",
         }),
-        ("repeated", job.MayHaveRunTwice ? "A worker was lost during an attempt, so the job may have run twice." : ""),
+        ("repeated", job.MayHaveRunTwice ? "A lease ended without an outcome, so the job may have run twice." : ""),
         ("why", job.WaitReason),
         ("paused", PauseText.Lines(job.Proto.Pauses)),
         ("held by", job.Proto.HeldByOverride ? $"the override of key '{job.Key}'" : ""),

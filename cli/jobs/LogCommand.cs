@@ -61,9 +61,7 @@ internal static class LogCommand
         var earlier = await context.Client.ListAttemptsAsync(id, stop).ToListAsync(stop);
         long[] attempts =
         [
-            .. earlier.Where(static lease => lease.Outcome is not (AttemptOutcome.Snoozed or AttemptOutcome.Unsupported
-                    or AttemptOutcome.Released or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited
-                    or AttemptOutcome.Suspended))
+            .. earlier.Where(static lease => !lease.IsFreeReturn)
                 .Select(static lease => lease.FencingToken).Append(job.FencingToken)
                 .Where(static lease => lease > 0).Distinct().Order(),
         ];

@@ -44,7 +44,7 @@ public sealed partial class JobEngine : IDisposable
         QueueCommands = new QueueCommands(
             entry, queues, ready, bulk, state.AppBuilds, batches, state.Tokens, state.Settings, keySettings);
         JobMutationHandler = new JobMutationHandler(
-            entry, runs, queues, history, batches, keyVersions, waits, pins, savedStates, transitions, lookup,
+            entry, runs, queues, ready, history, batches, keyVersions, waits, pins, savedStates, transitions, lookup,
             uniqueKeys, scheduleRuns);
         BulkOperationHandler = new BulkOperationHandler(
             entry, runs, queues, leases, history, batches, lookup, JobMutationHandler, bulk);
@@ -52,8 +52,8 @@ public sealed partial class JobEngine : IDisposable
         var runFactory = new RunFactory(
             entry, reads, runs, queues, ready, waits, savedStates, transitions, uniqueKeys, JobMutationHandler);
         SubmitHandler = new SubmitHandler(
-            entry, runs, queues, history, scheduleRuns, batches, keyVersions, waits, savedStates, lookup, uniqueKeys,
-            runFactory);
+            entry, runs, queues, ready, history, scheduleRuns, batches, keyVersions, waits, savedStates, lookup,
+            uniqueKeys, runFactory);
         ScheduleHandler = new ScheduleHandler(
             entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, firing);
         OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
@@ -79,7 +79,7 @@ public sealed partial class JobEngine : IDisposable
         SchedulePlanning = new PlanningQueries(schedules, state.TimeZones);
         Calendars = new CalendarQueries(schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(batches);
-        Waits = new WaitQueries(queues, waits, pins, savedStates);
+        Waits = new WaitQueries(runs, queues, ready, waits, pins, savedStates);
         BulkOperations = new BulkOperationQueries(bulk);
         Cluster = new ClusterQueries(state.Tokens, state.Settings, state.Alerts, state.Notifications, state.AuditLog);
         Memory = new MemoryQueries(state.ChunkPool, queues, schedules);

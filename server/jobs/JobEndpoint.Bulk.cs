@@ -103,7 +103,7 @@ internal sealed partial class JobEndpoint
                 return new BulkAction(BulkKind.Delete);
             case StartBulkOperationRequest.ChangeOneofCase.Move:
                 ThrowIf(FieldValidator.ValidateName("move.queue", request.Move.Queue));
-                return new BulkAction(BulkKind.Move, request.Move.Queue);
+                return new BulkAction(BulkKind.Move, request.Move.Queue, IsForced: request.Move.Force);
             default:
                 throw InvalidField("change", "it is missing: choose requeue, cancel, delete or move.").ToException();
         }
@@ -153,7 +153,7 @@ internal sealed partial class JobEndpoint
                 message.Delete = new BulkDelete();
                 break;
             case BulkKind.Move:
-                message.Move = new BulkMove { Queue = action.Queue };
+                message.Move = new BulkMove { Queue = action.Queue, Force = action.IsForced };
                 break;
         }
 
@@ -168,6 +168,9 @@ internal sealed partial class JobEndpoint
                 "These jobs are leased, are suspended and cannot start over, or are UNKNOWN and may have run already."),
             ResultCode.ScheduleBusy => (ErrorReason.InvalidState,
                 "These jobs belong to schedules with a fixed delay that have another active run."),
+            ResultCode.MoveBreaksOrder => (ErrorReason.InvalidState,
+                "These jobs have keys in an ordered queue, and a move would break their order. Force the move to "
+                    + "accept that."),
             ResultCode.AlreadyFinished => (ErrorReason.AlreadyFinished, "These jobs have already finished."),
             ResultCode.UniqueConflict => (ErrorReason.UniqueConflict, "Other unfinished jobs hold their unique keys."),
             ResultCode.CommandRoleRequired => (ErrorReason.PermissionDenied,

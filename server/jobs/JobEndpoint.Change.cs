@@ -33,7 +33,8 @@ internal sealed partial class JobEndpoint
         {
             ThrowIf(FieldValidator.ValidateName("queue", request.Queue));
             return ChangeJobsAsync(
-                request.Namespace, request.Ids, context, (ns, jobs) => new MoveJobs(ns, jobs, request.Queue));
+                request.Namespace, request.Ids, context,
+                (ns, jobs) => new MoveJobs(ns, jobs, request.Queue) { IsForced = request.Force });
         });
 
     public override Task<ChangeJobsResponse> DeleteJobs(DeleteJobsRequest request, ServerCallContext context) =>

@@ -403,12 +403,14 @@ internal sealed class JobLookup(Replica node)
         }
 
         var outcome = await node.RecordReader.ReadOutcomeAsync(job.Seq);
-        var (exists, batch) =
-            node.Host.Read(
-                engine => (engine.History.IsRetained(outcome), engine.Batches.GetBatchNameOfRun(outcome.Seq)));
-        if (!exists)
+        var (isRetained, holdsId, batch) = node.Host.Read(engine => (
+            engine.History.IsRetained(outcome),
+            engine.History.MustKeepFinishedJob(outcome),
+            engine.Batches.GetBatchNameOfRun(outcome.Seq)));
+        if (!isRetained)
         {
-            return batch.Length == 0 ? null : mapper.MapBatchJobPastRetention(in job, in outcome, batch);
+            // A submission with this ID would be a duplicate, so the job must not be reported as missing.
+            return holdsId ? mapper.MapJobPastRetention(in job, in outcome, batch) : null;
         }
 
         var message = mapper.MapFinishedJob(HideDroppedPayload(node, in job), GetQueueName(outcome.QueueId), outcome);

@@ -91,10 +91,10 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
     }
 
     /// <summary>
-    /// Maps a job whose retention has expired but that is still listed in its batch. Includes only its ID, type and
-    /// outcome.
+    /// Maps a job whose retention has expired but that still holds its ID, because it is in a batch, or is awaited or a
+    /// child. Includes only its ID, type and outcome.
     /// </summary>
-    public Job MapBatchJobPastRetention(in JobRecord job, in OutcomeRecord outcome, string batch)
+    public Job MapJobPastRetention(in JobRecord job, in OutcomeRecord outcome, string batch)
     {
         var message = MapFinishedJob(in job, queue: "", outcome with { ResultOrError = default });
         message.Spec = new WireSpec { Id = message.Spec.Id, Type = message.Spec.Type };
@@ -122,7 +122,10 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         FencingToken = attempt.Token.Value,
         LeasedAt = Times.ToTimestamp(EpochUnixMs, attempt.LeasedMs),
         FinishedAt = Times.ToTimestamp(EpochUnixMs, attempt.EndedMs),
-        Outcome = HasTimedOut(in attempt) ? V1.AttemptOutcome.TimedOut : (V1.AttemptOutcome)attempt.Outcome,
+        Outcome = HasTimedOut(in attempt) ? V1.AttemptOutcome.TimedOut
+            : attempt.Outcome == Engine.AttemptOutcome.WorkerLostBeforeStart ? V1.AttemptOutcome.WorkerLost
+            : (V1.AttemptOutcome)attempt.Outcome,
+        NoStartReported = attempt.Outcome == Engine.AttemptOutcome.WorkerLostBeforeStart,
         Error = GetOutcomeText(attempt.ErrorMessage, attempt.Outcome),
         Worker = worker,
     };
@@ -143,8 +146,9 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
     // Describes a lease that ended without a message from the worker.
     private static string DescribeLeaseEnd(Engine.AttemptOutcome outcome) => outcome switch
     {
-        Engine.AttemptOutcome.WorkerLostBeforeStart => "The worker was lost, probably before the handler started.",
-        Engine.AttemptOutcome.WorkerLost => "The worker was lost. The handler may have started.",
+        Engine.AttemptOutcome.WorkerLostBeforeStart =>
+            "The worker was lost. It had not reported a start, but the handler may have run.",
+        Engine.AttemptOutcome.WorkerLost => "The worker was lost. The handler may have run.",
         Engine.AttemptOutcome.TimedOut => "The handler exceeded the run timeout.",
         Engine.AttemptOutcome.Released => "The worker released the job.",
         Engine.AttemptOutcome.RateLimited => "The handler reported a rate limit.",

@@ -131,7 +131,7 @@ internal sealed class JobWaitReason(Replica node)
         if (worker?.UnresponsiveSinceMs is { } unresponsiveMs)
         {
             var consequence = run.IsCancelling ? "the job is cancelled"
-                : policy.IsAtMostOnce || (hasStarted && policy.EffectiveMaxAttempts == 1) ? "the job becomes UNKNOWN"
+                : policy.EffectiveMaxAttempts == 1 ? "the job becomes UNKNOWN"
                 : hasStarted ? "this attempt fails"
                 : "another worker gets the job";
             return $"{name} has the job, but has been unresponsive for {times.FormatElapsed(unresponsiveMs)}. "

@@ -444,6 +444,7 @@ internal static class ApiErrors
         ResultCode.InvalidState => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
             $"Job '{what}' cannot be changed in its current state.", ("id", what)),
         ResultCode.ScheduleBusy => ScheduleBusy(what),
+        ResultCode.MoveBreaksOrder => MoveBreaksOrder(what),
         ResultCode.CalendarNotFound => CalendarNotFound(what),
         ResultCode.TooManyCalendars => TooManyCalendars(what),
         ResultCode.TooManySets => TooManyScheduleSets(what),
@@ -507,6 +508,11 @@ internal static class ApiErrors
         $"Cannot add calendar '{name}': the limit is {Limits.MaxCalendarsPerNamespace} per namespace and "
             + $"{Limits.MaxCalendars} per cluster. Delete unused calendars.",
         ("limit", "calendars"));
+
+    private static ApiError MoveBreaksOrder(string id) => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+        $"Job '{id}' has a key in an ordered queue, and a move would break that key's order. Force the move to accept "
+            + "that.",
+        ("id", id));
 
     private static ApiError ScheduleBusy(string id) => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         $"Job '{id}' belongs to a schedule with a fixed delay, and another of its runs is active. Wait for that run to "

@@ -22,8 +22,8 @@ internal static class ResumeErrors
             $"Cannot wait for batch '{what}', because it is open. Close it first.", ("batch", what)),
         ResultCode.WaitCycle => Cycle(
             "The job could wait for itself. A job with 'after' cannot join a batch that it or another job waits for, "
-                + "or take the unique key of an awaited job. No job can replace its parent, or wait behind it. Use "
-                + "another batch or key."),
+                + "or take the unique key of an awaited job. No job can replace its parent, or wait behind its "
+                + "parent or a job that waits for its batch. Use another batch or key."),
         ResultCode.SingleAttempt => new(
             StatusCode.FailedPrecondition, ErrorReason.InvalidState,
             "A job with only one attempt cannot save state or suspend, because it never starts again. Submit it with "
@@ -61,8 +61,9 @@ internal static class ResumeErrors
         ("id", id));
 
     public static ApiError SuspensionCycle() => Cycle(
-        "The job would wait for itself. It cannot wait for its own ID, its own batch, or a job with the same key in "
-            + "its ordered queue. Wait for other jobs, or give them another key or queue.");
+        "The job would wait for itself. It cannot wait for its own ID, its own batch, a job with the same key in its "
+            + "ordered queue, or anything that contains or waits for one of those. Wait for other jobs, or give them "
+            + "another key or queue.");
 
     public static ApiError StaleSave(long number) => ApiErrors.InvalidField(
         "number", $"the lease already has a save with the number {number} or a higher one. Use a higher number.");

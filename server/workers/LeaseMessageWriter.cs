@@ -18,12 +18,13 @@ internal static class LeaseMessageWriter
     /// <summary>Writes a <see cref="ServerMessage"/> that contains the block.</summary>
     public static void Write(
         ProtobufOutput output, DeliveredBlock block, long epochUnixMs, ZoneData zones, bool mayUseColumns = false,
-        bool mayUseKeyColumn = false)
+        bool mayUseKeyColumn = false, long streamTimeMs = 0)
     {
         var message = output.Begin(ServerMessage.LeasesFieldNumber);
         output.WriteFixed(LeaseBlock.FirstTokenFieldNumber, (ulong)block.FirstToken.Value);
         output.Write(LeaseBlock.QueueFieldNumber, block.QueueName);
         output.Write(LeaseBlock.NamespaceFieldNumber, block.NamespaceName);
+        output.Write(LeaseBlock.StreamTimeMsFieldNumber, streamTimeMs);
         if (mayUseColumns && LeaseColumnsWriter.TryWrite(output, block, epochUnixMs, mayUseKeyColumn))
         {
             output.End(message);

@@ -52,6 +52,7 @@ internal sealed partial class WorkerConnection(
     private Task _writeLoopTask = Task.CompletedTask;
     private SessionConnection? _session;
     private long _epochUnixMs;
+    private long _helloArrivedAt;
     private bool _supportsColumnarLeases;
     private bool _supportsKeyColumn;
     private long _pendingRequestBytes;
@@ -63,6 +64,9 @@ internal sealed partial class WorkerConnection(
 
     // An increase that is not committed can be lost, and a worker may resend its acks to the next leader.
     private int CommittedFeatureLevel => node.Host.Read(static engine => engine.FeatureLevel);
+
+    // See KeepAliveAck.stream_time_ms.
+    private long StreamTimeMs => Math.Max(1, (long)node.Time.GetElapsedTime(_helloArrivedAt).TotalMilliseconds);
 
     public async Task ServeAsync()
     {
@@ -86,9 +90,12 @@ internal sealed partial class WorkerConnection(
     /// <summary>Closes the stream because the node is shutting down. The session continues on another node.</summary>
     public void CloseForShutdown() => _streamEndSignal.TrySetException(ApiErrors.NodeStopping().ToException());
 
-    public void SendLeases(DeliveredBlock block) =>
+    public void SendLeases(DeliveredBlock block)
+    {
+        var streamTimeMs = StreamTimeMs;
         EnqueueMessage(output => LeaseMessageWriter.Write(
-            output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases, _supportsKeyColumn));
+            output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases, _supportsKeyColumn, streamTimeMs));
+    }
 
     public void SendLeaseNotices(IReadOnlyList<Engine.LeaseNotice> notices) =>
         EnqueueMessage(WorkerMapper.MapMessage(notices));
@@ -118,6 +125,7 @@ internal sealed partial class WorkerConnection(
     private async Task<SessionConnection> OpenSessionAsync()
     {
         var hello = await ReadHelloAsync();
+        _helloArrivedAt = node.Time.GetTimestamp();
         ApiErrors.ThrowIf(UnknownFieldValidator.Validate(requests.Current));
         if (WorkerMapper.Validate(hello) is { } error)
         {
@@ -410,8 +418,9 @@ internal sealed partial class WorkerConnection(
 
     private async Task HandleKeepAliveAsync(SessionConnection session, KeepAlive keepAlive, long bytes)
     {
+        var ack = new KeepAliveAck { Sequence = keepAlive.Sequence, StreamTimeMs = StreamTimeMs };
         await session.KeepAliveAsync();
-        var ack = new KeepAliveAck { Sequence = keepAlive.Sequence, FeatureLevel = CommittedFeatureLevel };
+        ack.FeatureLevel = CommittedFeatureLevel;
         EnqueueMessage(new ServerMessage { KeepAlive = ack }, bytes);
     }
 

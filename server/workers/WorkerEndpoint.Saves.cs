@@ -21,7 +21,7 @@ internal sealed partial class WorkerEndpoint
             }
 
             ApiErrors.ThrowIf(Validate(lease.Session, caller.Principal));
-            return await SaveAuthorizedStateAsync(request, lease, caller);
+            return await SaveAuthorizedStateAsync(request, lease, caller, context.CancellationToken);
         });
     }
 
@@ -38,7 +38,7 @@ internal sealed partial class WorkerEndpoint
     }
 
     private async Task<SaveStateResponse> SaveAuthorizedStateAsync(
-        SaveStateRequest request, LeaseHandle lease, Caller caller)
+        SaveStateRequest request, LeaseHandle lease, Caller caller, CancellationToken token)
     {
         // A closed session has no namespace. The engine then reports a lost lease or a repeated suspension.
         var ns = node.GetSessionQueues(lease.Session) is [var first, ..] ? first.Space : "";
@@ -49,10 +49,15 @@ internal sealed partial class WorkerEndpoint
         if (names is not null)
         {
             await resolver.LookUpAsync(ns.Length == 0 ? [] : [names]);
+            var targets = resolver.GetTargets(names);
+            if (IsLeased(lease) && await new WaitCycleDetector(node, lease.JobSeq).LeadsBackAsync(targets, token))
+            {
+                throw ResumeErrors.SuspensionCycle().ToException();
+            }
+
             save = save with
             {
-                Suspension = new Engine.Suspension(
-                    resolver.GetTargets(names), ResumeRequests.GetTimeoutMs(request.Wait!)),
+                Suspension = new Engine.Suspension(targets, ResumeRequests.GetTimeoutMs(request.Wait!)),
             };
         }
 
@@ -80,12 +85,14 @@ internal sealed partial class WorkerEndpoint
     // A save with a lease that has ended adds nothing, and may repeat a suspension that has succeeded.
     private ResumeLimiter.Reservation ReserveMemory(string ns, LeaseHandle lease, TargetNames? names)
     {
-        var (isLeased, hasRow) = node.Host.Read(engine => (
-            engine.Runs.FindStartedRun(lease.JobSeq) is { State: RunState.Leased } run && run.LeaseToken == lease.Token,
-            engine.SavedStates.Find(lease.JobSeq) is not null));
+        var isLeased = IsLeased(lease);
+        var hasRow = node.Host.Read(engine => engine.SavedStates.Find(lease.JobSeq) is not null);
         return node.ResumeLimiter.Reserve(
             ns, references: isLeased ? names?.ReferenceCount ?? 0 : 0, savedStates: isLeased && !hasRow ? 1 : 0);
     }
+
+    private bool IsLeased(LeaseHandle lease) => node.Host.Read(engine =>
+        engine.Runs.FindStartedRun(lease.JobSeq) is { State: RunState.Leased } run && run.LeaseToken == lease.Token);
 
     // The engine also reports a lower number as a duplicate, but the worker must not take such a save as stored.
     private ResultCode CheckDuplicate(Engine.SaveState save) =>

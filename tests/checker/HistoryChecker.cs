@@ -89,9 +89,6 @@ internal sealed class HistoryChecker : IDisposable
             case MachinesSlept slept:
                 _handlers.Check(slept);
                 break;
-            case WorkerReachable reachable:
-                _handlers.Check(reachable);
-                break;
             case ClocksSet set:
                 _handlers.Check(set);
                 break;

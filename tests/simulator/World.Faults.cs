@@ -142,11 +142,7 @@ internal sealed partial class World
                 break;
             default:
                 CutProgram(worker.Process.Name, isCut: true);
-                After(fault, () =>
-                {
-                    Saw(new WorkerReachable(Timeline.Now, worker.Process.FullName));
-                    CutProgram(worker.Process.Name, isCut: false);
-                });
+                After(fault, () => CutProgram(worker.Process.Name, isCut: false));
                 break;
         }
     }

@@ -101,15 +101,21 @@ internal static class ChangeCommands
     public static Command NewMove(GlobalOptions globals, CliEnvironment environment)
     {
         var to = new Option<string?>("--to") { Description = "The new queue.", HelpName = "QUEUE" };
-        var command = new Command("move", "Moves waiting jobs to another queue.") { to };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Also move jobs that have a key out of an ordered queue, which gives up their order.",
+        };
+        var command = new Command("move", "Moves waiting jobs to another queue.") { to, force };
         return New(command, globals, environment, parsed =>
         {
             var queue = parsed.GetValue(to)
                 ?? throw new UsageException("--to is missing: specify the target queue. --queue only filters jobs.");
             return new JobChange
             {
-                ById = async (client, ids, stop) => (await client.MoveManyAsync(ids, queue, stop)).Select(IdResult.Of),
-                ByFilter = (changes, filter, id, stop) => changes.MoveAsync(filter, queue, id, stop),
+                ById = async (client, ids, stop) =>
+                    (await client.MoveManyAsync(ids, queue, parsed.GetValue(force), stop)).Select(IdResult.Of),
+                ByFilter = (changes, filter, id, stop) =>
+                    changes.MoveAsync(filter, queue, parsed.GetValue(force), id, stop),
                 Sentence = jobs => BulkText.Sentence(BulkOperationKind.Move, jobs, queue, null),
                 Narrow = static filter => Unless(filter, JobStates.Waiting),
                 Changeable = JobStates.Waiting,

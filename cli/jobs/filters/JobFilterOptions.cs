@@ -76,7 +76,7 @@ internal sealed class JobFilterOptions
 
     private readonly Option<bool> _repeated = new("--maybe-duplicated")
     {
-        Description = "Jobs that may have run twice because a worker was lost during an attempt.",
+        Description = "Jobs that may have run twice because a lease was lost or a handler was interrupted.",
     };
 
     private readonly Option<string?> _error = Text(

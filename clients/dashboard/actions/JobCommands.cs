@@ -42,7 +42,7 @@ internal static class JobCommands
                 await view.Client.RescheduleAsync(id, TimeSpan.Zero);
                 break;
             case "move":
-                await view.Client.MoveAsync(id, await TargetOfAsync(view, form));
+                await view.Client.MoveAsync(id, await TargetOfAsync(view, form), force: form["force"] == "yes");
                 break;
             case "cancel":
                 await view.Client.CancelAsync(id);
@@ -76,7 +76,7 @@ internal static class JobCommands
         {
             "requeue" => operations.RequeueAsync(
                 filter, InputParser.Span(form["over"].ToString()), allowDuplicateRun: form["double"] == "yes"),
-            "move" => operations.MoveAsync(filter, await TargetOfAsync(view, form)),
+            "move" => operations.MoveAsync(filter, await TargetOfAsync(view, form), force: form["force"] == "yes"),
             "cancel" => operations.CancelAsync(filter),
             _ => operations.DeleteAsync(filter),
         });

@@ -111,8 +111,7 @@ public sealed class JobTimeline
                 yield return Wait(end, $"Waited {DurationFormat.Short(after - end)}");
             }
 
-            var uses = attempt.Outcome is not (AttemptOutcome.Snoozed or AttemptOutcome.Released
-                or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited or AttemptOutcome.Suspended);
+            var uses = !attempt.IsFreeReturn;
             var what = $"{(uses ? $"Attempt {number--}" : "A start")} {WordOf(attempt.Outcome)}";
             yield return Failed(
                 start, $"{what} after {DurationFormat.Short(end - start)}, on {attempt.Worker}",

@@ -174,27 +174,38 @@ public sealed partial class SchedClient
     /// <summary>Moves a waiting job to another queue. It keeps its due time and its attempts.</summary>
     /// <param name="id">The job's ID.</param>
     /// <param name="queue">The queue to move it to.</param>
+    /// <param name="force">
+    /// Also moves a job that has a key out of an ordered queue. It can then run before or beside its key's other jobs.
+    /// </param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.JobNotFound"/>; <see cref="ErrorReasons.QueueNotFound"/>;
-    /// <see cref="ErrorReasons.InvalidState"/>: the job is leased, or it is dead;
+    /// <see cref="ErrorReasons.InvalidState"/>: the job is leased or dead, or the move must be forced;
     /// <see cref="ErrorReasons.AlreadyFinished"/>: the job has finished.
     /// </exception>
-    public Task<ChangeResult> MoveAsync(string id, string queue, CancellationToken cancellationToken = default) =>
-        RequestChunker.SingleAsync(MoveManyAsync([id], queue, cancellationToken));
+    public Task<ChangeResult> MoveAsync(
+        string id, string queue, bool force = false, CancellationToken cancellationToken = default) =>
+        RequestChunker.SingleAsync(MoveManyAsync([id], queue, force, cancellationToken));
 
     /// <summary>Moves multiple waiting jobs to another queue; see <see cref="MoveAsync"/>.</summary>
     /// <param name="ids">The jobs' IDs, sent 1,000 at a time.</param>
     /// <param name="queue">The queue to move them to.</param>
+    /// <param name="force">Also moves jobs that have a key out of an ordered queue, giving up their order.</param>
     /// <param name="cancellationToken">Cancels the request. Some of the jobs may still be moved.</param>
     /// <returns>One result per ID, in the order of the IDs.</returns>
     public Task<IReadOnlyList<ChangeResult>> MoveManyAsync(
-        IReadOnlyList<string> ids, string queue, CancellationToken cancellationToken = default)
+        IReadOnlyList<string> ids, string queue, bool force = false, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(queue);
         return _core.ForEachPartAsync(ids, async part =>
         {
-            var request = new V1.MoveJobsRequest { Namespace = Namespace, Queue = queue, Ids = { part } };
+            var request = new V1.MoveJobsRequest
+            {
+                Namespace = Namespace,
+                Queue = queue,
+                Force = force,
+                Ids = { part },
+            };
             var response = await _core.Caller.CallAsync(
                 (invoker, options) => new V1Jobs(invoker).MoveJobsAsync(request, options), cancellationToken);
             return part.Zip(response.Results, Messages.ToChange);

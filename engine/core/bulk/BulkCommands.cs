@@ -79,7 +79,7 @@ public sealed record StopBulkOperation(string Namespace, string Id) : Command
 /// </param>
 /// <param name="IsForced">
 /// For <see cref="BulkKind.Cancel"/>: revokes leases immediately. For <see cref="BulkKind.Requeue"/>: also requeues
-/// jobs that may have run.
+/// jobs that may have run. For <see cref="BulkKind.Move"/>: see <see cref="MoveJobs.IsForced"/>.
 /// </param>
 public sealed record BulkAction(BulkKind Kind, string Queue = "", long SpreadMs = 0, bool IsForced = false);
 

@@ -161,7 +161,7 @@ internal sealed class BulkOperationHandler(
                 startsOver: action.Kind == BulkKind.StartOver),
             BulkKind.Cancel => jobMutations.Cancel(seq, action.IsForced).Code,
             BulkKind.Delete => jobMutations.Delete(seq),
-            BulkKind.Move => jobMutations.MoveToQueue(seq, GetNamespace(operation), action.Queue),
+            BulkKind.Move => jobMutations.MoveToQueue(seq, GetNamespace(operation), action.Queue, action.IsForced),
             _ => throw new ArgumentOutOfRangeException(nameof(operation), action.Kind, "Unknown bulk action."),
         };
     }

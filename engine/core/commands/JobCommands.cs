@@ -163,6 +163,11 @@ public sealed record RescheduleJobs(
 /// <summary>Moves waiting jobs to another queue of their namespace.</summary>
 public sealed record MoveJobs(string Namespace, JobRef[] Jobs, string Queue) : JobListCommand(Namespace, Jobs)
 {
+    /// <summary>Whether a job with a key may leave an ordered queue, which gives up the order of its key.</summary>
+    public bool IsForced { get; init; }
+
+    public override int MinFeatureLevel => IsForced ? FeatureLevels.Version1 : FeatureLevels.Initial;
+
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.MoveToQueue(this);
 
     internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>

@@ -208,4 +208,7 @@ public enum ResultCode : byte
 
     /// <summary>The cluster would exceed <see cref="Limits.MaxWaitReferences"/>, or the namespace its share.</summary>
     TooManyWaitReferences = 71,
+
+    /// <summary>The job has a key in an ordered queue, and the move is not forced.</summary>
+    MoveBreaksOrder = 72,
 }

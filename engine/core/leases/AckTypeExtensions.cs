@@ -3,11 +3,13 @@ namespace Sched.Engine;
 /// <summary>How an ack or other attempt outcome affects the run.</summary>
 internal static class AckTypeExtensions
 {
-    extension(AttemptOutcome outcome)
-    {
-        /// <summary>Whether the handler may have started and its result is unknown.</summary>
-        public bool IsInDoubt => outcome is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
-    }
+    /// <summary>
+    /// Whether the lease was lost rather than returned, so that its handler may have run. A missing start report proves
+    /// nothing, because the report may have been lost too. Feature level 1 takes it as proof.
+    /// </summary>
+    public static bool IsInDoubt(this AttemptOutcome outcome, int featureLevel) =>
+        outcome is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut
+        || (outcome == AttemptOutcome.WorkerLostBeforeStart && featureLevel >= FeatureLevels.Version1);
 
     public static bool IsRateLimited(this AckType ackType) =>
         ackType is AckType.KeyRateLimited or AckType.QueueRateLimited;

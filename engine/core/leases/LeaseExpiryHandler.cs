@@ -134,12 +134,11 @@ internal sealed class LeaseExpiryHandler(
     private void ExpireLease(int slot, AttemptOutcome outcome)
     {
         ref readonly var row = ref runs[slot];
-        var policy = queues.GetRunPolicy(in row);
         if (row.IsCancelling)
         {
             transitions.FinishRun(slot, RunState.Cancelled, default, outcome);
         }
-        else if (policy.IsAtMostOnce || (policy.EffectiveMaxAttempts == 1 && outcome == AttemptOutcome.WorkerLost))
+        else if (BecomesUnknown(queues.GetRunPolicy(in row), outcome))
         {
             transitions.FinishRun(slot, RunState.Unknown, default, outcome);
         }
@@ -154,6 +153,11 @@ internal sealed class LeaseExpiryHandler(
             transitions.FailAttempt(slot, outcome, 0, default);
         }
     }
+
+    // At feature level 1, a job with one attempt needs a start report, unless it is at-most-once.
+    private bool BecomesUnknown(RunPolicy policy, AttemptOutcome outcome) => policy.EffectiveMaxAttempts == 1
+        && (entry.FeatureLevel >= FeatureLevels.Version1
+            || policy.IsAtMostOnce || outcome == AttemptOutcome.WorkerLost);
 
     private void ExpireLeaseBlock(int block)
     {

@@ -19,6 +19,9 @@ public sealed class BatchQueries
     /// <summary>The name of the batch to which a run belongs; empty for none.</summary>
     public string GetBatchNameOfRun(long seq) => _batches.FindByJob(seq)?.Name ?? "";
 
+    /// <summary>The number of the batch to which a run belongs; 0 for none.</summary>
+    public long GetBatchNumberOfRun(long seq) => _batches.FindByJob(seq)?.Number ?? 0;
+
     /// <summary>Whether a change to a run could start a command job that follows the run's batch.</summary>
     public bool CanRunStartCommandJob(long seq) => _batches.FindByJob(seq) is { CanStartCommandJob: true };
 

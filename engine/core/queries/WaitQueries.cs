@@ -3,19 +3,59 @@ namespace Sched.Engine;
 /// <summary>Queries dependencies and suspensions. A job's waits are kept while it can run again.</summary>
 public sealed class WaitQueries
 {
+    private readonly RunTable _runs;
     private readonly QueueTable _queues;
+    private readonly ReadyRuns _ready;
     private readonly WaitTable _waits;
     private readonly PinTable _pins;
     private readonly SavedStateTable _savedStates;
 
-    internal WaitQueries(QueueTable queues, WaitTable waits, PinTable pins, SavedStateTable savedStates) =>
-        (_queues, _waits, _pins, _savedStates) = (queues, waits, pins, savedStates);
+    internal WaitQueries(
+        RunTable runs, QueueTable queues, ReadyRuns ready, WaitTable waits, PinTable pins, SavedStateTable savedStates)
+    {
+        (_runs, _queues, _ready) = (runs, queues, ready);
+        (_waits, _pins, _savedStates) = (waits, pins, savedStates);
+    }
 
     /// <summary>A dependent's wait for its parents; null for other jobs.</summary>
     public WaitView? FindParents(long seq) => _waits.FindParents(seq);
 
     /// <summary>A job's current or last suspension; null if it has none.</summary>
     public WaitView? FindSuspension(long seq) => _waits.FindSuspension(seq);
+
+    /// <summary>
+    /// Adds what must finish before a job can start: the pending targets of its waits, and the job that is first in
+    /// line for its ordered key. Adds nothing for a job that has finished.
+    /// </summary>
+    public void ListPrerequisites(long seq, ICollection<WaitTarget> into)
+    {
+        ArgumentNullException.ThrowIfNull(into);
+        if (!_runs.IsLive(seq))
+        {
+            return;
+        }
+
+        if (_ready.FindFirstInLine(seq) is > 0 and var first && first != seq)
+        {
+            into.Add(new WaitTarget(first, IsBatch: false));
+        }
+
+        // A job is suspended only after its parents have released it.
+        if ((FindSuspension(seq) ?? FindParents(seq)) is { HasEnded: false } wait)
+        {
+            foreach (var pending in wait.Targets.Where(static each => each.Status == TargetStatus.Pending))
+            {
+                into.Add(pending.Target);
+            }
+        }
+    }
+
+    /// <summary>Whether a running job can be a prerequisite: it is awaited, or holds an ordered key.</summary>
+    /// <param name="seq">The job.</param>
+    /// <param name="batch">The number of its batch; 0 for none.</param>
+    public bool MayBePrerequisite(long seq, long batch) => _ready.FindFirstInLine(seq) == seq
+        || _waits.IsAwaited(new WaitTarget(seq, IsBatch: false))
+        || _waits.IsAwaited(new WaitTarget(batch, IsBatch: true));
 
     /// <inheritdoc cref="WaitTable.GetAgeStartMs"/>
     public long GetAgeStartMs(long seq, long firstDueMs) => _waits.GetAgeStartMs(seq, firstDueMs);

@@ -7,6 +7,7 @@ internal sealed partial class JobMutationHandler(
     ApplyContext entry,
     RunTable runs,
     QueueTable queues,
+    ReadyRuns ready,
     RunHistory history,
     BatchTable batches,
     VersionTable keyVersions,
@@ -31,7 +32,7 @@ internal sealed partial class JobMutationHandler(
     }
 
     public Result MoveToQueue(MoveJobs move) => MutateEachJob(
-        move.Namespace, move.Jobs, (ns, seq) => MoveToQueue(seq, ns, move.Queue));
+        move.Namespace, move.Jobs, (ns, seq) => MoveToQueue(seq, ns, move.Queue, move.IsForced));
 
     private Result MutateEachJob(
         string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> mutate, bool includesPinned = false)
@@ -127,7 +128,8 @@ internal sealed partial class JobMutationHandler(
     private int GetDueClockEra(long dueMs, bool isDelay) =>
         dueMs <= entry.ClockMs ? RunRow.ImmediateDueEraMarker : isDelay ? entry.ClockEra : RunRow.AbsoluteDueEraMarker;
 
-    public ResultCode MoveToQueue(long seq, NamespaceState ns, string queueName)
+    /// <param name="isForced">See <see cref="MoveJobs.IsForced"/>.</param>
+    public ResultCode MoveToQueue(long seq, NamespaceState ns, string queueName, bool isForced)
     {
         if (!runs.LiveSeqs[seq])
         {
@@ -143,6 +145,14 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.InvalidState;
         }
 
+        var source = queues[
+            runs.TryGetSlot(seq, out var existingSlot) ? runs[existingSlot].QueueId : lookup.GetJobRecord(seq).QueueId];
+        if (source.Ordering != KeyOrdering.None && source.Name != queueName && ready.GetKeyHash(seq) != 0
+            && !isForced && entry.FeatureLevel >= FeatureLevels.Version1)
+        {
+            return ResultCode.MoveBreaksOrder;
+        }
+
         // Create the queue only after the checks, so that a rejected move creates nothing.
         var code = queues.FindOrCreateQueue(ns, queueName, out var queue);
         if (code != ResultCode.Done)
@@ -151,10 +161,7 @@ internal sealed partial class JobMutationHandler(
         }
 
         // A repeated move must not send the job to the end of its key's line.
-        if (queues[queue].Ordering != KeyOrdering.None
-            && (runs.TryGetSlot(seq, out var existingSlot)
-                ? runs[existingSlot].QueueId
-                : lookup.GetJobRecord(seq).QueueId) == queue)
+        if (source.Ordering != KeyOrdering.None && source.Number == queue)
         {
             return ResultCode.Done;
         }
@@ -284,7 +291,8 @@ internal sealed partial class JobMutationHandler(
         var slot = runs.AddRow(in ticket, dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready);
         ref var changed = ref runs.EditRow(slot);
         changed.LastAttemptToken = history.SaveLastAttempt(in outcome).Value;
-        changed.HasLostLease = outcome.State == RunState.Unknown || outcome.AttemptOutcome.IsInDoubt;
+        changed.HasLostLease =
+            outcome.State == RunState.Unknown || outcome.AttemptOutcome.IsInDoubt(entry.FeatureLevel);
         changed.MayHaveStarted = true;
         changed.MayHaveRunTwice = outcome.MayHaveRunTwice;
 

@@ -5,7 +5,8 @@ internal sealed partial class RunTransitions
 {
     /// <summary>
     /// Pauses the run's key or queue, and returns the run to its place. If nothing can be paused, the run alone waits
-    /// for the delay.
+    /// for the delay. Once the run has no free returns left, the ack is also a failure, so that a rate-limited job lasts
+    /// at least as long as a failing one.
     /// </summary>
     public void ReturnRateLimitedRun(int slot, in AckItem item)
     {
@@ -21,20 +22,21 @@ internal sealed partial class RunTransitions
             return;
         }
 
-        var isFree = runs.RateLimitedRuns.CountAck(row.Seq, row.QueueId) && policy.EffectiveMaxAttempts > 1;
-        if ((!isFree && row.AttemptCount >= policy.EffectiveMaxAttempts) || ExceedsMaxAge(in row, policy, delayMs))
+        if (!runs.RateLimitedRuns.CountAck(row.Seq, row.QueueId) || policy.EffectiveMaxAttempts == 1)
+        {
+            var backoffMs = RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
+            FailAttempt(slot, AttemptOutcome.RateLimited, Math.Max(delayMs, backoffMs), item.Detail, item.RunMs);
+        }
+        else if (ExceedsMaxAge(in row, policy, delayMs))
         {
             FinishRun(slot, RunState.Dead, item.Detail, AttemptOutcome.RateLimited, runMs: item.RunMs);
-            return;
         }
-
-        EndAttempt(slot, AttemptOutcome.RateLimited, item.Detail);
-        RevokeFencingToken(slot);
-        if (isFree)
+        else
         {
+            EndAttempt(slot, AttemptOutcome.RateLimited, item.Detail);
+            RevokeFencingToken(slot);
             RefundAttempt(slot);
+            EnqueueAfterDelay(slot, isPaused ? 0 : delayMs);
         }
-
-        EnqueueAfterDelay(slot, isPaused ? 0 : delayMs);
     }
 }

@@ -26,7 +26,7 @@ internal sealed partial class RunTransitions
             return;
         }
 
-        EndAttempt(slot, outcome, detail);
+        EndAttempt(slot, outcome, detail, isFailure: outcome == AttemptOutcome.RateLimited);
         EnqueueAfterDelay(slot, waitMs);
     }
 
@@ -78,7 +78,8 @@ internal sealed partial class RunTransitions
     }
 
     /// <summary>Records the attempt outcome and ends the lease.</summary>
-    private void EndAttempt(int slot, AttemptOutcome outcome, ReadOnlyMemory<byte> detail)
+    /// <param name="isFailure">Whether the run counts as failed although its outcome normally is no failure.</param>
+    private void EndAttempt(int slot, AttemptOutcome outcome, ReadOnlyMemory<byte> detail, bool isFailure = false)
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
@@ -94,7 +95,7 @@ internal sealed partial class RunTransitions
             PreviousToken = new FencingToken(row.LastAttemptToken),
             ErrorMessage = detail,
         });
-        if (outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
+        if (isFailure || outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
         {
             queues.RecordFailure(queues[row.QueueId], row.Seq);
             queues[row.QueueId].LiveFailedCount += runs.MarkFailed(slot) ? 1 : 0;
@@ -107,7 +108,7 @@ internal sealed partial class RunTransitions
         ref var changed = ref runs.EditRow(slot);
         changed.LastAttemptToken = changed.LeaseToken;
         changed.MayHaveStarted |= outcome is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
-        changed.HasLostLease |= outcome.IsInDoubt;
+        changed.HasLostLease |= outcome.IsInDoubt(entry.FeatureLevel);
         changed.LostWorkerCount +=
             outcome == AttemptOutcome.WorkerLost && changed.LostWorkerCount < byte.MaxValue ? (byte)1 : (byte)0;
 

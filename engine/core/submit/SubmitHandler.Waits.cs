@@ -27,6 +27,21 @@ internal sealed partial class SubmitHandler
             : ResultCode.Done;
     }
 
+    // Whether the job would wait behind a job of its ordered key that is suspended until the job's batch has finished.
+    private bool IsBehindWaiterOfBatch(NamespaceState ns, in NewJob request, string queueName, BatchState batch)
+    {
+        var target = new WaitTarget(batch.Number, IsBatch: true);
+        if (request.Spec.Key.IsEmpty || !waits.IsAwaited(target)
+            || !ns.QueueNumbersByName.TryGetValue(queueName, out var queue))
+        {
+            return false;
+        }
+
+        var first = ready.FindFirstInLine(queues[queue], RunOptions.ComputeKeyHash(request.Spec, queue, entry.HashKey));
+        return waits.FindSuspension(first) is { HasEnded: false } wait
+            && Array.Exists(wait.Targets, each => each.Target == target);
+    }
+
     private long GetWaitQuotaBytes(in NewJob request, TargetView[] parents) =>
         (parents.Length > 0 ? waits.GetQuotaBytes(parents) : 0)
         + (request.ChildOf is null ? 0 : Limits.MaxResultBytes);

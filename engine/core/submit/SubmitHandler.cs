@@ -8,6 +8,7 @@ internal sealed partial class SubmitHandler(
     ApplyContext entry,
     RunTable runs,
     QueueTable queues,
+    ReadyRuns ready,
     RunHistory history,
     ScheduleRuns scheduleRuns,
     BatchTable batches,
@@ -142,6 +143,11 @@ internal sealed partial class SubmitHandler(
         if (ResolveParents(request.Parents, batch, out var parents) is not ResultCode.Done and var targetCode)
         {
             return new ItemResult(targetCode);
+        }
+
+        if (batch is not null && IsBehindWaiterOfBatch(ns, in request, queueName, batch))
+        {
+            return new ItemResult(ResultCode.WaitCycle);
         }
 
         // Follow-ups skip the quota check, because a follow-up takes over the quota that its parent job used.

@@ -63,7 +63,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public bool HasConnected { get; private set; }
 
     /// <summary>
-    /// Whether a lease that is missing from <see cref="StartedLeaseTokens"/> has not started. That is unknown for a
+    /// Whether <see cref="StartedLeaseTokens"/> has all reports that any leader has received. That is unknown for a
     /// session from an earlier term until the worker has sent credit: its hello may be older than its last report to
     /// another leader.
     /// </summary>

@@ -27,7 +27,7 @@ public sealed class SessionConnection
 
     public long TtlMs => _session.TtlMs;
 
-    /// <summary>Whether the expiry was proposed. It treats jobs that start from now on as unstarted.</summary>
+    /// <summary>Whether the expiry was proposed. No job may be delivered after that.</summary>
     public bool IsExpiring => _session.IsExpiring;
 
     public bool IsResumed { get; init; }
@@ -42,6 +42,9 @@ public sealed class SessionConnection
     /// leases are sent as they are granted.
     /// </summary>
     internal long OpenedAtLogIndex { get; }
+
+    /// <summary>The session's leases from this fencing token on were sent over no other connection.</summary>
+    internal long FirstOwnToken { get; init; }
 
     private bool IsCurrentConnection => _session.Connection == this;
 

@@ -88,10 +88,13 @@ internal sealed partial class SessionTracker
         ScheduleExpiryCheck();
     }
 
-    private Task ExpireSessionAsync(LiveSession session) => session.Expiry = ProposeExpiryAsync(session);
+    /// <param name="firstUnstartedToken">See <see cref="ReturnUnstartedLeasesAsync"/>.</param>
+    private Task ExpireSessionAsync(LiveSession session, long firstUnstartedToken = long.MaxValue) =>
+        session.Expiry = ProposeExpiryAsync(
+            session, session is { IsPolling: true, AreStartedTokensComplete: true } ? 0 : firstUnstartedToken);
 
     // The session can no longer be renewed, so keep proposing its expiry until it is applied or the term ends.
-    private async Task ProposeExpiryAsync(LiveSession session)
+    private async Task ProposeExpiryAsync(LiveSession session, long firstUnstartedToken)
     {
         session.IsExpiring = true;
         _dispatcher.RemoveSession(session);
@@ -99,6 +102,7 @@ internal sealed partial class SessionTracker
         {
             try
             {
+                await ReturnUnstartedLeasesAsync(session, firstUnstartedToken);
                 var expire = new ExpireSession(session.Number, GetStartedTokens(session))
                 {
                     IsStartUnknown = !session.AreStartedTokensComplete,
@@ -114,6 +118,31 @@ internal sealed partial class SessionTracker
             {
                 await Task.Delay(_options.RetryDelay, _timeProvider);
             }
+        }
+    }
+
+    // A lease that expires is in doubt, so first release the leases that certainly never started. From the given token
+    // on, those are the leases without a start report. That holds for a polling worker, because the leader itself marks
+    // the leases that it sends. It also holds after a goodbye, which follows all reports on the same stream.
+    private async Task ReturnUnstartedLeasesAsync(LiveSession session, long firstToken)
+    {
+        if (firstToken == long.MaxValue)
+        {
+            return;
+        }
+
+        if (session.IsGrantProposed)
+        {
+            // Once a later entry is applied, the grant has been applied or never will be.
+            await ProposeAsync(new AdvanceTime(NowMs));
+        }
+
+        var unstarted = ReadLeases(session).Leases
+            .Where(lease => lease.Token.Value >= firstToken && !session.StartedLeaseTokens.Contains(lease.Token.Value))
+            .Select(static lease => new RunRef(lease.Run.Seq, lease.Token));
+        foreach (var runs in unstarted.ToArray().Chunk(Limits.MaxRunsPerGrant))
+        {
+            await ProposeAsync(new ReleaseRuns(session.Number, runs) { IsPrefetched = true });
         }
     }
 

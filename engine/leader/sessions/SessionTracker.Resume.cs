@@ -27,6 +27,7 @@ internal sealed partial class SessionTracker
         session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), index)
         {
             IsResumed = true,
+            FirstOwnToken = all.Select(static lease => lease.Token.Value + 1).DefaultIfEmpty().Max(),
             LostLeaseTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
         };
         RedeliverMissedLeases(session.Connection, leases, hello.HeldTokens);

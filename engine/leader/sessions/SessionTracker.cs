@@ -339,7 +339,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     public Task CloseSessionAsync(LiveSession session, string reason)
     {
         session.CloseReason = reason;
-        return ExpireSessionAsync(session);
+        return ExpireSessionAsync(session, session.Connection?.FirstOwnToken ?? long.MaxValue);
     }
 
     /// <summary>Detaches a lost connection from its session.</summary>

@@ -10,9 +10,6 @@ internal enum ProcessState
 /// <summary>A process was suspended, resumed, or exited.</summary>
 internal sealed record ProcessChanged(long At, string Process, ProcessState State) : Event(At);
 
-/// <summary>A worker's network works again, and delivers the messages that were held up.</summary>
-internal sealed record WorkerReachable(long At, string Worker) : Event(At);
-
 /// <summary>All machines were suspended. Clocks keep running during a suspension, but timers stop.</summary>
 internal sealed record MachinesSlept(long At, long Ticks) : Event(At);
 

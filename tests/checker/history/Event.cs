@@ -23,7 +23,6 @@ namespace Sched.Tests.Checker.History;
 [JsonDerivedType(typeof(AckAccepted), "ack")]
 [JsonDerivedType(typeof(ProcessChanged), "process")]
 [JsonDerivedType(typeof(MachinesSlept), "slept")]
-[JsonDerivedType(typeof(WorkerReachable), "reachable")]
 [JsonDerivedType(typeof(EntryCommitted), "entry")]
 [JsonDerivedType(typeof(StateSeen), "state")]
 [JsonDerivedType(typeof(SnapshotCut), "snapshot")]

@@ -13,13 +13,7 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
     // How long the cluster takes to notice a clock correction, including a leader election and a clock comparison.
     private const long DetectionTicks = 10 * TimeSpan.TicksPerSecond;
 
-    // The time within which the leases that an outage has held up arrive after its end.
-    private const long MaxDeliveryTicks = 100 * TimeSpan.TicksPerMillisecond;
-
     private readonly Dictionary<string, ProcessChanged> _processes = new(StringComparer.Ordinal);
-
-    // For each worker, the end of its last network outage, and the latest lease that had been granted by then.
-    private readonly Dictionary<string, (long At, long LastToken)> _outageEnds = new(StringComparer.Ordinal);
 
     // The furthest that a majority of clocks has been ahead of true time. Cluster time may be ahead by the same amount.
     private long _maxAhead;
@@ -36,8 +30,6 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
 
     public void Check(MachinesSlept slept) => _slept += slept.Ticks;
 
-    public void Check(WorkerReachable reachable) => _outageEnds[reachable.Worker] = (reachable.At, jobs.LastToken);
-
     public void Check(HandlerStarted start)
     {
         var job = jobs[start.Job];
@@ -51,8 +43,6 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
         var queue = lease!.Queue.Name;
         Rule.Hold("names", queue == start.Queue, $"{start}, but the job is in {queue}.");
         lease.HasStarted = true;
-        lease.WasDelayed = _outageEnds.TryGetValue(start.Worker, out var end) && start.Token <= end.LastToken
-            && start.At - end.At <= MaxDeliveryTicks;
         var other = job.Running.Find(handler => IsEntitled(handler, start));
         Rule.Hold("P2d", other is null, $"{start} while {other} has a right to it.");
         job.Running.Add(new RunningHandler(start.Worker, start.Token, start.At, _slept));
@@ -94,18 +84,18 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
         other.Token < start.Token && other.Worker != start.Worker && !other.IsStopped
         && (!_processes.TryGetValue(other.Worker, out var last)
             || (last.State == ProcessState.Running && last.At < start.At))
-        && !HasMissedTime(other, start.At);
+        && !HasOverslept(other, start.At);
 
-    // Whether a handler outlived its lease only because the machines were suspended, or an outage held up the lease.
-    // That time counts toward lease deadlines but not toward worker timers, so the handler may still use its full run
-    // timeout. Session expiry does not have this problem.
-    private bool HasMissedTime(RunningHandler handler, long at)
+    // Whether a handler outlived its lease only because the machines were suspended. Time spent suspended counts toward
+    // lease deadlines but not toward worker timers, so the handler may still use its full run timeout. Session expiry
+    // does not have this problem, because the leader excludes that time too.
+    private bool HasOverslept(RunningHandler handler, long at)
     {
         var slept = _slept - handler.SleptBefore;
         var lease = jobs.FindLease(handler.Token)!;
 
         // Allow 2% extra, because the worker's clock may run 1% slow.
         var maxAwake = lease.RunTimeoutMs * TimeSpan.TicksPerMillisecond / 100 * 102;
-        return (slept > 0 || lease.WasDelayed) && lease.IsOverdue && at - handler.StartedAt - slept <= maxAwake;
+        return slept > 0 && lease.IsOverdue && at - handler.StartedAt - slept <= maxAwake;
     }
 }

@@ -56,14 +56,10 @@ internal sealed class JobTable
         run.Job.Run = run;
     }
 
-    /// <summary>The fencing token of the latest lease.</summary>
-    public long LastToken { get; private set; }
-
     public void Add(LeaseFacts lease)
     {
         _leases.Add(lease.Token, lease);
         lease.Run.Lease = lease;
-        LastToken = lease.Token;
     }
 
     public RunFacts RunOf(long seq)

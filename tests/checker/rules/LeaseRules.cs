@@ -10,17 +10,19 @@ namespace Sched.Tests.Checker.Rules;
 internal sealed class LeaseRules(JobTable jobs, Counts counts)
 {
     private readonly HashSet<string> _endedSessions = new(StringComparer.Ordinal);
+    private long _lastToken;
 
     public void Check(LeaseGranted granted, long clockMs)
     {
         var run = jobs.RunOf(granted.Seq);
         var (last, session) = (run.Lease, granted.Session);
-        Rule.Hold("P2a", granted.Token > jobs.LastToken, $"{run} got token {granted.Token} after {jobs.LastToken}.");
+        Rule.Hold("P2a", granted.Token > _lastToken, $"{run} got token {granted.Token} after {_lastToken}.");
         Rule.Hold("P2b", last is null || IsOver(last), $"{run} went to {session} while {last?.Session} had it.");
         Rule.Hold("P2b", !_endedSessions.Contains(session), $"{run} went to {session}, which had ended.");
         Rule.Hold("P3", !run.IsSettled, $"{run} went to {session}.");
         Rule.Hold("P4", run.DueMs <= clockMs, $"{run} went to {session} at {clockMs} and is due at {run.DueMs}.");
         Rule.Hold("P7", granted.Attempt <= (last?.Attempt ?? 0) + 1, $"{run} has skipped to {granted.Attempt}.");
+        _lastToken = granted.Token;
         jobs.Add(new LeaseFacts(run, granted.Token, session, granted.Attempt, granted.RunTimeoutMs));
         counts.SecondAttempts += granted.Attempt > 1 ? 1 : 0;
     }

@@ -73,9 +73,6 @@ internal sealed class LeaseFacts(RunFacts run, long token, string session, int a
     /// <summary>True if the lease expired at its deadline. Only leases with a run timeout have a deadline.</summary>
     public bool IsOverdue { get; set; }
 
-    /// <summary>True if its handler started when a network outage of its worker ended.</summary>
-    public bool WasDelayed { get; set; }
-
     /// <summary>True if a suspension ended the lease.</summary>
     public bool HasSuspended { get; set; }
 

@@ -178,7 +178,8 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         BulkKind.StartOver => changes.Requeue(run, bulk.StartedMs, bulk.Start.Change.IsForced, startsOver: true),
         BulkKind.Cancel => cancels.Cancel(run, bulk.Start.Change.IsForced, effects),
         BulkKind.Delete => changes.Delete(run),
-        _ => changes.Move(run, state.Namespaces[bulk.Start.Namespace], bulk.Start.Change.Queue),
+        _ => changes.Move(
+            run, state.Namespaces[bulk.Start.Namespace], bulk.Start.Change.Queue, bulk.Start.Change.IsForced),
     };
 
     private sealed class ModelBulk(

@@ -23,7 +23,7 @@ internal sealed class ChangeRules(ModelState state)
                 break;
             case MoveJobs move:
                 Check(move.Namespace, move.Jobs, result, run =>
-                    Move(run, state.Namespaces[move.Namespace], move.Queue));
+                    Move(run, state.Namespaces[move.Namespace], move.Queue, move.IsForced));
                 break;
             case DeleteJobs delete:
                 Check(delete.Namespace, delete.Jobs, result, Delete, includesPinned: true);
@@ -126,12 +126,17 @@ internal sealed class ChangeRules(ModelState state)
         return ResultCode.Done;
     }
 
-    public ResultCode Move(ModelRun run, ModelNamespace space, string name)
+    public ResultCode Move(ModelRun run, ModelNamespace space, string name, bool isForced)
     {
         if (!run.IsWaiting)
         {
             var isOver = run.State is RunState.Succeeded or RunState.Cancelled or RunState.Expired;
             return isOver ? ResultCode.AlreadyFinished : ResultCode.InvalidState;
+        }
+
+        if (state.FeatureLevel >= 2 && !isForced && run.Queue.Order.AppliesTo(run) && name != run.Queue.Name)
+        {
+            return ResultCode.MoveBreaksOrder;
         }
 
         if (space.FindOrCreate(name, state) is not { } queue)
@@ -207,8 +212,7 @@ internal sealed class ChangeRules(ModelState state)
             (run.Owner, run.HasEndedForSchedule, run.HasLeftSchedule) = (owner, false, false);
         }
 
-        run.HasLostLease = run.State == RunState.Unknown
-            || run.End is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
+        run.HasLostLease = run.State == RunState.Unknown || state.IsLost(run.End);
         state.Owed.Remove((run.Seq, FollowUpKind.OnDead));
         run.Batch?.AwaitsFollowUpOf.Remove(run);
         run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.RateLimitedReturns = run.Vanishes = 0;

@@ -35,8 +35,8 @@ internal sealed class ReturnTransitions(ModelState state)
     }
 
     /// <summary>
-    /// Handles a lease that timed out or expired with its session. This uses up an attempt unless the handler
-    /// definitely had not started. The fencing token remains valid, so that a late ack is still accepted.
+    /// Handles a lease that timed out or expired with its session. This uses up an attempt unless no start was
+    /// reported. The fencing token remains valid, so that a late ack is still accepted.
     /// </summary>
     public void Expire(ModelRun run, AttemptOutcome end)
     {
@@ -44,7 +44,8 @@ internal sealed class ReturnTransitions(ModelState state)
         {
             state.Finish(run, RunState.Cancelled, end);
         }
-        else if (run.IsAtMostOnce || (run.Policy.MaxAttempts == 1 && end == AttemptOutcome.WorkerLost))
+        else if (run.IsAtMostOnce
+            || (run.Policy.MaxAttempts == 1 && (end == AttemptOutcome.WorkerLost || state.FeatureLevel >= 2)))
         {
             state.Finish(run, RunState.Unknown, end);
         }
@@ -75,7 +76,7 @@ internal sealed class ReturnTransitions(ModelState state)
         var waitMs = delayMs > 0 ? delayMs : ModelBackoff.Ms(state.HashKey, run.Seq, run.Attempts, run.Policy);
         if (run.HasAttemptsLeft && !IsTooOld(run, waitMs) && !IsOvertaken(run, waitMs))
         {
-            state.EndAttempt(run, end, error);
+            state.EndAttempt(run, end, error, usesAttempt: true);
             run.MayHaveStarted = true;
             Wait(run, waitMs);
         }
@@ -107,12 +108,19 @@ internal sealed class ReturnTransitions(ModelState state)
 
     /// <summary>
     /// Returns a rate-limited run. If its key or queue was paused, it is ready immediately; otherwise it waits for the
-    /// delay. The first 100 returns use no attempt, unless the run has only one.
+    /// delay. The first 100 returns use no attempt, unless the run has only one. The others are failures.
     /// </summary>
     public void ReturnRateLimited(ModelRun run, AckItem item, long delayMs, bool isPaused)
     {
         var isFree = ++run.RateLimitedReturns <= 100 && !run.IsAtMostOnce && run.Policy.MaxAttempts > 1;
-        if (!(isFree || run.HasAttemptsLeft) || IsTooOld(run, delayMs))
+        if (!isFree)
+        {
+            var waitMs = Math.Max(delayMs, ModelBackoff.Ms(state.HashKey, run.Seq, run.Attempts, run.Policy));
+            BackOffOrDie(run, AttemptOutcome.RateLimited, waitMs, item.Detail, item.RunMs);
+            return;
+        }
+
+        if (IsTooOld(run, delayMs))
         {
             state.Finish(run, RunState.Dead, AttemptOutcome.RateLimited, item.Detail, runMs: item.RunMs);
             return;
@@ -122,7 +130,7 @@ internal sealed class ReturnTransitions(ModelState state)
         run.MayHaveStarted = true;
         run.Token = FencingToken.None;
         run.AckType = AckType.None;
-        run.Attempts -= isFree ? 1 : 0;
+        run.Attempts--;
         if (isPaused)
         {
             Return(run);

@@ -16,6 +16,14 @@ internal sealed partial class SubmitRules
             ? ResultCode.WaitCycle
         : ResultCode.Done;
 
+    // A job cannot join a batch if the job that holds its ordered key is suspended until that batch has finished.
+    private bool IsBehindWaiterOfBatch(ModelNamespace space, NewJob spec, string queueName, ModelBatch? batch) =>
+        batch is not null && state.Waits.IsAwaited(batch.AsTarget) && state.Runs.Values.Any(run =>
+            run.IsLive && run.Suspension is { HasEnded: false } wait && wait.Targets.Contains(batch.AsTarget)
+            && run.Queue == space.Queues.GetValueOrDefault(queueName)
+            && run.Key == System.Text.Encoding.UTF8.GetString(spec.Spec.Key.Span)
+            && (run.Queue.Order.HasStarted(run) || run.Queue.Order.IsPassing(run)));
+
     private long WaitBytesOf(NewJob spec) =>
         state.BytesFor(spec.Parents?.Targets ?? []) + (spec.ChildOf is null ? 0 : Limits.MaxResultBytes);
 

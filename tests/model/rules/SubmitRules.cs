@@ -107,6 +107,9 @@ internal sealed partial class SubmitRules(ModelState state)
 
         var dueMs = spec.DueIsDelay ? state.ClockMs + spec.DueMs : spec.DueMs;
         var code = earlier ?? (dueMs > MaxDueMs ? ResultCode.DueOutOfRange : CheckParents(spec, batch));
+        code = code == ResultCode.Done && IsBehindWaiterOfBatch(space, spec, queueName, batch)
+            ? ResultCode.WaitCycle
+            : code;
         code = code == ResultCode.Done && spec.SourceFollowUp is null ? RejectionOf(space, spec, result) : code;
         if (code != ResultCode.Done)
         {

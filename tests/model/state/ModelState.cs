@@ -369,10 +369,15 @@ internal sealed partial class ModelState
         }
     }
 
+    /// <summary>Whether a lease that ended like this was lost, so that the next lease may repeat its work.</summary>
+    public bool IsLost(AttemptOutcome end) => end is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut
+        || (end == AttemptOutcome.WorkerLostBeforeStart && FeatureLevel >= 2);
+
     /// <summary>Ends a lease without finishing its run.</summary>
-    public void EndAttempt(ModelRun run, AttemptOutcome end, ReadOnlyMemory<byte> error)
+    public void EndAttempt(ModelRun run, AttemptOutcome end, ReadOnlyMemory<byte> error, bool usesAttempt = false)
     {
         AttemptOutcome[] failures = [AttemptOutcome.Failed, AttemptOutcome.WorkerLost, AttemptOutcome.TimedOut];
+        failures = usesAttempt ? [.. failures, AttemptOutcome.RateLimited] : failures;
         run.Queue.ConsecutiveFailures += failures.Contains(end) ? 1 : 0;
         if (failures.Contains(end))
         {
@@ -383,7 +388,7 @@ internal sealed partial class ModelState
         run.HasFailed = failures.Contains(end)
             || (run.HasFailed
                 && end is not (AttemptOutcome.Snoozed or AttemptOutcome.RateLimited or AttemptOutcome.Suspended));
-        run.HasLostLease |= end is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
+        run.HasLostLease |= IsLost(end);
         run.Vanishes += end == AttemptOutcome.WorkerLost ? 1 : 0;
         run.FailedMs = failures.Contains(end) ? ClockMs : run.FailedMs;
         Remember(run, new AttemptRecord

@@ -18,7 +18,6 @@ internal static class WorkerCorruptions
             history.Change<HandlerStarted>(static start => start with { Queue = "another/mail" })),
         new("two workers run one job", "P2d", static history => ForgetToStop(history) is not null),
         new("two workers run one job after a sleep", "P2d", SleepAndForgetToStop),
-        new("two workers run one job after an outage", "P2d", DelayAndForgetToStop),
         new("an ack is confirmed for the wrong lease", "P3", static history =>
             history.Change<AckAccepted>(
                 (taken, _) => OtherToken(history, taken) > 0,
@@ -54,22 +53,6 @@ internal static class WorkerCorruptions
         }
 
         history.History.Insert(history.History.IndexOf(second), new MachinesSlept(second.At, TimeSpan.TicksPerDay));
-        return true;
-    }
-
-    // The exemption for leases that an outage has held up also covers only leases that hit their run timeout.
-    private static bool DelayAndForgetToStop(HistoryMutator history)
-    {
-        if (ForgetToStop(history) is not { } second)
-        {
-            return false;
-        }
-
-        foreach (var start in history.History.OfType<HandlerStarted>().Where(each => each.Job == second.Job).ToArray())
-        {
-            history.History.Insert(history.History.IndexOf(start), new WorkerReachable(start.At, start.Worker));
-        }
-
         return true;
     }
 

@@ -29,6 +29,30 @@ public sealed class SingleAttemptTests : IDisposable
         Assert.Equal(1, _leader.Read(static engine => engine.Queues.GetView(1).UnknownOutcomeCount));
     }
 
+    // The worker has received one lease on an earlier connection or on this one, and reports no start.
+    [Theory]
+    [InlineData(true, false, 0)]
+    [InlineData(true, true, 1)]
+    [InlineData(false, false, 1)]
+    public void Only_a_goodbye_on_the_same_stream_proves_that_a_job_has_not_started(
+        bool saysGoodbye, bool reconnects, long unknownCount)
+    {
+        _leader.Run(async () =>
+        {
+            await _leader.Runtime.ProposeAsync("test", new PutQueue("default", "mail", new RunPolicy(1, 1, 1)));
+            await _leader.SubmitAsync("default", "mail", 1);
+            var worker = new HoldingWorker(_leader, "mail") { MayBeClosed = true };
+            await worker.ConnectAsync(slots: 1);
+            Assert.Single(worker.Leases);
+            await (reconnects ? worker.ConnectAsync(slots: 1) : Task.CompletedTask);
+            await (saysGoodbye ? worker.Session.CloseSessionAsync() : Task.CompletedTask);
+        });
+        _leader.Rest(TimeSpan.FromMilliseconds(2 * Limits.MaxSessionTtlMs));
+
+        Assert.Equal(1 - unknownCount, _leader.Read(static engine => engine.Runs.LiveCount));
+        Assert.Equal(unknownCount, _leader.Read(static engine => engine.Queues.GetView(1).UnknownOutcomeCount));
+    }
+
     [Fact]
     public void A_release_reports_started_handlers_even_if_their_leases_have_ended()
     {

@@ -9,6 +9,24 @@ public sealed class KeyOrderTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_job_with_a_key_leaves_an_ordered_queue_only_by_force(bool isBulk, bool force) =>
+        Simulator.World.Play(async script =>
+        {
+            await PutAsync(script.Client, QueueOrdering.Block);
+            await SubmitAsync(script.Client);
+            await script.Client.SubmitAsync(new JobRequest { Id = "keyless", Type = "t" });
+
+            var reason = await MoveAllAsync(script.Client, isBulk, force);
+
+            Assert.Equal(force ? "" : ErrorReasons.InvalidState, reason);
+            Assert.Equal(force ? 4 : 1, Assert.Single(await script.Client.Admin.FindQueuesAsync("other")).Ready);
+        });
+
     [Fact]
     public void Keys_run_in_order_and_in_parallel_despite_prefetch_retries_and_slow_handlers() =>
         Simulator.World.Play(async script =>
@@ -224,6 +242,18 @@ public sealed class KeyOrderTests
         }).RunAsync(CancellationToken.None);
         await script.WaitAsync(3 * Second);
         return started;
+    }
+
+    private static async Task<string> MoveAllAsync(SchedClient client, bool isBulk, bool force)
+    {
+        if (!isBulk)
+        {
+            var results = await client.MoveManyAsync(["a", "b", "c", "keyless"], "other", force);
+            return results.Select(static result => result.Error?.Reason).FirstOrDefault() ?? "";
+        }
+
+        var started = await client.BulkOperations.MoveAsync(new JobFilter { Queue = "default" }, "other", force);
+        return (await client.BulkOperations.WaitAsync(started.Id)).Rejections.SingleOrDefault()?.Reason ?? "";
     }
 
     private static Task<long> PutAsync(SchedClient client, QueueOrdering ordering) =>

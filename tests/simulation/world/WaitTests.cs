@@ -235,6 +235,30 @@ public sealed class WaitTests
         Assert.Equal(isTruncated, followUp.IsParentResultTruncated);
     });
 
+    [Fact]
+    public void A_job_that_only_a_dependent_keeps_is_found_for_as_long_as_it_holds_its_ID() => Play(async script =>
+    {
+        var (client, hour) = (script.Client, TimeSpan.FromHours(1));
+        await client.Admin.PutQueueAsync("default", new QueuePolicy { SucceededRetention = hour });
+        await client.SubmitManyAsync(
+            [Job, Job with { Id = "control" }, Job with { Id = "b", After = new() { Jobs = ["a"] } }]);
+        using var stop = new CancellationTokenSource();
+        var worker = new JobWorker(
+            script.WorkerOptions,
+            static (job, _) => ValueTask.FromResult(job.Id == "b" ? JobResult.Fail("no") : JobResult.Success()));
+        _ = worker.RunAsync(stop.Token);
+        await client.WaitAsync("b");
+        stop.Cancel();
+
+        await script.WaitAsync(1.1 * hour);
+
+        var missing = await Assert.ThrowsAsync<SchedException>(() => client.GetAsync("control"));
+        Assert.Equal(ErrorReasons.JobNotFound, missing.Reason);
+        Assert.True((await client.SubmitAsync(Job)).IsDuplicate);
+        Assert.Equal(JobState.Succeeded, (await client.GetAsync("a")).State);
+        Assert.Equal(JobState.Succeeded, (await client.WaitAsync("a")).State);
+    });
+
     private static void Play(Func<ScriptContext, Task> script) => Simulator.World.Play(script);
 
     private static Task Work(ScriptContext script, Func<JobContext, JobResult> handle)

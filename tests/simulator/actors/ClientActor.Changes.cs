@@ -97,7 +97,9 @@ internal sealed partial class ClientActor
             OperationKind.Requeue => await _client.RequeueManyAsync(
                 [id], allowDuplicateRun: operation.Job % 2 == 0, startOver: startsOver),
             OperationKind.Reschedule => await _client.RescheduleManyAsync([id], due),
-            _ => await _client.MoveManyAsync([id], World.Queues[operation.Job % World.Queues.Length]),
+            _ => await _client.MoveManyAsync(
+                [id], World.Queues[operation.Job % World.Queues.Length],
+                force: !_world.Options.StartsAtInitialLevel && _process.Random() % 4 > 0),
         };
         Note(call, id, results[0]);
     }

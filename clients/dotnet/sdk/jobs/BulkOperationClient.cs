@@ -93,16 +93,18 @@ public sealed class BulkOperationClient
     /// <summary>Moves all matching waiting jobs to another queue; see <see cref="SchedClient.MoveAsync"/>.</summary>
     /// <param name="filter">Selects the jobs. At least one condition must be set.</param>
     /// <param name="queue">The queue to move them to.</param>
+    /// <param name="force">Also moves jobs that have a key out of an ordered queue, giving up their order.</param>
     /// <param name="id">The operation's ID, 1 to 128 characters. Default: a new UUID.</param>
     /// <param name="cancellationToken">Cancels the request. The operation may still start.</param>
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.InvalidField"/>: the filter is empty; <see cref="ErrorReasons.QueueNotFound"/>.
     /// </exception>
     public Task<BulkOperation> MoveAsync(
-        JobFilter filter, string queue, string? id = null, CancellationToken cancellationToken = default)
+        JobFilter filter, string queue, bool force = false, string? id = null,
+        CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(queue);
-        var move = new V1.BulkMove { Queue = queue };
+        var move = new V1.BulkMove { Queue = queue, Force = force };
         return StartAsync(new V1.StartBulkOperationRequest { Move = move }, filter, id, cancellationToken);
     }
 

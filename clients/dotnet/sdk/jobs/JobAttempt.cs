@@ -19,6 +19,14 @@ public sealed class JobAttempt(V1.Attempt message)
     /// <summary>How the lease ended.</summary>
     public AttemptOutcome Outcome => (AttemptOutcome)Proto.Outcome;
 
+    /// <summary>
+    /// Whether the lease ended in a way that does not count as an attempt, such as a snooze. Some of these are free
+    /// only a limited number of times, as <see cref="AttemptOutcome"/> states; this property ignores those limits.
+    /// </summary>
+    public bool IsFreeReturn => Proto.NoStartReported || Outcome is AttemptOutcome.Snoozed or AttemptOutcome.Unsupported
+        or AttemptOutcome.Released or AttemptOutcome.WorkerLostBeforeStart or AttemptOutcome.RateLimited
+        or AttemptOutcome.Suspended;
+
     /// <summary>The handler's error text, up to 5 KiB; empty if there was none.</summary>
     public string Error => Proto.Error;
 
@@ -44,13 +52,13 @@ public enum AttemptOutcome
     /// <summary>The worker released the job. A job's first ten releases do not count as attempts.</summary>
     Released = 4,
 
-    /// <summary>
-    /// The worker was lost before it reported that the handler had started. The first ten such losses do not count as
-    /// attempts.
-    /// </summary>
+    /// <summary>Reported only by version 0.1. Later versions report <see cref="WorkerLost"/>.</summary>
     WorkerLostBeforeStart = 5,
 
-    /// <summary>The worker was lost, and its handler had started or may have started.</summary>
+    /// <summary>
+    /// The worker was lost, and the handler may have run. If the worker had not reported a start, the first ten such
+    /// losses do not count as attempts.
+    /// </summary>
     WorkerLost = 6,
 
     /// <summary>The handler exceeded the run timeout.</summary>

@@ -29,6 +29,13 @@ internal sealed partial class ReadyRuns
             ? order.HeadSeq
             : 0;
 
+    /// <summary>The run that is first in line for a key of an ordered queue; 0 if there is none.</summary>
+    public long FindFirstInLine(QueueState queue, long keyHash) =>
+        TryFindKey(queue, keyHash, out var key) ? PeekOrderedKey(key.KeyHash).LeasableSeq : 0;
+
+    /// <summary>The run that is first in line for the key of a live run; 0 if there is none.</summary>
+    public long FindFirstInLine(long seq) => PeekOrderedKey(GetKeyHash(seq)).LeasableSeq;
+
     /// <summary>Puts a new follow-up before the run that blocks its key.</summary>
     public void LetFollowUpBypass(long followUp, long blocking)
     {

@@ -141,7 +141,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
             () => operating.SubmitAsync(new JobRequest { Type = type, ContentType = contentType }, Stop),
             () => operating.SubmitAsync(new JobRequest { Type = "t", OnSuccess = command }, Stop),
             () => operating.SubmitAsync(new JobRequest { Type = "t", OnDead = command }, Stop),
-            () => operating.MoveAsync(id, "trusting", Stop),
+            () => operating.MoveAsync(id, "trusting", cancellationToken: Stop),
             () => operating.RescheduleAsync(id, TimeSpan.Zero, cancellationToken: Stop),
             () => operating.RescheduleAsync(later, TimeSpan.Zero, cancellationToken: Stop),
             () => operating.Schedules.ResumeAsync(id, cancellationToken: Stop),

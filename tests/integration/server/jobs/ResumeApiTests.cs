@@ -156,6 +156,52 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
         Assert.Equal(startsOver, await SubmitChildAsync(second) != child);
     }
 
+    // The head of an ordered key waits for something that needs the job 'behind', which has the same key.
+    [Theory]
+    [InlineData("batch")]
+    [InlineData("dependent")]
+    [InlineData("other-key")]
+    [InlineData("harmless")]
+    public async Task A_job_cannot_wait_indirectly_for_its_own_ordered_key(string path)
+    {
+        var name = $"cycle-{path}";
+        await Json.MustAsync($"PUT /v1/queues/{name}", "{'ordering': 'BLOCK'}");
+        await _api.SubmitAsync(Keyed("head", "a"));
+        var head = await PollAsync(name);
+        await Json.MustAsync("POST /v1/batches", $"{{'name': '{name}'}}");
+        await _api.SubmitAsync(Keyed("behind", "a"));
+        if (path == "other-key")
+        {
+            await _api.SubmitAsync(Keyed("other-head", "b"));
+            await Json.MustAsync(
+                $"POST /v1/leases/{(await PollAsync(name))["lease"]}/state",
+                $"{{'number': 1, 'wait': {{'jobs': '{name}-behind'}}}}");
+        }
+
+        var member = Keyed("member", path == "batch" ? "a" : "b");
+        (member.Batch, member.After) = (name, path == "dependent" ? new() { Jobs = { $"{name}-behind" } } : null);
+        await _api.SubmitAsync(member);
+        await Json.MustAsync($"POST /v1/batches/{name}:close", "{}");
+
+        var suspension = $"{{'number': 1, 'wait': {{'batches': '{name}'}}}}";
+        var save = $"POST /v1/leases/{head["lease"]}/state";
+        if (path != "harmless")
+        {
+            Assert.Equal("DEPENDENCY_CYCLE", await Json.ReasonAsync(save, suspension));
+            return;
+        }
+
+        // A job that joins the batch later must not close the cycle either.
+        await Json.MustAsync(save, suspension);
+        JobSpec[] late = [Keyed("late-a", "a"), Keyed("late-c", "c")];
+        Array.ForEach(late, job => job.Batch = name);
+        Assert.Equal(
+            ["DEPENDENCY_CYCLE", ""],
+            (await _api.SubmitManyAsync(late)).Results.Select(static each => each.Error?.Reason ?? ""));
+
+        JobSpec Keyed(string id, string key) => new() { Id = $"{name}-{id}", Type = "t", Queue = name, Key = key };
+    }
+
     [Fact]
     public async Task A_quota_rejects_a_dependent_like_its_parent()
     {

@@ -9,6 +9,9 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
 {
     public SessionConnection Session { get; private set; } = null!;
 
+    /// <summary>Whether the test expects the session to end.</summary>
+    public bool MayBeClosed { get; init; }
+
     public List<LeaseView> Leases { get; } = [];
 
     public List<LeaseNotice> Notices { get; } = [];
@@ -41,5 +44,5 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
     public void SendDrain() => Assert.Fail("No worker is drained.");
 
     public void OnClosed(string reason) =>
-        Assert.Contains(reason, new[] { DisconnectReason.NotLeader, DisconnectReason.WorkerShutdown });
+        Assert.True(MayBeClosed || reason is DisconnectReason.NotLeader or DisconnectReason.WorkerShutdown, reason);
 }

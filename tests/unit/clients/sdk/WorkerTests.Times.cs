@@ -34,6 +34,24 @@ public sealed partial class WorkerTests
         Kill(worker);
     }
 
+    // The node wrote the lease right after the hello had arrived. It may wait for five seconds in all.
+    [Theory]
+    [InlineData(4.9, Kind.Started)]
+    [InlineData(5.1, Kind.Release)]
+    public void The_time_that_a_lease_spent_in_the_network_counts(double delaySeconds, Kind expected)
+    {
+        var worker = Run(static (_, _) => ValueTask.FromResult(JobResult.Success()));
+        var stream = NextLivingStream();
+        var leases = Limited(Leases(1, 1), runTimeoutSeconds: 5, leftSeconds: 10);
+        leases.Leases.StreamTimeMs = 1;
+        Pass(delaySeconds);
+
+        stream.Send(leases);
+
+        Assert.Equal(expected, stream.Next(expected).KindCase);
+        Kill(worker);
+    }
+
     [Fact]
     public void A_handler_that_starts_late_gets_its_full_run_timeout()
     {

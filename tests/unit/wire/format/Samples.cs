@@ -268,6 +268,7 @@ internal static class Samples
     public static Command[] ExtendedCommands =>
     [
         PutNamespace with { Limits = PutNamespace.Limits with { KeyOverrides = 300 } },
+        MoveJobs with { IsForced = true },
         PutQueue with { MaxHandlerPauseMs = 5_000 },
         new AckRuns(9, default, 0, default,
         [

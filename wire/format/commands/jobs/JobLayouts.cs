@@ -22,6 +22,9 @@ internal static class JobLayouts
             Namespace = fields.Serialize(move.Namespace),
             Jobs = SerializeJobs(ref fields, move.Jobs),
             Queue = fields.Serialize(move.Queue),
+        }).Extend<MoveJobs>(51, static move => move.IsForced, static (ref fields, move) => move with
+        {
+            IsForced = fields.Serialize(move.IsForced),
         }),
         CommandLayout.FromFields(22, new DeleteJobs("", []), static (ref fields, delete) => delete with
         {

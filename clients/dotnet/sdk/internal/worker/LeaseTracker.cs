@@ -62,22 +62,23 @@ internal sealed partial class LeaseTracker(
     public (int Slots, int Prefetch) Credit =>
         !_isStopping && options.Slots - _orphanedHandlers.Count is > 0 and var slots ? (slots, _window.Size) : (0, 0);
 
-    public void Take(V1.LeaseBlock block)
+    /// <param name="maxAge">How long the block may have been on its way. Its leases have that much less time.</param>
+    public void Take(V1.LeaseBlock block, TimeSpan maxAge)
     {
-        var now = deadlineTimer.Now;
+        var (now, ageMs) = (deadlineTimer.Now, (long)maxAge.TotalMilliseconds);
         if (block.Columns is null)
         {
-            Take(block, now);
+            Take(block, ageMs, now);
         }
         else
         {
-            Take(new LeaseColumns(block), now);
+            Take(new LeaseColumns(block), ageMs, now);
         }
 
         WatchForStall(now);
     }
 
-    private void Take(V1.LeaseBlock block, TimeSpan now)
+    private void Take(V1.LeaseBlock block, long ageMs, TimeSpan now)
     {
         var firstToken = (long)block.FirstToken;
         var group = firstToken == 0 ? null : new LeaseGroup(firstToken, block.Leases.Count);
@@ -91,13 +92,12 @@ internal sealed partial class LeaseTracker(
                     lease, token, block.Namespace, block.Queue, progress.Reports, output.Printed);
                 Take(
                     new Lease(context, lease.JobSeq, lease.FencingToken == 0 ? group : null), lease.Cancelling,
-                    lease.RunTimeoutMs,
-                    lease.RemainingMs, now);
+                    lease.RunTimeoutMs, lease.RemainingMs - ageMs, now);
             }
         }
     }
 
-    private void Take(LeaseColumns columns, TimeSpan now)
+    private void Take(LeaseColumns columns, long ageMs, TimeSpan now)
     {
         var group = new LeaseGroup(columns.FirstToken, columns.Count);
         for (var i = 0; i < columns.Count; i++)
@@ -107,7 +107,7 @@ internal sealed partial class LeaseTracker(
                 var context = new JobContext(columns, i, progress.Reports, output.Printed);
                 Take(
                     new Lease(context, columns.RunOf(i), group), isCancelling: false, columns.Common.RunTimeoutMs,
-                    columns.Common.RemainingMs, now);
+                    columns.Common.RemainingMs - ageMs, now);
             }
         }
     }

@@ -27,6 +27,7 @@ internal sealed partial class WorkerLoop : IDisposable
     private WorkerSession? _session;
     private WorkerStream? _stream;
     private long _helloAt;
+    private StreamClock? _streamClock;
     private int _hintsInARow;
 
     // The leader's address that the worker is trying, until it has connected there.
@@ -182,10 +183,14 @@ internal sealed partial class WorkerLoop : IDisposable
                 Open(message.Welcome);
                 break;
             case V1.ServerMessage.KindOneofCase.Leases:
-                _leases.Take(message.Leases);
+                _leases.Take(message.Leases, _streamClock?.GetMaxAge(message.Leases.StreamTimeMs) ?? TimeSpan.Zero);
                 break;
             case V1.ServerMessage.KindOneofCase.KeepAlive:
-                _session?.Acknowledge(message.KeepAlive.Sequence);
+                if (_session?.Acknowledge(message.KeepAlive.Sequence) is { } sentAt)
+                {
+                    _streamClock?.Observe(sentAt, message.KeepAlive.StreamTimeMs);
+                }
+
                 break;
             case V1.ServerMessage.KindOneofCase.Acked:
                 OnAckResult(message.Acked);
@@ -227,6 +232,7 @@ internal sealed partial class WorkerLoop : IDisposable
             _ = WatchExpiryAsync(_session);
         }
 
+        _streamClock = new StreamClock(_time, _helloAt);
         _leases.Lose(welcome.LostTokens);
         _backoff.Reset();
         _hintsInARow = 0;

@@ -44,13 +44,18 @@ internal sealed class WorkerSession : IDisposable
         return new V1.KeepAlive { Sequence = _sequence };
     }
 
-    public void Acknowledge(long sequence)
+    /// <summary>Extends the session. Returns when the keep-alive was sent; null if it is not pending.</summary>
+    public long? Acknowledge(long sequence)
     {
+        long? sentAt = null;
         while (_unacknowledged.TryPeek(out var oldest) && oldest.Sequence <= sequence)
         {
             _unacknowledged.Dequeue();
-            _validFrom = oldest.Sequence == sequence ? oldest.SentAt : _validFrom;
+            sentAt = oldest.Sequence == sequence ? oldest.SentAt : null;
         }
+
+        _validFrom = sentAt ?? _validFrom;
+        return sentAt;
     }
 
     /// <summary>Call this when the stream has closed: its pending keep-alives will get no response.</summary>

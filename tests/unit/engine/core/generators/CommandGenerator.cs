@@ -205,7 +205,10 @@ internal sealed class CommandGenerator
             3 => new DeleteJobs(Namespace(), jobs),
             0 => new RequeueJobs(Namespace(), jobs, acceptsDoubleRun),
             1 => new RescheduleJobs(Namespace(), jobs, _specs.DueMs(clockMs), DueIsDelay: false, acceptsDoubleRun),
-            _ => new MoveJobs(Namespace(), jobs, Queue()),
+            _ => new MoveJobs(Namespace(), jobs, Queue())
+            {
+                IsForced = FeatureLevel >= FeatureLevels.Version1 && _state.ClockMs % 4 > 0,
+            },
         };
     }
 

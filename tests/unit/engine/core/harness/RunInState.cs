@@ -8,18 +8,18 @@ internal sealed class RunInState : IDisposable
     private const long BeginMs = 1_000;
     private const long LaterMs = 50_000;
 
-    private static readonly FencingToken Current = new(1);
     private static readonly FencingToken Other = new(99);
     private static readonly JobRef[] Job = [new("job"u8.ToArray())];
 
     private readonly ModelCheckedEngine _engine = new();
     private readonly uint _session;
     private long _clockMs = BeginMs;
+    private FencingToken _current = new(1);
 
     /// <param name="happening">The event under test. Setup needs it only for deadline events.</param>
     public RunInState(string state, string happening)
     {
-        var policy = new RunPolicy(MaxAttempts: state == "Exhausted" ? 1 : 3, BackoffMs: 100, BackoffMaxMs: 1_000)
+        var policy = new RunPolicy(MaxAttempts: state == "Exhausted" ? 2 : 3, BackoffMs: 100, BackoffMaxMs: 1_000)
         {
             RunTimeoutMs = happening == "lease deadline" || state == "Exhausted" ? 10_000 : 0,
         };
@@ -64,23 +64,24 @@ internal sealed class RunInState : IDisposable
     {
         "due" or "lease deadline" or "start deadline" => PassTime(),
         "grant" => Grant(_session),
+        "second grant" => GrantAfterBackoff(),
         "grant to another" => Grant(Open()),
-        "success" => Ack(Current, AckType.Success),
-        "retry" => Ack(Current, AckType.Retry),
-        "fail" => Ack(Current, AckType.Fail),
-        "snooze" => Ack(Current, AckType.Snooze),
-        "unsupported type" => Ack(Current, AckType.UnsupportedType),
-        "cancel ack" => Ack(Current, AckType.Cancel),
+        "success" => Ack(_current, AckType.Success),
+        "retry" => Ack(_current, AckType.Retry),
+        "fail" => Ack(_current, AckType.Fail),
+        "snooze" => Ack(_current, AckType.Snooze),
+        "unsupported type" => Ack(_current, AckType.UnsupportedType),
+        "cancel ack" => Ack(_current, AckType.Cancel),
         "success with another token" => Ack(Other, AckType.Success),
         "fail with another token" => Ack(Other, AckType.Fail),
         "success without a token" => Ack(FencingToken.None, AckType.Success),
-        "success of another session" => Ack(Current, AckType.Success, Open(client: 8)),
-        "success of the reopened session" => Ack(Current, AckType.Success, Open()),
-        "release" => Release(Current, []),
-        "release when started" => Release(Current, [Current]),
+        "success of another session" => Ack(_current, AckType.Success, Open(client: 8)),
+        "success of the reopened session" => Ack(_current, AckType.Success, Open()),
+        "release" => Release(_current, []),
+        "release when started" => Release(_current, [_current]),
         "release with another token" => Release(Other, []),
         "expiry" => Expire([]),
-        "expiry when started" => Expire([Current]),
+        "expiry when started" => Expire([_current]),
         "cancel" => Ask(new CancelJobs("default", Job, Force: false)),
         "cancel by force" => Ask(new CancelJobs("default", Job, Force: true)),
         "change due" =>
@@ -106,7 +107,7 @@ internal sealed class RunInState : IDisposable
         "Cancelling" => ["grant", "cancel"],
         "Succeeded" => ["grant", "success"],
         "Dead" => ["grant", "fail"],
-        "Exhausted" => ["grant", "lease deadline"],
+        "Exhausted" => ["grant", "retry", "second grant", "lease deadline"],
         "Unknown" => ["grant", "expiry"],
         "Cancelled" => ["cancel"],
         "Cancelled after expiry" => ["grant", "expiry", "cancel"],
@@ -151,6 +152,14 @@ internal sealed class RunInState : IDisposable
     {
         Apply(new GrantLeases(session, 1, 1, 1_000));
         return ResultCode.None;
+    }
+
+    private ResultCode GrantAfterBackoff()
+    {
+        _clockMs += 1_000;
+        _current = _current.Plus(1);
+        Apply(new AdvanceTime(_clockMs));
+        return Grant(_session);
     }
 
     private ResultCode Ack(FencingToken token, AckType ackType, uint session = 0) => Ask(new AckRuns(

@@ -178,6 +178,49 @@ public sealed class RateLimitedAckTests : IDisposable
         Assert.Empty(cluster.Engine.Keys.ListPersistentlyRateLimited());
     }
 
+    [Theory]
+    [InlineData("a", AckType.KeyRateLimited, 1_000)]
+    [InlineData("a", AckType.KeyRateLimited, 60_000)]
+    [InlineData("", AckType.KeyRateLimited, 1_000)]
+    [InlineData("", AckType.QueueRateLimited, 1_000)]
+    public void A_rate_limited_job_lasts_at_least_as_long_as_a_failing_job(string key, AckType type, long pauseMs)
+    {
+        var failingMs = MeasureLifetimeMs(static (cluster, lease) => cluster.Ack(AckType.Retry, lease)[0]);
+        var limitedMs = MeasureLifetimeMs((cluster, lease) => cluster.RateLimit(lease, pauseMs, type));
+
+        Assert.InRange(failingMs, 17 * HourMs, 27 * HourMs);
+        Assert.True(limitedMs >= failingMs + (Limits.MaxFreeRateLimitedReturns * pauseMs));
+
+        long MeasureLifetimeMs(Func<KeyedEngine, RunRef, ItemResult> ack)
+        {
+            using var cluster = new KeyedEngine(hasTwin: false);
+            cluster.Submit(key);
+            var startMs = cluster.ClockMs;
+            while (ack(cluster, cluster.Lease(1)[0]).State != RunState.Dead)
+            {
+                cluster.Advance(Math.Max(pauseMs, cluster.Engine.Runs.Find(1)!.Value.DueMs - cluster.ClockMs));
+            }
+
+            return cluster.ClockMs - startMs;
+        }
+    }
+
+    [Fact]
+    public void A_job_whose_rate_limit_used_an_attempt_can_be_requeued_during_its_backoff()
+    {
+        using var cluster = new KeyedEngine(hasTwin: false);
+        cluster.Submit("a");
+        for (var i = 0; i <= Limits.MaxFreeRateLimitedReturns; i++)
+        {
+            cluster.RateLimit(cluster.Lease(1)[0], 1_000);
+            cluster.Advance(1_000);
+        }
+
+        Assert.Empty(cluster.LeaseSeqs());
+        cluster.Apply(new RequeueJobs(Namespace, Ids(1), AllowDuplicateRun: false));
+        Assert.Equal([1], cluster.LeaseSeqs());
+    }
+
     [Fact]
     public void A_rewind_caps_only_the_handlers_pauses_at_the_maximum()
     {
