@@ -130,7 +130,7 @@ public sealed class ChangeTests
             return Answer(call.Request<V1.MoveJobsRequest>().Ids);
         };
         using var client = NewClient();
-        Assert.Equal(JobState.Ready, _pump.Run(client.MoveManyAsync(["a"], "slow", cancellationToken: Never)).Single().State);
+        Assert.Equal(JobState.Ready, _pump.Run(client.MoveManyAsync(["a"], "slow", false, Never)).Single().State);
 
         static (string, string) Named(V1.MoveJobsRequest request) => (request.Namespace, request.Queue);
     }
