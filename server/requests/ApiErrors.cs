@@ -413,8 +413,7 @@ internal static class ApiErrors
         ResultCode.Done or ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.Superseded => null,
         ResultCode.JobIdReused => new(StatusCode.AlreadyExists, ErrorReason.JobIdReused,
             $"ID '{what}' belongs to a job with different content. Use a new ID or the same content.", ("id", what)),
-        ResultCode.JobNotFound => new(StatusCode.NotFound, ErrorReason.JobNotFound,
-            $"There is no job '{what}' in this namespace, or its retention has expired.", ("id", what)),
+        ResultCode.JobNotFound => JobNotFound(what),
         ResultCode.AlreadyFinished => new(StatusCode.FailedPrecondition, ErrorReason.AlreadyFinished,
             $"Job '{what}' has already finished.", ("id", what)),
         ResultCode.LeaseLost => new(StatusCode.FailedPrecondition, ErrorReason.LeaseLost,
@@ -508,6 +507,9 @@ internal static class ApiErrors
         $"Cannot add calendar '{name}': the limit is {Limits.MaxCalendarsPerNamespace} per namespace and "
             + $"{Limits.MaxCalendars} per cluster. Delete unused calendars.",
         ("limit", "calendars"));
+
+    private static ApiError JobNotFound(string id) => new(StatusCode.NotFound, ErrorReason.JobNotFound,
+        $"There is no job '{id}' in this namespace, or its retention has expired.", ("id", id));
 
     private static ApiError MoveBreaksOrder(string id) => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         $"Job '{id}' has a key in an ordered queue, and a move would break that key's order. Force the move to accept "

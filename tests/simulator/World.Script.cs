@@ -48,6 +48,9 @@ internal sealed partial class World
     public void InjectIntoLeader(Plan.FaultKind kind) =>
         Timeline.After(0, () => HappenToNode(new Plan.Fault(0, kind, 0, 0), Raft.Leader + 1));
 
+    /// <summary>Suspends all machines, which lets a long time pass without simulating it.</summary>
+    public void SuspendMachines(TimeSpan duration) => Timeline.After(0, () => Sleep(duration.Ticks));
+
     private void StartScript(Func<Process, Task> script)
     {
         // A dummy pending operation keeps the run from ending before the script does.
@@ -79,6 +82,9 @@ internal sealed class ScriptContext(World world, Process process)
         var time = Time;
         return Task.Delay(delay, time, CancellationToken.None);
     }
+
+    /// <inheritdoc cref="World.SuspendMachines"/>
+    public void SuspendMachines(TimeSpan duration) => world.SuspendMachines(duration);
 
     /// <inheritdoc cref="World.InjectIntoLeader"/>
     public void InjectIntoLeader(Plan.FaultKind kind) => world.InjectIntoLeader(kind);

@@ -5,8 +5,8 @@ internal sealed partial class RunTransitions
 {
     /// <summary>
     /// Pauses the run's key or queue, and returns the run to its place. If nothing can be paused, the run alone waits
-    /// for the delay. Once the run has no free returns left, the ack is also a failure, so that a rate-limited job lasts
-    /// at least as long as a failing one.
+    /// for the delay. Once the run has no free returns left, the ack is also a failure, so that a rate-limited job
+    /// lasts at least as long as a failing one.
     /// </summary>
     public void ReturnRateLimitedRun(int slot, in AckItem item)
     {

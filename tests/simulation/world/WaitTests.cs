@@ -250,7 +250,8 @@ public sealed class WaitTests
         await client.WaitAsync("b");
         stop.Cancel();
 
-        await script.WaitAsync(1.1 * hour);
+        script.SuspendMachines(2 * hour);
+        await script.WaitAsync(TimeSpan.FromSeconds(70));
 
         var missing = await Assert.ThrowsAsync<SchedException>(() => client.GetAsync("control"));
         Assert.Equal(ErrorReasons.JobNotFound, missing.Reason);

@@ -31,7 +31,7 @@ internal static class ScenarioLanguage
             "delete-namespace" => DeleteNamespace(names[0], settings),
             "requeue" => new RequeueJobs(Namespace, Jobs(names[0]), names.Contains("accept")),
             "due" => Reschedule(names[0], settings),
-            "move" => new MoveJobs(Namespace, Jobs(names[0]), names[1]),
+            "move" => new MoveJobs(Namespace, Jobs(names[0]), names[1]) { IsForced = names.Contains("force") },
             "delete" => new DeleteJobs(Namespace, Jobs(names[0])),
             "bulk" => Bulk(names, settings),
             "bulk-step" => new BulkStep(
