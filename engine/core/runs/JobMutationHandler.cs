@@ -291,12 +291,19 @@ internal sealed partial class JobMutationHandler(
         var slot = runs.AddRow(in ticket, dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready);
         ref var changed = ref runs.EditRow(slot);
         changed.LastAttemptToken = history.SaveLastAttempt(in outcome).Value;
-        changed.HasLostLease =
-            outcome.State == RunState.Unknown || outcome.AttemptOutcome.IsInDoubt(entry.FeatureLevel);
+        changed.HasLostLease = IsLastLeaseInDoubt(in outcome);
         changed.MayHaveStarted = true;
         changed.MayHaveRunTwice = outcome.MayHaveRunTwice;
 
         transitions.EnqueueRun(slot);
         return slot;
     }
+
+    // An outcome does not say whether a released lease had started. If its lease is already in the attempt history,
+    // that lease was lost, and a late ack finished the run.
+    private bool IsLastLeaseInDoubt(in OutcomeRecord outcome) =>
+        outcome.State == RunState.Unknown || outcome.AttemptOutcome.IsInDoubt(entry.FeatureLevel)
+        || (entry.FeatureLevel >= FeatureLevels.Version1
+            && (outcome.AttemptOutcome == AttemptOutcome.Released
+                || (!outcome.FencingToken.IsNone && outcome.FencingToken == outcome.LastAttemptToken)));
 }

@@ -28,9 +28,10 @@ internal sealed partial class PayloadSource(
         var (queueName, namespaceName) = GetQueueAndNamespaceNames(queue);
 
         // Read the saved state before the store. A job that finishes during that read would otherwise appear to have
-        // none, and its handler would start from the beginning.
-        var resumed = host.Read(engine => ReadSavedStates(engine, leases));
-        if (!firstToken.IsNone && resumed is null && await TryReadColumnarAsync(leases) is { } columnar)
+        // none, and its handler would start from the beginning. For the same reason, omit jobs that have finished.
+        var (resumed, finished) = host.Read(engine => (ReadSavedStates(engine, leases), FindFinished(engine, leases)));
+        if (!firstToken.IsNone && resumed is null && finished is null
+            && await TryReadColumnarAsync(leases) is { } columnar)
         {
             return new DeliveredBlock(queue, queueName, namespaceName, firstToken, []) { ColumnarLeases = columnar };
         }
@@ -51,6 +52,7 @@ internal sealed partial class PayloadSource(
             }
         }
 
+        finished?.ForEach(i => jobs[i] = default);
         var runs = PairLeasesWithJobs(leases, jobs, resumed);
         var isComplete = runs.Length == leases.Length;
         return new DeliveredBlock(queue, queueName, namespaceName, isComplete ? firstToken : FencingToken.None, runs)
@@ -92,6 +94,21 @@ internal sealed partial class PayloadSource(
         }
 
         return [];
+    }
+
+    // Returns the positions of the leases whose jobs have finished since the grant, or null if no job has.
+    private static List<int>? FindFinished(JobEngine engine, LeaseView[] leases)
+    {
+        List<int>? finished = null;
+        for (var i = 0; i < leases.Length; i++)
+        {
+            if (leases[i].Run.Seq <= engine.Runs.LastSeq && !engine.Runs.IsLive(leases[i].Run.Seq))
+            {
+                (finished ??= []).Add(i);
+            }
+        }
+
+        return finished;
     }
 
     // Returns the saved state for each lease, or null if no job has any.

@@ -201,6 +201,9 @@ internal sealed class ChangeRules(ModelState state)
 
     private void Revive(ModelRun run, ModelSchedule? owner, long dueMs, bool isDelay)
     {
+        var wasAckedLate = !run.Token.IsNone && run.Token == run.History.LastOrDefault().Token;
+        run.HasLostLease = run.State == RunState.Unknown || state.IsLost(run.End)
+            || (state.FeatureLevel >= 2 && (wasAckedLate || run.End == AttemptOutcome.Released));
         KeepLastLease(run);
         if (ModelState.BatchOpenedBy(run) is { IsCancelled: false } batch)
         {
@@ -212,7 +215,6 @@ internal sealed class ChangeRules(ModelState state)
             (run.Owner, run.HasEndedForSchedule, run.HasLeftSchedule) = (owner, false, false);
         }
 
-        run.HasLostLease = run.State == RunState.Unknown || state.IsLost(run.End);
         state.Owed.Remove((run.Seq, FollowUpKind.OnDead));
         run.Batch?.AwaitsFollowUpOf.Remove(run);
         run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.RateLimitedReturns = run.Vanishes = 0;

@@ -54,6 +54,25 @@ public sealed class PayloadSourceTests : IDisposable
         Assert.Equal("slices 11 12 13 14 1 2 3 4", _reader.Reads[0]);
     }
 
+    [Fact]
+    public async Task A_job_that_finished_after_its_grant_is_not_delivered()
+    {
+        var job = new NewJob { DueIsDelay = true, Spec = new JobSpec() };
+        Command[] commands =
+        [
+            new SubmitJobs(JobEngine.DefaultNamespace, ["mail"], [job, job with { Id = "gone"u8.ToArray() }]),
+            new CancelJobs(JobEngine.DefaultNamespace, [new JobRef("gone"u8.ToArray())], Force: true),
+        ];
+        _host.RunLocked(engine => Array.ForEach(commands, command => engine.Apply(
+            new EntryHeader(engine.LastAppliedIndex + 1, 1, 1, engine.FeatureLevel), [command], new Result[1],
+            new Effects())));
+
+        var block = await LoadAsync([1, 2]);
+
+        Assert.Equal(1, Assert.Single(block.Runs).Job.Seq);
+        Assert.Empty(block.UnreadableLeases);
+    }
+
     private Task<DeliveredBlock> LoadAsync(long[] seqs)
     {
         var firstToken = new FencingToken(1);

@@ -23,6 +23,25 @@ public sealed class LostLeaseTests
         Assert.Equal((1, isFlagged), (Find(cluster).Attempts, Find(cluster).MayHaveRunTwice));
     }
 
+    [Theory]
+    [InlineData(FeatureLevels.Version1, true, true)]
+    [InlineData(FeatureLevels.Version1, false, false)]
+    [InlineData(FeatureLevels.Initial, true, false)]
+    public void A_requeue_keeps_the_doubt_after_a_late_failure(int level, bool isLost, bool isFlagged)
+    {
+        using var cluster = new KeyedEngine(level);
+        var policy = new RunPolicy(3, 1_000, 1_000) { RunTimeoutMs = 1_000 };
+        cluster.Submit(Job("") with { Spec = Job("").Spec with { Policy = policy } });
+        var lease = cluster.Lease(1);
+        cluster.Advance(isLost ? 2_000 : 1);
+        Assert.Equal(RunState.Dead, cluster.Ack(AckType.Fail, lease)[0].State);
+
+        cluster.Apply(new RequeueJobs(Namespace, Ids(1), AllowDuplicateRun: false));
+        cluster.Lease(1);
+
+        Assert.Equal((RunState.Leased, isFlagged), (Find(cluster).State, Find(cluster).MayHaveRunTwice));
+    }
+
     [Fact]
     public void A_job_that_is_returned_unstarted_is_not_flagged()
     {
