@@ -47,6 +47,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private bool _isCorrectingTime;
     private long _lastEndedTerm = -1;
     private long _appliedIndexAtServingStart;
+    private long _lastProcessedIndex;
 
     public LeaderRuntime(
         IReplicatedLog log,
@@ -312,6 +313,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private void OpenTerm(long term, TimeSpan delay)
     {
         Invariant.Holds(Term < 0);
+        Invariant.Holds(!IsLeading);
+        Invariant.Holds(term >= _lastEndedTerm);
         Term = term;
         _servingSignal = new TaskCompletionSource();
         _proposalLanes.OpenTerm(term);
@@ -460,6 +463,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             return;
         }
 
+        Invariant.Holds(applied.Index > _lastProcessedIndex);
+        _lastProcessedIndex = applied.Index;
         if (!IsLeading)
         {
             if (applied.Entry.Commands is not [NewTerm])

@@ -147,6 +147,7 @@ internal abstract partial class DurableLog
 
     private async ValueTask ApplyEntryAsync(LogEntry entry)
     {
+        Invariant.Holds(_applyLock.CurrentCount == 0);
         Invariant.Holds(entry.Index == LastAppliedIndex + 1);
         Invariant.Holds(entry.Index <= LastCommittedEntryIndex);
         var proposal = RemoveProposal(entry.Index);
@@ -159,6 +160,8 @@ internal abstract partial class DurableLog
             await _stateMachine.ApplyAsync(entry, proposal).ConfigureAwait(false);
         }
 
+        // No checkpoint was installed in the meantime.
+        Invariant.Holds(LastAppliedIndex == entry.Index - 1);
         Volatile.Write(ref _appliedIndex, entry.Index);
     }
 

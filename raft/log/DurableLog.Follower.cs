@@ -70,6 +70,7 @@ internal abstract partial class DurableLog
             throw new IOException("This node is deleting its log to free space for a checkpoint.");
         }
 
+        Invariant.Holds(LastCommittedEntryIndex <= LastEntryIndex);
         _hooks.BeforeFollowerAck?.Invoke(LastEntryIndex);
     }
 
@@ -168,6 +169,7 @@ internal abstract partial class DurableLog
     // snapshot's last entry, because otherwise they come from a deposed leader.
     private void ResetToSnapshot(long index, long term)
     {
+        Invariant.Holds(_applyLock.CurrentCount == 0);
         if (_entries.GetTermAt(index) == term)
         {
             _entries.CompactThrough(index, term);
@@ -178,6 +180,7 @@ internal abstract partial class DurableLog
         }
 
         Volatile.Write(ref _appliedIndex, Math.Max(_appliedIndex, index));
+        Invariant.Holds(LastAppliedIndex <= LastCommittedEntryIndex);
         CompleteApplyWaiters();
     }
 }

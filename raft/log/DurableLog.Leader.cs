@@ -116,8 +116,12 @@ internal abstract partial class DurableLog
     private long AppendAsLeader<TEntry>(TEntry entry, bool isTermStart, ReadOnlySpan<byte> bytes)
         where TEntry : IRaftLogEntry
     {
+        Invariant.Holds(_termLock.IsHeldByCurrentThread);
+        Invariant.Holds(LastAppliedIndex <= LastEntryIndex);
         if (entry is IInputLogEntry { Context: LogProposal proposal })
         {
+            Invariant.Holds(proposal.Term == entry.Term);
+            Invariant.Holds(!proposal.IsAppended);
             proposal.MarkAppended();
             _proposalsByIndex[_entries.LastEntry.Index + 1] = proposal;
         }
@@ -132,6 +136,7 @@ internal abstract partial class DurableLog
 
     private void BecomeLeader(long term, long termStart)
     {
+        Invariant.Holds(_termLock.IsHeldByCurrentThread);
         _memberProgress.BeginTerm(term);
         Volatile.Write(ref _resendsLeftInTerm, MaxResendsPerTerm);
         _termStartIndex = termStart;

@@ -68,6 +68,7 @@ internal abstract partial class DurableLog
 
     private void PersistTermAndVote(long term, ClusterMemberId? vote)
     {
+        Invariant.Holds(_votingLock.IsHeldByCurrentThread);
         if (term != Term)
         {
             lock (_termLock)

@@ -323,8 +323,11 @@ internal sealed class EntryLog : IDisposable
 
     private void AppendRecord(RecordKind kind, long index, long term, ReadOnlySpan<byte> entry)
     {
+        Invariant.Holds(_lock.IsHeldByCurrentThread);
         Invariant.Holds(index == _entryTable.LastIndex + 1);
         Invariant.Holds(term >= _entryTable.LastTerm);
+        Invariant.Holds(index > _commitIndex);
+        Invariant.Holds(index > _flushedIndex);
         var (position, record) = _files.Append(kind, index, term, _commitIndex, entry);
         _entryTable.Add(new EntrySlot
         {

@@ -49,6 +49,7 @@ internal sealed class EntryTable(long maxCachedBytes)
         }
 
         LastIndex++;
+        Invariant.Holds(this[LastIndex].CachedRecord is null);
         this[LastIndex] = slot;
         _cachedBytes += slot.CachedRecord?.Length ?? 0;
     }
@@ -83,6 +84,7 @@ internal sealed class EntryTable(long maxCachedBytes)
     public void ResetToIndex(long index, long term)
     {
         TruncateAfter(IndexBeforeFirstEntry);
+        Invariant.Holds(_cachedBytes == 0);
         (IndexBeforeFirstEntry, BaseTerm, LastIndex, _firstCachedIndex) = (index, term, index, index + 1);
     }
 
@@ -106,6 +108,7 @@ internal sealed class EntryTable(long maxCachedBytes)
     {
         ref var slot = ref this[index];
         _cachedBytes -= slot.CachedRecord?.Length ?? 0;
+        Invariant.Holds(_cachedBytes >= 0);
         slot = default;
     }
 

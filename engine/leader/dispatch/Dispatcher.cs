@@ -204,6 +204,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             var share = Math.Max(
                 1, (options.MaxLeaseGrantsPerEntry - entry.GrantedSessions.Count) / _candidateQueues.OwnerCount);
             var demand = _candidateQueues.Dequeue();
+            Invariant.Holds(demand.MayHaveReadyJobs);
             var jobs = demand.SessionCount > 0
                 ? engine.Queues.CountLeasableRuns(demand.QueueId) + demand.ExpectedJobCount
                 : 0;
@@ -230,6 +231,10 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
 
     private void AddGrantCommand(PendingEntry entry, LiveSession session, Command grant)
     {
+        Invariant.Holds(session.Connection is not null);
+        Invariant.Holds(!session.IsExpiring);
+        Invariant.Holds(!session.IsDrained);
+        Invariant.Holds(entry.GrantedSessions.Count < options.MaxLeaseGrantsPerEntry);
         session.IsGrantProposed = true;
         entry.GrantedSessions.Add(session);
         entry.AddLeaderProposal(lanes.CreateLeaderProposal(grant));

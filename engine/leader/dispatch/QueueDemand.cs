@@ -74,6 +74,8 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
 
         void Offer(LiveSession session, int window, int leased)
         {
+            Invariant.Holds(window >= session.SlotCount);
+            Invariant.Holds(window <= Limits.MaxLeasesPerSession);
             for (var i = 0; i < MaxSessionGrantsPerEntry && window > leased && jobsLeft > 0 && grantsLeft > 0; i++)
             {
                 addGrant(session, ReadsSavedState(session)

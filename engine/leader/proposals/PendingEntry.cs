@@ -47,7 +47,11 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     /// <summary>
     /// Adds one of the leader's own commands. It always fits, because space is reserved for such commands.
     /// </summary>
-    public void AddLeaderProposal(Proposal proposal) => TryEncodeProposal(proposal, reservedBytes: 0);
+    public void AddLeaderProposal(Proposal proposal)
+    {
+        var fits = TryEncodeProposal(proposal, reservedBytes: 0);
+        Invariant.Holds(fits);
+    }
 
     /// <summary>
     /// Adds a client command; returns false if it does not fit. The first client command in an entry is always

@@ -68,12 +68,16 @@ internal sealed partial class ProposalLanes : IDisposable
     public void OpenTerm(long term)
     {
         Invariant.Holds(_term < 0);
+        Invariant.Holds(_controlQueue.Count + _carryOverQueue.Count == 0);
+        Invariant.Holds(_submitBacklog.IsEmpty);
         _term = term;
     }
 
     /// <summary>Starts proposing. Call this after the first command of the term was applied.</summary>
     public void StartProposing(int level)
     {
+        Invariant.Holds(_term >= 0);
+        Invariant.Holds(!_isServing);
         _featureLevel = level;
         _isServing = true;
         ScheduleFlush();
@@ -183,6 +187,8 @@ internal sealed partial class ProposalLanes : IDisposable
     /// <summary>Call this when the entry was applied on this node.</summary>
     public void CompleteEntry(PendingEntry entry, AppliedEntry applied)
     {
+        Invariant.Holds(applied.Term == entry.Term);
+        Invariant.Holds(applied.Results.Length == entry.Proposals.Count);
         entry.CompleteProposals(applied);
         NotifyEntryFinished(entry);
         foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted))
@@ -377,6 +383,7 @@ internal sealed partial class ProposalLanes : IDisposable
             items += Math.Max(next.ItemCount, 1);
             _controlQueueBytes -= _controlQueue.Dequeue().EstimatedBytes;
             Invariant.Holds(_controlQueueBytes >= 0);
+            Invariant.Holds(_controlQueue.Count > 0 || _controlQueueBytes == 0);
         }
     }
 
@@ -384,6 +391,7 @@ internal sealed partial class ProposalLanes : IDisposable
     {
         var outcome = await ProposeAsync(entry);
         Invariant.Holds(_freeEntryWriters.Count < _options.MaxEntriesInFlight);
+        Invariant.Holds(!_freeEntryWriters.Contains(entry.Writer));
         _freeEntryWriters.Push(entry.Writer);
         NotifyEntryFinished(entry);
         if (outcome != ProposalOutcome.Applied && entry.Term == _term)
@@ -396,6 +404,8 @@ internal sealed partial class ProposalLanes : IDisposable
 
     private async Task<ProposalOutcome> ProposeAsync(PendingEntry entry)
     {
+        Invariant.Holds(entry.Term >= 0);
+        Invariant.Holds(entry.Term == _term);
         var outcome = ProposalOutcome.Unknown;
         try
         {

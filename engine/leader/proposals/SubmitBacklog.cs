@@ -111,6 +111,7 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
         // An accounting error here would make the backlog reject submits while empty, or accept them without limit.
         Invariant.Holds(_totalSize.JobCount >= 0);
         Invariant.Holds(_totalSize.Bytes >= 0);
+        Invariant.Holds(!IsEmpty || _totalSize == default);
         if (isLast)
         {
             _sizesByNamespace.Remove(namespaceName);

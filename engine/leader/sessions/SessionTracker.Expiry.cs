@@ -80,6 +80,8 @@ internal sealed partial class SessionTracker
             }
             else if (!session.IsExpiring && GetTimeUntilExpiry(session) <= TimeSpan.Zero)
             {
+                // The previous leader may have acknowledged a keep-alive until this one took over.
+                Invariant.Holds(_timeProvider.GetElapsedTime(_loadedTimestamp) >= session.ExpiryTimeout);
                 Log.Silent(_logger, SessionIds.FormatDisplayId(session.Id), (long)silent.TotalMilliseconds);
                 _backgroundTasks.ObserveFailure(ExpireSessionAsync(session));
             }
@@ -126,6 +128,8 @@ internal sealed partial class SessionTracker
     // the leases that it sends. It also holds after a goodbye, which follows all reports on the same stream.
     private async Task ReturnUnstartedLeasesAsync(LiveSession session, long firstToken)
     {
+        // Otherwise the session could still receive these leases, or start them.
+        Invariant.Holds(session.IsExpiring);
         if (firstToken == long.MaxValue)
         {
             return;

@@ -7,6 +7,7 @@ internal sealed partial class SessionTracker
 {
     private SessionConnection ResumeSession(LiveSession session, string caller, WorkerHello hello, IWorkerSink sink)
     {
+        Invariant.Holds(!session.IsExpiring);
         var replaced = session.Connection?.SendQueue;
         DetachConnection(session);
         replaced?.CloseWithReason(DisconnectReason.ConnectionReplaced);

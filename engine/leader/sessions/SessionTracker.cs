@@ -42,6 +42,9 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     // Timestamp of the last one-second tick, used to detect process pauses.
     private long _lastTickTimestamp;
 
+    // When this leader loaded the sessions of earlier terms.
+    private long _loadedTimestamp;
+
     public SessionTracker(
         EngineHost host,
         ProposalLanes lanes,
@@ -97,7 +100,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 
         _inheritedSessionsByWorker =
             _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
-        _lastTickTimestamp = now;
+        _lastTickTimestamp = _loadedTimestamp = now;
         _tickTimer.Change(TickInterval, TickInterval);
         foreach (var expiring in _sessions.Values.Where(static session => session.IsExpiring).ToArray())
         {
