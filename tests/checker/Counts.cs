@@ -76,7 +76,7 @@ internal sealed class Counts
     /// <summary>The number of sets and cancels by key whose version was not the highest.</summary>
     public int Superseded { get; set; }
 
-    /// <summary>The number of at-most-once jobs that started.</summary>
+    /// <summary>The number of single-attempt jobs that started.</summary>
     public int SingleStarts { get; set; }
 
     /// <summary>The number of first leases of jobs that have a key in an ordered queue.</summary>

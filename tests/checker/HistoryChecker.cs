@@ -16,6 +16,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly AgreementRules _agreement;
     private readonly SubmitRules _submits;
     private readonly LeaseRules _leases;
+    private readonly RepeatRules _repeats;
     private readonly KeyRules _keys;
     private readonly SaveRules _saves;
     private readonly MoveRules _moves;
@@ -37,6 +38,7 @@ internal sealed class HistoryChecker : IDisposable
         _agreement = new AgreementRules(Counts);
         _submits = new SubmitRules(jobs, Counts);
         _leases = new LeaseRules(jobs, Counts);
+        _repeats = new RepeatRules(jobs, Counts);
         _keys = new KeyRules(jobs, Counts);
         _saves = new SaveRules(jobs, Counts);
         _moves = new MoveRules(jobs);
@@ -46,7 +48,7 @@ internal sealed class HistoryChecker : IDisposable
         _moved = new MovedOccurrenceRules(Counts);
         _triggers = new TriggerRules(Counts);
         _calls = new CallRules(jobs, Counts);
-        _handlers = new HandlerRules(jobs, Counts, clockError.Ticks);
+        _handlers = new HandlerRules(jobs, clockError.Ticks);
     }
 
     public Counts Counts { get; }
@@ -142,6 +144,7 @@ internal sealed class HistoryChecker : IDisposable
                 break;
             case HandlerStarted start:
                 _handlers.Check(start);
+                _repeats.Check(start);
                 _saves.Check(start);
                 break;
             case HandlerStopped stopped:
@@ -208,7 +211,7 @@ internal sealed class HistoryChecker : IDisposable
                     _leases.Check(expired);
                     break;
                 case LeaseGranted granted:
-                    _leases.Check(granted, entry.ClockMs);
+                    _leases.Check(granted, entry.ClockMs, entry.At);
                     break;
                 case AckApplied given:
                     _leases.Check(given);
@@ -220,6 +223,7 @@ internal sealed class HistoryChecker : IDisposable
             }
         }
 
+        Array.ForEach(entry.Facts, _repeats.Check);
         _delays.Check(entry);
         _orders.Check(entry);
         _moved.Check(entry);

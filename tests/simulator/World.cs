@@ -154,9 +154,9 @@ internal sealed partial class World : IDisposable
     public void Retried(string run) => _types.Retried(run);
 
     /// <summary>Records the start of a client request and returns its number.</summary>
-    public long Ask(string? submits, long? dueAt, string? content, bool startsOnce = false)
+    public long Ask(string? submits, long? dueAt, string? content)
     {
-        Saw(new CallStarted(Timeline.Now, ++_calls, submits, dueAt, content, startsOnce));
+        Saw(new CallStarted(Timeline.Now, ++_calls, submits, dueAt, content));
         return _calls;
     }
 

@@ -9,10 +9,8 @@ namespace Sched.Tests.Checker.History;
 /// <param name="Submits">The submitted job; null for other requests.</param>
 /// <param name="DueAt">The job's due time, in true time; null if the job was submitted with a delay.</param>
 /// <param name="Content">Identifies the job's content, to distinguish different jobs with the same ID.</param>
-/// <param name="StartsOnce">True if the job may start at most once.</param>
 internal sealed record CallStarted(
-    long At, long Call, string? Submits = null, long? DueAt = null, string? Content = null, bool StartsOnce = false)
-    : Event(At);
+    long At, long Call, string? Submits = null, long? DueAt = null, string? Content = null) : Event(At);
 
 /// <summary>A submit completed: accepted, duplicate, or permanently rejected.</summary>
 /// <param name="Revision">The log revision reported in the response; 0 if the response has none.</param>

@@ -120,7 +120,18 @@ internal sealed record NamespaceDeleted(string Name) : Fact;
 internal sealed record LeaseExpired(long Token) : Fact;
 
 /// <param name="RunTimeoutMs">The handler's run timeout.</param>
-internal sealed record LeaseGranted(long Seq, long Token, string Session, int Attempt, long RunTimeoutMs) : Fact;
+internal sealed record LeaseGranted(long Seq, long Token, string Session, int Attempt, long RunTimeoutMs) : Fact
+{
+    /// <summary>True if the job is at-most-once or has one attempt.</summary>
+    public bool IsSingleAttempt { get; init; }
+
+    public bool IsAtMostOnce { get; init; }
+
+    public bool HasKey { get; init; }
+
+    /// <summary>The job's flag after the entry.</summary>
+    public bool MayHaveRunTwice { get; init; }
+}
 
 /// <param name="AckType">The type of the ack; None if the worker released the lease instead.</param>
 /// <param name="SaysStarted">True if the worker reported that the handler had started.</param>
@@ -134,7 +145,15 @@ internal sealed record StateSaved(long Token, long Number, string State, bool Su
 /// A session ended and its leases were released. If the session held more leases than one log entry can release, the
 /// rest are released by later entries.
 /// </summary>
-internal sealed record SessionEnded(string Session) : Fact;
+internal sealed record SessionEnded(string Session) : Fact
+{
+    /// <summary>True if the session still holds leases.</summary>
+    public bool IsPartial { get; init; }
+}
+
+/// <summary>A session expired at feature level 1, which takes all its other leases as unstarted.</summary>
+/// <param name="Tokens">The leases whose start the worker had reported.</param>
+internal sealed record StartsReported(string Session, long[] Tokens) : Fact;
 
 /// <param name="IsInDoubt">
 /// True if the run may already be ready, because the engine is partway through the runs that share its due time.

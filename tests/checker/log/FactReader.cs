@@ -11,7 +11,7 @@ internal sealed class FactReader(Counts counts)
     // sessions.
     private readonly Dictionary<uint, string> _sessions = [];
 
-    public Fact[] Read(Command[] commands, Result[] results, Effects effects, long clockMs, long steadyMs)
+    public Fact[] Read(Command[] commands, Result[] results, Effects effects, long clockMs, long steadyMs, int level)
     {
         // Expired leases come first, because their runs may be granted again in the same entry.
         var facts = new List<Fact>(effects.LeaseNotices
@@ -73,7 +73,7 @@ internal sealed class FactReader(Counts counts)
                     _sessions[(uint)results[i].ReturnValue] = NameOf(open.Id);
                     break;
                 case ExpireSession expire when results[i].Code is ResultCode.Done or ResultCode.Partial:
-                    facts.Add(new SessionEnded(_sessions[expire.Session]));
+                    Add(facts, expire, results[i], level);
                     break;
             }
         }
@@ -183,6 +183,16 @@ internal sealed class FactReader(Counts counts)
         {
             var item = ack.Items[i];
             facts.Add(new AckApplied(item.Token.Value, item.AckType, result.Items[i].Code));
+        }
+    }
+
+    private void Add(List<Fact> facts, ExpireSession expire, Result result, int level)
+    {
+        var session = _sessions[expire.Session];
+        facts.Add(new SessionEnded(session) { IsPartial = result.Code == ResultCode.Partial });
+        if (level == FeatureLevels.Initial && !expire.IsStartUnknown)
+        {
+            facts.Add(new StartsReported(session, Array.ConvertAll(expire.Started, static token => token.Value)));
         }
     }
 

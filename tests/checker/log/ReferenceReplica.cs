@@ -57,7 +57,9 @@ internal sealed class ReferenceReplica : IDisposable
             .. _schedules.ReadRuns(_check.State, _engine.EpochUnixMs),
             .. rewindMs == 0 ? [] : _check.State.Runs.Values.Where(run => run.IsLive && run.Seq <= lastSeq).Select(
                 run => new RunDueAgain(run.Seq, DueOf(run))),
-            .. _facts.Read(entry.Commands, results, _effects, _engine.Clock.NowMs, _engine.Clock.SteadyMs),
+            .. _facts.Read(
+                entry.Commands, results, _effects, _engine.Clock.NowMs, _engine.Clock.SteadyMs, _engine.FeatureLevel)
+                .Select(fact => fact is LeaseGranted lease ? Describe(lease) : fact),
             .. _schedules.Read(_check.State),
             .. _check.State.Changed.Where(static run => run.Queue.Order.AppliesTo(run)).Select(OrderedOf),
             .. rewindMs == 0 ? [] : _check.State.Schedules.Values.Select(
@@ -99,11 +101,25 @@ internal sealed class ReferenceReplica : IDisposable
         _ => Math.Min(run.ReadyMs, _engine.Clock.NowMs),
     };
 
+    // The model has already compared the flag of a finished run with the engine's record.
+    private LeaseGranted Describe(LeaseGranted lease)
+    {
+        var run = _check.State.Runs[lease.Seq];
+        return lease with
+        {
+            IsSingleAttempt = run.IsAtMostOnce || run.Policy.MaxAttempts == 1,
+            IsAtMostOnce = run.IsAtMostOnce,
+            HasKey = run.Key.Length > 0,
+            MayHaveRunTwice =
+                run.IsLive ? _engine.Runs.FindStartedRun(run.Seq) is { MayHaveRunTwice: true } : run.MayHaveRunTwice,
+        };
+    }
+
     private static OrderedRunSeen OrderedOf(ModelRun run) =>
         new(run.Seq, $"{run.Queue}/{run.Key}", run.State,
             Blocks: run.Queue.Order.Ordering == KeyOrdering.Block && !run.IsDeleted)
         {
-            IsInDoubt = run.MayBeReady || run.HasTwin,
+            IsInDoubt = run.MayBeReady,
             IsPassing = run.Queue.Order.IsPassing(run),
         };
 

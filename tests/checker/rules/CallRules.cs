@@ -23,7 +23,7 @@ internal sealed class CallRules(JobTable jobs, Counts counts)
         _calls.Add(call.Call, new CallStartState(_revision, _lastIndex, call.Content));
         if (call.Submits is { } job)
         {
-            jobs[job].Ask(call.DueAt ?? 0, call.StartsOnce);
+            jobs[job].Ask(call.DueAt ?? 0);
         }
     }
 

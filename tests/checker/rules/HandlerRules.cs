@@ -8,7 +8,7 @@ namespace Sched.Tests.Checker.Rules;
 /// (P3), and no handler starts before its job is due (P4).
 /// </summary>
 /// <param name="clockError">Maximum deviation of the cluster clock from true time, in ticks.</param>
-internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError)
+internal sealed class HandlerRules(JobTable jobs, long clockError)
 {
     // How long the cluster takes to notice a clock correction, including a leader election and a clock comparison.
     private const long DetectionTicks = 10 * TimeSpan.TicksPerSecond;
@@ -21,6 +21,7 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
 
     // Total time the machines were suspended.
     private long _slept;
+    private long _lastSleptAt = -1;
 
     public void Check(ClocksSet set) => _maxAhead = Math.Max(_maxAhead, set.Ahead);
 
@@ -28,22 +29,19 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
 
     public void Check(ProcessChanged changed) => _processes[changed.Process] = changed;
 
-    public void Check(MachinesSlept slept) => _slept += slept.Ticks;
+    public void Check(MachinesSlept slept) => (_slept, _lastSleptAt) = (_slept + slept.Ticks, slept.At);
 
     public void Check(HandlerStarted start)
     {
         var job = jobs[start.Job];
         var early = (job.DueAt ?? 0) - start.At - AheadMaxAt(start.At);
         Rule.Hold("P4", early <= clockError, $"{job.Name} started {early / TimeSpan.TicksPerMillisecond} ms early.");
-        Rule.Hold("P2", !job.StartsOnce || !job.HasStarted, $"{job.Name} may start once and has started twice.");
-        counts.SingleStarts += job.StartsOnce ? 1 : 0;
-        job.HasStarted = true;
         var lease = jobs.FindLease(start.Token);
         Rule.Hold("P2d", lease?.Run.Job == job, $"{start}, and no entry has leased it so.");
         var queue = lease!.Queue.Name;
         Rule.Hold("names", queue == start.Queue, $"{start}, but the job is in {queue}.");
         lease.HasStarted = true;
-        var other = job.Running.Find(handler => IsEntitled(handler, start));
+        var other = job.Running.Find(handler => IsEntitled(handler, start, lease));
         Rule.Hold("P2d", other is null, $"{start} while {other} has a right to it.");
         job.Running.Add(new RunningHandler(start.Worker, start.Token, start.At, _slept));
     }
@@ -77,14 +75,24 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
     private long AheadMaxAt(long at) =>
         Math.Max(0, _maxAhead - (Math.Max(0, at - (_correctedAt ?? at) - DetectionTicks) / 2));
 
-    // Returns whether a handler on another worker may still rely on its lease, in which case the new start is a
-    // violation. Handlers on suspended workers are exempt, because they cannot be stopped; only the fencing token
-    // protects the data then.
-    private bool IsEntitled(RunningHandler other, HandlerStarted start) =>
-        other.Token < start.Token && other.Worker != start.Worker && !other.IsStopped
-        && (!_processes.TryGetValue(other.Worker, out var last)
-            || (last.State == ProcessState.Running && last.At < start.At))
-        && !HasOverslept(other, start.At);
+    // Returns whether another handler of the job may still rely on its lease, in which case the new start is a
+    // violation. The worker with the older lease is exempt if it was suspended, because it cannot be stopped; only the
+    // fencing token protects the data then.
+    private bool IsEntitled(RunningHandler other, HandlerStarted start, LeaseFacts lease)
+    {
+        if (other.IsStopped || WasSuspendedSince(other.Worker, start.At))
+        {
+            return false;
+        }
+
+        return other.Token <= start.Token
+            ? !HasOverslept(other, start.At)
+            : !WasSuspendedSince(start.Worker, lease.GrantedAt)
+                && !(lease.IsOverdue && _lastSleptAt >= lease.GrantedAt);
+    }
+
+    private bool WasSuspendedSince(string worker, long at) =>
+        _processes.TryGetValue(worker, out var last) && (last.State != ProcessState.Running || last.At >= at);
 
     // Whether a handler outlived its lease only because the machines were suspended. Time spent suspended counts toward
     // lease deadlines but not toward worker timers, so the handler may still use its full run timeout. Session expiry

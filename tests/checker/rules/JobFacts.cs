@@ -39,21 +39,11 @@ internal sealed class JobFacts(string name)
     /// <summary>The result of each requeue, move or reschedule of this job, with its log index.</summary>
     public List<(long Index, ResultCode Code, RunState State)> Changes { get; } = [];
 
-    /// <summary>True if the job is at-most-once and no later change has allowed another start.</summary>
-    public bool StartsOnce { get; private set; }
-
-    public bool HasStarted { get; set; }
-
     /// <summary>Handlers that are running.</summary>
     public List<RunningHandler> Running { get; } = [];
 
     /// <summary>Records a submit. If a retry has a different due time, the earliest applies.</summary>
-    public void Ask(long dueAt, bool startsOnce = false)
-    {
-        // An at-most-once job may start again after an operator changes it, but not after a repeated submit.
-        StartsOnce = startsOnce && (DueAt is null || StartsOnce);
-        DueAt = Math.Min(DueAt ?? long.MaxValue, dueAt);
-    }
+    public void Ask(long dueAt) => DueAt = Math.Min(DueAt ?? long.MaxValue, dueAt);
 
     public void Add(long index, in Move move) => _moves.Add((index, move));
 
@@ -61,22 +51,9 @@ internal sealed class JobFacts(string name)
     /// Returns whether the job was in the given state at any log index from <paramref name="fromIndex"/> on. The job is
     /// in <see cref="RunState.None"/> before its first submit and after its record has expired.
     /// </summary>
-    public bool Was(RunState state, long fromIndex, long clockMs)
-    {
-        for (var i = _moves.Count - 1; i >= 0 && !HasTwoRuns; i--)
-        {
-            var (index, move) = _moves[i];
-            var isSo = move.State == state
-                || (move.IsInDoubt && state == RunState.Ready)
-                || (state == RunState.None && move.KeptUntilMs > 0 && move.KeptUntilMs <= clockMs);
-            if (isSo || index <= fromIndex)
-            {
-                return isSo;
-            }
-        }
-
-        return HasTwoRuns || state == RunState.None;
-    }
+    public bool Was(RunState state, long fromIndex, long clockMs) => HasTwoRuns
+        ? _moves.GroupBy(static each => each.Move.Seq).Any(run => Was(run, state, fromIndex, clockMs))
+        : Was(_moves, state, fromIndex, clockMs);
 
     /// <summary>Returns whether the job has been unfinished since the given index.</summary>
     public bool IsLiveSince(long index)
@@ -90,6 +67,22 @@ internal sealed class JobFacts(string name)
         }
 
         return false;
+    }
+
+    private static bool Was(IEnumerable<(long Index, Move Move)> moves, RunState state, long fromIndex, long clockMs)
+    {
+        foreach (var (index, move) in moves.Reverse())
+        {
+            var isSo = move.State == state
+                || (move.IsInDoubt && state == RunState.Ready)
+                || (state == RunState.None && move.KeptUntilMs > 0 && move.KeptUntilMs <= clockMs);
+            if (isSo || index <= fromIndex)
+            {
+                return isSo;
+            }
+        }
+
+        return state == RunState.None;
     }
 }
 

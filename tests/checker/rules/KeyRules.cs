@@ -25,7 +25,7 @@ internal sealed class KeyRules(JobTable jobs, Counts counts)
             case RunRequeued requeued:
                 _outdatedRuns.Remove(requeued.Seq);
                 break;
-            case JobChanged { Code: ResultCode.Done } changed:
+            case JobChanged { Code: ResultCode.Done, Queue: null } changed:
                 _outdatedRuns.Remove(jobs[changed.Job].Run?.Seq ?? 0);
                 break;
         }

@@ -12,7 +12,7 @@ internal sealed class LeaseRules(JobTable jobs, Counts counts)
     private readonly HashSet<string> _endedSessions = new(StringComparer.Ordinal);
     private long _lastToken;
 
-    public void Check(LeaseGranted granted, long clockMs)
+    public void Check(LeaseGranted granted, long clockMs, long at)
     {
         var run = jobs.RunOf(granted.Seq);
         var (last, session) = (run.Lease, granted.Session);
@@ -23,7 +23,7 @@ internal sealed class LeaseRules(JobTable jobs, Counts counts)
         Rule.Hold("P4", run.DueMs <= clockMs, $"{run} went to {session} at {clockMs} and is due at {run.DueMs}.");
         Rule.Hold("P7", granted.Attempt <= (last?.Attempt ?? 0) + 1, $"{run} has skipped to {granted.Attempt}.");
         _lastToken = granted.Token;
-        jobs.Add(new LeaseFacts(run, granted.Token, session, granted.Attempt, granted.RunTimeoutMs));
+        jobs.Add(new LeaseFacts(run, granted.Token, session, granted.Attempt, granted.RunTimeoutMs) { GrantedAt = at });
         counts.SecondAttempts += granted.Attempt > 1 ? 1 : 0;
     }
 

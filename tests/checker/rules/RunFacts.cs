@@ -30,11 +30,11 @@ internal sealed class RunFacts(JobFacts job, QueueFacts queue, long seq, long du
     /// <summary>Fencing token of the accepted success ack; 0 if there is none.</summary>
     public long SuccessToken { get; set; }
 
-    /// <summary>The last state that the log accepted; empty if there is none.</summary>
-    public string SavedState { get; set; } = "";
+    /// <summary>The empty state, followed by each state that the log accepted.</summary>
+    public List<string> SavedStates { get; } = [""];
 
-    /// <summary>True if a requeue may have discarded <see cref="SavedState"/>.</summary>
-    public bool MayHaveStartedOver { get; set; }
+    /// <summary>The position of the last state that a requeue may have discarded; -1 if there is none.</summary>
+    public int LastDiscardedState { get; set; } = -1;
 
     /// <summary>True if its state can never change again.</summary>
     public bool IsSettled => State is RunState.Succeeded or RunState.Cancelled or RunState.Expired;
@@ -66,6 +66,12 @@ internal sealed class LeaseFacts(RunFacts run, long token, string session, int a
     public int Attempt => attempt;
 
     public long RunTimeoutMs => runTimeoutMs;
+
+    /// <summary>When the grant was committed, in true time.</summary>
+    public long GrantedAt { get; init; }
+
+    /// <summary>The position of the run's state at the grant in <see cref="RunFacts.SavedStates"/>.</summary>
+    public int StateAtGrant { get; } = run.SavedStates.Count - 1;
 
     /// <summary>True if the log shows that the lease ended.</summary>
     public bool IsOver { get; set; }

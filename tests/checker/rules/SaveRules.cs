@@ -17,20 +17,22 @@ internal sealed class SaveRules(JobTable jobs, Counts counts)
                 Check(saved);
                 break;
             case StartOverRequested requested:
-                jobs.RunOf(requested.Seq).MayHaveStartedOver = true;
+                var run = jobs.RunOf(requested.Seq);
+                run.LastDiscardedState = run.SavedStates.Count - 1;
                 break;
         }
     }
 
     public void Check(HandlerStarted start)
     {
-        // After the lease has ended, the log may have a later state than the worker received.
-        if (jobs.FindLease(start.Token) is { Run: { State: RunState.Leased } run } lease && run.Lease == lease)
-        {
-            var isLast = start.SavedState == run.SavedState || (run.MayHaveStartedOver && start.SavedState.Length == 0);
-            Rule.Hold("P20", isLast, $"{start}, but the last save is '{run.SavedState}'.");
-            counts.ResumedHandlers += start.SavedState.Length > 0 ? 1 : 0;
-        }
+        // The state is read after the grant. If the lease has ended since, a later lease may have replaced it.
+        var lease = jobs.FindLease(start.Token)!;
+        var run = lease.Run;
+        var first = run.Lease == lease ? run.SavedStates.Count - 1 : lease.StateAtGrant;
+        var isLast = run.SavedStates.IndexOf(start.SavedState, first) >= 0
+            || (start.SavedState.Length == 0 && run.LastDiscardedState >= first);
+        Rule.Hold("P20", isLast, $"{start}, but the last save is '{run.SavedStates[first]}'.");
+        counts.ResumedHandlers += start.SavedState.Length > 0 ? 1 : 0;
     }
 
     private void Check(StateSaved saved)
@@ -40,7 +42,7 @@ internal sealed class SaveRules(JobTable jobs, Counts counts)
         Rule.Hold("P20", isCurrent, $"{saved} on {lease?.Run} counted.");
         Rule.Hold("P20", saved.Number > lease!.LastSave, $"{saved} follows save {lease.LastSave}.");
         (lease.LastSave, lease.HasSuspended) = (saved.Number, saved.Suspends);
-        (lease.Run.SavedState, lease.Run.MayHaveStartedOver) = (saved.State, false);
+        lease.Run.SavedStates.Add(saved.State);
         lease.IsOver |= saved.Suspends;
         counts.Suspensions += saved.Suspends ? 1 : 0;
     }

@@ -29,7 +29,6 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
             case ResultCode.Done:
                 var isNew = known is null || known.HasExpired(clockMs);
                 Rule.Hold("P6", isNew, $"Job {job.Name} was taken again; there is {known}.");
-                job.HasStarted = false;
                 jobs.Add(new RunFacts(job, jobs.QueueOf(submitted.Queue), submitted.Seq, submitted.DueMs));
                 counts.Jobs++;
                 counts.Dependents += submitted.HasParents ? 1 : 0;
@@ -62,8 +61,9 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
 
     public void Check(RunRequeued requeued, long clockMs)
     {
+        // A run that was never leased has not failed, so it keeps its due time.
         var run = jobs.RunOf(requeued.Seq);
-        run.DueMs = Math.Min(run.DueMs, clockMs);
+        run.DueMs = run.Lease is null ? run.DueMs : Math.Min(run.DueMs, clockMs);
     }
 
     // Records a follow-up job. No client submitted it, so the reference model checks instead that the parent's outcome

@@ -57,6 +57,21 @@ public sealed class SaveRulesTests
         AssertViolation(() => _rules.Check(start), isViolation);
     }
 
+    [Theory]
+    [InlineData("first", false)]
+    [InlineData("second", false)]
+    [InlineData("", true)]
+    public void A_handler_whose_lease_has_ended_receives_no_state_from_before_its_grant(
+        string received, bool isViolation)
+    {
+        Grant(token: 2);
+        Grant(token: 3);
+        _rules.Check(new StateSaved(Token: 3, Number: 3, "second", Suspends: false));
+        var start = new HandlerStarted(At: 0, "w1", "default/a", Token: 2, "default/q") { SavedState = received };
+
+        AssertViolation(() => _rules.Check(start), isViolation);
+    }
+
     private static void AssertViolation(Action check, bool isViolation) =>
         Assert.Equal(isViolation ? "P20" : null, ((PropertyViolationException?)Record.Exception(check))?.Property);
 

@@ -1,3 +1,4 @@
+using Sched.Engine;
 using Sched.Tests.Checker.History;
 using Sched.Tests.Checker.Log;
 
@@ -18,6 +19,17 @@ internal static class WorkerCorruptions
             history.Change<HandlerStarted>(static start => start with { Queue = "another/mail" })),
         new("two workers run one job", "P2d", static history => ForgetToStop(history) is not null),
         new("two workers run one job after a sleep", "P2d", SleepAndForgetToStop),
+        new("one worker runs a job twice at once", "P2d", static history =>
+            history.Repeat<HandlerStarted>(static (_, _) => true)),
+        new("a handler starts after its successor", "P2d", StartAfterSuccessor),
+        new("a job with one attempt starts twice", "P2", LimitToOneAttempt),
+        new("a handler starts after its release", "P2", StartAfterRelease),
+        new("a repeated run is not flagged", "P21", static history =>
+            history.ChangeFact<LeaseGranted>(
+                (lease, at) => lease.MayHaveRunTwice
+                    && !history.FactsBefore<LeaseGranted>(at)
+                        .Any(each => each.Seq == lease.Seq && each.MayHaveRunTwice),
+                static lease => lease with { MayHaveRunTwice = false })),
         new("an ack is confirmed for the wrong lease", "P3", static history =>
             history.Change<AckAccepted>(
                 (taken, _) => OtherToken(history, taken) > 0,
@@ -28,6 +40,60 @@ internal static class WorkerCorruptions
                 (start, _) => DueOf(history, start.Job) is not null,
                 start => start with { At = DueOf(history, start.Job)!.Value - TimeSpan.TicksPerSecond })),
     ];
+
+    private static bool StartAfterSuccessor(HistoryMutator history)
+    {
+        var at = history.Find<HandlerStarted>((second, at) => FindEarlierStart(history, second, at) is not null);
+        if (at >= 0)
+        {
+            var second = (HandlerStarted)history.History[at];
+            history.History.Insert(
+                at + 1, FindEarlierStart(history, second, at)! with { At = second.At, Worker = "late" });
+        }
+
+        return at >= 0;
+    }
+
+    // Makes a job that started under two leases an at-most-once job.
+    private static bool LimitToOneAttempt(HistoryMutator history)
+    {
+        var at = history.Find<HandlerStarted>((second, at) => FindEarlierStart(history, second, at) is not null);
+        if (at < 0)
+        {
+            return false;
+        }
+
+        var seq = SeqOf(history, (HandlerStarted)history.History[at], at);
+        bool isChanged;
+        do
+        {
+            isChanged = history.ChangeFact<LeaseGranted>(
+                (lease, _) => lease.Seq == seq && !lease.IsAtMostOnce,
+                static lease => lease with { IsSingleAttempt = true, IsAtMostOnce = true });
+        }
+        while (isChanged);
+        return true;
+    }
+
+    private static bool StartAfterRelease(HistoryMutator history)
+    {
+        var at = history.Find<HandlerStarted>(static (_, _) => true);
+        var start = (HandlerStarted)history.History[at];
+        var before = history.History.FindLastIndex(at, static seen => seen is EntryApplied);
+        var entry = (EntryApplied)history.History[before];
+        history.History[before] = entry with
+        {
+            Facts = [.. entry.Facts, new AckApplied(start.Token, AckType.None, ResultCode.Done)],
+        };
+        return true;
+    }
+
+    private static HandlerStarted? FindEarlierStart(HistoryMutator history, HandlerStarted second, int at) =>
+        history.History.Take(at).OfType<HandlerStarted>().FirstOrDefault(
+            start => start.Job == second.Job && SeqOf(history, start, at) == SeqOf(history, second, at));
+
+    private static long SeqOf(HistoryMutator history, HandlerStarted start, int at) =>
+        history.FactsBefore<LeaseGranted>(at).First(lease => lease.Token == start.Token).Seq;
 
     // Removes a handler's stop event, so that it is still running on a live worker when a second handler starts the
     // job.

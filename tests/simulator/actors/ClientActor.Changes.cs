@@ -88,9 +88,11 @@ internal sealed partial class ClientActor
             return;
         }
 
-        // Tell the checker that the job may now start again, possibly earlier than before.
+        // Only a reschedule can make the job start before its due time.
         var due = _process.Clock.GetUtcNow() + TimeSpan.FromMilliseconds(_process.Random() % 500);
-        var call = _world.Ask(NameOf(id), operation.Kind == OperationKind.Reschedule ? TicksOf(due) : 0, content: null);
+        var call = operation.Kind == OperationKind.Reschedule
+            ? _world.Ask(NameOf(id), TicksOf(due), content: null)
+            : Ask();
         var startsOver = _world.Options is { HasWaits: true, StartsAtInitialLevel: false } && operation.Job % 3 == 0;
         var results = operation.Kind switch
         {
@@ -158,21 +160,12 @@ internal sealed partial class ClientActor
             }
         }
 
-        // Skip this if the simulation has wrong clocks. The code below filters by failure time, and after a clock
-        // rewind a later failure may have an earlier timestamp.
-        if (failed.Count == 0 || _world.HasWrongTimes)
+        if (failed.Count == 0)
         {
             return;
         }
 
-        // Restrict the bulk operation to the failed jobs listed above, because the checker expects only those jobs to
-        // restart.
         var until = failed.Max(static job => job.FailedAt);
-        foreach (var job in failed.Where(job => job.FailedAt < until))
-        {
-            _world.Ask(job.ExecutionId, 0, content: null);
-        }
-
         try
         {
             var change = await _client.BulkOperations.RequeueAsync(

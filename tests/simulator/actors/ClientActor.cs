@@ -291,9 +291,7 @@ internal sealed partial class ClientActor
     private long Ask(JobRequest? submit = null)
     {
         var dueAt = submit?.Due is { } due ? TicksOf(due) : (long?)null;
-        return _world.Ask(
-            submit is null ? null : NameOf(IdOf(submit)), dueAt, submit?.Type,
-            submit?.Delivery == Sdk.Delivery.AtMostOnce);
+        return _world.Ask(submit is null ? null : NameOf(IdOf(submit)), dueAt, submit?.Type);
     }
 
     private void Submitted(long call, string id, SubmittedJob job)
