@@ -378,8 +378,11 @@ internal sealed class JobLookup(Replica node)
         }
 
         var outcome = await node.RecordReader.ReadOutcomeAsync(job.Seq);
-        return outcome.IsDeleted || node.Host.Read(engine => engine.History.IsRetained(outcome))
-            ? (job, run, outcome)
+
+        // A job that is kept beyond its retention has no attempts or output left, like a deleted job.
+        return outcome.IsDeleted || node.Host.Read(engine => engine.History.IsRetained(outcome)) ? (job, run, outcome)
+            : node.Host.Read(engine => engine.History.MustKeepFinishedJob(outcome))
+                ? (job, run, outcome with { IsDeleted = true })
             : null;
     }
 

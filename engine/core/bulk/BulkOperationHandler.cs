@@ -157,7 +157,7 @@ internal sealed class BulkOperationHandler(
         return action.Kind switch
         {
             BulkKind.Requeue or BulkKind.StartOver => jobMutations.Requeue(
-                seq, ComputeSpreadDueMs(operation, changedCount), action.IsForced,
+                seq, ComputeSpreadDueMs(operation, seq, changedCount), action.IsForced,
                 startsOver: action.Kind == BulkKind.StartOver),
             BulkKind.Cancel => jobMutations.Cancel(seq, action.IsForced).Code,
             BulkKind.Delete => jobMutations.Delete(seq),
@@ -172,12 +172,21 @@ internal sealed class BulkOperationHandler(
             : throw new InvalidOperationException("The namespace of a bulk operation does not exist.");
 
     // Spreads due times evenly without knowing the job count: the fractional parts of multiples of the golden ratio are
-    // evenly distributed in [0, 1) for any count.
-    private long ComputeSpreadDueMs(BulkView operation, long changedCount)
+    // evenly distributed in [0, 1) for any count. The jobs of an ordered key must share a due time to keep their order.
+    private long ComputeSpreadDueMs(BulkView operation, long seq, long changedCount)
     {
         const ulong GoldenRatio = 0x9E37_79B9_7F4A_7C15;
-        var fraction = unchecked((ulong)changedCount * GoldenRatio);
+        var keyHash = operation.StartCommand.Change.SpreadMs > 0 ? FindOrderedKeyOfDeadRun(seq) : null;
+        var fraction = unchecked((ulong)(keyHash ?? changedCount) * GoldenRatio);
         var delayMs = (long)(((UInt128)fraction * (ulong)operation.StartCommand.Change.SpreadMs) >> 64);
         return Math.Min(operation.StartedAtMs + (entry.RequestTimeMs - entry.ClockMs) + delayMs, Limits.MaxDueMs);
     }
+
+    private long? FindOrderedKeyOfDeadRun(long seq) =>
+        entry.FeatureLevel >= FeatureLevels.Version1 && !runs.IsLive(seq)
+        && history.TryFindOutcome(seq, out var outcome) && outcome.State.IsFinalFailure()
+        && queues[outcome.QueueId].Ordering != KeyOrdering.None
+        && lookup.GetJobRecord(seq).Spec.Key is { IsEmpty: false } key
+            ? JobIds.ComputeKeyHash(entry.HashKey, outcome.QueueId, key.Span)
+            : null;
 }

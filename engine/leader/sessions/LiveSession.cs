@@ -118,13 +118,18 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>True if the worker recently rejected a job as an unsupported type.</summary>
     public bool HasRecentlyRejectedType(long nowMs) => _typeRejectionExpiresMs - nowMs is > 0 and <= TypeRejectionTtlMs;
 
-    /// <summary>Call this when acks are accepted, which ends their leases.</summary>
-    public void RecordAck(AckRuns ack, long nowMs)
+    /// <summary>
+    /// Forgets the leases that acks have ended. A lease whose ack was rejected may continue, so it stays started.
+    /// </summary>
+    public void RecordAck(AckRuns ack, AckOutcome outcome, long nowMs)
     {
         _ackRate.Add(ack.Count + ack.Items.Length, nowMs);
+        var rejected = outcome.RejectedTokens.Count == 0
+            ? null
+            : outcome.RejectedTokens.Select(static each => each.Token).ToHashSet();
         for (var i = 0; i < ack.Count; i++)
         {
-            if ((ack.Bitmap.Span[i >> 3] & (1 << (i & 7))) != 0)
+            if ((ack.Bitmap.Span[i >> 3] & (1 << (i & 7))) != 0 && rejected?.Contains(ack.FirstToken.Plus(i)) != true)
             {
                 RemoveLease(ack.FirstToken.Plus(i));
             }
@@ -132,11 +137,24 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
 
         foreach (var item in ack.Items)
         {
-            RemoveLease(item.Token);
+            if (rejected?.Contains(item.Token) != true)
+            {
+                RemoveLease(item.Token);
+            }
+
             if (item.AckType == AckType.UnsupportedType)
             {
                 _typeRejectionExpiresMs = nowMs + TypeRejectionTtlMs;
             }
+        }
+    }
+
+    /// <summary>Forgets the leases that a release has ended.</summary>
+    public void RecordRelease(RunRef[] runs, Result result)
+    {
+        foreach (var (run, _) in runs.Zip(result.Items).Where(static each => each.Second.Code == ResultCode.Done))
+        {
+            RemoveLease(run.Token);
         }
     }
 

@@ -95,7 +95,7 @@ public sealed class SessionConnection
 
         var applied = await _tracker.ProposeStreamedAcksAsync(_session, ack);
         var outcome = AckOutcome.FromResult(ack, applied.Result) with { NotEnabledTokens = notEnabled };
-        _session.RecordAck(ack, applied.ClockMs);
+        _session.RecordAck(ack, outcome, applied.ClockMs);
         return outcome;
     }
 
@@ -123,15 +123,12 @@ public sealed class SessionConnection
         _tracker.MarkLeasesStarted(_session, started);
         long[] tokens = [.. runs.Select(static run => run.Token.Value)];
         var allStarted = started.Union(tokens.Where(_session.StartedLeaseTokens.Contains)).Order();
-        await _tracker.ReturnLeasesAsync(_session, tokens, new ReleaseRuns(_session.Number, runs)
+        var result = await _tracker.ReturnLeasesAsync(_session, tokens, new ReleaseRuns(_session.Number, runs)
         {
             Started = [.. allStarted.Select(static token => new FencingToken(token))],
             IsPrefetched = isPrefetched,
         });
-        foreach (var run in runs)
-        {
-            _session.RemoveLease(run.Token);
-        }
+        _session.RecordRelease(runs, result);
     }
 
     /// <summary>Records a keep-alive. The task completes when it may be acknowledged.</summary>

@@ -23,11 +23,10 @@ internal sealed partial class SessionTracker
         item = item with { RunMs = (int)Math.Clamp(ranMs, 0, int.MaxValue) };
         var ack = new AckRuns(number, FencingToken.None, 0, default, [item]) { MeanRunUs = 1_000 * item.RunMs };
         var applied = await ProposeAcksAsync(ack);
-        session?.RecordAck(ack, applied.ClockMs);
+        var outcome = AckOutcome.FromResult(ack, applied.Result);
+        session?.RecordAck(ack, outcome, applied.ClockMs);
         OnLeaseEnded(session);
-        return AckOutcome.FromResult(ack, applied.Result).RejectedTokens is [var rejected, ..]
-            ? rejected.Code
-            : ResultCode.Done;
+        return outcome.RejectedTokens is [var rejected, ..] ? rejected.Code : ResultCode.Done;
     }
 
     /// <summary>Releases a lease whose handler was interrupted.</summary>
@@ -41,7 +40,7 @@ internal sealed partial class SessionTracker
 
         var session = _sessions.GetValueOrDefault(number);
         var applied = await ProposeAsync(new ReleaseRuns(number, [run]) { Started = [run.Token] });
-        session?.RemoveLease(run.Token);
+        session?.RecordRelease([run], applied.Result);
         OnLeaseEnded(session);
         return applied.Result.Items is [var item] ? item.Code : applied.Result.Code;
     }

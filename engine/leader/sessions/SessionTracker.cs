@@ -161,12 +161,12 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     /// applied, the session closes or the term ends. Until then the leases are not redelivered, because the command
     /// could return a running job.
     /// </summary>
-    public async Task ReturnLeasesAsync(LiveSession session, long[] tokens, Command command)
+    public async Task<Result> ReturnLeasesAsync(LiveSession session, long[] tokens, Command command)
     {
         session.ReleasingLeaseTokens.UnionWith(tokens);
         try
         {
-            await ProposeUntilKnownAsync(session, command);
+            return await ProposeUntilKnownAsync(session, command);
         }
         finally
         {
@@ -375,14 +375,13 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         return views;
     }
 
-    private async Task ProposeUntilKnownAsync(LiveSession session, Command command)
+    private async Task<Result> ProposeUntilKnownAsync(LiveSession session, Command command)
     {
         for (var isRepeat = false; ; isRepeat = true)
         {
             try
             {
-                await ProposeAsync(command);
-                return;
+                return (await ProposeAsync(command)).Result;
             }
             catch (Exception error) when (
                 error is CommitUnknownException || (isRepeat && error is NotLeaderException or OverloadedException))

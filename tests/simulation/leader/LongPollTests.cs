@@ -57,6 +57,22 @@ public sealed class LongPollTests : IDisposable
         AssertStillLeased(running);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rejected_ack_or_release_does_not_erase_that_the_job_has_started(bool isRelease)
+    {
+        var running = StartJob(Hello);
+        var wrong = running with { Seq = running.Seq + 1 };
+
+        _leader.Run(async () => Assert.Equal(ResultCode.LeaseLost, await (isRelease
+            ? _leader.Runtime.ReleaseLeaseAsync(Session, wrong)
+            : _leader.Runtime.AckLeaseAsync(Session, new AckItem(wrong.Seq, wrong.Token, AckType.Success, default)))));
+        _leader.Rest(15 * Second);
+
+        Assert.Equal(1, _leader.Read(engine => engine.Runs.Find(running.Seq)!.Value.LostWorkerCount));
+    }
+
     [Fact]
     public void A_single_use_session_is_closed_only_after_its_last_ack()
     {

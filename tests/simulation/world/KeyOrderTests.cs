@@ -28,6 +28,25 @@ public sealed class KeyOrderTests
         });
 
     [Fact]
+    public void A_requeue_that_is_spread_out_keeps_the_order_of_a_key() => Simulator.World.Play(async script =>
+    {
+        await PutAsync(script.Client, QueueOrdering.Continue);
+        await SubmitAsync(script.Client);
+        var started = "";
+        _ = new JobWorker(script.WorkerOptions, (job, _) =>
+        {
+            started += job.Id;
+            return ValueTask.FromResult(started.Length <= 3 ? JobResult.Fail("closed") : JobResult.Success());
+        }).RunAsync(CancellationToken.None);
+        await script.WaitAsync(Second);
+
+        await script.Client.BulkOperations.RequeueAsync(new JobFilter { Failed = true }, 5 * Second);
+        await script.WaitAsync(7 * Second);
+
+        Assert.Equal("abcabc", started);
+    });
+
+    [Fact]
     public void Keys_run_in_order_and_in_parallel_despite_prefetch_retries_and_slow_handlers() =>
         Simulator.World.Play(async script =>
         {

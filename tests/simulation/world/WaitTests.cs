@@ -258,6 +258,7 @@ public sealed class WaitTests
         Assert.True((await client.SubmitAsync(Job)).IsDuplicate);
         Assert.Equal(JobState.Succeeded, (await client.GetAsync("a")).State);
         Assert.Equal(JobState.Succeeded, (await client.WaitAsync("a")).State);
+        Assert.Empty(await CollectAsync(client.ListAttemptsAsync("a")));
     });
 
     private static void Play(Func<ScriptContext, Task> script) => Simulator.World.Play(script);
