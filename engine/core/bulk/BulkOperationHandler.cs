@@ -138,9 +138,15 @@ internal sealed class BulkOperationHandler(
 
     // Whether the run has failed since the operation started. Timestamps alone are not enough, because a requeued job
     // can fail again within the same millisecond, so fencing tokens are compared too.
-    private static bool HasFailedSinceStart(BulkView operation, in RunInfo run) =>
+    private bool HasFailedSinceStart(BulkView operation, in RunInfo run) =>
         run.FailedMs > 0
-        && (run.FailedMs > operation.StartedAtMs || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
+        && ((run.FailedMs > operation.StartedAtMs && IsFailureTimeUsable(in run))
+            || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
+
+    // After time was set back, an old failure can have a time in the future. A finished run needs no time, because it
+    // has an outcome number.
+    private bool IsFailureTimeUsable(in RunInfo run) =>
+        entry.FeatureLevel < FeatureLevels.Version1 || (run.OutcomeSeq == 0 && run.FailedMs <= entry.ClockMs);
 
     // Whether the operation's action was already applied to the run. A job that was moved or asked to stop can still
     // match the filter, so the search may return it again.

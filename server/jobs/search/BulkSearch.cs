@@ -35,7 +35,14 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
 
         var condition =
             node.Host.Read(engine => JobCondition.FromFilter(filter, change.StartCommand.Namespace, engine));
-        (condition.MaxJobSeq, condition.MaxFailedAtMs) = (change.LastRunSeqAtStart, change.StartedAtMs);
+        condition.MaxJobSeq = change.LastRunSeqAtStart;
+
+        // Once time has been set back, the lists of failures are no longer ordered by time.
+        if (node.Host.Read(static engine => engine.Clock.RewindCount) == 0)
+        {
+            condition.MaxFailedAtMs = change.StartedAtMs;
+        }
+
         if (!SearchCursor.TryRead(change.SearchCursor.Span, out var cursor))
         {
             throw new FormatException($"The cursor of bulk operation '{change.StartCommand.Id}' cannot be read.");

@@ -148,14 +148,15 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         }
     }
 
-    private static bool IsMeant(ModelBulk bulk, ModelRun run)
+    private bool IsMeant(ModelBulk bulk, ModelRun run)
     {
         var scope = bulk.Start.Scope;
         var lastAttempt = run.History.LastOrDefault().Token;
         var lastLease = run.IsLive || lastAttempt > run.Token ? lastAttempt : run.Token;
         var hasFailed = run.HasFailed || run.State is RunState.Dead or RunState.Unknown;
+        var failedMs = run.HasFailed ? run.FailedMs : run.FinishedMs;
         var hasFailedSince = hasFailed && (lastLease.Value > bulk.LastToken.Value
-            || (run.HasFailed ? run.FailedMs : run.FinishedMs) > bulk.StartedMs);
+            || (failedMs > bulk.StartedMs && (state.FeatureLevel < 2 || (run.IsLive && failedMs <= state.ClockMs))));
         var isChanged = bulk.Start.Change switch
         {
             { Kind: BulkKind.Cancel, IsForced: false } => run.IsCancelling,
