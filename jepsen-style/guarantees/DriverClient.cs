@@ -15,7 +15,7 @@ namespace Sched.JepsenStyle.Guarantees;
 /// <param name="recorderOf">Returns the receiver of the lines that a new process prints about its handlers.</param>
 internal sealed class DriverClient(
     string name, string[] command, string directory, string endpoints, Func<WorkerProcess, Action<string>> recorderOf)
-    : IClient, IOutboxClient, IDisposable
+    : IClient, IOutboxClient, IWorkerProgram, IDisposable
 {
     // The workload moves on after this time. The call may still take effect.
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);

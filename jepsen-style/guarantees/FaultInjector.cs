@@ -5,17 +5,18 @@ namespace Sched.JepsenStyle.Guarantees;
 
 /// <summary>Injects one fault after another into the nodes, and independently into the applications.</summary>
 internal sealed class FaultInjector(
-    ProductionCluster cluster, DriverClient[] drivers, FaultyNetwork network, Tests.BlackBox.History history, int seed)
+    ProductionCluster cluster, IWorkerProgram[] workers, FaultyNetwork network, Tests.BlackBox.History history,
+    int seed)
 {
     private const int MaxNodeFaultMs = 5_000;
 
     // Longer than the default session TTL.
-    private const int MaxDriverFaultMs = 22_000;
+    private const int MaxWorkerFaultMs = 22_000;
 
     /// <summary>Completes at about the given time, when all faults are healed.</summary>
     public Task RunAsync(DateTimeOffset until, CancellationToken cancellation) => Task.WhenAll(
         LoopAsync(new Random(2 * seed), MaxNodeFaultMs, ChooseNodeFaultAsync, until, cancellation),
-        LoopAsync(new Random((2 * seed) + 1), MaxDriverFaultMs, ChooseDriverFaultAsync, until, cancellation));
+        LoopAsync(new Random((2 * seed) + 1), MaxWorkerFaultMs, ChooseWorkerFaultAsync, until, cancellation));
 
     private async Task LoopAsync(
         Random random, int maxMs, Func<Random, CancellationToken, Task<Fault>> choose, DateTimeOffset until,
@@ -53,14 +54,14 @@ internal sealed class FaultInjector(
         };
     }
 
-    private Task<Fault> ChooseDriverFaultAsync(Random random, CancellationToken cancellation)
+    private Task<Fault> ChooseWorkerFaultAsync(Random random, CancellationToken cancellation)
     {
-        var driver = drivers[random.Next(drivers.Length)];
+        var worker = workers[random.Next(workers.Length)];
         return Task.FromResult(random.Next(3) switch
         {
-            0 => new($"Kill {driver.Name}.", driver.KillAsync, driver.Start),
-            1 => Suspend($"Suspend {driver.Name}.", driver.Process!.SignalTree),
-            _ => Isolate(driver.Name, driver.Process!.Id, keepsClients: false),
+            0 => new($"Kill {worker.Name}.", worker.KillAsync, worker.Start),
+            1 => Suspend($"Suspend {worker.Name}.", worker.Process!.SignalTree),
+            _ => Isolate(worker.Name, worker.Process!.Id, keepsClients: false),
         });
     }
 

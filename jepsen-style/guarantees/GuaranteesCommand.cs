@@ -54,6 +54,7 @@ internal static class GuaranteesCommand
             });
         using var drivers = new DriverSet(
             harness, worker => new HandlerRecorder(history, worker).Record, endpoints, launcher, database);
+        using var remote = new RemoteHandlers(history, endpoints, launcher);
         var app = new Application(seed)
         {
             History = history,
@@ -61,24 +62,36 @@ internal static class GuaranteesCommand
             Namespace = WorkloadRunner.Namespace,
             Clients = [sdk, new SchedctlClient(harness.Directory, endpoints, launcher), .. drivers.All],
             Outboxes = drivers.WithOutbox,
+            HandlerUrl = remote.Url,
         };
         var workload = new Workload(app);
         await workload.PrepareAsync();
         await drivers.StartAsync();
+        remote.Start();
         harness.Say($"Seed {seed}: {string.Join(", ", app.Features)}.");
 
         var until = history.Now() + duration;
-        var faults = new FaultInjector(cluster, drivers.All, network, history, seed).RunAsync(until, cancellation);
+        var faults = new FaultInjector(cluster, [.. drivers.All, .. remote.Workers], network, history, seed)
+            .RunAsync(until, cancellation);
         var rest = workload.RunRoundAsync(until);
         await await Task.WhenAny(faults, rest);
         await faults;
         harness.Say($"Injected {history.Faults.Count} faults.");
         var unrest = await rest;
         await cluster.FindLeaderAsync(cancellation);
-        await drivers.KillAsync();
+        await Task.WhenAll(drivers.KillAsync(), remote.StopAsync());
+        return await CheckFixtureAsync(cluster, seed, cancellation) & Report(harness, seed, history, unrest);
+    }
+
+    private static async Task<bool> CheckFixtureAsync(
+        ProductionCluster cluster, int seed, CancellationToken cancellation)
+    {
+        // The workload may have changed the quotas.
+        using var admin = cluster.NewClient();
+        await Checklist.PutQuotasAsync(admin, WorkloadRunner.Namespace);
         var findings = await cluster.CheckAsync(cancellation);
         Array.ForEach(findings, finding => Console.WriteLine($"seed {seed}: {finding}"));
-        return Report(harness, seed, history, unrest) && findings.Length == 0;
+        return findings.Length == 0;
     }
 
     private static bool Report(HarnessRun harness, int seed, Tests.BlackBox.History history, string? unrest)

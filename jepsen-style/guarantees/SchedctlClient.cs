@@ -24,9 +24,8 @@ internal sealed class SchedctlClient(string directory, string endpoints, string[
         var result = await RunAsync(request switch
         {
             SubmitJobsRequest submit => ["submit", "--from", Write(submit)],
-            CancelJobsRequest cancel =>
-                ["cancel", cancel.Ids[0], .. cancel.Force ? ["--force"] : Array.Empty<string>()],
-            MoveJobsRequest move => ["move", move.Ids[0], "--to", move.Queue],
+            CancelJobsRequest cancel => ["cancel", cancel.Ids[0], .. ForceOption(cancel.Force)],
+            MoveJobsRequest move => ["move", move.Ids[0], "--to", move.Queue, .. ForceOption(move.Force)],
             _ => throw new ArgumentException($"{method} is not supported.", nameof(method)),
         });
         if (request is not SubmitJobsRequest { Jobs: var jobs })
@@ -44,6 +43,8 @@ internal sealed class SchedctlClient(string directory, string endpoints, string[
             Results = { jobs.Select((_, index) => SubmitResults.Parse(printed.ElementAtOrDefault(index) ?? "")) },
         });
     }
+
+    private static string[] ForceOption(bool isForced) => isForced ? ["--force"] : [];
 
     private async Task<ProcessResult> RunAsync(string[] arguments)
     {

@@ -11,9 +11,11 @@ internal sealed record Finding(string Message, IEnumerable<(DateTimeOffset At, s
     }
 }
 
-/// <summary>Checks one row of <c>docs/concepts/guarantees.md</c>.</summary>
-/// <param name="Row">The words with which the row starts.</param>
-internal sealed record GuaranteeRule(string Name, string Row, Func<Observations, IEnumerable<Finding>> Check);
+/// <summary>Checks one guarantee of the documentation.</summary>
+/// <param name="Page">The page that states it, relative to <c>docs</c> and without its extension.</param>
+/// <param name="Words">The words with which the guarantee starts.</param>
+internal sealed record GuaranteeRule(
+    string Name, string Page, string Words, Func<Observations, IEnumerable<Finding>> Check);
 
 /// <summary>A rule's first finding.</summary>
 /// <param name="Count">The number of all its findings.</param>
@@ -29,42 +31,47 @@ internal sealed record Violation(string Rule, Finding Finding, int Count)
             .Prepend($"{Rule} ({Count}): {Finding.Message}"));
 }
 
-/// <summary>Checks a history against the guarantees page, with one rule for each row.</summary>
+/// <summary>Checks a history against the documentation, with one rule for each guarantee.</summary>
 internal static class GuaranteeChecker
 {
-    /// <summary>The rules, in the order of the rows.</summary>
+    private const string Core = "concepts/guarantees";
+    private const string Schedules = "develop/recurring-jobs";
+    private const string Dependencies = "develop/dependencies";
+
     public static IReadOnlyList<GuaranteeRule> Rules { get; } =
     [
-        new("durable", "An acknowledged submission", SubmissionRules.Durable),
-        new("idempotent", "Resubmitting the same job ID", SubmissionRules.Idempotent),
-        new("transactional", "A job enqueued in your database transaction", OutboxRules.Transactional),
-        new("commit-order", "Outbox operations on one unique key", OutboxRules.CommitOrder),
-        new("accounted", "An accepted job exists", LifecycleRules.Accounted),
-        new("exclusive-lease", "Only one worker at a time", LeaseRules.ExclusiveLease),
-        new("single-success", "Only one success counts", LeaseRules.SingleSuccess),
-        new("visible-rerun", "A repeated run is visible", RerunRules.Visible),
-        new("at-most-once", "An `AT_MOST_ONCE` job", RerunRules.AtMostOnce),
-        new("single-attempt", "A job with `max_attempts: 1`", RerunRules.SingleAttempt),
-        new("not-early", "No job starts before", DueTimeRule.NotEarly),
-        new("one-outcome", "Every occurrence of a schedule", OccurrenceRule.OneOutcome),
-        new("fixed-delay", "Runs with a [fixed delay]", ScheduleRules.FixedDelay),
-        new("quota", "Job, byte and submission [quotas]", QuotaRule.SkipsNothing),
-        new("key-order", "In an [ordered queue]", KeyOrderRule.InOrder),
-        new("key-limits", "A key's leases never exceed", KeyLimitRule.WithinLimits),
-        new("paused", "A paused key or queue", PauseRules.Paused),
-        new("rate-limited", "A rate-limited ack", PauseRules.RateLimited),
-        new("saved-state", "An attempt receives", SavedStateRules.Latest),
-        new("fenced-save", "No save is accepted", SavedStateRules.Fenced),
-        new("dependency", "A [dependent]", DependencyRules.NotBeforeParents),
-        new("not-stranded", "A dependent is released", DependencyRules.NotStranded),
-        new("suspension", "A suspended job", SuspensionRules.Resumed),
-        new("one-child", "A parent has one child", SuspensionRules.OneChildPerName),
-        new("restorable", "An overwritten or deleted schedule", ScheduleRules.Restorable),
-        new("follow-up", "A follow-up", FollowUpRules.ExactlyOnce),
-        new("batch-success", "A batch's `on_success`", FollowUpRules.BatchSuccess),
-        new("batch-idempotent", "Adding a job ID to the same batch", SubmissionRules.BatchIdempotent),
-        new("fresh-read", "`GetJob` reflects", ReadRule.Fresh),
-        new("liveness", "Every job finishes", LifecycleRules.Liveness),
+        new("durable", Core, "An acknowledged submission", SubmissionRules.Durable),
+        new("accounted", Core, "An accepted job exists", LifecycleRules.Accounted),
+        new("idempotent", Core, "Resubmitting the same job ID", SubmissionRules.Idempotent),
+        new("transactional", Core, "A job enqueued in your database transaction", OutboxRules.Transactional),
+        new("exclusive-lease", Core, "Only one worker at a time", LeaseRules.ExclusiveLease),
+        new("single-success", Core, "Only one success counts", LeaseRules.SingleSuccess),
+        new("visible-rerun", Core, "A repeated run is visible", RerunRules.Visible),
+        new("at-most-once", Core, "A job with one attempt", RerunRules.AtMostOnce),
+        new("not-early", Core, "No job starts before", DueTimeRule.NotEarly),
+        new("one-outcome", Core, "Every occurrence of a schedule", OccurrenceRule.OneOutcome),
+        new("key-order", Core, "In an ordered queue", KeyOrderRule.InOrder),
+        new("commit-order", "develop/outbox", "Outbox operations on one unique key", OutboxRules.CommitOrder),
+        new("fresh-read", "develop/delayed-jobs", "`GetJob` reflects", ReadRule.Fresh),
+        new("changes", "develop/delayed-jobs", "A confirmed cancel", ChangeRule.TakesEffect),
+        new("liveness", "develop/delayed-jobs", "Every job finishes", LifecycleRules.Liveness),
+        new("fixed-delay", Schedules, "Runs with a fixed delay", ScheduleRules.FixedDelay),
+        new("restorable", Schedules, "An overwritten or deleted schedule", ScheduleRules.Restorable),
+        new("schedule-set", Schedules, "A schedule set", ScheduleSetRule.FollowsNewestBuild),
+        new("key-limits", "develop/concurrency", "A key's leases never exceed", KeyLimitRule.WithinLimits),
+        new("paused", "develop/tenant-plans", "A paused key or queue", PauseRules.Paused),
+        new("rate-limited", "develop/tenant-plans", "A rate-limited ack", PauseRules.RateLimited),
+        new("saved-state", "develop/resumable-jobs", "An attempt receives", SavedStateRules.Latest),
+        new("fenced-save", "develop/resumable-jobs", "No save is accepted", SavedStateRules.Fenced),
+        new("dependency", Dependencies, "A dependent does not start", DependencyRules.NotBeforeParents),
+        new("not-stranded", Dependencies, "A dependent is released", DependencyRules.NotStranded),
+        new("suspension", Dependencies, "A suspended job", SuspensionRules.Resumed),
+        new("one-child", Dependencies, "A parent has one child", SuspensionRules.OneChildPerName),
+        new("follow-up", "develop/continuations", "A follow-up", FollowUpRules.ExactlyOnce),
+        new("batch-success", "develop/batches", "A batch's `on_success`", FollowUpRules.BatchSuccess),
+        new("batch-idempotent", "develop/batches", "Adding a job ID", SubmissionRules.BatchIdempotent),
+        new("quota", "operate/namespaces", "Job, byte and submission quotas", QuotaRule.SkipsNothing),
+        new("deletion", "operate/namespaces", "A queue or namespace", DeletionRule.LeavesNoJob),
     ];
 
     /// <summary>Checks a history that ends with the workload's final reads.</summary>

@@ -12,15 +12,16 @@ internal static class Checklist
     /// <summary>The namespace of the backup schedule.</summary>
     public const string Operations = "operations";
 
+    /// <summary>Gives a namespace quotas that no test reaches.</summary>
+    public static Task PutQuotasAsync(Sdk.SchedClient admin, string name) => admin.PutNamespaceAsync(
+        name, new() { Queues = 100, Schedules = 10_000, Jobs = 10_000_000, Bytes = 10L << 30, Submits = 100_000 });
+
     /// <param name="root">A client of the first node's admin socket.</param>
     public static async Task<Tokens> ApplyAsync(Sdk.SchedClient root, NotificationReceiver receiver)
     {
         foreach (var name in (string[])["default", SampleObjects.Namespace, WorkloadRunner.Namespace, Operations])
         {
-            // No test reaches these quotas.
-            await root.PutNamespaceAsync(
-                name,
-                new() { Queues = 100, Schedules = 10_000, Jobs = 10_000_000, Bytes = 10L << 30, Submits = 100_000 });
+            await PutQuotasAsync(root, name);
         }
 
         await receiver.SubscribeAsync(root, Channel);

@@ -96,7 +96,9 @@ internal sealed class Inventory(string[] ignoredFields)
             Add($"channel {channel.Name}", channel);
         }
 
-        foreach (var space in (await admin.Queues().ListNamespacesAsync(new())).Namespaces)
+        // The workload creates namespaces of its own.
+        foreach (var space in (await admin.Queues().ListNamespacesAsync(new())).Namespaces
+            .Where(static space => !space.Name.StartsWith(BlackBox.DeletionActor.Prefix, StringComparison.Ordinal)))
         {
             Add($"quotas of {space.Name}", space.Limits);
         }

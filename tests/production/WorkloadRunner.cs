@@ -14,14 +14,14 @@ internal sealed class WorkloadRunner : IDisposable
 
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMinutes(2);
 
-    // Slow handlers would prolong every check, and the namespace already has quotas. The others need a feature level
-    // that a cluster does not have before its upgrade.
+    // Slow handlers would prolong every check. The namespace already has quotas, which deleted queues would use up. The
+    // others need a feature level that a cluster does not have before its upgrade.
     private static readonly Feature[] Features =
     [
         .. Enum.GetValues<Feature>().Except(
         [
-            Feature.SlowHandlers, Feature.Quotas, Feature.KeySettings, Feature.SavedState, Feature.Dependencies,
-            Feature.Suspensions,
+            Feature.SlowHandlers, Feature.Quotas, Feature.Deletions, Feature.KeySettings, Feature.SavedState,
+            Feature.Dependencies, Feature.Suspensions, Feature.ForcedMoves, Feature.StartOvers,
         ]),
     ];
 
@@ -33,7 +33,6 @@ internal sealed class WorkloadRunner : IDisposable
     private readonly Workload _workload;
     private ScriptedWorker? _worker;
     private Task<string?>? _round;
-    private DateTimeOffset _roundStart;
 
     public WorkloadRunner(int seed, SchedClientOptions admin, JobWorkerOptions worker, TimeSpan clockTolerance)
     {
@@ -57,12 +56,13 @@ internal sealed class WorkloadRunner : IDisposable
     public Task PrepareAsync() => _tasks.StartNew(_workload.PrepareAsync).Unwrap();
 
     /// <summary>Starts a round, and waits until one of its jobs has started.</summary>
-    public Task StartAsync()
+    public async Task StartAsync()
     {
-        (_worker, _roundStart) = (new ScriptedWorker(History, _workerOptions), History.Now());
+        await ReadFeatureLevelAsync();
+        _worker = new ScriptedWorker(History, _workerOptions);
         var progress = _worker.NextStartAsync();
         _round = _tasks.StartNew(() => _workload.RunRoundAsync(DateTimeOffset.MaxValue)).Unwrap();
-        return WaitForAsync(progress);
+        await WaitForAsync(progress);
     }
 
     /// <summary>Ends the round, if one is running. Reads every job, and returns the violated guarantees.</summary>
@@ -74,9 +74,6 @@ internal sealed class WorkloadRunner : IDisposable
         }
 
         await WaitForAsync(_worker!.NextStartAsync());
-
-        // When the faults happened is unknown here, so the whole round counts as one.
-        History.Faults.Add(new InjectedFault("The procedure.", _roundStart, History.Now(), TimeSpan.Zero));
         await _tasks.StartNew(_app.Stop);
         var unrest = await _round;
         await _worker.DisposeAsync();
@@ -90,6 +87,10 @@ internal sealed class WorkloadRunner : IDisposable
         _ = _worker?.DisposeAsync().AsTask();
         _client.Dispose();
     }
+
+    // The checker applies the rules of the level with which a round began.
+    private Task<V1.Cluster> ReadFeatureLevelAsync() =>
+        _tasks.StartNew(() => _app.RequireAsync<V1.Cluster>(new V1.GetClusterRequest())).Unwrap();
 
     // Forgets what it has seen, because the caller may continue with another copy of the same data directory.
     private async Task<string[]> ReadAgainAsync()

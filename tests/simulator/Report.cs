@@ -7,6 +7,9 @@ namespace Sched.Tests.Simulator;
 internal sealed record Report(
     ulong Seed, ulong Fingerprint, double SimulatedS, Counts Counts, string? Property, Exception? Fault)
 {
+    /// <summary>The names of the RPCs that the black-box workload called.</summary>
+    public IReadOnlyList<string> CalledMethods { get; init; } = [];
+
     public bool IsGreen => Fault is null;
 
     public override string ToString() => IsGreen

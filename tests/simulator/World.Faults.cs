@@ -266,7 +266,6 @@ internal sealed partial class World
     {
         Tell("healed");
         _isHealed = true;
-        _history?.AddFault("A minority of the nodes may be stopped.", TimeSpan.Zero);
         Network.HealAll();
         Raft.HealAll();
         Raft.Calm();

@@ -200,7 +200,10 @@ internal sealed partial class World : IDisposable
         var fault = _failure is AggregateException { InnerException: { } inner } ? inner : _failure;
         return new Report(
             Options.Seed, _fingerprint.Value, Options.SafetyMs / 1_000.0, Counts,
-            (fault as PropertyViolationException)?.Property ?? fault?.GetType().Name, fault);
+            (fault as PropertyViolationException)?.Property ?? fault?.GetType().Name, fault)
+        {
+            CalledMethods = [.. (_history?.Calls ?? []).Select(static call => call.Method).Distinct()],
+        };
     }
 
     public void Dispose()

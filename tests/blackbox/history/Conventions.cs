@@ -13,6 +13,9 @@ internal static class Labels
     public const string OnBatchSuccess = "batch.on_success";
     public const string OnBatchFinish = "batch.on_finish";
 
+    /// <summary>The label by which bulk operations select jobs.</summary>
+    public const string Group = "group";
+
     /// <summary>A number that differs for each put of a schedule.</summary>
     public const string Definition = "definition";
 }
@@ -27,6 +30,12 @@ internal static class Queues
     /// <summary>An ordered queue that only workers with the outbox serve.</summary>
     public const string Outbox = "outbox";
 
+    /// <summary>An ordered queue that only <c>schedctl worker run</c> serves.</summary>
+    public const string Shell = "shell";
+
+    /// <summary>An ordered queue that only <c>schedctl worker http</c> serves.</summary>
+    public const string Http = "http";
+
     /// <summary>A queue without a worker, for jobs that only make a call large.</summary>
     public const string Filler = "filler";
 
@@ -39,7 +48,7 @@ internal static class Queues
     public static Ordering OrderingOf(string queue) => queue switch
     {
         Block => Ordering.Block,
-        Continue or Outbox => Ordering.Continue,
+        Continue or Outbox or Shell or Http => Ordering.Continue,
         _ => Ordering.None,
     };
 }

@@ -24,6 +24,11 @@ internal sealed class WorkerProcess(string name, int slots)
 
     public int Slots => slots;
 
+    /// <summary>
+    /// Whether its handlers run in another process. If the worker stops waiting for one, it never learns the outcome.
+    /// </summary>
+    public bool IsRemote { get; init; }
+
     public bool HasExited { get; set; }
 }
 

@@ -33,14 +33,14 @@ internal sealed class JobHistory(string id)
     /// <summary>The GetJob calls with a definite reply.</summary>
     public List<Call> Reads { get; } = [];
 
-    /// <summary>The requeues, reschedules and moves that may have taken effect.</summary>
-    public List<Call> Changes { get; } = [];
-
-    /// <summary>The CancelJobs calls.</summary>
-    public List<Call> Cancels { get; } = [];
+    /// <summary>The changes that may have taken effect.</summary>
+    public List<JobChange> Changes { get; } = [];
 
     /// <summary>The start of the first call that could cancel this job; the maximum value if there is none.</summary>
     public DateTimeOffset CancelRequested { get; set; } = DateTimeOffset.MaxValue;
+
+    /// <summary>Whether the job is a run of a schedule whose overlap policy can cancel it by force.</summary>
+    public bool MayBeTerminated { get; set; }
 
     /// <summary>The last read that found the job.</summary>
     public Call? FinalRead => Reads.FindLast(static read => FoundBy(read) is not null);
@@ -59,6 +59,9 @@ internal sealed class JobHistory(string id)
 
     public string Batch => Spec.Batch.Length > 0 ? Spec.Batch : Final?.BatchName ?? "";
 
+    /// <summary>The fairness key. A follow-up inherits its key, and a deleted job no longer shows it.</summary>
+    public string Key => Final is { Deleted: false } job ? job.Spec.Key : Spec.Key;
+
     public int MaxAttempts => Spec.Retry is { MaxAttempts: > 0 } retry ? retry.MaxAttempts : Queues.MaxAttempts;
 
     public bool IsAtMostOnce => Spec.Delivery == Delivery.AtMostOnce;
@@ -73,19 +76,30 @@ internal sealed class JobHistory(string id)
     public bool IsHeld => Final is { } job && WaitsForParents(job);
 
     /// <summary>Whether the job can have been dead or unknown at some time. A read must have found it.</summary>
-    public bool MayHaveDied => Requeues.Any() || Final!.Attempts >= (IsSingleAttempt ? 1 : MaxAttempts)
-        || Runs.Exists(static run => run.Outcome == HandlerOutcome.Fail);
+    public bool MayHaveDied => Runs.Exists(static run => run.Outcome == HandlerOutcome.Fail)
+        || (Requeues.Any() && !HasFullHistory)
+        || (Requeues.Any() ? AllTokens.Count() : Final!.Attempts) >= (IsSingleAttempt ? 1 : MaxAttempts);
 
-    public bool MayHaveMoved => Changes.Exists(static call => call.Request is MoveJobsRequest);
+    /// <summary>Whether the job can have been requeued after it had finished.</summary>
+    public bool MayHaveBeenRevived => Requeues.Any() && MayHaveDied;
 
-    /// <summary>The calls that can make a finished job run again.</summary>
-    public IEnumerable<Call> Requeues => Changes.Where(static call => call.Request is not MoveJobsRequest);
+    public IEnumerable<JobChange> Moves => Changes.Where(static change => change.Kind == ChangeKind.Move);
+
+    public IEnumerable<JobChange> Cancels =>
+        Changes.Where(static change => change.Kind is ChangeKind.Cancel or ChangeKind.Delete);
+
+    /// <summary>The changes that can make a finished job run again.</summary>
+    public IEnumerable<JobChange> Requeues =>
+        Changes.Where(static change => change.Kind is ChangeKind.Requeue or ChangeKind.Reschedule);
+
+    /// <summary>The fencing tokens that a worker or the last read has seen.</summary>
+    public IEnumerable<long> AllTokens => Tokens.Union(Runs.Select(static run => run.Token));
 
     /// <summary>The highest fencing token that a worker or a read has seen.</summary>
     public long LastToken => Runs.Select(static run => run.Token).Append(Final is { } job ? LastTokenOf(job) : 0).Max();
 
     /// <summary>Whether the last read shows every lease.</summary>
-    public bool HasFullHistory => Final?.History.Count < LeasesShown;
+    public bool HasFullHistory => Final is { Deleted: false, History.Count: < LeasesShown };
 
     /// <summary>The fencing tokens that the last read shows, including those of leases that never started.</summary>
     public IEnumerable<long> Tokens => Final is { } job
@@ -102,25 +116,38 @@ internal sealed class JobHistory(string id)
     public static long LastTokenOf(Job job) =>
         job.History.Select(static attempt => attempt.FencingToken).Append(job.FencingToken).Max();
 
+    /// <summary>Whether a response of GetJob shows the last fencing token. A forced cancel revokes it.</summary>
+    public bool ShowsLastToken(Job found) => !found.Deleted
+        && !(found.State == JobState.Cancelled && (MayBeTerminated || Cancels.Any(static cancel => cancel.IsForced)));
+
+    /// <summary>The entry of the job's history for a handler's lease.</summary>
+    public Attempt? LeaseOf(HandlerRun run) => Final?.History.FirstOrDefault(lease => lease.FencingToken == run.Token);
+
     /// <summary>How the job's history says that a lease ended.</summary>
-    public AttemptOutcome? RecordOf(HandlerRun run) =>
-        Final?.History.FirstOrDefault(attempt => attempt.FencingToken == run.Token)?.Outcome;
+    public AttemptOutcome? RecordOf(HandlerRun run) => LeaseOf(run)?.Outcome;
+
+    /// <summary>Whether the job died between two leases, and every requeue made it start over.</summary>
+    public bool StartedOverBetween(long earlier, long later) => Requeues.All(static change => change.StartsOver)
+        && Spec.RunTimeout is null && Runs.Exists(run => earlier <= run.Token && run.Token < later
+            && run is { Outcome: HandlerOutcome.Fail, Worker.IsRemote: false, AckRejection: null }
+            && RecordOf(run) == AttemptOutcome.Failed);
 
     /// <summary>Whether the job was certainly unfinished and at its place until this handler returned.</summary>
     public bool WasHeldBy(HandlerRun run) => run.Outcome switch
     {
-        HandlerOutcome.Retry or HandlerOutcome.Snooze =>
-            Spec.RunTimeout is null && RecordOf(run) is AttemptOutcome.Failed or AttemptOutcome.Snoozed,
+        HandlerOutcome.Retry or HandlerOutcome.Snooze => RecordOf(run) == AttemptOutcome.Snoozed
+            || (RecordOf(run) == AttemptOutcome.Failed && Spec.RunTimeout is null && !run.Worker.IsRemote),
         HandlerOutcome.RateLimited => RecordOf(run) == AttemptOutcome.RateLimited,
 
         // A late success can follow the loss of the lease, which finishes a job that has no attempt left.
         HandlerOutcome.Success => Final is { State: JobState.Succeeded } job && job.FencingToken == run.Token
-            && !IsSingleAttempt && run.Attempt < MaxAttempts && !MayHaveMoved,
+            && !IsSingleAttempt && Math.Max(run.Attempt, job.Attempts) < MaxAttempts
+            && (!Moves.Any() || (HasFullHistory && RecordOf(run) is null)),
         _ => false,
     };
 
     /// <summary>Whether the job can have been finished at some time before another job's lease began.</summary>
-    public bool MayHaveFinishedBefore(HandlerRun other) => Requeues.Any()
+    public bool MayHaveFinishedBefore(HandlerRun other) => MayHaveBeenRevived
         || (LastToken < other.Token && !(IsUnfinished && FinalRead!.Start > other.Start)
             && !Runs.Exists(run => WasHeldBy(run) && other.Start + Resolution < run.End));
 
@@ -135,7 +162,7 @@ internal sealed class JobHistory(string id)
                 $"[{each.Index}] {Summarize(each.Spec)}", each.Result)))
             .Concat(Write is null ? [] : [(Write.Transaction.Start, $"{Write.Transaction} {Summarize(Spec)}")])
             .Concat(Runs.Select(static run => (run.Start, $"{run}")))
-            .Concat(Changes.Concat(Cancels).Select(static call => (call.Start, call.Describe())))
+            .Concat(Changes.Select(static change => (change.Start, change.Call.Describe())))
             .Concat(Reads.TakeLast(2).Select(static read => (read.Start, read.Describe(
                 "", read.Response is Job job ? Summarize(job) : null))))
             .Select(each => (each.Item1, $"{id}: {each.Item2}"));
@@ -150,7 +177,8 @@ internal sealed class JobHistory(string id)
 
     private static string Summarize(Job job) =>
         $"{job.State} in '{job.Spec.Queue}', submitted {job.SubmittedAt.ToDateTimeOffset():HH:mm:ss.fff}, token "
-        + $"{job.FencingToken}, history [{string.Join(", ", job.History.Select(Summarize))}] {job.WaitReason}";
+        + $"{job.FencingToken}{(job.MayHaveRunTwice ? ", flagged" : "")}, "
+        + $"history [{string.Join(", ", job.History.Select(Summarize))}] {job.WaitReason}";
 
     private static string Summarize(Attempt attempt) => $"{attempt.FencingToken} {attempt.Outcome}";
 }

@@ -8,10 +8,13 @@ internal sealed class Observations
     private readonly Dictionary<string, JobHistory> _jobs = [];
     private readonly Dictionary<string, ScheduleHistory> _schedules = [];
     private readonly ILookup<(string Parent, string Role), JobHistory> _followUps;
+    private readonly Call[] _levels;
 
     public Observations(History history)
     {
         History = history;
+        Clocks = new WrongClocks(history.Faults);
+        _levels = [.. history.Calls.Where(static call => call.Response is Cluster)];
         history.Calls.ForEach(Add);
         Writes = [.. history.Transactions.SelectMany(static transaction =>
             Enumerable.Range(0, transaction.Steps.Length).Select(index => new OutboxWrite(transaction, index)))];
@@ -29,8 +32,10 @@ internal sealed class Observations
         foreach (var job in Jobs.Where(static job => job.Final is { Schedule.Length: > 0 }))
         {
             ScheduleOf(job.Final!.Schedule).Jobs.Add(job);
+            job.MayBeTerminated = ScheduleOf(job.Final.Schedule).PutsWith(Overlap.TerminateOther).Any();
         }
 
+        NoteChangesOfMany();
         NoteCancelRequests();
         _followUps = Jobs.Where(static job => job.Role.Length > 0).ToLookup(static job => (ParentOf(job), job.Role));
         Members = Jobs.Where(static job => job.Final is not null).ToLookup(static job => job.Batch);
@@ -47,8 +52,7 @@ internal sealed class Observations
     /// <summary>The jobs that a read found, by batch name.</summary>
     public ILookup<string, JobHistory> Members { get; }
 
-    /// <summary>Whether a majority of the clocks was ever wrong, so that cluster timestamps prove nothing.</summary>
-    public bool HadWrongClocks => History.Faults.Exists(static fault => fault.ClockError != TimeSpan.Zero);
+    public WrongClocks Clocks { get; }
 
     /// <summary>The ID of a follow-up's parent job, or the name of its parent batch.</summary>
     public static string ParentOf(JobHistory followUp) => followUp.Spec.Headers.GetValueOrDefault(
@@ -70,12 +74,38 @@ internal sealed class Observations
 
     public bool MayBeCancelled(string batch) => CallsOf<CancelBatchRequest>().Any(each => each.Request.Name == batch);
 
+    public bool MayBeAccepted(string batch) => CallsOf<AcceptBatchRequest>().Any(each => each.Request.Name == batch);
+
+    /// <summary>Whether the latest read of the cluster's feature level before this time, if any, was below 2.</summary>
+    public bool MayBeAtLevelOne(DateTimeOffset time) =>
+        Array.FindLast(_levels, call => call.End < time)?.Response is Cluster { FeatureLevel: < 2 };
+
+    /// <summary>
+    /// A fencing token from which all leases were granted after a time: the first of a job that was submitted later.
+    /// </summary>
+    public long FirstTokenAfter(DateTimeOffset time) => Jobs
+        .Where(job => job.Submissions.FirstOrDefault()?.Call.Start > time)
+        .SelectMany(static job => job.Runs).Select(static run => run.Token).DefaultIfEmpty(long.MaxValue).Min();
+
+    /// <summary>Whether a lease of a job was certainly granted after a time.</summary>
+    public bool WasLeasedAfter(DateTimeOffset time, JobHistory job, long token) => token >= FirstTokenAfter(time)
+        || job.Reads.Exists(read => read.Start > time && JobHistory.FoundBy(read) is { } found
+            && job.ShowsLastToken(found) && JobHistory.LastTokenOf(found) < token);
+
+    // Feature level 1 treats every move as forced.
+    private void AddChange(JobHistory job, JobChange change) => job.Changes.Add(
+        change.Kind == ChangeKind.Move && MayBeAtLevelOne(change.Start) ? change with { IsForced = true } : change);
+
     private void Add(Call call)
     {
-        // Clients repeat a cancel or a move after a lost response, so even a rejected call may have had an effect.
-        var isRejected = call.Response is ChangeJobsResponse { Results: [{ Error: not null }] };
         switch (call.Request)
         {
+            // DeletionRule checks the jobs of other namespaces.
+            case var request when DeletionActor.ScratchNamespaceOf(request) is not null:
+                break;
+            case var _ when JobChange.Of(call) is var (id, change):
+                AddChange(JobOf(id), change);
+                break;
             case SubmitJobsRequest submit:
                 foreach (var (index, job) in submit.Jobs.Index())
                 {
@@ -85,18 +115,6 @@ internal sealed class Observations
                 break;
             case GetJobRequest get when call.Reply.IsDefinite:
                 JobOf(get.Id).Reads.Add(call);
-                break;
-            case CancelJobsRequest cancel:
-                JobOf(cancel.Ids.Single()).Cancels.Add(call);
-                break;
-            case MoveJobsRequest move:
-                JobOf(move.Ids.Single()).Changes.Add(call);
-                break;
-            case RequeueJobsRequest requeue when !isRejected:
-                JobOf(requeue.Ids.Single()).Changes.Add(call);
-                break;
-            case RescheduleJobsRequest reschedule when !isRejected:
-                JobOf(reschedule.Ids.Single()).Changes.Add(call);
                 break;
             default:
                 AddToSchedule(call);
@@ -126,6 +144,34 @@ internal sealed class Observations
         }
     }
 
+    // A bulk operation keeps its ID when it is repeated, and ignores jobs that are submitted after its start.
+    private void NoteChangesOfMany()
+    {
+        foreach (var starts in CallsOf<StartBulkOperationRequest>().GroupBy(static each => each.Request.Id))
+        {
+            var ((request, first), last) = (starts.First(), starts.Last().Call);
+            var (group, change) = (request.Filter.Labels[Labels.Group], JobChange.Of(request, first));
+
+            // A requeue is rejected for reasons that are not visible in the job, such as a quota.
+            var done = History.Calls.Find(call => call.Response is BulkOperation { State: BulkState.BulkDone } bulk
+                && bulk.Id == request.Id && (bulk.Requeue is null || bulk.Rejected == 0));
+            foreach (var job in Jobs.Where(job => job.Spec.Labels.GetValueOrDefault(Labels.Group) == group
+                && job.Submissions[0].Call.Start < last.End))
+            {
+                var isSelected = done is not null && job.Accepted < first.Start;
+                AddChange(job, isSelected ? change with { Confirmed = done!.End } : change);
+            }
+        }
+
+        foreach (var (request, call) in CallsOf<DeleteQueueRequest>().Where(static each => each.Request.Force))
+        {
+            foreach (var job in Jobs.Where(job => job.Spec.Queue == request.Name))
+            {
+                AddChange(job, new JobChange(ChangeKind.Cancel, call));
+            }
+        }
+    }
+
     private void NoteCancelRequests()
     {
         var byBatch = CallsOf<CancelBatchRequest>().ToLookup(static each => each.Request.Name, StartOf);
@@ -139,17 +185,24 @@ internal sealed class Observations
             .ToLookup(static each => each.Key);
         foreach (var job in Jobs)
         {
-            // A schedule's overlap policy or deletion can cancel its runs at any time.
-            job.CancelRequested = job.Final is { Schedule.Length: > 0 } ? DateTimeOffset.MinValue
-                : job.Cancels.Select(static call => call.Start)
-                    .Concat(byBatch[job.Batch])
-                    .Concat(byKey[job.Write?.Step.UniqueKey ?? job.Spec.Unique?.Key ?? ""]
-                        .Where(each => each.Job != job.Id).Select(static each => each.Start))
-                    .DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
+            job.CancelRequested = job.Cancels.Select(static change => change.Start)
+                .Concat(byBatch[job.Batch])
+                .Concat(byKey[job.Write?.Step.UniqueKey ?? job.Spec.Unique?.Key ?? ""]
+                    .Where(each => each.Job != job.Id).Select(static each => each.Start))
+                .Concat(job.Final is { Schedule: [_, ..] schedule } ? CancelRequestsOf(schedule) : [])
+                .DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
         }
 
         static DateTimeOffset StartOf((CancelBatchRequest Request, Call Call) each) => each.Call.Start;
     }
+
+    // A schedule's deletion or overlap policy cancels its runs.
+    private IEnumerable<DateTimeOffset> CancelRequestsOf(string schedule) => ScheduleOf(schedule).Calls
+        .Where(static call => call.Method == ScheduleActor.DeleteMethod)
+        .Concat(ScheduleOf(schedule).PutsWith(Overlap.CancelOther, Overlap.TerminateOther))
+        .Select(static call => call.Start)
+        .Concat(Writes.Where(write => write.Step.Job is null && write.Step.Schedule == schedule)
+            .Select(static write => write.Transaction.Start));
 
     private JobHistory JobOf(string id) => _jobs.TryGetValue(id, out var job) ? job : _jobs[id] = new JobHistory(id);
 

@@ -34,6 +34,10 @@ internal sealed class ScheduleHistory(string name)
 
     public void Add(ScheduleChange change) => _changes.TryAdd(Convert.ToInt64(change.Change, 16), change);
 
+    public IEnumerable<Call> PutsWith(params Overlap[] policies) => Calls.Where(call =>
+        call.Request is PutSchedulesRequest { Schedules: [{ Schedule.Policy: { } policy }] }
+        && policies.Contains(policy.Overlap));
+
     public long TotalOf(params OccurrenceOutcome[] outcomes) =>
         Final!.Totals.Where(total => outcomes.Contains(total.Outcome)).Sum(static total => total.Count);
 

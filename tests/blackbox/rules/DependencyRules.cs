@@ -5,10 +5,6 @@ namespace Sched.Tests.BlackBox;
 /// <summary>A dependent starts, waits or is cancelled as its parents' outcomes require.</summary>
 internal static class DependencyRules
 {
-    // A failed job is retained for 14 days. The margins allow for wrong clocks.
-    private static readonly TimeSpan MinFailedRetention = TimeSpan.FromDays(13.5);
-    private static readonly TimeSpan MaxFailedRetention = TimeSpan.FromDays(14.5);
-
     private enum ParentStatus
     {
         Pending,
@@ -42,15 +38,14 @@ internal static class DependencyRules
     public static bool MayBeCancelledByParent(JobHistory job, Observations seen) =>
         job is { Runs.Count: 0, Spec.After: { OnFailure: not ParentFailure.Run } after }
         && (after.Batches.Any(seen.MayBeCancelled)
-            || ParentJobsOf(job, seen).Any(parent => MayCancel(parent, job))
-            || after.Batches.SelectMany(name => seen.Members[name]).Any(member => MayCancel(member, job)));
+            || ParentJobsOf(job, seen).Any(parent => MayCancel(parent, job, seen))
+            || after.Batches.SelectMany(name => seen.Members[name]).Any(member => MayCancel(member, job, seen)));
 
-    private static bool MayCancel(JobHistory parent, JobHistory job) =>
-        parent.Final?.State is null or JobState.Cancelled or JobState.Expired
+    private static bool MayCancel(JobHistory parent, JobHistory job, Observations seen) =>
+        parent.Final is null or { Deleted: true } or { State: JobState.Cancelled or JobState.Expired }
         || (job.Spec.After.OnFailure == ParentFailure.Cancel
             ? parent.IsFailed || parent.MayHaveDied
-            : parent.IsFailed
-                && job.FinalRead!.End - parent.Final!.SubmittedAt.ToDateTimeOffset() > MinFailedRetention);
+            : parent.IsFailed && job.FinalRead!.End > LifecycleRules.RetainedUntil(parent, seen));
 
     private static IEnumerable<JobHistory> ParentJobsOf(JobHistory job, Observations seen) =>
         job.Spec.After.Jobs.Select(seen.Find).OfType<JobHistory>();
@@ -60,12 +55,12 @@ internal static class DependencyRules
             ? !parent.MayHaveFinishedBefore(run)
             : !parent.MayHaveSucceededBefore(run));
 
-    // A closed batch still accepts jobs. A batch also succeeds if its dead jobs are cancelled.
+    // A closed batch still accepts jobs. A batch also succeeds if its dead jobs are cancelled, or it is accepted.
     private static IEnumerable<JobHistory> FindUnmetMembers(JobHistory job, HandlerRun run, Observations seen) =>
         from name in job.Spec.After.Batches
         from member in seen.Members[name]
         where member.Accepted < job.Submissions[0].Call.Start
-        where job.Spec.After.OnFailure == ParentFailure.Run
+        where job.Spec.After.OnFailure == ParentFailure.Run || seen.MayBeAccepted(name)
             ? !member.MayHaveFinishedBefore(run)
             : !member.MayHaveSucceededBefore(run)
                 && member is not { Final.State: JobState.Cancelled, MayHaveDied: true }
@@ -84,17 +79,15 @@ internal static class DependencyRules
     {
         { Final.State: JobState.Succeeded } => ParentStatus.Succeeded,
         { Final.State: JobState.Cancelled or JobState.Expired } => ParentStatus.Lost,
-        { IsFailed: true } => IsGone(parent) ? ParentStatus.Lost : ParentStatus.Failed,
+        { IsFailed: true } => JobHistory.FoundBy(parent.Reads[^1]) is null ? ParentStatus.Lost : ParentStatus.Failed,
         _ => ParentStatus.Pending,
     };
 
     private static ParentStatus StatusOf(Batch? parent) => parent switch
     {
         { State: BatchState.BatchCancelled, Unfinished: 0 } => ParentStatus.Lost,
-        { State: BatchState.Done, Unfinished: 0 } => parent.Failed ? ParentStatus.Failed : ParentStatus.Succeeded,
+        { State: BatchState.Done, Unfinished: 0 } =>
+            parent is { Failed: true, Accepted: false } ? ParentStatus.Failed : ParentStatus.Succeeded,
         _ => ParentStatus.Pending,
     };
-
-    private static bool IsGone(JobHistory failed) => JobHistory.FoundBy(failed.Reads[^1]) is null
-        && failed.Reads[^1].Start - failed.Final!.FinishedAt.ToDateTimeOffset() > MaxFailedRetention;
 }

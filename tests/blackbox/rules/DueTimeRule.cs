@@ -8,31 +8,27 @@ internal static class DueTimeRule
     public static IEnumerable<Finding> NotEarly(Observations seen) =>
         from job in seen.Jobs
         from run in job.Runs
-        let due = DueOf(job, run)
-        where run.Start + seen.History.ClockTolerance < due && !WasClockWrong(seen.History, job, run)
-        select new Finding($"The job {job.Id} started before {due:MM-dd HH:mm:ss.fff}.", job);
+        let times = DueTimesOf(job, run).ToArray()
+        where times.All(each => run.Start + seen.History.ClockTolerance < each.Due
+            && !seen.Clocks.WereWrong(each.Since, run.Start))
+        select new Finding(
+            $"The job {job.Id} started before {times.Min(static each => each.Due):MM-dd HH:mm:ss.fff}.", job);
 
-    // The earliest time at which this run can have been due.
-    private static DateTimeOffset DueOf(JobHistory job, HandlerRun run)
+    // The times at which this run can have been due. A delay needs correct clocks for its whole duration.
+    private static IEnumerable<(DateTimeOffset Since, DateTimeOffset Due)> DueTimesOf(JobHistory job, HandlerRun run)
     {
         var previous = job.Runs.FindLast(each => each.Token < run.Token);
-        var due = previous is { Outcome: HandlerOutcome.Snooze } && job.RecordOf(previous) == AttemptOutcome.Snoozed
-            ? previous.End + Script.SnoozeTime
-            : FirstDueOf(job);
-        return job.Requeues.Where(call => call.Start < run.Start)
-            .Select(static call =>
-                call.Start + ((call.Request as RescheduleJobsRequest)?.Delay.ToTimeSpan() ?? default))
-            .Append(due).Min();
+        var requested = job.Submissions.FirstOrDefault()?.Call.Start ?? job.Write?.Transaction.Start ?? default;
+        yield return previous is not null && job.RecordOf(previous) == AttemptOutcome.Snoozed
+                ? (previous.End, previous.End + Script.SnoozeTime)
+            : job.Spec.Due is { } due ? (run.Start, due.ToDateTimeOffset())
+            : (requested, requested + (job.Spec.Delay?.ToTimeSpan() ?? default));
+
+        // Any other requeue changes only a failed job, which has been due before.
+        foreach (var change in job.Changes.Where(change => change.Start < run.Start
+            && (change.Kind == ChangeKind.Reschedule || (change.StartsOver && previous is not null))))
+        {
+            yield return (change.Start, change.Start + change.Delay);
+        }
     }
-
-    private static DateTimeOffset FirstDueOf(JobHistory job) =>
-        job.Spec.Due?.ToDateTimeOffset() ?? RequestedAt(job) + (job.Spec.Delay?.ToTimeSpan() ?? default);
-
-    private static DateTimeOffset RequestedAt(JobHistory job) =>
-        job.Submissions.FirstOrDefault()?.Call.Start ?? job.Write?.Transaction.Start ?? DateTimeOffset.UnixEpoch;
-
-    // The condition of the guarantee: it holds again after twice the error.
-    private static bool WasClockWrong(History history, JobHistory job, HandlerRun run) =>
-        history.Faults.Exists(fault => fault.ClockError != TimeSpan.Zero && fault.From < run.Start
-            && RequestedAt(job) < fault.To + (2 * fault.ClockError.Duration()));
 }

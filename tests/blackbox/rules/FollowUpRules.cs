@@ -18,6 +18,7 @@ internal static class FollowUpRules
 
     public static IEnumerable<Finding> BatchSuccess(Observations seen) =>
         from members in seen.Members
+        where !seen.MayBeAccepted(members.Key)
         from followUp in seen.FollowUpsOf(members.Key, Labels.OnBatchSuccess)
         let failed = members.Where(job => !MayHaveSucceededBefore(job, followUp)).ToArray()
         where failed.Length > 0 || !members.Any(static job => job is { Role: "", Final.State: JobState.Succeeded })
@@ -58,8 +59,10 @@ internal static class FollowUpRules
                 && seen.CallsOf<CloseBatchRequest>()
                     .Any(each => each.Request.Name == name && each.Call.Response is not null);
             var hasSucceeded = members.All(static job => job.Final!.State == JobState.Succeeded);
+            var isAccepted = seen.CallsOf<AcceptBatchRequest>()
+                .Any(each => each.Request.Name == name && each.Call.Response is Batch { Accepted: true });
             yield return new(name, Labels.OnBatchFinish, isComplete, 1, members);
-            yield return new(name, Labels.OnBatchSuccess, isComplete && hasSucceeded, 1, members);
+            yield return new(name, Labels.OnBatchSuccess, isComplete && (hasSucceeded || isAccepted), 1, members);
         }
     }
 

@@ -13,10 +13,10 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
 
     public static IEnumerable<Finding> InOrder(Observations seen) =>
         from job in seen.Jobs
-        where job.Final is { Spec.Key.Length: > 0 }
+        where job is { Final: not null, Key.Length: > 0 }
         from queue in job.Runs.Select(static run => run.Queue).Append(job.Final!.Spec.Queue).Distinct()
         where Queues.OrderingOf(queue) != Ordering.None
-        group job by (queue, job.Final!.Spec.Key) into line
+        group job by (queue, job.Key) into line
         from finding in new KeyOrderRule(seen, line.Key.queue, [.. line]).Check()
         select finding;
 
@@ -42,29 +42,41 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     // Whether the first job certainly joined the line before the second, and kept its place.
     private bool Precedes(JobHistory first, JobHistory second)
     {
-        var keepsPlace = first.Changes.TrueForAll(call => call.Request is RequeueJobsRequest && Blocks(first));
-
         // A dependent joins the line only when it is released.
-        if (!keepsPlace || first.Spec.After is not null || MayPass(second))
+        if (!KeepsPlace(first) || first.Spec.After is not null || MayPass(second))
         {
             return false;
         }
 
-        if (ReadyBy(first) < ReadyAfter(second))
+        if (JoinedBy(first) < JoinedAfter(second))
         {
             return true;
         }
 
-        if (second.Changes.Exists(static call => call.Request is not RequeueJobsRequest))
+        if (first.Spec.Queue != queue)
         {
             return false;
         }
 
-        var isNoLater = first.Spec.WhenCase == JobSpec.WhenOneofCase.None
-            || (first.Spec.Due?.Equals(second.Spec.Due) == true && !seen.HadWrongClocks);
+        var comparesDue = !second.Changes.Exists(static change => change.Kind == ChangeKind.Reschedule)
+            && !first.Final!.Deleted && !second.Final!.Deleted
+            && !seen.Clocks.MayReorder(
+                first.Final.SubmittedAt, first.Final.Spec.Due, second.Final.SubmittedAt, second.Final.Spec.Due);
+        var isNoLater = IsImmediate(first) || (comparesDue && first.Spec.Due?.Equals(second.Spec.Due) == true);
         return (isNoLater && WasSubmittedBefore(first, second))
-            || (!seen.HadWrongClocks && ReportedDueOf(first) < ReportedDueOf(second));
+            || (comparesDue && ReportedDueOf(first) < ReportedDueOf(second));
     }
+
+    // A job loses its place by a forced move, by a reschedule before its first lease, and by finishing.
+    private bool KeepsPlace(JobHistory job) => (Blocks(job) || !job.MayHaveBeenRevived) && !MayLeave(job)
+        && job.Changes.TrueForAll(change => change.Kind != ChangeKind.Reschedule
+            || (!job.Moves.Any() && job.Runs.Exists(run => run.Start < change.Start)));
+
+    private bool MayLeave(JobHistory job) => job.Moves.Any(move => move.IsForced && move.Queue != queue);
+
+    private bool StaysInQueue(JobHistory job) => job.Spec.Queue == queue && !MayLeave(job);
+
+    private static bool IsImmediate(JobHistory job) => job.Spec.WhenCase == JobSpec.WhenOneofCase.None;
 
     private static bool WasSubmittedBefore(JobHistory first, JobHistory second) => (first, second) switch
     {
@@ -78,14 +90,18 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     private static DateTimeOffset ReportedDueOf(JobHistory job) =>
         new[] { job.Final!.SubmittedAt, job.Final.Spec.Due }.Max()!.ToDateTimeOffset();
 
-    // Nothing bounds how late a delayed job becomes ready.
-    private static DateTimeOffset ReadyBy(JobHistory job) =>
-        job.Spec.WhenCase == JobSpec.WhenOneofCase.None ? job.Accepted : DateTimeOffset.MaxValue;
+    // Nothing bounds how late a delayed job becomes ready. A job that ran elsewhere can be requeued or fail late.
+    private DateTimeOffset JoinedBy(JobHistory job) => !IsImmediate(job) ? DateTimeOffset.MaxValue
+        : job.Spec.Queue == queue ? job.Accepted
+        : job.Requeues.Any() || job.Runs.Exists(run => run.Queue != queue) ? DateTimeOffset.MaxValue
+        : job.Moves.Where(move => move.Queue == queue && move.State == JobState.Ready)
+            .Select(static move => move.Confirmed).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
 
-    private DateTimeOffset ReadyAfter(JobHistory job) =>
+    private DateTimeOffset JoinedAfter(JobHistory job) =>
         job.Submissions is not [var first, ..] ? DateTimeOffset.MinValue
         : first.Spec.Queue == queue ? first.Call.Start
-        : job.Changes.Find(static call => call.Request is MoveJobsRequest)?.Start ?? first.Call.Start;
+        : job.Moves.Where(move => move.Queue == queue).Select(static move => move.Start)
+            .DefaultIfEmpty(first.Call.Start).Min();
 
     private bool IsFinishedBefore(JobHistory job, HandlerRun next)
     {
@@ -110,28 +126,30 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     };
 
     // Whether the job certainly is such a follow-up, and stayed one. Its parent cannot have been one itself.
-    private bool IsPassing(JobHistory job) => job is { Role: Labels.OnDead, Changes.Count: 0 }
-        && jobs.Any(parent => parent.Id == Observations.ParentOf(job) && Blocks(parent) && !parent.MayHaveMoved);
+    private bool IsPassing(JobHistory job) => job.Role == Labels.OnDead && !job.Requeues.Any()
+        && jobs.Any(parent => parent.Id == Observations.ParentOf(job) && Blocks(parent) && StaysInQueue(parent));
 
     private IEnumerable<Finding> CheckPassing(JobHistory followUp)
     {
         var (final, parent) = (followUp.Final!, Observations.ParentOf(followUp));
-        if (followUp.Changes.Count > 0 || seen.HadWrongClocks)
+        if (followUp.Requeues.Any())
         {
             yield break;
         }
 
         if (seen.Find(final.Behind) is { IsFailed: true } head && (head.Id == parent || head.Batch == parent)
-            && head.Final!.FinishedAt < final.SubmittedAt)
+            && head.Final!.FinishedAt < final.SubmittedAt
+            && !seen.Clocks.MayReorder(head.Final.FinishedAt, final.SubmittedAt))
         {
             yield return new Finding($"The follow-up {followUp.Id} waits behind {head.Id}.", followUp, head);
         }
 
-        foreach (var other in jobs.Where(other => IsPassing(followUp) && !MayPass(other) && !other.MayHaveMoved))
+        foreach (var other in jobs.Where(other => IsPassing(followUp) && !MayPass(other) && StaysInQueue(other)))
         {
             var leases = other.Final!.History.Select(static lease => (lease.FencingToken, lease.LeasedAt))
                 .Append((other.Final.FencingToken, other.Final.LeasedAt));
             if (leases.Any(lease => lease.FencingToken > 0 && lease.LeasedAt > final.SubmittedAt
+                && !seen.Clocks.MayReorder(lease.LeasedAt, final.SubmittedAt)
                 && (followUp.IsUnfinished || lease.FencingToken < followUp.LastToken)))
             {
                 yield return new Finding($"{other.Id} did not wait for the follow-up {followUp.Id}.", followUp, other);

@@ -19,7 +19,7 @@ internal static class LeaseRules
             select new Finding($"A lease of {job.Id} was renewed after the next lease had started.", job))
         .Concat(
             from job in seen.Jobs
-            where job.Final is { } final && !AreSequential(final, comparesTimes: !seen.HadWrongClocks)
+            where job.Final is { } final && !AreSequential(final, seen.Clocks)
             select new Finding($"The leases of {job.Id} overlap, or their tokens do not increase.", job));
 
     public static IEnumerable<Finding> SingleSuccess(Observations seen) =>
@@ -44,13 +44,15 @@ internal static class LeaseRules
         }
 
         // A worker reports a failure for a handler that overruns its timeout.
-        var wasSent = !run.Worker.HasExited && run.End + AckTimeMax < job.FinalRead!.Start
+        var wasSent = run.Worker is { HasExited: false, IsRemote: false }
+            && run.End + AckTimeMax < job.FinalRead!.Start
             && !(run.End - run.Start + history.ClockTolerance >= job.Spec.RunTimeout?.ToTimeSpan());
         return wasSent || run.AckRejection is not null;
     }
 
-    private static bool AreSequential(Job job, bool comparesTimes) =>
+    private static bool AreSequential(Job job, WrongClocks clocks) =>
         job.History.Zip(job.History.Skip(1)).All(pair => pair.First.FencingToken > pair.Second.FencingToken
-            && !(comparesTimes && pair.First.LeasedAt < pair.Second.FinishedAt))
+            && (pair.First.LeasedAt >= pair.Second.FinishedAt
+                || clocks.MayReorder(pair.First.LeasedAt, pair.Second.FinishedAt)))
         && (job.FencingToken == 0 || job.FencingToken == JobHistory.LastTokenOf(job));
 }

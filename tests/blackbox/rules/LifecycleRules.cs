@@ -7,7 +7,7 @@ internal static class LifecycleRules
 {
     public static IEnumerable<Finding> Accounted(Observations seen) => seen.Jobs
         .Where(static job => job.Final is not null)
-        .SelectMany(job => CheckRetention(job, seen.History).Concat(IsExplained(job, seen)
+        .SelectMany(job => CheckRetention(job, seen).Concat(IsExplained(job, seen)
             ? []
             : [new Finding($"Nothing explains why {job.Id} is {job.Final!.State}.", job)]))
         .Concat(
@@ -23,6 +23,15 @@ internal static class LifecycleRules
             from members in seen.Members
             where seen.BatchOf(members.Key)?.State == BatchState.Closed && !members.Any(static job => job.IsUnfinished)
             select new Finding($"The batch {members.Key} is not done, although its jobs have finished.", [.. members]));
+
+    /// <summary>The true time until which a job is certainly retained. A read must have found it.</summary>
+    public static DateTimeOffset RetainedUntil(JobHistory job, Observations seen)
+    {
+        var finished = job.Final!.FinishedAt?.ToDateTimeOffset() ?? job.FinalRead!.Start;
+        var retention = job.Changes.Exists(static change => change.Kind == ChangeKind.Delete) ? TimeSpan.FromHours(1)
+            : TimeSpan.FromDays(job.IsUnfinished || job.Final.State == JobState.Succeeded ? 1 : 14);
+        return finished + retention - seen.Clocks.ErrorOf(finished) - seen.History.ClockTolerance;
+    }
 
     private static bool MustWait(JobHistory job, Observations seen) => job.Final switch
     {
@@ -50,15 +59,12 @@ internal static class LifecycleRules
         _ => true,
     };
 
-    private static IEnumerable<Finding> CheckRetention(JobHistory job, History history)
+    private static IEnumerable<Finding> CheckRetention(JobHistory job, Observations seen)
     {
-        var clockError = history.Faults.Select(static fault => fault.ClockError.Duration()).DefaultIfEmpty().Max();
-        var retention = TimeSpan.FromDays(job.IsUnfinished || job.Final!.State == JobState.Succeeded ? 1 : 14);
-        var finished = job.Final!.FinishedAt?.ToDateTimeOffset() ?? job.FinalRead!.Start;
         var found = job.Reads.First(static read => JobHistory.FoundBy(read) is not null).End;
         return job.Reads
             .Where(read => JobHistory.FoundBy(read) is null && read.Start > found
-                && (read.End < job.FinalRead!.Start || read.End < finished + retention - clockError))
+                && (read.End < job.FinalRead!.Start || read.End < RetainedUntil(job, seen)))
             .Select(_ => new Finding($"The job {job.Id} disappeared before its retention ended.", job));
     }
 

@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using Sched.V1;
 
 namespace Sched.Tests.BlackBox;
@@ -8,13 +9,12 @@ namespace Sched.Tests.BlackBox;
 internal static class OccurrenceRule
 {
     public static IEnumerable<Finding> OneOutcome(Observations seen) => seen.Schedules.SelectMany(schedule =>
-        FindRepeated(schedule, seen).Concat(
-            seen.HadWrongClocks || schedule.Final is null ? [] : CompareTotals(schedule, seen.History)));
+        FindRepeated(schedule, seen).Concat(schedule.Final is null ? [] : CompareTotals(schedule, seen)));
 
     // After time was set back, a new definition applies to the repeated times.
     private static IEnumerable<Finding> FindRepeated(ScheduleHistory schedule, Observations seen) =>
         from job in schedule.Occurrences
-        let definition = seen.HadWrongClocks ? OriginOf(job, schedule) : ""
+        let definition = seen.Clocks.MayReorder(job.Final!.ScheduledFireTime) ? OriginOf(job, schedule) : ""
         let deletes = schedule.Changes.Count(
             change => change.Kind == ScheduleChangeKind.Delete && change.At < job.Final!.SubmittedAt)
         group job by (Time: ScheduleHistory.FireTimeOf(job), definition, deletes) into runs
@@ -32,24 +32,38 @@ internal static class OccurrenceRule
         return puts.Length > 1 || puts.FirstOrDefault()?.At > job.Final!.ScheduledFireTime ? job.Id : definition;
     }
 
-    private static IEnumerable<Finding> CompareTotals(ScheduleHistory schedule, History history)
+    private static IEnumerable<Finding> CompareTotals(ScheduleHistory schedule, Observations seen)
     {
-        // A pause or a waiting occurrence defers outcomes, and the totals of a recreated schedule start at zero.
+        // The totals of a recreated schedule start at zero, and only timestamps tell its runs from the earlier ones.
         ScheduleChange[] changes =
             [.. schedule.Changes.Reverse().TakeWhile(static each => each.Kind != ScheduleChangeKind.Delete).Reverse()];
-        if (schedule.Final is { State: ScheduleState.Paused } or { Waiting: > 0 } || changes.Length == 0)
+        var isRecreated = changes.Length < schedule.Changes.Count();
+        if (changes.Length == 0 || (isRecreated && seen.Clocks.MayReorder(changes[0].At)))
         {
             yield break;
         }
 
-        var periods = PeriodsOf(changes, schedule.FinalRead!.Start);
         DateTimeOffset[] runs =
         [
-            .. schedule.Occurrences.Where(job => job.Final!.SubmittedAt >= changes[0].At)
+            .. schedule.Occurrences.Where(job => !isRecreated || job.Final!.SubmittedAt >= changes[0].At)
                 .Select(ScheduleHistory.FireTimeOf),
         ];
-        var expected = periods.Sum(period => period.Count(runs, history.CalendarDay));
-        var (fewer, more) = UncertaintyOf(periods, history.CalendarDay);
+        if (schedule.TotalOf(OccurrenceOutcome.Fired, OccurrenceOutcome.FiredLate) is var fired && fired != runs.Length)
+        {
+            yield return new Finding(
+                $"{schedule.Name} fired {fired} times, but has {runs.Length} runs.", schedule.Describe());
+        }
+
+        // A pause or a waiting occurrence defers outcomes. After time was set back, a new definition repeats times.
+        if (schedule.Final is { State: ScheduleState.Paused } or { Waiting: > 0 }
+            || seen.Clocks.MayReorder(changes[0].At, Timestamp.FromDateTimeOffset(schedule.FinalRead!.Start)))
+        {
+            yield break;
+        }
+
+        var periods = PeriodsOf(changes, schedule.FinalRead.Start);
+        var expected = periods.Sum(period => period.Count(runs, seen.History.CalendarDay));
+        var (fewer, more) = UncertaintyOf(periods, seen.History.CalendarDay);
 
         // Skipped runs with a fixed delay have no fire time that the application could compute.
         more += periods.Exists(static period => period.Times.FixedDelay.Length > 0)
@@ -64,12 +78,6 @@ internal static class OccurrenceRule
             yield return new Finding(
                 $"{schedule.Name} had {expected} occurrences, but has the outcomes {schedule.Final.Totals}.",
                 schedule.Describe());
-        }
-
-        if (schedule.TotalOf(OccurrenceOutcome.Fired, OccurrenceOutcome.FiredLate) is var fired && fired != runs.Length)
-        {
-            yield return new Finding(
-                $"{schedule.Name} fired {fired} times, but has {runs.Length} runs.", schedule.Describe());
         }
     }
 

@@ -12,12 +12,14 @@ internal static class PauseRules
     {
         var keys =
             from pause in seen.CallsOf<PauseKeyRequest>()
-            let end = ResumeOf(pause.Request, seen) ?? EndOf(pause.Request.Until?.ToDateTimeOffset(), seen)
+            let end = ResumeOf(pause.Request, seen)
+                ?? EndOf(pause.Call.Start, pause.Request.Until?.ToDateTimeOffset(), seen)
             from finding in FindStarts(seen, pause.Call, pause.Request.Key, end)
             select finding;
         var queues =
             from pause in seen.CallsOf<PauseQueueRequest>()
-            from finding in FindStarts(seen, pause.Call, null, EndOf(pause.Request.Until?.ToDateTimeOffset(), seen))
+            let end = EndOf(pause.Call.Start, pause.Request.Until?.ToDateTimeOffset(), seen)
+            from finding in FindStarts(seen, pause.Call, null, end)
             select finding;
         return keys.Concat(queues).Concat(KeyHistory.AllOf(seen).SelectMany(key => FindOvertaking(key, seen, null)));
     }
@@ -34,17 +36,13 @@ internal static class PauseRules
         .FirstOrDefault(each => each.Request.Key == pause.Key && each.Request.Source == pause.Source).Call?.Start;
 
     // The earliest true time at which the cluster's clock can have reached the end of a pause.
-    private static DateTimeOffset EndOf(DateTimeOffset? until, Observations seen) =>
-        until is null ? DateTimeOffset.MaxValue
-        : seen.HadWrongClocks ? DateTimeOffset.MinValue
-        : until.Value - seen.History.ClockTolerance;
+    private static DateTimeOffset EndOf(DateTimeOffset start, DateTimeOffset? until, Observations seen) => until is null
+        ? DateTimeOffset.MaxValue
+        : new[] { until.Value - seen.History.ClockTolerance, seen.Clocks.RightUntil(start) }.Min();
 
-    // A job that was submitted after the pause was acknowledged was also leased after it, and so were higher tokens.
     private static IEnumerable<Finding> FindStarts(Observations seen, Call pause, string? key, DateTimeOffset end)
     {
-        var firstToken = seen.Jobs
-            .Where(job => pause.Response is not null && job.Submissions.FirstOrDefault()?.Call.Start > pause.End)
-            .SelectMany(static job => job.Runs).Select(static run => run.Token).DefaultIfEmpty(long.MaxValue).Min();
+        var firstToken = pause.Response is null ? long.MaxValue : seen.FirstTokenAfter(pause.End);
         return
             from job in seen.Jobs
             where key is null || job.Final?.Spec.Key == key
@@ -62,7 +60,7 @@ internal static class PauseRules
             yield return new Finding($"A rate-limited ack of {job.Id} used an attempt.", job);
         }
 
-        var end = EndOf(run.End - seen.History.ClockTolerance + Script.RateLimitTime, seen);
+        var end = EndOf(run.End, run.End - seen.History.ClockTolerance + Script.RateLimitTime, seen);
         foreach (var (other, _) in key.Runs.Where(each => each.Run.Token >= next && each.Run.Start < end))
         {
             yield return new Finding($"{other.Id} was leased while {job.Id} had paused their key.", job, other);
@@ -73,10 +71,10 @@ internal static class PauseRules
     // a concurrency above 1, a lease could precede the ack that returned the earlier job.
     private static IEnumerable<Finding> FindOvertaking(KeyHistory key, Observations seen, AttemptOutcome? outcome) =>
         from later in key.Jobs
-        where key.MaxConcurrency == 1 && !seen.HadWrongClocks && later.HasFullHistory && later.Tokens.Any()
+        where key.MaxConcurrency == 1 && later.HasFullHistory && later.Tokens.Any()
         let token = later.Tokens.Min()
         from earlier in key.Jobs
-        where earlier.HasFullHistory && earlier.Changes.Count == 0 && earlier.LastToken > token
+        where earlier.HasFullHistory && !earlier.MayHaveBeenRevived && earlier.LastToken > token
             && earlier.Accepted < later.Submissions.FirstOrDefault()?.Call.Start
             && earlier.Final!.History.FirstOrDefault(lease => lease.FencingToken < token)?.Outcome == outcome
         select new Finding($"{later.Id} overtook {earlier.Id}.", earlier, later);
@@ -86,7 +84,7 @@ internal static class PauseRules
         from read in seen.CallsOf<GetKeyRequest>()
         where read.Request.Key == key.Name && read.Call.Response is KeySettings settings
             && settings.Pauses.Any(static pause => pause.Source == PauseSource.Handler)
-        where key.Jobs.All(static job => job.HasFullHistory && job.Cancels.Count == 0
+        where key.Jobs.All(static job => job.HasFullHistory && !job.Cancels.Any()
             && job.Final!.History.All(static lease => lease.Outcome != AttemptOutcome.RateLimited))
         select new Finding($"A handler paused the key {key.Name} without holding a lease.", key.Jobs);
 }

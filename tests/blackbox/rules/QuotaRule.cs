@@ -5,6 +5,12 @@ namespace Sched.Tests.BlackBox;
 /// <summary>Quotas reject submissions, but not the jobs that the cluster creates.</summary>
 internal static class QuotaRule
 {
+    // Upper bounds for what counts toward the byte quota besides a job's request.
+    private const int MaxGeneratedBytes = 2_048;
+    private const int MaxMetadataBytes = 256;
+    private const int MaxWaitBytes = 4_096 + 64;
+    private const int VersionBytes = 64;
+
     public static IEnumerable<Finding> SkipsNothing(Observations seen)
     {
         if (seen.CallsOf<PutNamespaceRequest>().FirstOrDefault().Request?.Limits is not { } limits)
@@ -12,31 +18,43 @@ internal static class QuotaRule
             return [];
         }
 
-        var peak = PeakOfUnfinished(seen);
+        // Each batch reserves its two follow-ups.
+        var reserved = 2 * seen.CallsOf<OpenBatchRequest>().DistinctBy(static each => each.Request.Name).Count();
+        var jobs = reserved + PeakOf(seen, static _ => 1);
+        var bytes = ((reserved + seen.Schedules.Count()) * MaxGeneratedBytes) + PeakOf(seen, MaxBytesOf)
+            + (VersionBytes * (seen.Writes.Length + seen.History.Calls.Count(static call =>
+                call.Request is PutKeyOverrideRequest or DeleteKeyOverrideRequest or PauseKeyRequest)));
         return FollowUpRules.FindMissing(seen).Concat(
             from schedule in seen.Schedules
             where schedule.Final is not null && schedule.TotalOf(OccurrenceOutcome.SkippedQuota) > 0
-                && (limits.Jobs == 0 || peak <= 2 * limits.Jobs)
+                && (limits.Jobs == 0 || jobs <= 2 * limits.Jobs) && (limits.Bytes == 0 || bytes <= 2 * limits.Bytes)
             select new Finding(
-                $"{schedule.Name} skipped a run with at most {peak} unfinished jobs, and the quotas {limits}.",
+                $"{schedule.Name} skipped a run with at most {jobs} jobs and {bytes} bytes, and the quotas {limits}.",
                 schedule.Describe()));
     }
 
-    // An upper bound for the jobs that count against the quota at any time. Each batch reserves two.
-    private static int PeakOfUnfinished(Observations seen)
+    // The size is rounded up to a power of two.
+    private static long MaxBytesOf(JobHistory job) => job.Submissions.Count == 0 ? MaxGeneratedBytes
+        : (2 * (job.Spec.CalculateSize() + MaxMetadataBytes))
+            + (MaxWaitBytes * (job.Spec.After is { } after ? after.Jobs.Count + after.Batches.Count : 0))
+            + (job.Runs.Count > 0 ? MaxWaitBytes : 0);
+
+    // An upper bound for the total weight of the unfinished jobs at any time. A failed job keeps its saved state.
+    private static long PeakOf(Observations seen, Func<JobHistory, long> weightOf)
     {
-        Job[] jobs = [.. seen.Jobs.Select(static job => job.Final).OfType<Job>()];
-        var batches = seen.CallsOf<OpenBatchRequest>().DistinctBy(static each => each.Request.Name).Count();
-        var (count, peak) = (2 * batches, 0);
-        var steps = jobs.Select(static job => (At: job.SubmittedAt, Change: 1)).Concat(
-            from job in jobs
-            where job.FinishedAt is not null && !seen.HadWrongClocks
-            select (At: job.FinishedAt, Change: -1));
-        foreach (var step in steps.OrderBy(static each => each.At))
+        var steps = new List<(DateTimeOffset At, long Change)>();
+        foreach (var job in seen.Jobs.Where(static job => job.Final is not null))
         {
-            peak = Math.Max(peak, count += step.Change);
+            var (from, to) = (job.Final!.SubmittedAt, job.Final.FinishedAt);
+            var isOrdered = !seen.Clocks.MayReorder(from, to);
+            steps.Add((isOrdered ? from.ToDateTimeOffset() : DateTimeOffset.MinValue, weightOf(job)));
+            var kept = job.IsFailed && weightOf(job) > MaxWaitBytes ? weightOf(job) : 0;
+            var end = isOrdered && to is not null ? to.ToDateTimeOffset() : DateTimeOffset.MaxValue;
+            steps.Add((end, kept - weightOf(job)));
         }
 
-        return peak;
+        var total = 0L;
+        return steps.OrderBy(static step => step.At).ThenByDescending(static step => step.Change)
+            .Select(step => total += step.Change).DefaultIfEmpty().Max();
     }
 }

@@ -19,10 +19,10 @@ internal static class ReadRule
 
     private static bool IsOutdated(Job found, DateTimeOffset start, JobHistory job) =>
         (found.State != JobState.Succeeded && job.Runs.Exists(run => run.SuccessAccepted < start))
+        || (job.ShowsLastToken(found)
+            && job.Runs.Exists(run => run.Start < start && run.Token > JobHistory.LastTokenOf(found)))
         || (found.State != JobState.Cancelled
-            && (job.Runs.Exists(run => run.Start < start && run.Token > JobHistory.LastTokenOf(found))
-                || job.Cancels.Exists(call => call.End < start
-                    && call.Response is CancelJobsResponse { Results: [{ Cancelled.State: JobState.Cancelled }] })));
+            && job.Cancels.Any(change => change.Confirmed < start && change.State == JobState.Cancelled));
 
     private static IEnumerable<Finding> FindOldRevisions(Observations seen)
     {
@@ -39,7 +39,7 @@ internal static class ReadRule
             {
                 yield return new Finding(
                     $"A read at {read.Start:HH:mm:ss.fff} has revision {job.Revision}, after a response with {newest}.",
-                    seen.Find(request.Id)!);
+                    seen.Find(request.Id)?.Describe() ?? []);
             }
         }
     }

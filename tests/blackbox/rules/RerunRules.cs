@@ -5,29 +5,34 @@ namespace Sched.Tests.BlackBox;
 /// <summary>A job starts again only if that is allowed, and never silently.</summary>
 internal static class RerunRules
 {
-    // How long the report that a handler has started may take to reach the leader.
-    private static readonly TimeSpan MaxReportTime = TimeSpan.FromSeconds(1);
-
-    public static IEnumerable<Finding> Visible(Observations seen) =>
-        from job in seen.Jobs
-        where job.Final is not null
-        from run in job.Runs
-        where run.Token < JobHistory.LastTokenOf(job.Final!) && !IsRecorded(run, job)
-        select new Finding($"The history of {job.Id} hides that the lease {run.Token} ran.", job);
-
-    public static IEnumerable<Finding> AtMostOnce(Observations seen) =>
-        from job in seen.Jobs
-        where job.IsAtMostOnce && HasUnrequestedStart(job, job.Runs)
-        select new Finding($"The at-most-once job {job.Id} started again without a request.", job);
-
-    public static IEnumerable<Finding> SingleAttempt(Observations seen)
+    public static IEnumerable<Finding> Visible(Observations seen)
     {
-        JobHistory[] jobs = [.. seen.Jobs.Where(static job => job is { IsAtMostOnce: false, MaxAttempts: 1 })];
+        Call[] pages =
+            [.. from each in seen.CallsOf<ListJobsRequest>() where each.Request.Filter is { MaybeDuplicated: true }
+                select each.Call];
+        var listed = pages.SelectMany(static page => (page.Response as ListJobsResponse)?.Jobs ?? [])
+            .Select(static job => job.Spec.Id).ToHashSet();
+        return
+            from job in seen.Jobs
+            where job.Final is { Deleted: false }
+            from run in job.Runs
+            where run.Token < job.LastToken
+            let hider = !IsRecorded(run, job) ? "history"
+                : !IsInDoubt(run, job, seen) ? null
+                : !job.Final!.MayHaveRunTwice ? "may_have_run_twice"
+                : pages.Length > 0 && !listed.Contains(job.Id) ? "maybe_duplicated filter"
+                : null
+            where hider is not null
+            select new Finding($"The {hider} of {job.Id} hides that the lease {run.Token} ran.", job);
+    }
+
+    public static IEnumerable<Finding> AtMostOnce(Observations seen)
+    {
+        JobHistory[] jobs = [.. seen.Jobs.Where(static job => job.IsSingleAttempt)];
         var repeated =
             from job in jobs
-            let counted = job.Runs.Where(run => run == job.Runs[^1] || !MayRepeat(run, job, seen.History))
-            where HasUnrequestedStart(job, [.. counted])
-            select new Finding($"The job {job.Id} started twice with one attempt.", job);
+            where HasUnrequestedStart(job, job.Runs.Where(run => run == job.Runs[^1] || !MayRepeat(run, job, seen)))
+            select new Finding($"The job {job.Id} has one attempt, and started again without a request.", job);
         var misreported =
             from job in jobs
             where job is { Final.State: JobState.Dead, Spec.RunTimeout: null, Runs: [.., { Outcome: null } run] }
@@ -55,20 +60,34 @@ internal static class RerunRules
         AttemptOutcome.Snoozed => run.Outcome == HandlerOutcome.Snooze,
         AttemptOutcome.RateLimited => run.Outcome == HandlerOutcome.RateLimited,
         AttemptOutcome.Suspended => run.Outcome == HandlerOutcome.Suspended,
-        AttemptOutcome.Released => run.Outcome != HandlerOutcome.Success || job.Final!.MayHaveRunTwice
-            || job.Runs[^1] == run,
+
+        // A worker reports a failure for a handler that overruns its timeout.
+        AttemptOutcome.Failed =>
+            run.Outcome != HandlerOutcome.Success || job.Spec.RunTimeout is not null || run.Worker.IsRemote,
         _ => true,
     };
 
-    private static bool HasUnrequestedStart(JobHistory job, List<HandlerRun> runs) => runs
+    // Whether the lease of a handler that ran was lost or interrupted. A reported run timeout is only a failure.
+    private static bool IsInDoubt(HandlerRun run, JobHistory job, Observations seen) =>
+        job.RecordOf(run) is AttemptOutcome.WorkerLost or AttemptOutcome.WorkerLostBeforeStart
+            or AttemptOutcome.TimedOut or AttemptOutcome.Released
+        && !(job.LeaseOf(run) is { Outcome: AttemptOutcome.TimedOut } lease
+            && lease.Error.StartsWith("RUN_TIMEOUT", StringComparison.Ordinal))
+        && !IsUnstartedAtLevelOne(run, job, seen)
+        && !(run.Outcome == HandlerOutcome.Fail && seen.MayBeAtLevelOne(run.Start));
+
+    private static bool HasUnrequestedStart(JobHistory job, IEnumerable<HandlerRun> runs) => runs
         .OrderBy(static run => run.Start)
-        .Where((run, earlier) => earlier > job.Requeues.Count(call => call.Start < run.Start))
+        .Where((run, earlier) => earlier > job.Requeues.Count(change => change.Start < run.Start))
         .Any();
 
-    // The conditions of the guarantee: the handler snoozed, or its worker may have been unable to reach the leader.
-    private static bool MayRepeat(HandlerRun run, JobHistory job, History history) =>
-        run.Outcome == HandlerOutcome.Snooze
-        || (job.RecordOf(run) == AttemptOutcome.WorkerLostBeforeStart
-            && history.Faults.Exists(fault => fault.From < run.Start + MaxReportTime
-                && run.Start < fault.To + MaxReportTime));
+    // A job with max_attempts: 1 can snooze, so often that its history no longer shows the first snoozes.
+    private static bool MayRepeat(HandlerRun run, JobHistory job, Observations seen) => !job.IsAtMostOnce
+        && ((run.Outcome == HandlerOutcome.Snooze && job.RecordOf(run) is AttemptOutcome.Snoozed or null)
+            || IsUnstartedAtLevelOne(run, job, seen));
+
+    // Feature level 1 takes a missing start report as proof that the handler did not run.
+    private static bool IsUnstartedAtLevelOne(HandlerRun run, JobHistory job, Observations seen) =>
+        seen.MayBeAtLevelOne(run.Start) && (job.Final is { Deleted: true }
+            || job.LeaseOf(run) is { NoStartReported: true } or { Outcome: AttemptOutcome.WorkerLostBeforeStart });
 }

@@ -12,8 +12,11 @@ internal static class SavedStateRules
         from job in seen.Jobs
         from run in job.Runs
         where run.ReceivedSave is { } received
-            && (received < LastCertainSave(job, run)
-                || (received > 0 && !job.Runs.Exists(each => each.Token == received)))
+            && (received == 0
+                ? LastCertainSave(job, run) > 0
+                    && !job.Changes.Exists(each => each.StartsOver && each.Start < run.Start)
+                : received < LastCertainSave(job, run) || !job.Runs.Exists(each => each.Token == received)
+                    || job.StartedOverBetween(received, run.Token))
         select new Finding(
             $"The lease {run.Token} of {job.Id} received the state of {run.ReceivedSave}, "
             + $"after a save by {LastCertainSave(job, run)}.",

@@ -16,11 +16,12 @@ internal static class ScheduleRules
         let delay = DelayOf(job, schedule)
         where delay is not null
         from earlier in schedule.Jobs
-        where earlier.Final!.SubmittedAt < job.Final!.SubmittedAt && !earlier.Requeues.Any() && !seen.HadWrongClocks
-        let gap = IsRecreatedBetween(earlier, job, schedule) ? TimeSpan.Zero : delay - seen.History.ClockTolerance
+        where !earlier.Requeues.Any() && Precedes(earlier, job, schedule, seen)
         let start = job.Runs[0].Start
+        let gap = IsRecreatedBetween(earlier, job, schedule) ? TimeSpan.Zero : delay - seen.History.ClockTolerance
         where earlier.Runs.Exists(run => earlier.WasHeldBy(run)
-            && (start < run.End || (start - run.End < gap && !(start - FinishedAt(earlier) >= gap))))
+            && (start < run.End || (start - run.End < gap && !(start - FinishedAt(earlier) >= gap)
+                && !seen.Clocks.WereWrong(run.End, start))))
         select new Finding(
             $"The run {job.Id} started less than {delay} after {earlier.Id} had finished.",
             job.Describe().Concat(earlier.Describe()).Concat(schedule.Describe()));
@@ -31,11 +32,18 @@ internal static class ScheduleRules
         where call.Response is ChangeSchedulesResponse
         let result = ((ChangeSchedulesResponse)call.Response!).Results.Single()
         where call.Request is RevertSchedulesRequest revert
-            ? !IsRestored(revert.Schedules[0].Revision, result, call, schedule)
+            ? result.Error?.Reason != Sdk.ErrorReasons.QuotaExceeded
+                && !IsRestored(revert.Schedules[0].Revision, result, call, schedule, seen)
             : result.Changed is { Change.Length: > 0 } changed && Find(changed.Change, schedule) is null
         select new Finding(
             $"A definition of {schedule.Name} was not recorded, or could not be restored.",
             schedule.Describe().Append((call.Start, call.Describe())));
+
+    // If time was set back, only the tokens of two runs with a fixed delay show their order.
+    private static bool Precedes(JobHistory earlier, JobHistory job, ScheduleHistory schedule, Observations seen) =>
+        seen.Clocks.MayReorder(earlier.Final!.SubmittedAt, job.Final!.SubmittedAt)
+            ? earlier.LastToken < job.Runs[0].Token && DelayOf(earlier, schedule) is not null && !job.Requeues.Any()
+            : earlier.Final.SubmittedAt < job.Final.SubmittedAt;
 
     // The delay counts from this time, which precedes the handler's end if cluster time was behind.
     private static DateTimeOffset? FinishedAt(JobHistory job) => job.Final!.FinishedAt?.ToDateTimeOffset();
@@ -48,11 +56,12 @@ internal static class ScheduleRules
 
     // Cancelling a dead run overwrites the time at which it first finished, which was after its last handler.
     private static DateTimeOffset? EarliestFinishOf(JobHistory job) =>
-        job is { Final.State: JobState.Cancelled, Cancels.Count: > 0, Runs.Count: > 0 }
+        job is { Final.State: JobState.Cancelled, Runs.Count: > 0 } && job.Cancels.Any()
             ? new[] { job.Runs.Max(static run => run.End), FinishedAt(job) }.Min()
             : FinishedAt(job);
 
-    private static bool IsRestored(string revision, ScheduleResult result, Call call, ScheduleHistory schedule)
+    private static bool IsRestored(
+        string revision, ScheduleResult result, Call call, ScheduleHistory schedule, Observations seen)
     {
         if (result.Changed is { } changed)
         {
@@ -63,7 +72,8 @@ internal static class ScheduleRules
 
         var later = schedule.Changes.SkipWhile(change => change.Change != revision).Skip(1).ToList();
         var replaced = later.Find(static change => change.Kind is ScheduleChangeKind.Put or ScheduleChangeKind.Delete);
-        return call.End - replaced?.At.ToDateTimeOffset() > DefinitionRetention - TimeSpan.FromDays(1)
+        return (replaced?.At.ToDateTimeOffset() is { } at
+                && call.End - at > DefinitionRetention - seen.Clocks.ErrorOf(at) - seen.History.ClockTolerance)
             || later.Count(change => change.At.ToDateTimeOffset() <= call.End) >= RetainedChanges;
     }
 

@@ -22,13 +22,16 @@ internal static class SuspensionRules
         var repeated =
             from child in seen.History.Children
             group child by (child.Run.JobId, child.Name) into named
-            where named.DistinctBy(static each => each.Id).Count() > 1
-                || named.Count(static each => !each.IsDuplicate) > 1
+            let ids = named.GroupBy(static each => each.Id).ToArray()
+            where ids.Length > 1 + seen.Find(named.Key.JobId)!.Changes.Count(static change => change.StartsOver)
+                || ids.Any(static same => same.Count(static each => !each.IsDuplicate) > 1)
             select FindingFor($"The child {named.Key.Name} of {named.Key.JobId} was created twice.", named);
         var shared =
             from child in seen.History.Children
             group child by child.Id into same
             where same.DistinctBy(static each => (each.Run.JobId, each.Name)).Count() > 1
+                || seen.Find(same.First().Run.JobId)!.StartedOverBetween(
+                    same.Min(static each => each.Run.Token), same.Max(static each => each.Run.Token))
             select FindingFor($"Different children have the ID {same.Key}.", same);
         var missing =
             from child in seen.History.Children
@@ -58,7 +61,8 @@ internal static class SuspensionRules
             yield return $"A suspension of {job.Id} used an attempt.";
         }
 
-        if (seen.HadWrongClocks || job.Changes.Exists(static call => call.Request is RescheduleJobsRequest))
+        if (seen.Clocks.WereWrong(run.End, next.Start)
+            || job.Changes.Exists(change => change.Kind == ChangeKind.Reschedule && change.Start < next.Start))
         {
             yield break;
         }

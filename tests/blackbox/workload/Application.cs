@@ -7,6 +7,9 @@ namespace Sched.Tests.BlackBox;
 /// </summary>
 internal sealed class Application
 {
+    private const long Unlimited = 1L << 62;
+    private const int TriesUnderQuota = 10;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MaxUnavailable = TimeSpan.FromMinutes(5);
 
@@ -46,6 +49,9 @@ internal sealed class Application
 
     public IReadOnlyList<IOutboxClient> Outboxes { get; init; } = [];
 
+    /// <summary>The URL that runs the handlers of the shell and HTTP workers; null if there are none.</summary>
+    public Uri? HandlerUrl { get; init; }
+
     /// <summary>Sends a start ping (true) or a final ping; null if the environment has no pings.</summary>
     public Func<bool, Task<Reply>>? Ping { get; init; }
 
@@ -59,6 +65,9 @@ internal sealed class Application
     public TimeSpan QuietTime { get; init; } = LeaseRules.AckTimeMax;
 
     public Random Random { get; }
+
+    /// <summary>The quotas with which the namespace was created; null if it has none.</summary>
+    public V1.NamespaceLimits? Quotas { get; set; }
 
     public IEnumerable<Feature> Features => _features.Order();
 
@@ -107,7 +116,11 @@ internal sealed class Application
     {
         method ??= request.Descriptor.Name[..^"Request".Length];
         client ??= ClientFor(method);
-        request.Descriptor.FindFieldByName("namespace")?.Accessor.SetValue(request, Namespace);
+        if (request.Descriptor.FindFieldByName("namespace")?.Accessor is { } field && field.GetValue(request) is "")
+        {
+            field.SetValue(request, Namespace);
+        }
+
         return History.CallAsync(client.Name, method, request, () => client.CallAsync(method, request));
     }
 
@@ -131,4 +144,33 @@ internal sealed class Application
         where T : class, IMessage => await RetryAsync(request, method) is var call && call.Response is T response
             ? response
             : throw new InvalidOperationException($"Unexpected rejection: {call.Describe()}");
+
+    /// <summary>
+    /// Like <see cref="RetryAsync"/>, but also waits while a quota rejects the request. Blocked keys can keep the
+    /// namespace full forever, so an operator removes the quotas if the request still waits after the round.
+    /// </summary>
+    public async Task<Call> RequireQuotaAsync(IMessage request, string? method = null)
+    {
+        Call call;
+        for (var tries = 1; ExceedsQuota(call = await RetryAsync(request, method)); tries++)
+        {
+            await (IsBusy || tries < TriesUnderQuota ? Task.CompletedTask : RemoveQuotasAsync());
+            await WaitAsync(2 * RetryPause);
+        }
+
+        return call;
+    }
+
+    public Task RemoveQuotasAsync() => RequireAsync<V1.PutNamespaceResponse>(new V1.PutNamespaceRequest
+    {
+        Name = Namespace,
+        Limits = new() { Jobs = Unlimited, Bytes = Unlimited, Submits = Unlimited },
+    });
+
+    private static bool ExceedsQuota(Call call) => call.Response switch
+    {
+        V1.ChangeSchedulesResponse changed => changed.Results.Select(static each => each.Error?.Reason),
+        V1.ApplyScheduleSetResponse applied => applied.Schedules.Select(static each => each.Error?.Reason),
+        _ => [call.Reply.Rejection],
+    } is var reasons && reasons.Contains(Sdk.ErrorReasons.QuotaExceeded);
 }

@@ -33,6 +33,13 @@ internal enum Feature
     SchedulePauses,
     ScheduleDeletes,
     Pings,
+    JobDeletes,
+    BulkOperations,
+    BatchAccepts,
+    ScheduleSets,
+
+    /// <summary>Queues and namespaces are deleted.</summary>
+    Deletions,
 
     /// <summary>Overrides, pauses and rate-limited acks. Requires feature level 2.</summary>
     KeySettings,
@@ -44,4 +51,7 @@ internal enum Feature
 
     /// <summary>Handlers submit children, and wait for them.</summary>
     Suspensions,
+
+    ForcedMoves,
+    StartOvers,
 }

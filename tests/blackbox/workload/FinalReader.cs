@@ -138,5 +138,7 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
         {
             await Task.WhenAll(chunk.Select(id => app.RetryAsync(new GetJobRequest { Id = id })));
         }
+
+        await ListAsync(new JobFilter { MaybeDuplicated = true });
     }
 }

@@ -9,6 +9,9 @@ internal sealed class JobActor(Application app, JobGenerator generator)
     private const int RecentJobs = 12;
     private const int BurstJobs = 16;
 
+    // Bulk operations go to the group of one of this many newest jobs.
+    private const int RecentGroupedJobs = 30;
+
     private readonly List<(JobSpec Job, IClient Client)> _submitted = [];
     private readonly WaitGenerator _waits = new(app);
     private int _firstOfRound;
@@ -29,6 +32,7 @@ internal sealed class JobActor(Application app, JobGenerator generator)
                 4 when app.Has(Feature.Batches) => SubmitBatchAsync(),
                 5 when app.Has(Feature.Resubmits) => ResubmitAsync(),
                 < 10 => ChangeAsync(app.Pick([.. _submitted.TakeLast(RecentJobs)]).Job),
+                < 14 when app.HandlerUrl is { } url => SubmitRemoteAsync(url),
                 _ => SubmitAsync([NewJob()]),
             });
             await app.PauseAsync(20, 700);
@@ -48,22 +52,38 @@ internal sealed class JobActor(Application app, JobGenerator generator)
         await Task.WhenAll(reads);
     }
 
-    /// <summary>Requeues or cancels some of the failed jobs, like an operator.</summary>
+    /// <summary>The jobs that share their group with a recent job; empty if there is none.</summary>
+    public JobSpec[] PickGroup()
+    {
+        JobSpec[] jobs = [.. _submitted.Select(static each => each.Job).Where(static job => GroupOf(job) is not null)];
+        var group = jobs.Length > 0 ? GroupOf(app.Pick([.. jobs.TakeLast(RecentGroupedJobs)])) : null;
+        return [.. jobs.Where(job => GroupOf(job) == group)];
+
+        static string? GroupOf(JobSpec job) => job.Labels.GetValueOrDefault(Labels.Group);
+    }
+
+    /// <summary>Requeues or cancels some of the failed jobs, and accepts batches, like an operator.</summary>
     public async Task RepairAsync()
     {
         for (; app.IsBusy; await app.PauseAsync(500, 3_000))
         {
+            if (Batches.Count > 0 && app.Uses(Feature.BatchAccepts, 2))
+            {
+                await app.CallAsync(new AcceptBatchRequest { Name = app.Pick(Batches) });
+            }
+
             var filter = new JobFilter { States = { JobState.Dead, JobState.Unknown } };
             var page = await app.CallAsync(new ListJobsRequest { Filter = filter }, app.Clients[0]);
             foreach (var job in (page.Response as ListJobsResponse)?.Jobs ?? [])
             {
-                if (job.Spec.Queue == Queues.Outbox || !app.OneIn(job.Spec.Queue == Queues.Block ? 2 : 10))
+                if (job.Spec.Queue == Queues.Outbox || !app.OneIn(job.Spec.Queue == Queues.Block ? 2 : 6))
                 {
                     continue;
                 }
 
+                await app.CallAsync(new GetJobRequest { Id = job.Spec.Id });
                 await app.CallAsync(app.Has(Feature.Requeues) && !app.OneIn(4)
-                    ? new RequeueJobsRequest { Ids = { job.Spec.Id }, AllowDuplicateRun = !app.OneIn(4) }
+                    ? NewRequeue(job.Spec.Id, allowsDuplicate: !app.OneIn(4))
                     : new CancelJobsRequest { Ids = { job.Spec.Id } });
             }
         }
@@ -79,7 +99,7 @@ internal sealed class JobActor(Application app, JobGenerator generator)
         {
             await app.PauseAsync(0, 3_000);
             var job = new JobSpec(generator.NewBasic(Queues.Continue)) { Key = app.NewName("large-") };
-            var filler = new JobSpec(generator.NewBasic(Queues.Filler)) { Delay = JobGenerator.Ms(1L << 34) };
+            var filler = new JobSpec(generator.NewBasic(Queues.Filler)) { Delay = JobGenerator.FarDelay };
             await SubmitAsync([.. Copy(job, 2), .. Copy(filler, client.JobsToSplit), .. Copy(job, 2)], client);
         }
     }
@@ -99,6 +119,17 @@ internal sealed class JobActor(Application app, JobGenerator generator)
                 : [.. jobs.Where((_, index) => new Submission(call, index).Result is null or { ResultCase: 0 })];
         }
     }
+
+    private Task SubmitRemoteAsync(Uri url)
+    {
+        var queue = app.Pick(Queues.Shell, Queues.Http);
+        return SubmitAsync(
+            [.. Enumerable.Range(0, app.Random.Next(1, 4)).Select(_ => generator.NewRemoteJob(queue, url))],
+            app.Clients[0]);
+    }
+
+    private RequeueJobsRequest NewRequeue(string id, bool allowsDuplicate) =>
+        new() { Ids = { id }, AllowDuplicateRun = allowsDuplicate, StartOver = app.Uses(Feature.StartOvers, 2) };
 
     // Many similar jobs, which workers prefetch.
     private Task SubmitBurstAsync()
@@ -146,16 +177,23 @@ internal sealed class JobActor(Application app, JobGenerator generator)
     private Task ChangeAsync(JobSpec job)
     {
         var id = Observations.IdOf(job);
-        return app.Random.Next(4) switch
+        return app.Random.Next(5) switch
         {
             0 when app.Has(Feature.Cancels) => app.CallAsync(job.Unique is { } unique && app.OneIn(2)
                 ? new CancelByUniqueKeyRequest { UniqueKey = unique.Key }
                 : new CancelJobsRequest { Ids = { id }, Force = app.OneIn(3) }),
-            1 when app.Has(Feature.Moves) =>
-                app.CallAsync(new MoveJobsRequest { Ids = { id }, Queue = app.Pick(Queues.Shared) }),
+
+            // No other worker can run an HTTP job.
+            1 when app.Has(Feature.Moves) && job.Queue != Queues.Http => app.CallAsync(new MoveJobsRequest
+            {
+                Ids = { id },
+                Queue = app.Pick(Queues.Shared),
+                Force = app.Uses(Feature.ForcedMoves, 2),
+            }),
             2 when app.Has(Feature.Reschedules) => app.CallAsync(
                 new RescheduleJobsRequest { Ids = { id }, Delay = JobGenerator.Ms(app.Random.Next(3) * 1_000) }),
-            3 when app.Has(Feature.Requeues) => app.CallAsync(new RequeueJobsRequest { Ids = { id } }),
+            3 when app.Has(Feature.Requeues) => app.CallAsync(NewRequeue(id, allowsDuplicate: false)),
+            4 when app.Has(Feature.JobDeletes) => app.CallAsync(new DeleteJobsRequest { Ids = { id } }),
             _ => Task.CompletedTask,
         };
     }

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Sched.V1;
 
@@ -10,6 +12,9 @@ internal sealed class JobGenerator(Application app)
     private const int JobsPerKeySet = 20;
 
     private int _jobs;
+
+    /// <summary>A delay that outlasts every run.</summary>
+    public static Duration FarDelay => Ms(1L << 34);
 
     public static Duration Ms(long ms) => Duration.FromTimeSpan(TimeSpan.FromMilliseconds(ms));
 
@@ -28,6 +33,12 @@ internal sealed class JobGenerator(Application app)
     {
         var job = NewWithOptions(app.Pick(Queues.Shared), depth: 0);
         (job.Id, job.Key) = (app.NewName("job-"), app.OneIn(5) ? "" : NewKey());
+        job.Labels[Labels.Group] = $"group-{_jobs / JobsPerKeySet}-{app.Random.Next(3)}";
+        if (app.Quotas is { Bytes: > 0 } && app.OneIn(2))
+        {
+            job.Payload = (NewScript() with { Padding = new string('x', app.Random.Next(12_000)) }).ToPayload();
+        }
+
         if (app.Uses(Feature.FarDueTimes, 15))
         {
             job.Delay = Duration.FromTimeSpan(TimeSpan.FromDays(app.Random.Next(1, 40)));
@@ -49,6 +60,27 @@ internal sealed class JobGenerator(Application app)
                     ? app.Pick(UniqueConflict.Reject, UniqueConflict.Replace)
                     : UniqueConflict.Latest,
             };
+        }
+
+        return job;
+    }
+
+    /// <summary>A job for the shell or the HTTP worker, both of which pass its script to the URL.</summary>
+    public JobSpec NewRemoteJob(string queue, Uri url)
+    {
+        var job = NewJob();
+        job.Queue = queue;
+
+        // A shell command can snooze only for a whole minute.
+        job.Payload = new Script([NewStep(maySnooze: false), NewStep(maySnooze: queue == Queues.Http)]).ToPayload();
+        if (queue == Queues.Http)
+        {
+            // No other worker can run the job, so no bulk operation may move it.
+            job.Labels.Remove(Labels.Group);
+            job.ContentType = "application/vnd.sched.call+json";
+            job.Payload = ByteString.CopyFromUtf8(
+                new JsonObject { ["url"] = $"{url}{queue}/{job.Id}", ["body"] = job.Payload.ToStringUtf8() }
+                    .ToJsonString());
         }
 
         return job;

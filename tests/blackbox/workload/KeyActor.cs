@@ -5,8 +5,8 @@ using Sched.V1;
 namespace Sched.Tests.BlackBox;
 
 /// <summary>
-/// Gives new keys overrides, pauses and rate-limited jobs. A delayed copy of a request can arrive at any time, so each
-/// setting is written only once, a pause ends at an absolute time, and a resume has a higher version than its pause.
+/// Gives new keys overrides, pauses and rate-limited jobs. A delayed copy of a request can arrive at any time, so a
+/// pause ends at an absolute time, and each change or resume has a higher version than what it replaces.
 /// </summary>
 internal sealed class KeyActor(Application app, JobGenerator generator)
 {
@@ -42,10 +42,10 @@ internal sealed class KeyActor(Application app, JobGenerator generator)
 
     private async Task UseKeyAsync(string key)
     {
-        if (!app.OneIn(4))
+        var first = app.OneIn(4) ? null : NewOverride(key, version: 1);
+        if (first is not null)
         {
-            await app.RequireAsync<ChangeKeyResponse>(
-                new PutKeyOverrideRequest { Queue = Queues.Plain, Key = key, Limits = NewLimits() });
+            await ChangeAsync(first);
         }
 
         await SubmitAsync(key, app.Random.Next(4));
@@ -63,6 +63,17 @@ internal sealed class KeyActor(Application app, JobGenerator generator)
                 new ResumeKeyRequest { Queue = Queues.Plain, Key = key, Source = pause.Source, Version = 2 });
         }
 
+        if (app.OneIn(3))
+        {
+            await ChangeAsync(app.OneIn(3)
+                ? new DeleteKeyOverrideRequest { Queue = Queues.Plain, Key = key, Version = KeyHistory.ChangeVersion }
+                : NewOverride(key, KeyHistory.ChangeVersion));
+
+            // The first version is now superseded.
+            await (first is null ? Task.CompletedTask : ChangeAsync(first));
+            await SubmitAsync(key, app.Random.Next(3, 7));
+        }
+
         await app.PauseAsync(100, 1_000);
         await app.CallAsync(new GetKeyRequest { Queue = Queues.Plain, Key = key });
     }
@@ -70,17 +81,14 @@ internal sealed class KeyActor(Application app, JobGenerator generator)
     // A new version counts toward the namespace's submission rate.
     private async Task ChangeAsync(IMessage request)
     {
-        Call call;
-        while ((call = await app.RetryAsync(request)).Reply.Rejection == Sdk.ErrorReasons.QuotaExceeded)
-        {
-            await app.PauseAsync(200, 500);
-        }
-
-        if (call.Response is null)
+        if (await app.RequireQuotaAsync(request) is { Response: null } call)
         {
             throw new InvalidOperationException($"Unexpected rejection: {call.Describe()}");
         }
     }
+
+    private PutKeyOverrideRequest NewOverride(string key, long version) =>
+        new() { Queue = Queues.Plain, Key = key, Limits = NewLimits(), Version = version };
 
     private KeyLimits NewLimits() => new()
     {

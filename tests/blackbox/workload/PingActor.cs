@@ -31,7 +31,7 @@ internal sealed class PingActor(Application app, JobGenerator generator, Func<bo
         await PutAsync(ScheduleActor.RareInterval, version: 2);
     }
 
-    private Task<Call> PutAsync(string interval, long version) => app.RetryAsync(new PutSchedulesRequest
+    private Task<Call> PutAsync(string interval, long version) => app.RequireQuotaAsync(new PutSchedulesRequest
     {
         Schedules =
         {

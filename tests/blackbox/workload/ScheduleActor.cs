@@ -7,6 +7,7 @@ namespace Sched.Tests.BlackBox;
 internal sealed class ScheduleActor(Application app, JobGenerator generator, string name)
 {
     public const string EveryOtherSecond = "*/2 * * * * *";
+    public const string DeleteMethod = "DeleteSchedules";
 
     /// <summary>The interval of all schedules between rounds.</summary>
     public const string RareInterval = "21600s";
@@ -104,24 +105,16 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
 
     private async Task ChangeAsync(PutSchedulesRequest request)
     {
-        var result = (await app.RequireAsync<ChangeSchedulesResponse>(request)).Results[0];
-        if (result.Error is { } error && error.Reason != Sdk.ErrorReasons.QuotaExceeded)
+        var call = await app.RequireQuotaAsync(request);
+        if (call.Response is not ChangeSchedulesResponse { Results: [{ Changed: { } changed }] })
         {
-            throw new InvalidOperationException($"Unexpected rejection of {request}: {error}");
+            throw new InvalidOperationException($"Unexpected rejection: {call.Describe()}");
         }
 
-        if (result.Error is not null)
-        {
-            await app.PauseAsync(200, 500);
-            await ChangeAsync(request);
-        }
-        else
-        {
-            // The repetition of a put that was applied is superseded, and returns no etag.
-            _revisions.Add(result.Changed.Etag is { Length: > 0 } etag
-                ? etag
-                : (await app.RequireAsync<Schedule>(new GetScheduleRequest { Name = name })).Etag);
-        }
+        // The repetition of a put that was applied is superseded, and returns no etag.
+        _revisions.Add(changed.Etag is { Length: > 0 } etag
+            ? etag
+            : (await app.RequireAsync<Schedule>(new GetScheduleRequest { Name = name })).Etag);
     }
 
     private async Task PauseAsync()
@@ -139,11 +132,11 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
     private async Task DeleteAndRestoreAsync()
     {
         await app.RetryAsync(
-            new ChangeSchedulesRequest { Names = { name }, Versions = { ++_version } }, "DeleteSchedules");
+            new ChangeSchedulesRequest { Names = { name }, Versions = { ++_version } }, DeleteMethod);
         await RevertAsync(_revisions[^1]);
     }
 
-    private Task<Call> RevertAsync(string revision) => app.RetryAsync(
+    private Task<Call> RevertAsync(string revision) => app.RequireQuotaAsync(
         new RevertSchedulesRequest { Schedules = { new RevertSchedule { Name = name, Revision = revision } } });
 
     // The first day is a business day, so that no run of holidays spans two periods.

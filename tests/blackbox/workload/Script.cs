@@ -47,6 +47,10 @@ internal sealed record Script(ScriptStep[] Steps)
 {
     public const string Type = "scripted";
 
+    /// <summary>Makes a job large enough to matter for a byte quota.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Padding { get; init; }
+
     public static TimeSpan SnoozeTime { get; } = TimeSpan.FromSeconds(1);
 
     public static TimeSpan RateLimitTime { get; } = TimeSpan.FromSeconds(2);

@@ -34,8 +34,8 @@ internal sealed class SdkClient(string name, SchedClientOptions options) : IClie
             var response = request switch
             {
                 V1.SubmitJobsRequest submit => await SubmitAsync(submit),
-                V1.RequeueJobsRequest requeue =>
-                    ResponseOf(await _client.RequeueManyAsync(requeue.Ids, requeue.AllowDuplicateRun)),
+                V1.RequeueJobsRequest requeue => ResponseOf(
+                    await _client.RequeueManyAsync(requeue.Ids, requeue.AllowDuplicateRun, requeue.StartOver)),
                 V1.RescheduleJobsRequest change =>
                     ResponseOf(await _client.RescheduleManyAsync(change.Ids, change.Delay.ToTimeSpan())),
                 _ => await _client.Invoker.AsyncUnaryCall(Methods[method], host: null, default, request),

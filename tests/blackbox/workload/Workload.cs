@@ -29,13 +29,16 @@ internal sealed class Workload
     /// <summary>Creates the namespace and its queues. Call this before a worker can receive one of the jobs.</summary>
     public async Task PrepareAsync()
     {
-        // The outbox retries a job that exceeds a quota, and blocked keys can keep the namespace full forever.
-        var limits = !_app.Has(Feature.Quotas) || _app.Outboxes.Count > 0 ? null
-            : _app.OneIn(3) ? new NamespaceLimits { Submits = 3 }
-            : new NamespaceLimits { Jobs = _app.Random.Next(4, 30) };
+        // The byte quota is above the size of all old schedule definitions, which it would otherwise remove.
+        _app.Quotas = !_app.Has(Feature.Quotas) ? null : _app.Random.Next(3) switch
+        {
+            0 => new NamespaceLimits { Submits = 3 },
+            1 => new NamespaceLimits { Jobs = _app.Random.Next(4, 30) },
+            _ => new NamespaceLimits { Bytes = _app.Random.Next(64, 128) * 1_024 },
+        };
         await _app.RequireAsync<PutNamespaceResponse>(
-            new PutNamespaceRequest { Name = _app.Namespace, Limits = limits });
-        foreach (var queue in Queues.Shared.Append(Queues.Outbox).Append(PingActor.Queue))
+            new PutNamespaceRequest { Name = _app.Namespace, Limits = _app.Quotas });
+        foreach (var queue in (string[])[.. Queues.Shared, Queues.Outbox, Queues.Shell, Queues.Http, PingActor.Queue])
         {
             var hasKeySettings = _keys is not null && queue == Queues.Plain;
             await _app.RequireAsync<PutQueueResponse>(new PutQueueRequest
@@ -66,12 +69,24 @@ internal sealed class Workload
             _keys?.RunAsync() ?? Task.CompletedTask,
             _pings?.RunAsync() ?? Task.CompletedTask,
             _app.Outboxes.Count > 0 ? new OutboxActor(_app, _generator).RunAsync() : Task.CompletedTask,
+            RunAsync(Feature.BulkOperations, new BulkActor(_app, _jobs).RunAsync),
+            RunAsync(Feature.ScheduleSets, new ScheduleSetActor(_app, _generator).RunAsync),
+            RunAsync(Feature.Deletions, new DeletionActor(_app, _generator).RunAsync),
         ]);
         _pings = null;
+
+        // The outbox retries a job that exceeds a quota, and blocked keys can keep the namespace full forever.
+        if (_app is { Quotas: not null, Outboxes.Count: > 0 })
+        {
+            await _app.RemoveQuotasAsync();
+        }
+
         await _app.WaitAsync(_app.QuietTime);
         return await ReadAsync();
     }
 
     /// <summary>Makes the reads with which a round ends, and returns what <see cref="RunRoundAsync"/> does.</summary>
     public Task<string?> ReadAsync() => _reader.ReadAsync();
+
+    private Task RunAsync(Feature feature, Func<Task> actor) => _app.Has(feature) ? actor() : Task.CompletedTask;
 }

@@ -175,7 +175,8 @@ internal sealed partial class PollingWorker(World world, Process process, Histor
             return (await start(node, limit.Token).ResponseAsync, null);
         }
         catch (RpcException error) when (
-            error.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted)
+            error.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted
+            && ErrorTrailer.Read(error)?.Reason != Sdk.ErrorReasons.QuotaExceeded)
         {
             return default;
         }

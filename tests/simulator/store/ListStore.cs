@@ -160,9 +160,11 @@ internal sealed class ListStore : IJobStore
     private bool IsFree(in NameRecord name, object known) => name.ContentHash <= (ulong)UniqueScope.WhilePending
         || (known is NameRecord { JobSeq: var last } && last < name.JobSeq && _tables.Outcomes.ContainsKey(last));
 
-    private static bool Replaces(in OutcomeRecord outcome, object old) =>
-        old is OutcomeRecord { State: RunState.Dead or RunState.Unknown } last
-        && outcome.ClusterOutcomeSeq > last.ClusterOutcomeSeq;
+    // A failure can be followed by a newer outcome, and a deletion rewrites an outcome in its place.
+    private static bool Replaces(in OutcomeRecord outcome, object old) => old is OutcomeRecord last
+        && (outcome.ClusterOutcomeSeq == last.ClusterOutcomeSeq
+            ? outcome.IsDeleted && outcome.State == last.State
+            : outcome.ClusterOutcomeSeq > last.ClusterOutcomeSeq && last.State is RunState.Dead or RunState.Unknown);
 
     private static void Once(bool isFirst, object record) =>
         Rule.Hold("store", isFirst, $"The store was given this a second time: {record}.");

@@ -74,6 +74,7 @@ public sealed class WaitGuaranteeTests
     public void A_parent_may_run_again_after_a_requeue()
     {
         AddJob("parent", JobState.Succeeded);
+        AddRun("parent", 1, 100).Outcome = HandlerOutcome.Fail;
         AddDependent(JobState.Succeeded, ParentFailure.Run);
         AddRun("dependent", 2, 400);
         Add(500, new RequeueJobsRequest { Ids = { "parent" } });

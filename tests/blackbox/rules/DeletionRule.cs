@@ -1,0 +1,52 @@
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>A queue or namespace with unfinished jobs is deleted only by force, which leaves none of them.</summary>
+internal static class DeletionRule
+{
+    public static IEnumerable<Finding> LeavesNoJob(Observations seen) => CheckQueues(seen).Concat(
+        from call in seen.History.Calls
+        group call by DeletionActor.ScratchNamespaceOf(call.Request) into calls
+        where calls.Key is not null
+        from message in CheckNamespace([.. calls])
+        select new Finding(
+            $"The namespace {calls.Key} {message}", calls.Select(static call => (call.Start, call.Describe()))));
+
+    private static IEnumerable<Finding> CheckQueues(Observations seen) =>
+        from delete in seen.CallsOf<DeleteQueueRequest>()
+        where delete.Call.Response is Deletion { IsDone: true }
+        from job in seen.Jobs
+        where job.Spec.Queue == delete.Request.Name && job.Accepted < delete.Call.Start && job.Final is not null
+        where !delete.Request.Force || job.Final!.State != JobState.Cancelled
+        select new Finding(
+            $"The queue {delete.Request.Name} was deleted, although {job.Id} was unfinished.",
+            job.Describe().Append((delete.Call.Start, delete.Call.Describe())));
+
+    // The calls follow each other. A late copy of the submission can create a new job in a recreated namespace.
+    private static IEnumerable<string> CheckNamespace(Call[] calls)
+    {
+        Job? job = null;
+        var isDeleted = false;
+        foreach (var call in calls)
+        {
+            switch (call.Request, call.Response)
+            {
+                case (DeleteNamespaceRequest delete, Deletion { IsDone: true }):
+                    isDeleted = true;
+                    if (job is not null && !delete.Force)
+                    {
+                        yield return "was deleted without force, although it had an unfinished job.";
+                    }
+
+                    break;
+                case (_, Job found) when !isDeleted:
+                    job = found;
+                    break;
+                case (_, Job found) when (found.ExecutionId, found.SubmittedAt) == (job?.ExecutionId, job?.SubmittedAt):
+                    yield return "still has its job after its deletion.";
+                    break;
+            }
+        }
+    }
+}
