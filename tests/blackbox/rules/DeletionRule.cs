@@ -26,27 +26,24 @@ internal static class DeletionRule
     // The calls follow each other. A late copy of the submission can create a new job in a recreated namespace.
     private static IEnumerable<string> CheckNamespace(Call[] calls)
     {
-        Job? job = null;
-        var isDeleted = false;
-        foreach (var call in calls)
+        var deletion = Array.FindIndex(
+            calls, static call => call is { Request: DeleteNamespaceRequest, Response: Deletion { IsDone: true } });
+        if (deletion < 0 || FindJobs(calls[..deletion]).LastOrDefault() is not { } job)
         {
-            switch (call.Request, call.Response)
-            {
-                case (DeleteNamespaceRequest delete, Deletion { IsDone: true }):
-                    isDeleted = true;
-                    if (job is not null && !delete.Force)
-                    {
-                        yield return "was deleted without force, although it had an unfinished job.";
-                    }
-
-                    break;
-                case (_, Job found) when !isDeleted:
-                    job = found;
-                    break;
-                case (_, Job found) when (found.ExecutionId, found.SubmittedAt) == (job?.ExecutionId, job?.SubmittedAt):
-                    yield return "still has its job after its deletion.";
-                    break;
-            }
+            yield break;
         }
+
+        if (calls[deletion].Request is DeleteNamespaceRequest { Force: false })
+        {
+            yield return "was deleted without force, although it had an unfinished job.";
+        }
+
+        if (FindJobs(calls[deletion..]).Any(
+            found => (found.ExecutionId, found.SubmittedAt) == (job.ExecutionId, job.SubmittedAt)))
+        {
+            yield return "still has its job after its deletion.";
+        }
+
+        static IEnumerable<Job> FindJobs(Call[] calls) => calls.Select(static call => call.Response).OfType<Job>();
     }
 }

@@ -21,13 +21,13 @@ internal static class PauseRules
             let end = EndOf(pause.Call.Start, pause.Request.Until?.ToDateTimeOffset(), seen)
             from finding in FindStarts(seen, pause.Call, null, end)
             select finding;
-        return keys.Concat(queues).Concat(KeyHistory.AllOf(seen).SelectMany(key => FindOvertaking(key, seen, null)));
+        return keys.Concat(queues).Concat(KeyHistory.AllOf(seen).SelectMany(key => FindOvertaking(key, null)));
     }
 
     public static IEnumerable<Finding> RateLimited(Observations seen) => KeyHistory.AllOf(seen).SelectMany(key =>
         key.Runs.Where(static each => each.Job.RecordOf(each.Run) == AttemptOutcome.RateLimited)
             .SelectMany(each => CheckReturn(key, each.Job, each.Run, seen))
-            .Concat(FindOvertaking(key, seen, AttemptOutcome.RateLimited))
+            .Concat(FindOvertaking(key, AttemptOutcome.RateLimited))
             .Concat(FindUnexplainedPauses(key, seen)));
 
     // A resume can take effect as soon as it is sent.
@@ -69,7 +69,7 @@ internal static class PauseRules
 
     // Finds first leases that went before an earlier job whose previous lease had this outcome, or that had none. With
     // a concurrency above 1, a lease could precede the ack that returned the earlier job.
-    private static IEnumerable<Finding> FindOvertaking(KeyHistory key, Observations seen, AttemptOutcome? outcome) =>
+    private static IEnumerable<Finding> FindOvertaking(KeyHistory key, AttemptOutcome? outcome) =>
         from later in key.Jobs
         where key.MaxConcurrency == 1 && later.HasFullHistory && later.Tokens.Any()
         let token = later.Tokens.Min()

@@ -1,4 +1,3 @@
-using Sched.Engine;
 using Sched.Tests.Checker.History;
 using Sched.Tests.Checker.Log;
 

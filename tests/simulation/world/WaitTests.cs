@@ -253,7 +253,8 @@ public sealed class WaitTests
         script.SuspendMachines(2 * hour);
         await script.WaitAsync(TimeSpan.FromSeconds(70));
 
-        var missing = await Assert.ThrowsAsync<SchedException>(() => client.GetAsync("control"));
+        var missing = await Assert.ThrowsAsync<SchedException>(
+            () => client.GetAsync("control", CancellationToken.None));
         Assert.Equal(ErrorReasons.JobNotFound, missing.Reason);
         Assert.True((await client.SubmitAsync(Job)).IsDuplicate);
         Assert.Equal(JobState.Succeeded, (await client.GetAsync("a")).State);
