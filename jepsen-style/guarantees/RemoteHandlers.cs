@@ -80,8 +80,9 @@ internal sealed class RemoteHandlers : IDisposable
                 handlers.Add(HandleAsync(await _listener.GetContextAsync()));
             }
         }
-        catch (Exception error) when (error is HttpListenerException or ObjectDisposedException)
+        catch (Exception error) when (error is HttpListenerException or InvalidOperationException)
         {
+            // The listener was stopped.
             await Task.WhenAll(handlers);
         }
     }
