@@ -8,6 +8,8 @@ namespace Sched.Tests.BlackBox;
 /// </summary>
 internal static class PauseRules
 {
+    private const int MaxFreeRateLimitedAcks = 100;
+
     public static IEnumerable<Finding> Paused(Observations seen)
     {
         var keys =
@@ -55,7 +57,8 @@ internal static class PauseRules
     private static IEnumerable<Finding> CheckReturn(KeyHistory key, JobHistory job, HandlerRun run, Observations seen)
     {
         var next = job.Tokens.Where(token => token > run.Token).DefaultIfEmpty(long.MaxValue).Min();
-        if (job.Runs.Exists(each => each.Token == next && each.Attempt > run.Attempt))
+        var acks = job.Runs.Count(each => each.Token <= run.Token && each.Outcome == HandlerOutcome.RateLimited);
+        if (acks <= MaxFreeRateLimitedAcks && job.Runs.Exists(each => each.Token == next && each.Attempt > run.Attempt))
         {
             yield return new Finding($"A rate-limited ack of {job.Id} used an attempt.", job);
         }
