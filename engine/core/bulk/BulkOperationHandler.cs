@@ -140,13 +140,11 @@ internal sealed class BulkOperationHandler(
     // can fail again within the same millisecond, so fencing tokens are compared too.
     private bool HasFailedSinceStart(BulkView operation, in RunInfo run) =>
         run.FailedMs > 0
-        && ((run.FailedMs > operation.StartedAtMs && IsFailureTimeUsable(in run))
+        && ((run.FailedMs > operation.StartedAtMs && AreFailureTimesUsable)
             || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
 
-    // After time was set back, an old failure can have a time in the future. A finished run needs no time, because it
-    // has an outcome number.
-    private bool IsFailureTimeUsable(in RunInfo run) =>
-        entry.FeatureLevel < FeatureLevels.Version1 || (run.OutcomeSeq == 0 && run.FailedMs <= entry.ClockMs);
+    // Once time has been set back, a failure can have a later time than an operation that came after it.
+    private bool AreFailureTimesUsable => entry.FeatureLevel < FeatureLevels.Version1 || entry.ClockRewindCount == 0;
 
     // Whether the operation's action was already applied to the run. A job that was moved or asked to stop can still
     // match the filter, so the search may return it again.

@@ -151,8 +151,10 @@ internal sealed class FactReader(Counts counts)
     {
         for (var i = 0; i < result.Items.Length; i++)
         {
+            // The API reports both codes as INVALID_STATE.
             var itemResult = result.Items[i];
-            facts.Add(new JobChanged(NameOf(space, jobs[i].Id), itemResult.Code, itemResult.State, dueMs, queue));
+            var code = itemResult.Code == ResultCode.MoveBreaksOrder ? ResultCode.InvalidState : itemResult.Code;
+            facts.Add(new JobChanged(NameOf(space, jobs[i].Id), code, itemResult.State, dueMs, queue));
         }
     }
 

@@ -156,7 +156,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         var hasFailed = run.HasFailed || run.State is RunState.Dead or RunState.Unknown;
         var failedMs = run.HasFailed ? run.FailedMs : run.FinishedMs;
         var hasFailedSince = hasFailed && (lastLease.Value > bulk.LastToken.Value
-            || (failedMs > bulk.StartedMs && (state.FeatureLevel < 2 || (run.IsLive && failedMs <= state.ClockMs))));
+            || (failedMs > bulk.StartedMs && (state.FeatureLevel < 2 || state.Rewinds == 0)));
         var isChanged = bulk.Start.Change switch
         {
             { Kind: BulkKind.Cancel, IsForced: false } => run.IsCancelling,
