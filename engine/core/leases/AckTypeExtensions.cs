@@ -1,6 +1,6 @@
 namespace Sched.Engine;
 
-/// <summary>How an ack or other attempt outcome affects the run.</summary>
+/// <summary>How an ack or another attempt outcome affects the run.</summary>
 internal static class AckTypeExtensions
 {
     /// <summary>
