@@ -202,6 +202,7 @@ internal sealed class ChangeRules(ModelState state)
     private void Revive(ModelRun run, ModelSchedule? owner, long dueMs, bool isDelay)
     {
         var wasAckedLate = !run.Token.IsNone && run.Token == run.History.LastOrDefault().Token;
+        run.HasOutcomeFromBeforeAdoption = false;
         run.HasLostLease = run.State == RunState.Unknown || state.IsLost(run.End)
             || (state.FeatureLevel >= 2 && (wasAckedLate || run.End == AttemptOutcome.Released));
         KeepLastLease(run);

@@ -274,6 +274,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         {
             state.Orphans.Remove(run);
             (run.Owner, run.HasLeftSchedule, run.HasEndedForSchedule, run.Day) = (schedule, false, false, 0);
+            run.HasOutcomeFromBeforeAdoption = !run.IsLive;
             schedule.Running[run.Seq] = run;
         }
 

@@ -48,6 +48,9 @@ internal sealed class ModelRun
     /// </summary>
     public bool HasEndedForSchedule { get; set; }
 
+    /// <summary>Whether the run's own job had finished when its schedule adopted it, together with its batch.</summary>
+    public bool HasOutcomeFromBeforeAdoption { get; set; }
+
     public long FireTimeMs { get; init; }
 
     /// <summary>The requested due time, with any delay already converted to an absolute time.</summary>

@@ -111,11 +111,13 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
         }
 
         // Compare only the start of the listing, because it may end with runs of a deleted schedule that had the same
-        // name.
-        var ended = state.Runs.Values.Where(run => run.Owner == schedule && run.HasEndedForSchedule)
-            .Select(static run => run.Seq).ToHashSet();
+        // name. An adopted run whose own job had already finished is among those.
+        var endedRuns = state.Runs.Values.Where(run => run.Owner == schedule && run.HasEndedForSchedule).ToArray();
+        var ended = endedRuns.Select(static run => run.Seq).ToHashSet();
+        var own = endedRuns.Where(static run => !run.HasOutcomeFromBeforeAdoption).Select(static run => run.Seq)
+            .ToHashSet();
         Require(
-            ended.SetEquals(listed.Distinct().Take(ended.Count)),
+            own.SetEquals(listed.Distinct().Take(own.Count)) && ended.IsSubsetOf(listed),
             $"{schedule} has ended [{string.Join(", ", ended)}], not [{string.Join(", ", listed)}].");
         Require(
             listed.TrueForAll(seq => state.Runs[seq].Schedule?.Name == schedule.Name),
