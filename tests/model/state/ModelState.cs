@@ -369,6 +369,12 @@ internal sealed partial class ModelState
         }
     }
 
+    // Failures are listed by time, so after a rewind a new failure takes the time of the latest one that is listed.
+    private long FailureTimeOf(ModelRun run) => Rewinds == 0
+        ? ClockMs
+        : Runs.Values.Where(other => other != run && other is { IsLive: true, HasFailed: true })
+            .Select(static other => other.FailedMs).Append(ClockMs).Max();
+
     /// <summary>Whether a lease that ended like this was lost, so that the next lease may repeat its work.</summary>
     public bool IsLost(AttemptOutcome end) => end is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut
         || (end == AttemptOutcome.WorkerLostBeforeStart && FeatureLevel >= 2);
@@ -390,7 +396,7 @@ internal sealed partial class ModelState
                 && end is not (AttemptOutcome.Snoozed or AttemptOutcome.RateLimited or AttemptOutcome.Suspended));
         run.HasLostLease |= IsLost(end);
         run.Vanishes += end == AttemptOutcome.WorkerLost ? 1 : 0;
-        run.FailedMs = failures.Contains(end) ? ClockMs : run.FailedMs;
+        run.FailedMs = failures.Contains(end) ? FailureTimeOf(run) : run.FailedMs;
         Remember(run, new AttemptRecord
         {
             Token = run.Token,
