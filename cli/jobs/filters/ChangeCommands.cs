@@ -103,7 +103,7 @@ internal static class ChangeCommands
         var to = new Option<string?>("--to") { Description = "The new queue.", HelpName = "QUEUE" };
         var force = new Option<bool>("--force")
         {
-            Description = "Also move jobs that have a key out of an ordered queue, which gives up their order.",
+            Description = "Also move jobs that have a key out of an ordered queue. They lose their order.",
         };
         var command = new Command("move", "Moves waiting jobs to another queue.") { to, force };
         return New(command, globals, environment, parsed =>
