@@ -57,6 +57,9 @@ internal sealed class NotificationReceiver : IDisposable
         using var body = new MemoryStream();
         await context.Request.InputStream.CopyToAsync(body);
         Record(context.Request, body.ToArray());
+
+        // The listener drops idle connections, which would fail a notification that is sent at that moment.
+        context.Response.KeepAlive = false;
         context.Response.Close();
     }
 
