@@ -21,7 +21,7 @@ public sealed partial class JobEngine : IDisposable
     private const long MaxEpochUnixMs = 253_402_300_799_999;
 
     private readonly ApplyContext _applyContext;
-    private readonly RunLookup _runLookup;
+    private readonly RecordPrefetcher _prefetcher;
     private readonly WaitHandler _waitHandler;
 
     public JobEngine(IJobStore store)
@@ -36,8 +36,8 @@ public sealed partial class JobEngine : IDisposable
 
         var transitions = new RunTransitions(
             entry, reads, runs, queues, ready, leases, history, scheduleRuns, batches, keySettings, waits);
-        var lookup = _runLookup = new RunLookup(
-            entry, reads, runs, queues, leases, history, state.ClockRewinder, batches, waits);
+        var lookup = new RunLookup(entry, reads, runs, leases, history, state.ClockRewinder, batches, waits);
+        _prefetcher = new RecordPrefetcher(entry, reads, runs, queues, leases, history);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
         _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
@@ -165,7 +165,7 @@ public sealed partial class JobEngine : IDisposable
             command.ExpandLeaseBlocks(State.Leases);
         }
 
-        _runLookup.PrefetchRecords(commands);
+        _prefetcher.Prefetch(commands);
         for (var i = 0; i < commands.Length; i++)
         {
             (_applyContext.CallerName, _applyContext.CommandRestrictions) =
@@ -174,9 +174,9 @@ public sealed partial class JobEngine : IDisposable
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
             // leased more runs.
             commands[i].ExpandLeaseBlocks(State.Leases);
-            var settings = State.AuditLog.CaptureSettings(commands[i]);
-            results[i] = Apply(commands[i]);
-            State.AuditLog.RecordCommand(commands[i], results[i], settings);
+            results[i] = _prefetcher.TryFindUnreadItem(i, out var item)
+                ? ApplyFirstItems(commands[i], item)
+                : ApplyAndAudit(commands[i]);
             AddToDigest(results[i]);
         }
 
@@ -194,7 +194,7 @@ public sealed partial class JobEngine : IDisposable
     {
         try
         {
-            _runLookup.PrefetchRecords([command]);
+            _prefetcher.Prefetch([command]);
             return false;
         }
         catch (CorruptRecordException)
@@ -223,6 +223,26 @@ public sealed partial class JobEngine : IDisposable
         return new TimeAdvanceHandler(
             _applyContext, runs, State.History, State.ClockRewinder, State.KeySettings,
             new DueTicketHandler(runs, queues, ready, schedules), parts, cleanups);
+    }
+
+    private Result ApplyFirstItems(Command command, int count)
+    {
+        if (count == 0)
+        {
+            return Result.FromCode(ResultCode.Done) with { IsCutShort = true };
+        }
+
+        // A bulk operation keeps the rest of its step itself, so that it survives a change of leader.
+        var result = ApplyAndAudit(command.TakeItems(count));
+        return result with { IsCutShort = result.Code == ResultCode.Done && command is not BulkStep };
+    }
+
+    private Result ApplyAndAudit(Command command)
+    {
+        var settings = State.AuditLog.CaptureSettings(command);
+        var result = Apply(command);
+        State.AuditLog.RecordCommand(command, result, settings);
+        return result;
     }
 
     private Result Apply(Command command)

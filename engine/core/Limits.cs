@@ -20,6 +20,12 @@ public static class Limits
     public const int WorkUnitsPerOutcome = 16;
 
     /// <summary>
+    /// Once a log entry has read more than this many bytes of jobs and errors, it leaves the rest to a later entry.
+    /// This applies from feature level 2. It covers a full bulk step of small dead jobs.
+    /// </summary>
+    public const int MaxReadBytesPerEntry = 8 << 20;
+
+    /// <summary>
     /// The maximum number of runs in a lease block. A block is sent as one message, and its ack bitmap of one bit per
     /// run takes 32 bytes.
     /// </summary>

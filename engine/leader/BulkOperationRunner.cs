@@ -52,8 +52,8 @@ internal sealed partial class BulkOperationRunner(
                 {
                     // Propose the step in the bulk operation's name rather than the leader's. If the step cannot be
                     // applied, only this operation stops, whereas a failed leader command would halt the whole cluster.
-                    Command next = HasFailedToApply(operation)
-                        ? CreateStopCommand(operation)
+                    Command next = HasFailedToApply(operation) ? CreateStopCommand(operation)
+                        : operation.DeferredRuns.Length > 0 ? CreateDeferredStep(operation)
                         : await steps.NextAsync(operation);
 
                     var code = (await lanes.ProposeAsync($"change {operation.StartCommand.Id}", next)).Result.Code;
@@ -81,6 +81,9 @@ internal sealed partial class BulkOperationRunner(
 
     private bool HasFailedToApply(BulkView operation) =>
         failedRequests().Contains(RequestFingerprint.Compute(new BulkStep(operation.Number, 0, [], default)));
+
+    private static BulkStep CreateDeferredStep(BulkView operation) =>
+        new(operation.Number, operation.AppliedStepCount + 1, operation.DeferredRuns, operation.SearchCursor);
 
     private static StopBulkOperation CreateStopCommand(BulkView operation) =>
         new(operation.StartCommand.Namespace, operation.StartCommand.Id);

@@ -132,14 +132,17 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
             }
         }
 
-        if (seqs.Count > 0)
+        // Each job may be in a block record of its own, with the payloads of its neighbours.
+        for (var start = 0; start < seqs.Count; start += JobsPerGroup)
         {
-            BuildNameRecords(keys, found, positions, CollectionsMarshal.AsSpan(seqs));
+            var chunk = start..Math.Min(start + JobsPerGroup, seqs.Count);
+            BuildNameRecords(
+                keys, found, CollectionsMarshal.AsSpan(positions)[chunk], CollectionsMarshal.AsSpan(seqs)[chunk]);
         }
     }
 
     private void BuildNameRecords(
-        ReadOnlySpan<NameKey> keys, Span<NameRecord> found, List<int> positions, Span<long> seqs)
+        ReadOnlySpan<NameKey> keys, Span<NameRecord> found, Span<int> positions, Span<long> seqs)
     {
         var jobs = new JobRecord[seqs.Length];
         ReadJobs(seqs, jobs);

@@ -26,6 +26,9 @@ public sealed class InMemoryJobStore : IJobStore
     /// <summary>Number of job records that were requested.</summary>
     public long JobReads { get; private set; }
 
+    /// <summary>The most job records that were requested at once.</summary>
+    public int LargestJobRead { get; private set; }
+
     /// <summary>The full pages of the outcome history.</summary>
     public List<OutcomePage> Pages { get; } = [];
 
@@ -77,6 +80,7 @@ public sealed class InMemoryJobStore : IJobStore
         }
 
         JobReads += seqs.Length;
+        LargestJobRead = Math.Max(LargestJobRead, seqs.Length);
         _tables.ReadJobs(seqs, found);
     }
 

@@ -43,7 +43,8 @@ public sealed class ReferenceModel
         _batches = new BatchRules(_state, _bulk);
         _state.StartCancel = _bulk.Insist;
         _schedules = new ScheduleCommandRules(_state);
-        _advances = new AdvanceRules(_state, _schedules, _bulk);
+        _records = new RecordRules(_state, store);
+        _advances = new AdvanceRules(_state, _schedules, _bulk, _records);
         _rewinds = new RewindRules(_state);
         _builds = new BuildRules(_state);
         _calendars = new CalendarRules(_state);
@@ -53,7 +54,6 @@ public sealed class ReferenceModel
         _acks = new AckRules(_state);
         _saves = new SaveRules(_state);
         _waits = new SettleRules(_state, store);
-        _records = new RecordRules(_state, store);
         _audit = new AuditRules(_state, _bulk);
     }
 
@@ -86,9 +86,12 @@ public sealed class ReferenceModel
         {
             try
             {
-                var before = _audit.Look(commands[i]);
-                Check(commands[i], results[i], reader, facts);
-                _audit.Note(commands[i], results[i], header.Callers?[i] ?? "", before);
+                if (GetAppliedPart(commands[i], results[i], isFirst: i == 0) is { } command)
+                {
+                    var before = _audit.Look(command);
+                    Check(command, results[i], reader, facts);
+                    _audit.Note(command, results[i], header.Callers?[i] ?? "", before);
+                }
             }
             catch (ModelMismatchException fault)
             {
@@ -102,6 +105,24 @@ public sealed class ReferenceModel
         _records.CheckEntry(facts, reader);
         _audit.Check(facts.ListAudit);
         CheckFacts(facts);
+    }
+
+    // The engine chooses where its read budget ends. Returns null if it has applied no item.
+    private Command? GetAppliedPart(Command command, Result result, bool isFirst)
+    {
+        if (!result.IsCutShort)
+        {
+            return command;
+        }
+
+        var whole = command is SubmitBlock block ? block.Split() : command;
+        var count = result.Items.Length;
+        var isAllowed = _state.FeatureLevel >= FeatureLevels.Version1
+            && whole is SubmitJobs or JobListCommand or CancelByKey or BulkStep
+            && count < whole.CountItems() && (count > 0 || !isFirst);
+        return !isAllowed ? throw new ModelMismatchException($"It must not be cut short after {count} items.")
+            : count > 0 ? whole.Slice(..count)
+            : null;
     }
 
     // Lets the rule sets drop their per-namespace state when a namespace is deleted.

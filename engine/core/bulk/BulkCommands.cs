@@ -50,13 +50,19 @@ public sealed record StartBulkOperation(
 /// <param name="Cursor">The search cursor; empty when the search is complete. Opaque to the engine.</param>
 public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemory<byte> Cursor) : Command
 {
+    /// <summary>
+    /// How many of the last runs become the operation's <see cref="BulkView.DeferredRuns"/>. The result lists them as
+    /// <see cref="ResultCode.Partial"/>.
+    /// </summary>
+    internal int DeferredRunCount { get; init; }
+
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.ApplyStep(this);
 
     internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateAllRunRows();
 
-    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
+    internal override void PrefetchJobs(RecordPrefetcher prefetcher) => prefetcher.RequestJobs(this);
 
-    internal override void PrefetchUniqueKeys(RunLookup lookup) => Array.ForEach(Runs, lookup.RequestUniqueKey);
+    internal override Command TakeItems(int count) => this with { DeferredRunCount = Runs.Length - count };
 }
 
 /// <summary>Stops a bulk operation. Changes already made are not rolled back.</summary>

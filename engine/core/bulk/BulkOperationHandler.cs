@@ -69,7 +69,7 @@ internal sealed class BulkOperationHandler(
             counts[rejection.Code] = rejection.Count;
         }
 
-        foreach (var run in step.Runs)
+        foreach (var run in step.Runs.AsSpan(..^step.DeferredRunCount))
         {
             entry.SpendWorkUnits(1);
             if (IsInScope(operation, run))
@@ -87,16 +87,18 @@ internal sealed class BulkOperationHandler(
         {
             AppliedStepCount = step.Step,
             SearchCursor = step.Cursor.ToArray(),
+            DeferredRuns = step.Runs[^step.DeferredRunCount..],
             ChangedJobCount = operation.ChangedJobCount + changed,
             Rejections = [.. counts.Select(static count => new BulkRejection(count.Key, count.Value))],
         };
         bulk.UpdateProgress(operation);
-        if (step.Cursor.IsEmpty)
+        if (step.Cursor.IsEmpty && step.DeferredRunCount == 0)
         {
             bulk.FinishOperation(operation, BulkState.Done);
         }
 
-        return Result.FromCode(ResultCode.Done, changed);
+        var deferred = Array.ConvertAll(operation.DeferredRuns, static run => new ItemResult(ResultCode.Partial, run));
+        return new Result(ResultCode.Done, deferred, [], changed);
     }
 
     public Result Stop(StopBulkOperation stop)

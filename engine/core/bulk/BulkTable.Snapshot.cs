@@ -14,7 +14,7 @@ internal sealed partial class BulkTable : ISnapshotPart
 
     // Writes or reads one bulk operation. Do not reorder the arguments or initializers, because their order defines the
     // serialized format.
-    private static BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation) =>
+    private BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation) =>
         new(fields.Serialize(operation.Number), SerializeCommand(ref fields, operation.StartCommand))
         {
             State = fields.Serialize(operation.State),
@@ -28,6 +28,7 @@ internal sealed partial class BulkTable : ISnapshotPart
             LastRunSeqAtStart = fields.Serialize(operation.LastRunSeqAtStart),
             LastOutcomeAtStart = fields.Serialize(operation.LastOutcomeAtStart),
             NextFencingTokenAtStart = fields.Serialize(operation.NextFencingTokenAtStart),
+            DeferredRuns = entry.FeatureLevel >= FeatureLevels.Version1 ? fields.Serialize(operation.DeferredRuns) : [],
         };
 
     private static StartBulkOperation SerializeCommand(ref SnapshotFields fields, StartBulkOperation start) => new(

@@ -95,7 +95,7 @@ internal sealed partial class BulkTable(ApplyContext entry)
         Remove(operation);
         if (operation.StartCommand.Scope.BatchNumber == 0 || state == BulkState.Stopped)
         {
-            AddToIndexes(operation with { State = state, FinishedAtMs = entry.ClockMs });
+            AddToIndexes(operation with { State = state, FinishedAtMs = entry.ClockMs, DeferredRuns = [] });
         }
     }
 

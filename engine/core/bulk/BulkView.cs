@@ -13,6 +13,12 @@ public sealed record BulkView(long Number, StartBulkOperation StartCommand)
     /// <summary>The search cursor; empty at the start.</summary>
     public ReadOnlyMemory<byte> SearchCursor { get; init; }
 
+    /// <summary>
+    /// The runs of the last step that its log entry could not read. The next step must consist of them and of
+    /// <see cref="SearchCursor"/>, which has already passed them.
+    /// </summary>
+    public long[] DeferredRuns { get; init; } = [];
+
     /// <summary>The number of jobs changed so far.</summary>
     public long ChangedJobCount { get; init; }
 

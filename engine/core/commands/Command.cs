@@ -36,18 +36,21 @@ public abstract record Command
     {
     }
 
-    /// <summary>Requests the records that <see cref="Apply"/> reads from the store.</summary>
-    internal virtual void Prefetch(RunLookup lookup)
+    /// <summary>Requests the names, outcomes and attempts that <see cref="Apply"/> reads from the store.</summary>
+    internal virtual void Prefetch(RecordPrefetcher prefetcher)
     {
     }
 
     /// <summary>
-    /// Requests the unique keys of jobs that may be requeued, to check for conflicts. This is a second pass after
-    /// <see cref="Prefetch"/>, because the key is in the job's record.
+    /// Requests the jobs that the records from <see cref="Prefetch"/> lead to. The entry's read budget may not cover
+    /// them all, so a command that requests jobs for several items must support <see cref="TakeItems"/>.
     /// </summary>
-    internal virtual void PrefetchUniqueKeys(RunLookup lookup)
+    internal virtual void PrefetchJobs(RecordPrefetcher prefetcher)
     {
     }
+
+    /// <summary>The command to apply if only the jobs of its first items were read.</summary>
+    internal virtual Command TakeItems(int count) => Slice(..count);
 
     /// <summary>
     /// The current values of the settings that the command changes; null if there are none or its target does not

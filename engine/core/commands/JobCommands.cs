@@ -37,7 +37,9 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
         }
     }
 
-    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
+    internal override void Prefetch(RecordPrefetcher prefetcher) => prefetcher.RequestRecords(this);
+
+    internal override void PrefetchJobs(RecordPrefetcher prefetcher) => prefetcher.RequestJobs(this);
 
     // Only the manual run of a schedule is audited.
     internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
@@ -75,7 +77,11 @@ public sealed record SubmitBlock(string Namespace, string Queue, JobBlock Jobs) 
 
     internal override Result Apply(JobEngine engine) => engine.SubmitHandler.Submit(this);
 
-    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
+    internal override void Prefetch(RecordPrefetcher prefetcher) => prefetcher.RequestRecords(this);
+
+    internal override void PrefetchJobs(RecordPrefetcher prefetcher) => prefetcher.RequestJobs(this);
+
+    internal override Command TakeItems(int count) => Split().Slice(..count);
 }
 
 /// <summary>
@@ -88,6 +94,8 @@ public sealed record CancelJobs(string Namespace, JobRef[] Jobs, bool Force) : J
     /// Whether the caller submitted these jobs itself. Such cancellations are routine and are not audited.
     /// </summary>
     public bool IsByOwner { get; init; }
+
+    internal override bool NeedsJobOptions => false;
 
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Cancel(this);
 
@@ -109,7 +117,9 @@ public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : C
 
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Cancel(this);
 
-    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
+    internal override void Prefetch(RecordPrefetcher prefetcher) => prefetcher.RequestRecords(this);
+
+    internal override void PrefetchJobs(RecordPrefetcher prefetcher) => prefetcher.RequestJobs(this);
 
     internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         Owner != 0 || result.Items.Length == 0
@@ -134,8 +144,6 @@ public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDupl
 
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Requeue(this);
 
-    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.RequestUniqueKeys(Namespace, Jobs);
-
     internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         AuditLog.CreateJobActionRow(AuditAction.RequeueJobs, Namespace, Jobs, result) is { } row
             ? row with { NewSettings = StartsOver ? [new AuditSetting("start_over", "true")] : [] }
@@ -153,8 +161,6 @@ public sealed record RescheduleJobs(
     public bool IsByOwner { get; init; }
 
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Reschedule(this);
-
-    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.RequestUniqueKeys(Namespace, Jobs);
 
     internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>
         IsByOwner ? null : AuditLog.CreateJobActionRow(AuditAction.RescheduleJobs, Namespace, Jobs, result);
@@ -179,6 +185,8 @@ public sealed record MoveJobs(string Namespace, JobRef[] Jobs, string Queue) : J
 /// <summary>Deletes waiting and dead jobs. Their payload, errors and output are no longer visible.</summary>
 public sealed record DeleteJobs(string Namespace, JobRef[] Jobs) : JobListCommand(Namespace, Jobs)
 {
+    internal override bool NeedsJobOptions => false;
+
     internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Delete(this);
 
     internal override AuditRow? CreateAuditRow(Result result, AuditSetting[]? before) =>

@@ -45,15 +45,31 @@ public readonly record struct JobSpec
         Key.Length + (Unique?.Key.Length ?? 0) + OnSuccess.Length + OnDead.Length + After.Length + Body.Length;
 
     /// <summary>
-    /// For a job in a <see cref="JobBlock"/>, the number of body bytes stored outside <see cref="Body"/>.
+    /// The job's bytes that this value omits: those in its <see cref="JobBlock"/>, or those that
+    /// <see cref="WithoutPayload"/> has removed.
     /// </summary>
     internal int ExternalBodyBytes { get; init; }
+
+    /// <summary>The job's size as submitted.</summary>
+    internal int SizeBytes => VariableFieldBytes + ExternalBodyBytes;
 
     /// <summary>
     /// The base-2 logarithm of the job's size in bytes, rounded up. The size includes the follow-up templates, because
     /// they are stored and read with the job.
     /// </summary>
-    internal int SizeBytesLog2 => Ticket.SizeClassOf(VariableFieldBytes + ExternalBodyBytes);
+    internal int SizeBytesLog2 => Ticket.SizeClassOf(SizeBytes);
+
+    /// <summary>
+    /// Removes the opaque fields, but keeps the job's size, and the first byte of each field whose presence matters.
+    /// </summary>
+    internal JobSpec WithoutPayload()
+    {
+        var kept =
+            this with { OnSuccess = Mark(OnSuccess), OnDead = Mark(OnDead), After = Mark(After), Body = default };
+        return kept with { ExternalBodyBytes = SizeBytes - kept.VariableFieldBytes };
+
+        static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> bytes) => bytes[..Math.Min(1, bytes.Length)];
+    }
 
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
     public JobSpec DeepCopy() => this with

@@ -96,7 +96,7 @@ public sealed record AckRuns(
         }
     }
 
-    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
+    internal override void Prefetch(RecordPrefetcher prefetcher) => prefetcher.RequestRecords(this);
 }
 
 /// <summary>
@@ -125,5 +125,5 @@ public sealed record ReleaseRuns(uint Session, RunRef[] Runs) : Command
         }
     }
 
-    internal override void Prefetch(RunLookup lookup) => lookup.RequestRecords(this);
+    internal override void Prefetch(RecordPrefetcher prefetcher) => prefetcher.RequestRecords(this);
 }

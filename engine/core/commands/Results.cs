@@ -10,6 +10,12 @@ namespace Sched.Engine;
 /// </param>
 public sealed record Result(ResultCode Code, ItemResult[] Items, ItemResult[] RejectedAcks, long ReturnValue = 0)
 {
+    /// <summary>
+    /// Whether the log entry's read budget ran out. Only the items that have a result were applied, possibly none, and
+    /// the rest of the command must be proposed again.
+    /// </summary>
+    public bool IsCutShort { get; init; }
+
     public static Result FromCode(ResultCode code, long number = 0) => new(code, [], [], number);
 }
 

@@ -4,13 +4,17 @@ using System.Runtime.InteropServices;
 namespace Sched.Engine;
 
 /// <summary>
-/// A cache of the store records that one log entry needs. They are read in batches (names, then jobs and outcomes, then
-/// attempts) before the entry is applied. The entry's own writes are cached too, so that its later commands see them.
+/// A cache of the store records that one log entry needs. They are read in batches before the entry is applied, and are
+/// kept without payloads, results and errors. The entry's own writes are cached too, so that its later commands see
+/// them.
 /// </summary>
 internal sealed class EntryRecordCache(IJobStore store)
 {
     // Buffers larger than this shrink when demand drops.
     private const int MaxIdleBufferLength = 1_024;
+
+    // How many outcomes or attempts are in memory at a time with their results and errors.
+    private const int SmallRecordsPerChunk = 256;
 
     private readonly RecordCacheTable<NameRecord> _cachedNames = new();
     private readonly RecordCacheTable<JobRecord> _cachedJobs = new();
@@ -19,6 +23,7 @@ internal sealed class EntryRecordCache(IJobStore store)
     private readonly List<NameKey> _requestedNameKeys = [];
     private readonly List<long> _requestedJobSeqs = [];
     private readonly List<long> _requestedOutcomeSeqs = [];
+    private readonly List<long> _requestedErrorSeqs = [];
     private readonly List<FencingToken> _requestedAttemptTokens = [];
     private NameRecord[] _nameBuffer = [];
     private JobRecord[] _jobBuffer = [];
@@ -30,6 +35,9 @@ internal sealed class EntryRecordCache(IJobStore store)
     private OutcomeRecord[] _outcomeBuffer = [];
     private AttemptRecord[] _attemptBuffer = [];
 
+    /// <summary>Whether any name record was found or written.</summary>
+    public bool HasNames => _cachedNames.Count > 0;
+
     public void Clear()
     {
         _cachedNames.Clear();
@@ -39,6 +47,7 @@ internal sealed class EntryRecordCache(IJobStore store)
         _requestedNameKeys.Clear();
         _requestedJobSeqs.Clear();
         _requestedOutcomeSeqs.Clear();
+        _requestedErrorSeqs.Clear();
         _requestedAttemptTokens.Clear();
         _writtenSuccesses.Clear();
         _writtenBlocks.Clear();
@@ -46,21 +55,16 @@ internal sealed class EntryRecordCache(IJobStore store)
 
     public void RequestName(NameKey key) => _requestedNameKeys.Add(key);
 
-    /// <summary>Requests a run's outcome and its job record, which contains the payload.</summary>
-    public void RequestRun(long seq)
-    {
-        _requestedJobSeqs.Add(seq);
-        RequestOutcome(seq);
-    }
+    /// <summary>Requests a job record. All requested job records are in memory at once, with their payloads.</summary>
+    public void RequestJob(long seq) => _requestedJobSeqs.Add(seq);
 
     public void RequestOutcome(long seq) => _requestedOutcomeSeqs.Add(seq);
 
+    /// <summary>Requests an outcome that may be written again. Its run must not be requested later.</summary>
+    public void RequestOutcomeWithError(long seq) => _requestedErrorSeqs.Add(seq);
+
     public void RequestAttempt(FencingToken token) => _requestedAttemptTokens.Add(token);
 
-    /// <summary>
-    /// Reads all records requested so far. Name records are read first, because they point to the jobs and outcomes to
-    /// read.
-    /// </summary>
     public void FetchRequested()
     {
         if (_requestedNameKeys.Count > 0)
@@ -77,8 +81,14 @@ internal sealed class EntryRecordCache(IJobStore store)
 
         if (_requestedOutcomeSeqs.Count > 0)
         {
-            FetchOutcomes();
+            FetchOutcomes(_requestedOutcomeSeqs, keepsErrors: false);
             _requestedOutcomeSeqs.Clear();
+        }
+
+        if (_requestedErrorSeqs.Count > 0)
+        {
+            FetchOutcomes(_requestedErrorSeqs, keepsErrors: true);
+            _requestedErrorSeqs.Clear();
         }
 
         if (_requestedAttemptTokens.Count > 0)
@@ -122,8 +132,23 @@ internal sealed class EntryRecordCache(IJobStore store)
         return _cachedOutcomes.TryGet((UInt128)(ulong)seq, out outcome) && outcome.Seq != 0;
     }
 
+    /// <summary>Whether the job was requested from the store, found or not.</summary>
+    public bool HasReadJob(long seq) => _cachedJobs.TryGet((UInt128)(ulong)seq, out _);
+
     /// <summary>Whether the job was requested from the store and not found.</summary>
-    public bool IsJobMissing(long seq) => !TryGetJob(seq, out _) && _cachedJobs.TryGet((UInt128)(ulong)seq, out _);
+    public bool IsJobMissing(long seq) => !TryGetJob(seq, out _) && HasReadJob(seq);
+
+    /// <summary>Returns a schedule's current revision with its payload, and reads it now if necessary.</summary>
+    public JobRecord ReadRevision(long seq)
+    {
+        if (!TryGetJob(seq, out var revision) || revision.ScheduleTemplate is null)
+        {
+            store.ReadJobs([seq], new Span<JobRecord>(ref revision));
+            _cachedJobs.Set((UInt128)(ulong)seq, in revision);
+        }
+
+        return revision.Seq != 0 ? revision : throw CorruptRecordException.ForMissingJob(seq);
+    }
 
     /// <summary>Whether the outcome was requested from the store and not found.</summary>
     public bool IsOutcomeMissing(long seq) =>
@@ -198,7 +223,6 @@ internal sealed class EntryRecordCache(IJobStore store)
             if (found[i].JobSeq != 0)
             {
                 _cachedNames.Set(ToCacheKey(_requestedNameKeys[i]), in found[i]);
-                RequestRun(found[i].JobSeq);
             }
         }
 
@@ -212,36 +236,43 @@ internal sealed class EntryRecordCache(IJobStore store)
         store.ReadJobs(seqs, jobs);
         for (var i = 0; i < seqs.Length; i++)
         {
-            _cachedJobs.Set((UInt128)(ulong)seqs[i], in jobs[i]);
+            _cachedJobs.Set((UInt128)(ulong)seqs[i], jobs[i].WithoutPayload());
         }
 
         jobs.Clear();
     }
 
-    private void FetchOutcomes()
+    private void FetchOutcomes(List<long> requested, bool keepsErrors)
     {
-        var seqs = Deduplicate(_requestedOutcomeSeqs);
-        var outcomes = EnsureBuffer(ref _outcomeBuffer, seqs.Length);
-        store.ReadOutcomes(seqs, outcomes);
-        for (var i = 0; i < seqs.Length; i++)
+        for (var seqs = Deduplicate(requested); !seqs.IsEmpty;)
         {
-            _cachedOutcomes.Set((UInt128)(ulong)seqs[i], in outcomes[i]);
-        }
+            var outcomes = EnsureBuffer(ref _outcomeBuffer, Math.Min(seqs.Length, SmallRecordsPerChunk));
+            store.ReadOutcomes(seqs[..outcomes.Length], outcomes);
+            for (var i = 0; i < outcomes.Length; i++)
+            {
+                _cachedOutcomes.Set(
+                    (UInt128)(ulong)seqs[i], keepsErrors ? outcomes[i] : outcomes[i] with { ResultOrError = default });
+            }
 
-        outcomes.Clear();
+            outcomes.Clear();
+            seqs = seqs[outcomes.Length..];
+        }
     }
 
     private void FetchAttempts()
     {
-        var tokens = CollectionsMarshal.AsSpan(_requestedAttemptTokens);
-        var attempts = EnsureBuffer(ref _attemptBuffer, tokens.Length);
-        store.ReadAttempts(tokens, attempts);
-        for (var i = 0; i < tokens.Length; i++)
+        for (var tokens = CollectionsMarshal.AsSpan(_requestedAttemptTokens); !tokens.IsEmpty;)
         {
-            _cachedAttempts.Set((UInt128)(ulong)tokens[i].Value, in attempts[i]);
-        }
+            var attempts = EnsureBuffer(ref _attemptBuffer, Math.Min(tokens.Length, SmallRecordsPerChunk));
+            store.ReadAttempts(tokens[..attempts.Length], attempts);
+            for (var i = 0; i < attempts.Length; i++)
+            {
+                _cachedAttempts.Set((UInt128)(ulong)tokens[i].Value, attempts[i] with { ErrorMessage = default });
+            }
 
-        attempts.Clear();
+            attempts.Clear();
+            tokens = tokens[attempts.Length..];
+        }
     }
 
     // Sorts and deduplicates in place. A request may list the same job a thousand times, and its record can be large.

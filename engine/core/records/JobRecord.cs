@@ -61,6 +61,10 @@ public readonly record struct JobRecord
     /// <summary>The ID that users see: the submitted one, or else one derived from the sequence number.</summary>
     public string FormatId() => Id.IsEmpty ? JobIds.FromSeq(Seq).ToString() : Encoding.UTF8.GetString(Id.Span);
 
+    /// <summary>A small copy with everything that the engine uses. It shares no buffer with this record.</summary>
+    internal JobRecord WithoutPayload() =>
+        (this with { Spec = Spec.WithoutPayload(), ScheduleTemplate = null }).DeepCopy();
+
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
     public JobRecord DeepCopy() => this with
     {

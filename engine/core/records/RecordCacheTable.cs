@@ -21,6 +21,8 @@ internal sealed class RecordCacheTable<TValue>
     /// <summary>The table's capacity.</summary>
     public int Capacity => _keys.Length;
 
+    public int Count => _count;
+
     public void Clear()
     {
         if (Capacity > MaxIdleCapacity && _count < Capacity / 16)

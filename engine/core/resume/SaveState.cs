@@ -19,7 +19,8 @@ public sealed record SaveState(LeaseRef Lease, long Number, ReadOnlyMemory<byte>
 
     internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateRunRows(Lease);
 
-    internal override void Prefetch(RunLookup lookup) => lookup.RequestTargets(Suspension?.Targets ?? []);
+    internal override void Prefetch(RecordPrefetcher prefetcher) =>
+        prefetcher.RequestTargets(Suspension?.Targets ?? []);
 }
 
 /// <summary>What a suspended run waits for.</summary>

@@ -5,18 +5,7 @@ namespace Sched.Engine;
 /// <summary>Finds the jobs and batches that a new wait refers to.</summary>
 internal sealed partial class RunLookup
 {
-    public void RequestTargets(WaitTarget[] targets)
-    {
-        foreach (var target in targets)
-        {
-            if (!target.IsBatch)
-            {
-                RequestOutcome(target.Seq);
-            }
-        }
-    }
-
-    /// <summary>Looks up the current status of each target, after <see cref="RequestTargets"/>.</summary>
+    /// <summary>Looks up the current status of each target.</summary>
     /// <param name="views">The targets in the same order. Valid only if the result is Done.</param>
     /// <returns>Done, or TargetNotFound or BatchOpen for the first target that cannot be awaited.</returns>
     public ResultCode ResolveTargets(WaitTarget[] targets, out TargetView[] views)

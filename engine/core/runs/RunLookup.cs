@@ -4,13 +4,12 @@ namespace Sched.Engine;
 
 /// <summary>
 /// Finds live or finished runs by ID, sequence number or lease. Records come from <see cref="EntryRecordCache"/>, which
-/// <see cref="PrefetchRecords"/> fills before a log entry is applied.
+/// <see cref="RecordPrefetcher"/> fills before a log entry is applied.
 /// </summary>
 internal sealed partial class RunLookup(
     ApplyContext entry,
     EntryRecordCache reads,
     RunTable runs,
-    QueueTable queues,
     LeaseTable leases,
     RunHistory history,
     ClockRewinder clockRewinder,

@@ -38,10 +38,18 @@ internal sealed class ScheduleFiring(
             }
 
             schedules.Timers.FiredTimers.RemoveFirst();
-            if (schedules.TryGetSlot(timer.Seq, out var slot))
+            if (!schedules.TryGetSlot(timer.Seq, out var slot))
             {
-                HandleTimer(slot, timer.Kind);
+                continue;
             }
+
+            if (!TryStartWaitingRuns(slot))
+            {
+                schedules.Timers.RequestRecheck(in schedules[slot]);
+                return false;
+            }
+
+            HandleTimer(slot, timer.Kind);
         }
 
         return true;
@@ -165,7 +173,10 @@ internal sealed class ScheduleFiring(
         return run.Seq;
     }
 
-    /// <summary>Updates waiting occurrences to run the schedule's new job.</summary>
+    /// <summary>
+    /// Updates waiting occurrences to run the schedule's new job. From feature level 2, those beyond the entry's byte
+    /// budget are updated when they start. Until then, their runs are older than the schedule's revision.
+    /// </summary>
     public void RewriteWaitingRuns(int slot, in NewJob job)
     {
         var waiting = new List<WaitingOccurrence>(schedules[slot].WaitingOccurrenceCount);
@@ -177,14 +188,8 @@ internal sealed class ScheduleFiring(
         ref var row = ref schedules[slot];
         foreach (var old in waiting)
         {
-            schedules.WaitingOccurrences.ReleaseResources(in old);
-            var (dueMs, basis) = (old.Ticket.Due, old.Ticket.Basis);
-            var occurrence = new PlannedOccurrence(old.FireTimeMs, dueMs, OccurrenceKind.OnTime);
-            var seq = WriteRunRecord(in row, in job, in occurrence, Math.Min(dueMs, entry.ClockMs));
-            var day = old.OptionRow.Options.OccurrenceDay;
-            var armed =
-                new ArmedOccurrence { FireTimeMs = old.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = day };
-            schedules.WaitingOccurrences.Add(ref row, CreateWaitingRun(in row, in armed, old.IsLate, basis));
+            var isPostponed = entry.ScheduleRunBytesLeft <= 0 && entry.FeatureLevel >= FeatureLevels.Version1;
+            schedules.WaitingOccurrences.Add(ref row, isPostponed ? old : RewriteRun(in row, in old, in job));
         }
     }
 
@@ -232,18 +237,48 @@ internal sealed class ScheduleFiring(
         }
     }
 
-    // Handles a fired timer. The timer may be stale if the schedule has changed since it was set.
-    private void HandleTimer(int slot, TicketKind timer)
+    private WaitingOccurrence RewriteRun(in ScheduleRow row, in WaitingOccurrence old, in NewJob job)
+    {
+        schedules.WaitingOccurrences.ReleaseResources(in old);
+        var (dueMs, basis) = (old.Ticket.Due, old.Ticket.Basis);
+        var occurrence = new PlannedOccurrence(old.FireTimeMs, dueMs, OccurrenceKind.OnTime);
+        var seq = WriteRunRecord(in row, in job, in occurrence, Math.Min(dueMs, entry.ClockMs));
+        var day = old.OptionRow.Options.OccurrenceDay;
+        var armed = new ArmedOccurrence { FireTimeMs = old.FireTimeMs, DueMs = dueMs, RunSeq = seq, EpochDay = day };
+        return CreateWaitingRun(in row, in armed, old.IsLate, basis);
+    }
+
+    // Returns false if a run needs the schedule's new job, and the entry's byte budget is spent.
+    private bool TryStartWaitingRuns(int slot)
     {
         while (schedules[slot] is { IsPaused: false, CanStartRun: true }
             && schedules.WaitingOccurrences.TryDequeue(ref schedules[slot], out var waiting, runs.TimingWheel.Time))
         {
+            if (waiting.RunSeq < schedules[slot].Revision)
+            {
+                if (entry.ScheduleRunBytesLeft <= 0)
+                {
+                    schedules.WaitingOccurrences.Add(ref schedules[slot], in waiting);
+                    return false;
+                }
+
+                var revision = reads.ReadRevision(schedules[slot].Revision);
+                waiting =
+                    RewriteRun(in schedules[slot], in waiting, new NewJob { Id = revision.Id, Spec = revision.Spec });
+            }
+
             if (!TrySkipForQuota(ref schedules[slot], in waiting))
             {
                 StartRun(slot, in waiting);
             }
         }
 
+        return true;
+    }
+
+    // Handles a fired timer. The timer may be stale if the schedule has changed since it was set.
+    private void HandleTimer(int slot, TicketKind timer)
+    {
         FireArmedOccurrences(slot, runs.TimingWheel.Time, long.MinValue);
         ref var row = ref schedules[slot];
         if (row.IsBackfill && row.IsExhausted && row.LiveRunCount == 0 && row.WaitingOccurrenceCount == 0)

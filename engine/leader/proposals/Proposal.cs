@@ -4,8 +4,8 @@ using Sched.Engine.Applier;
 namespace Sched.Leader;
 
 /// <summary>
-/// A queued command and its caller. A command too large for one entry is proposed in sequential parts, and the caller
-/// gets one combined result.
+/// A queued command and its caller. A command that is too large for one entry, or that the engine cuts short, is
+/// proposed in sequential parts, and the caller gets one combined result.
 /// </summary>
 internal sealed class Proposal(ulong id, string caller, Command command)
 {
@@ -52,6 +52,9 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         _ => 0,
     };
 
+    /// <summary>Whether earlier commands had spent the read budget of the last entry, so no item was applied.</summary>
+    public bool WasPassedOver { get; private set; }
+
     public Task<AppliedCommand> Completion => _completion.Task;
 
     /// <summary>
@@ -74,14 +77,17 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     /// </summary>
     public void RecordResult(Result result, long index, long clockMs)
     {
-        if (!ReferenceEquals(Command, _originalCommand))
+        WasPassedOver = result is { IsCutShort: true, Items: [] };
+        if (WasPassedOver)
         {
-            _partialResult = _partialResult is null ? result : new Result(
-                result.Code, [.. _partialResult.Items, .. result.Items],
-                [.. _partialResult.RejectedAcks, .. result.RejectedAcks],
-                result.ReturnValue);
-            var count = Command.CountItems();
-            _appliedItemCount += count;
+            // Commands that wait for the read budget must not fill the entries.
+            TryHalveCommand();
+            return;
+        }
+
+        if (result.IsCutShort || !ReferenceEquals(Command, _originalCommand))
+        {
+            var count = AddPartialResult(result);
 
             // Items are usually of similar size, so start the next part at three times the previous item count.
             // TryHalveCommand then halves it until it fits.
@@ -91,7 +97,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
                 return;
             }
 
-            result = _partialResult;
+            result = _partialResult!;
         }
 
         _completion.TrySetResult(new AppliedCommand(result, index, clockMs));
@@ -107,6 +113,25 @@ internal sealed class Proposal(ulong id, string caller, Command command)
             // Mark the exception as observed, in case the caller is no longer awaiting the task.
             _ = _completion.Task.Exception;
         }
+    }
+
+    // Returns the number of items that were applied.
+    private int AddPartialResult(Result result)
+    {
+        _partialResult = new Result(
+            result.Code, [.. _partialResult?.Items ?? [], .. result.Items],
+            [.. _partialResult?.RejectedAcks ?? [], .. result.RejectedAcks],
+            result.ReturnValue);
+        if (!result.IsCutShort)
+        {
+            _appliedItemCount += Command.CountItems();
+            return Command.CountItems();
+        }
+
+        // The engine can cut a block short after any job, but a block's items are parts of many jobs.
+        _originalCommand = _originalCommand is SubmitBlock block ? block.Split() : _originalCommand;
+        _appliedItemCount = _partialResult.Items.Length;
+        return result.Items.Length;
     }
 
     private Command? GetNextCommandPart(int maxItems)

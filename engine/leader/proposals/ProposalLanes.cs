@@ -191,7 +191,10 @@ internal sealed partial class ProposalLanes : IDisposable
         Invariant.Holds(applied.Results.Length == entry.Proposals.Count);
         entry.CompleteProposals(applied);
         NotifyEntryFinished(entry);
-        foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted))
+
+        // Commands take turns at the read budget.
+        foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted)
+            .OrderBy(static proposal => !proposal.WasPassedOver))
         {
             if (entry.Term == _term)
             {

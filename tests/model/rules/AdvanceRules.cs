@@ -5,7 +5,8 @@ namespace Sched.Tests.Model;
 /// <summary>
 /// Rules for advancing time. The engine may choose how far to advance, but everything due by then must have fired.
 /// </summary>
-internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedules, BulkRules bulk)
+internal sealed class AdvanceRules(
+    ModelState state, ScheduleCommandRules schedules, BulkRules bulk, RecordRules records)
 {
     private readonly ReturnTransitions _moves = new(state);
     private readonly KeySettingsRules _keySettings = new(state);
@@ -44,7 +45,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
             state.FireInPart(reached + 1);
         }
 
-        schedules.Advance(reached, isDone, effects, facts.FindSchedule);
+        schedules.Advance(reached, isDone, effects, records, facts.FindSchedule);
         ExpireLateStarts(reached, isDone, facts.FindState);
         EndOverdueLeases(reached, isDone, effects, facts.FindState);
         _keySettings.EndPauses(reached, isDone, facts.FindPauses);

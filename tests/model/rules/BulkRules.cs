@@ -111,7 +111,14 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         Expect.Code(result, ResultCode.Done);
         bulk.Steps++;
         var changed = 0;
-        foreach (var seq in step.Runs)
+        var deferred = Array.ConvertAll(result.Items, static item => item.RunSeq);
+        if (deferred.Length > 0
+            && (state.FeatureLevel < FeatureLevels.Version1 || !step.Runs.AsSpan(1).EndsWith(deferred)))
+        {
+            throw new ModelMismatchException($"The runs [{string.Join(", ", deferred)}] must not be deferred.");
+        }
+
+        foreach (var seq in step.Runs.AsSpan(..^deferred.Length))
         {
             if (state.Runs.TryGetValue(seq, out var run) && state.Exists(run) && IsMeant(bulk, run))
             {
@@ -120,7 +127,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         }
 
         Expect.Number(result.ReturnValue, changed, "The number of changed runs");
-        if (step.Cursor.IsEmpty)
+        if (step.Cursor.IsEmpty && deferred.Length == 0)
         {
             End(bulk);
             _changes.RemoveAll(change => change == bulk && change.Start.Scope.BatchNumber != 0);

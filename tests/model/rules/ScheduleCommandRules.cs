@@ -43,16 +43,17 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     /// Fires the schedules that became due when time advanced. If the engine hit the entry's work limit, the model
     /// fires only the schedules that the engine fired.
     /// </summary>
-    public void Advance(long nowMs, bool isDone, EffectsReader effects, Func<long, ScheduleView?> findSchedule)
+    public void Advance(
+        long nowMs, bool isDone, EffectsReader effects, RecordRules records, Func<long, ScheduleView?> findSchedule)
     {
         _moves.Notices.Clear();
         var quotas = new QuotaSkipRules(state, findSchedule);
         _moves.IsSkippedForQuota = quotas.IsSkipped;
         foreach (var schedule in state.Schedules.Values.ToList())
         {
-            if (isDone || HasGoneOn(schedule, findSchedule(schedule.Seq)))
+            if ((isDone || HasGoneOn(schedule, findSchedule(schedule.Seq)))
+                && _moves.TryStartWaiting(schedule, nowMs, first => TryUpdateJob(schedule, first, records)))
             {
-                _moves.StartWaiting(schedule, nowMs);
                 _moves.FireArmed(schedule, nowMs, long.MinValue);
                 RemoveOldBackfill(schedule, nowMs);
             }
@@ -264,7 +265,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         records.Revised(known);
         for (var i = 0; i < known.Waiting.Count; i++)
         {
-            known.Waiting[i] = WithNewJob(known, known.Waiting[i], records);
+            known.Waiting[i] = TryUpdateJob(known, known.Waiting[i], records) ?? known.Waiting[i];
         }
     }
 
@@ -311,6 +312,12 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     }
 
     // Recreates the run of a waiting occurrence, so that it uses the schedule's new job definition.
+    // Returns the occurrence with the schedule's current job; null if the entry has stored too much to replace its job.
+    private ModelOccurrence? TryUpdateJob(ModelSchedule schedule, ModelOccurrence old, RecordRules records) =>
+        old.Run.Seq > schedule.Revision ? old
+        : _storedBytes >= Limits.MaxSubmitBytes && state.FeatureLevel >= FeatureLevels.Version1 ? null
+        : WithNewJob(schedule, old, records);
+
     private ModelOccurrence WithNewJob(ModelSchedule schedule, ModelOccurrence old, RecordRules records)
     {
         var planned =

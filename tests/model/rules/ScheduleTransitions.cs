@@ -34,18 +34,25 @@ internal sealed class ScheduleTransitions(ModelState state)
         }
     }
 
-    public void StartWaiting(ModelSchedule schedule, long nowMs)
+    /// <summary>Returns false if <paramref name="update"/> returns null for an occurrence that could start.</summary>
+    public bool TryStartWaiting(ModelSchedule schedule, long nowMs, Func<ModelOccurrence, ModelOccurrence?> update)
     {
         while (!schedule.IsPaused && schedule.HasCapacity && schedule.Waiting.Count > 0
             && schedule.Waiting[0].DueMs <= nowMs)
         {
-            var first = schedule.Waiting[0];
+            if (update(schedule.Waiting[0]) is not { } first)
+            {
+                return false;
+            }
+
             schedule.Waiting.RemoveAt(0);
             if (!TrySkipForQuota(schedule, first))
             {
                 Start(schedule, first);
             }
         }
+
+        return true;
     }
 
     public void Occur(ModelSchedule schedule, ModelOccurrence occurrence, OccurrenceKind kind)

@@ -13,12 +13,12 @@ public sealed class CommandDefinitionTests
     private const string Splits = nameof(Command.Slice);
     private const string ExpandsLeases = nameof(Command.ExpandLeaseBlocks);
     private const string Prefetches = nameof(Command.Prefetch);
-    private const string PrefetchesKeys = nameof(Command.PrefetchUniqueKeys);
+    private const string ReadsJobs = nameof(Command.PrefetchJobs);
     private const string HasSettings = nameof(Command.CaptureSettings);
     private const string RejectedWhilePaused = nameof(Command.IsRejectedWhilePaused);
 
     private static readonly string[] OptionalMembers =
-        [Splits, ExpandsLeases, Prefetches, PrefetchesKeys, HasSettings, RejectedWhilePaused];
+        [Splits, ExpandsLeases, Prefetches, ReadsJobs, HasSettings, RejectedWhilePaused];
 
     private static readonly Dictionary<Type, string[]> Overrides = new()
     {
@@ -31,16 +31,16 @@ public sealed class CommandDefinitionTests
         [typeof(SetPause)] = [HasSettings],
         [typeof(DeleteQueue)] = [ExpandsLeases],
         [typeof(DeleteNamespace)] = [ExpandsLeases],
-        [typeof(SubmitJobs)] = [Splits, ExpandsLeases, Prefetches],
-        [typeof(SubmitBlock)] = [Splits, Prefetches],
-        [typeof(CancelJobs)] = [Splits, ExpandsLeases, Prefetches],
-        [typeof(CancelByKey)] = [Prefetches],
-        [typeof(RequeueJobs)] = [Splits, ExpandsLeases, Prefetches, PrefetchesKeys],
-        [typeof(RescheduleJobs)] = [Splits, ExpandsLeases, Prefetches, PrefetchesKeys],
-        [typeof(MoveJobs)] = [Splits, ExpandsLeases, Prefetches],
-        [typeof(DeleteJobs)] = [Splits, ExpandsLeases, Prefetches],
+        [typeof(SubmitJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],
+        [typeof(SubmitBlock)] = [Splits, Prefetches, ReadsJobs],
+        [typeof(CancelJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],
+        [typeof(CancelByKey)] = [Prefetches, ReadsJobs],
+        [typeof(RequeueJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],
+        [typeof(RescheduleJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],
+        [typeof(MoveJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],
+        [typeof(DeleteJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],
         [typeof(StartBulkOperation)] = [ExpandsLeases, HasSettings],
-        [typeof(BulkStep)] = [ExpandsLeases, Prefetches, PrefetchesKeys],
+        [typeof(BulkStep)] = [ExpandsLeases, ReadsJobs],
         [typeof(StopBulkOperation)] = [HasSettings],
         [typeof(OpenBatch)] = [],
         [typeof(CloseBatch)] = [ExpandsLeases],

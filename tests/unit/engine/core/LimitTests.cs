@@ -27,6 +27,14 @@ public sealed partial class LimitTests
             cluster.ClockMs = 5;
             return cluster.Apply(new AdvanceTime(5)).Code == ResultCode.Done;
         }),
+        [nameof(Limits.MaxReadBytesPerEntry)] = n => InGroup(cluster =>
+        {
+            const int Chunk = RecordPrefetcher.RecordsPerChunk;
+            cluster.Submit(Chunk - 1, new NewJob { Spec = new JobSpec { Body = new byte[n / Chunk] } });
+            cluster.Submit(2, new NewJob { Spec = new JobSpec { Body = new byte[(n / Chunk) + (n % Chunk)] } });
+            JobRef[] jobs = [.. Enumerable.Range(1, Chunk + 1).Select(seq => new JobRef(JobIds.FormatFromSeq(seq)))];
+            return !cluster.Apply(new CancelJobs("default", jobs, Force: false)).IsCutShort;
+        }),
         [nameof(Limits.MaxRunsPerGrant)] = n => InGroup(cluster =>
         {
             cluster.Submit((int)n);

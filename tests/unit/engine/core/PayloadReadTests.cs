@@ -44,6 +44,27 @@ public sealed class PayloadReadTests : IDisposable
         Assert.Equal((ResultCode.Done, 0), Apply(new SubmitJobs("default", ["q"], [dependent])));
     }
 
+    [Fact]
+    public void A_cancel_from_another_namespace_reads_no_job_record()
+    {
+        _cluster.Apply(new PutNamespace("other", CreateQueues: true));
+
+        Assert.Equal(
+            (ResultCode.JobNotFound, 0),
+            Apply(new CancelJobs("other", [new JobRef(JobIds.FormatFromSeq(_finished))], Force: false)));
+    }
+
+    [Fact]
+    public void A_repeated_submit_and_a_delete_of_a_finished_job_read_no_job_record()
+    {
+        var submit = new SubmitJobs("default", ["q"], [new NewJob { Id = "a"u8.ToArray() }]);
+        JobRef[] ids = [new("a"u8.ToArray())];
+        _cluster.Apply(submit, new CancelJobs("default", ids, Force: false));
+
+        Assert.Equal((ResultCode.Duplicate, 0), Apply(submit));
+        Assert.Equal((ResultCode.Done, 0), Apply(new DeleteJobs("default", ids)));
+    }
+
     private (ResultCode Code, long JobReads) Apply(Command command)
     {
         var before = _cluster.Store.JobReads;

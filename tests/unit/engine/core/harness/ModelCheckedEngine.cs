@@ -28,6 +28,7 @@ internal sealed class ModelCheckedEngine : IDisposable
     }
 
     public JobEngine Engine { get; private set; }
+    public InMemoryJobStore Store => _store;
     public ModelState State => _check.State;
     public Effects Effects { get; } = new();
 
