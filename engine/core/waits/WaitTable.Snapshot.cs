@@ -8,7 +8,9 @@ internal sealed partial class WaitTable : ISnapshotPart
         _lastNumber = fields.Serialize(_lastNumber);
         fields.SerializeImmutable<KeyValuePair<long, WaitView>>(
             _waitsByNumber, new(0, new WaitView(0, 0, 0, default, [])), SerializeWait, read => Store(null, read.Value));
-        fields.SerializeImmutable<TargetEvent>(_events, default, SerializeEvent, read => _events = _events.Add(read));
+        _lastEventNumber = fields.Serialize(_lastEventNumber);
+        _lastServedNamespace = fields.Serialize(_lastServedNamespace);
+        fields.SerializeImmutable<TargetEvent>(_events, default, SerializeEvent, AddEvent);
     }
 
     private static KeyValuePair<long, WaitView> SerializeWait(
@@ -32,10 +34,12 @@ internal sealed partial class WaitTable : ISnapshotPart
         new(SerializeTarget(ref fields, view.Target), fields.Serialize(view.BatchName), fields.Serialize(view.Status));
 
     private static TargetEvent SerializeEvent(ref SnapshotFields fields, TargetEvent change) => new(
+        fields.Serialize(change.Namespace),
+        fields.Serialize(change.Number),
         SerializeTarget(ref fields, change.Target),
         fields.Serialize(change.Status),
-        fields.Serialize(change.NextNumber),
-        fields.Serialize(change.LastNumber));
+        fields.Serialize(change.NextWait),
+        fields.Serialize(change.LastWait));
 
     private static WaitTarget SerializeTarget(ref SnapshotFields fields, WaitTarget target) =>
         new(fields.Serialize(target.Seq), fields.Serialize(target.IsBatch));

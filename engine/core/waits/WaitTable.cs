@@ -52,12 +52,16 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
         ((long)targets.Length * Limits.QuotaBytesPerWaitTarget)
         + ((long)ListJobs(targets).Distinct().Count(seq => !pins.IsPinned(seq)) * Limits.MaxResultBytes);
 
-    /// <summary>Whether the limits allow a wait for these targets, which may be none, and a child's pin.</summary>
+    /// <summary>
+    /// Whether the limits allow a wait for these targets, which may be none, and a child's pin. Queued events count
+    /// too, because they can outlast their waits.
+    /// </summary>
     public bool HasCapacityFor(uint ns, TargetView[] targets, bool addsChild = false)
     {
         var added = targets.Length + ListJobs(targets).Distinct().Count() + (addsChild ? 1 : 0);
-        return ReferenceCount + added <= Limits.MaxWaitReferences
-            && queues.GetNamespace(ns).WaitReferenceCount + added <= Limits.MaxWaitReferencesPerNamespace;
+        return ReferenceCount + EventCount + added <= Limits.MaxWaitReferences
+            && queues.GetNamespace(ns).WaitReferenceCount + CountEvents(ns) + added
+                <= Limits.MaxWaitReferencesPerNamespace;
     }
 
     /// <summary>Counts targets toward <see cref="Limits.MaxWaitReferences"/>.</summary>
@@ -88,7 +92,8 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
         if (!wait.HasEnded && WaitRules.MustEnd(wait))
         {
             var finished = Array.Find(targets, static each => each.Status != TargetStatus.Pending);
-            _events = _events.Add(new TargetEvent(finished.Target, finished.Status, wait.Number, wait.Number));
+            AddEvent(
+                new TargetEvent(ns, ++_lastEventNumber, finished.Target, finished.Status, wait.Number, wait.Number));
         }
     }
 

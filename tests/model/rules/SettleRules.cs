@@ -34,20 +34,20 @@ internal sealed class SettleRules(ModelState state, IJobStore store)
             state.Waits.Forget(run);
         }
 
-        for (var updates = 0; state.Waits.Changes.TryDequeue(out var change);)
+        for (var updates = 0; state.Waits.Changes is [var change, ..];)
         {
-            if (change.Wait.HasEnded)
+            state.Waits.Changes.RemoveAt(0);
+            foreach (var wait in change.Waits.Where(static wait => !wait.HasEnded))
             {
-                continue;
-            }
+                if (++updates > Limits.MaxWaitUpdatesPerEntry)
+                {
+                    throw new ModelMismatchException(
+                        "The model does not support waits that take several entries to end.");
+                }
 
-            if (++updates > Limits.MaxWaitUpdatesPerEntry)
-            {
-                throw new ModelMismatchException("The model does not support waits that take several entries to end.");
+                wait.Update(change.Target, change.Status);
+                Evaluate(wait, facts.FindState);
             }
-
-            change.Wait.Update(change.Target, change.Status);
-            Evaluate(change.Wait, facts.FindState);
         }
 
         state.Waits.EndEntry();

@@ -22,8 +22,8 @@ internal sealed class ModelWaits
     /// <summary>Holders whose quota bytes the engine may have freed by the time of the current command.</summary>
     public HashSet<ModelRun> Uncounted { get; } = [];
 
-    /// <summary>The changes of this log entry, each with a wait that existed when the target changed.</summary>
-    public Queue<(ModelWait Wait, WaitTarget Target, TargetStatus Status)> Changes { get; } = new();
+    /// <summary>The changes of this log entry that no wait has seen yet, oldest first.</summary>
+    public List<ModelChange> Changes { get; } = [];
 
     public bool IsPinned(ModelRun run) => _pins.ContainsKey(run);
 
@@ -70,7 +70,7 @@ internal sealed class ModelWaits
         }
         else if (wait.IsSatisfied || wait.MustCancel)
         {
-            Changes.Enqueue((wait, wait.Targets[0], wait.Statuses[0]));
+            Changes.Add(new ModelChange(wait.Targets[0], wait.Statuses[0], [wait], IsForNewWait: true));
         }
     }
 
@@ -83,12 +83,27 @@ internal sealed class ModelWaits
         }
     }
 
+    /// <summary>Queues a change. It drops a queued requeue, and joins a queued change to the same status.</summary>
     public void NoteChange(WaitTarget target, TargetStatus status)
     {
-        foreach (var wait in _unended.Where(wait => wait.Targets.Contains(target)))
+        var waits = _unended.FindAll(wait => wait.Targets.Contains(target));
+        if (waits.Count == 0)
         {
-            Changes.Enqueue((wait, target, status));
+            return;
         }
+
+        Changes.RemoveAll(change => IsMergeable(change) && change.Status == TargetStatus.Pending);
+        var last = Changes.FindLastIndex(IsMergeable);
+        if (last >= 0 && Changes[last].Status == status)
+        {
+            Changes[last] = Changes[last] with { Waits = waits };
+        }
+        else
+        {
+            Changes.Add(new ModelChange(target, status, waits, IsForNewWait: false));
+        }
+
+        bool IsMergeable(ModelChange change) => change.Target == target && !change.IsForNewWait;
     }
 
     /// <summary>Returns a run's saved state, which is created if it has none.</summary>
@@ -165,3 +180,6 @@ internal sealed class ModelWaits
         }
     }
 }
+
+/// <summary>A target's new status, and the waits that existed when it changed.</summary>
+internal sealed record ModelChange(WaitTarget Target, TargetStatus Status, List<ModelWait> Waits, bool IsForNewWait);
